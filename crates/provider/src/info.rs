@@ -147,6 +147,21 @@ pub const ADDRESSES: &[RecordType] = &[RecordType::A, RecordType::Aaaa];
 pub(super) const ADDRESSES_AND_TEXT: &[RecordType] = &[RecordType::A, RecordType::Aaaa, RecordType::Txt];
 
 impl ProviderInfo {
+    /// What most providers have in common. Each one adds at least its ID, name, types, documentation and account.
+    pub(crate) const DEFAULT: Self = Self {
+        id: "",
+        name: "",
+        adapter: AdapterKind::RrSet,
+        types: &[],
+        attributes: &[AttributeKind::Ttl],
+        min_ttl: 0,
+        capabilities: ProviderCapabilities::ALL,
+        docs: "",
+        fields: &[],
+        env: &[],
+        evidence: ProviderTestEvidence::OtherClients,
+    };
+
     /// The address families that it supports.
     pub fn families(&self) -> impl Iterator<Item = Family> {
         self.types.iter().filter_map(|rtype| rtype.family())

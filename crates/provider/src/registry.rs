@@ -167,6 +167,7 @@ mod tests {
         assert!(all.is_sorted_by(|a, b| a.id < b.id));
         for info in all {
             assert_eq!(find(info.id).map(|found| found.name), Some(info.name));
+            assert!(!info.id.is_empty() && !info.name.is_empty(), "{}", info.docs);
             assert!(info.attributes.is_sorted(), "{}", info.id);
             assert!(info.types.is_sorted() && info.families().count() > 0, "{}", info.id);
             assert!(info.docs.starts_with("https://"), "{}", info.id);

@@ -1,9 +1,10 @@
 //! Sends requests to an API: applies budget, session and signature, and interprets refusals.
 
-use super::RestProvider;
+use super::auth::{LoginRequest, Session, SigningContext};
+use super::refusal::ApiRefusal;
 use super::request::ApiRequest;
 use super::response::{ApiResponse, InvalidResponse, ListPage};
-use super::traits::{ApiRefusal, LoginRequest, RestApi, Session, SigningContext};
+use super::row::{RestApi, RestProvider};
 use crate::ProviderAccount;
 use crate::budgets::{BudgetError, CredentialRequestBudget, OperationPhase, RequestBudgets};
 use crate::info::{AccountField, ProviderInfo};
@@ -14,7 +15,7 @@ use dynflare_net::http::header::{CONTENT_TYPE, HeaderName, HeaderValue};
 use dynflare_net::http::{Client, HttpRequest};
 use dynflare_net::http_date::retry_after;
 use dynflare_net::{ConnectionRoute, Network, RequestEffect};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
 use tokio::sync::{Mutex as Turn, Semaphore};
 
@@ -43,10 +44,10 @@ const LOGOUT_TIMEOUT: Duration = Duration::from_secs(3);
 pub(super) struct ApiClient {
     pub(super) row: &'static RestProvider,
     pub(super) info: &'static ProviderInfo,
-    account: ProviderAccount,
+    pub(super) api: &'static RestApi,
+    pub(super) account: ProviderAccount,
     network: Network,
     client: Client,
-    api: Arc<dyn RestApi>,
     budget: CredentialRequestBudget,
     clock: fn() -> u64,
     session: Mutex<Option<(Session, Option<u64>)>>,
@@ -86,20 +87,19 @@ impl ApiClient {
         network: &Network,
         budgets: &RequestBudgets,
         clock: fn() -> u64,
-        api: Arc<dyn RestApi>,
     ) -> Self {
         let usual = || row.base.parse().expect("invariant: a test parses all base URLs");
-        let told = || api.base_url()?.parse().ok();
+        let told = || (row.api.base_url)(account)?.parse().ok();
         let base = account.base.clone().or_else(told).unwrap_or_else(usual);
         let account_id = super::text::hex(&account.digest(b""));
         let fresh = || RequestBudget::new(MAX_REQUESTS.0, MAX_REQUESTS.1).with_reserve(RESERVED_FOR_WRITES);
         Self {
             row,
             info: row.info,
+            api: &row.api,
             account: account.clone(),
             network: network.clone(),
             client: Client::new(network, base, ConnectionRoute::default()),
-            api,
             budget: budgets.for_credential(&["rest", &account_id], fresh),
             clock,
             session: Mutex::default(),
@@ -112,7 +112,7 @@ impl ApiClient {
     /// The nearest TTL that the API accepts. The minimum is not applied if only the provider can decide.
     pub(super) fn valid_ttl(&self, ttl: u32) -> u32 {
         let least = if self.info.has_variable_min_ttl() { 0 } else { self.info.min_ttl };
-        self.api.nearest_ttl(ttl.max(least))
+        (self.api.nearest_ttl)(ttl.max(least))
     }
 
     /// Sends a request and returns the response. A refusal is an error.
@@ -128,7 +128,7 @@ impl ApiClient {
             .await?
             .map_err(|(response, refusal)| self.refused(&response, refusal, effect, subject))?;
         for asked in 0..MAX_PROGRESS_CHECKS {
-            match self.api.progress_request(&request, &response) {
+            match (self.api.progress)(&self.account, &request, &response) {
                 Some(progress) => request = progress,
                 None => return Ok(response),
             }
@@ -186,7 +186,7 @@ impl ApiClient {
 
     /// The fault for a list that cannot be read. If the response is a refusal, the zone does not exist.
     pub(super) fn unread(&self, response: &ApiResponse, error: &InvalidResponse) -> Fault {
-        if self.api.refusal(response).is_some() {
+        if (self.api.refusal)(response).is_some() {
             let description =
                 format!("{} has no such zone, or the credentials cannot access it", self.info.name);
             let fault =
@@ -210,7 +210,7 @@ impl ApiClient {
     ) -> Result<Result<ApiResponse, (ApiResponse, ApiRefusal)>, Fault> {
         let permit = self.permits.acquire().await;
         let _permit = permit.expect("invariant: the semaphore is never closed");
-        if let Some(description) = self.api.credential_format_error() {
+        if let Some(description) = (self.api.credential_error)(&self.account) {
             return Err(Fault::new(FaultClass::Denied, description).with_hint(self.credentials_hint()));
         }
         let session = self.session(None).await?;
@@ -232,9 +232,9 @@ impl ApiClient {
         effect: RequestEffect,
     ) -> Result<Result<ApiResponse, (ApiResponse, ApiRefusal)>, Fault> {
         let signing = SigningContext { now: (self.clock)(), base: self.client.base(), session };
-        self.api.authorize(&mut request, &signing);
+        self.api.auth.authorize(&self.account, &mut request, &signing);
         let response = self.exchange(&self.client, request, effect).await?;
-        Ok(match self.api.refusal(&response) {
+        Ok(match (self.api.refusal)(&response) {
             None => Ok(response),
             Some(refusal) => Err((response, refusal)),
         })
@@ -246,7 +246,7 @@ impl ApiClient {
         api_request: ApiRequest,
         effect: RequestEffect,
     ) -> Result<ApiResponse, Fault> {
-        let request = request(&api_request, self.api.timeout())?;
+        let request = request(&api_request, self.api.extras.timeout())?;
         let purpose =
             if effect == RequestEffect::Write { OperationPhase::Finish } else { OperationPhase::Begin };
         self.budget.take(purpose).map_err(|delay| self.unsent(delay))?;
@@ -257,10 +257,10 @@ impl ApiClient {
     /// Ends the current session if the API limits their number. Errors do not matter, because it also expires by
     /// itself.
     pub(super) async fn close(&self) {
-        let is_limited = |(session, _): &mut (Session, _)| self.api.logout_request(session).is_some();
+        let is_limited = |(session, _): &mut (Session, _)| self.api.extras.logout_request(session).is_some();
         let current = self.session.lock().unwrap_or_else(PoisonError::into_inner).take_if(is_limited);
         let Some((session, _)) = current else { return };
-        let Some(request) = self.api.logout_request(&session) else { return };
+        let Some(request) = self.api.extras.logout_request(&session) else { return };
         let logout = self.once(request, Some(&session), RequestEffect::Read);
         let _ended = tokio::time::timeout(LOGOUT_TIMEOUT, logout).await;
     }
@@ -268,6 +268,7 @@ impl ApiClient {
     /// The current session. Starts one if there is none or if the API has rejected it; `None` if the API has no
     /// sessions.
     async fn session(&self, rejected: Option<&Session>) -> Result<Option<Session>, Fault> {
+        let Some(login) = &self.api.login else { return Ok(None) };
         let now = (self.clock)();
         let current = || {
             let is_rejected = |session: &Session| {
@@ -279,7 +280,9 @@ impl ApiClient {
             return Ok(Some(session));
         }
         let signing = SigningContext { now, base: self.client.base(), session: None };
-        let Some(LoginRequest { request, base }) = self.api.login_request(&signing) else { return Ok(None) };
+        let Some(LoginRequest { request, base }) = (login.request)(&self.account, &signing) else {
+            return Ok(None);
+        };
         let _guard = self.login_lock.lock().await;
         // Another task may have started a session while this one was waiting for the lock.
         if let Some(session) = current() {
@@ -290,14 +293,12 @@ impl ApiClient {
         let other_client = base.map(|base| Client::new(&self.network, base, ConnectionRoute::default()));
         let client = other_client.as_ref().unwrap_or(&self.client);
         let response = self.exchange(client, request, RequestEffect::Read).await?;
-        if let Some(refusal) = self.api.refusal(&response) {
+        if let Some(refusal) = (self.api.refusal)(&response) {
             return Err(self.refused(&response, refusal, RequestEffect::Read, RequestSubject::Zone));
         }
-        let session = self
-            .api
-            .read_session(&response)
+        let session = (login.read)(&response)
             .map_err(|error| self.invalid_response_fault(&error, RequestEffect::Read))?;
-        if let Some(request) = self.api.second_factor_request(&response, &signing) {
+        if let Some(request) = self.api.extras.second_factor_request(&self.account, &response, &signing) {
             let confirmed = self.once(request, Some(&session), RequestEffect::Read).await?;
             confirmed.map_err(|(response, refusal)| {
                 self.refused(&response, refusal, RequestEffect::Read, RequestSubject::Zone)
@@ -381,7 +382,7 @@ impl ApiClient {
         let now = (self.clock)();
         let mut wait = retry_after(&response.http.headers, UNIX_EPOCH + Duration::from_secs(now));
         if class == FaultClass::RateLimited {
-            wait = wait.or_else(|| self.api.rate_limit_delay(response, now));
+            wait = wait.or_else(|| (self.api.rate_limit_delay)(response, now));
             self.budget.start_cooldown(wait.unwrap_or(Duration::from_secs(60)));
         }
         fault.with_retry_after(wait)

@@ -13,8 +13,8 @@
 //!   the name has an alias, which allows no other records.
 //! - A record keeps its own TTL, even an inherited one, unless the user enforces another.
 
-use super::RestProvider;
-use super::traits::{ApiRecord, RecordWritability};
+use super::records::{ApiRecord, RecordWritability};
+use super::row::RestProvider;
 use crate::info::AttributeKind;
 use crate::{ListedRecord, ProviderZone};
 use dynflare_core::fault::{Fault, FaultClass};

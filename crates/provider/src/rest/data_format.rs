@@ -1,9 +1,9 @@
 //! Converts record data between presentation form and the format of an API.
 //!
-//! Each provider's row declares its format. Adapters therefore receive data as the API expects it, and return
-//! data exactly as the API wrote it.
+//! Each provider's row declares its format. Its functions therefore receive data as the API expects it, and
+//! return data exactly as the API wrote it.
 
-use super::RestProvider;
+use super::row::RestProvider;
 use crate::ProviderZone;
 use dynflare_core::record::{RecordType, presentation_form};
 use std::ops::Range;

@@ -1,10 +1,9 @@
 //! Reads the JSON lists that most APIs return. Each API only specifies where the fields are.
 
+use super::records::{ApiRecord, RecordQuery};
 use super::response::{InvalidResponse, JsonExt};
-use super::text::{is_same_record_type, parse_name, parse_relative_name};
-use super::traits::ApiRecord;
+use super::text::parse_name;
 use crate::ProviderZone;
-use dynflare_core::record::RrSetKey;
 use serde_json::Value;
 
 /// The zones in a list, with identifier and name at these JSON Pointers. Zones with invalid names are
@@ -27,79 +26,125 @@ pub(super) fn zones<'v>(
 pub(super) enum JsonNamePointer {
     /// Relative to the zone.
     Relative(&'static str),
+    /// Relative to the zone. It may be missing for the zone's own name.
+    OptionalRelative(&'static str),
     /// The full name.
     Absolute(&'static str),
 }
 
-/// JSON Pointers to the fields of a record.
+impl JsonNamePointer {
+    fn matches(self, item: &Value, query: &RecordQuery<'_>) -> Result<bool, InvalidResponse> {
+        Ok(match self {
+            Self::Relative(at) => query.has_relative_name(item.text(at)?),
+            Self::OptionalRelative(at) => query.has_relative_name(item.optional_text(at).unwrap_or_default()),
+            Self::Absolute(at) => query.has_name(item.text(at)?),
+        })
+    }
+}
+
+/// JSON Pointers to the fields of an item in a list: a record, or an RRset.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct RecordPointers {
-    pub(super) id: &'static str,
+    /// `None` if items have no identifiers.
+    pub(super) id: Option<&'static str>,
     pub(super) rtype: &'static str,
     pub(super) name: JsonNamePointer,
+    /// The array of records, if the item is an RRset. `value` then starts at each of them.
+    pub(super) records: Option<&'static str>,
     pub(super) value: &'static str,
-    pub(super) ttl: &'static str,
+    /// `None` if items have no TTL.
+    pub(super) ttl: Option<&'static str>,
+    /// Adds what else the JSON of a record shows, such as its line or that it is disabled.
+    pub(super) details: fn(ApiRecord, &Value) -> ApiRecord,
 }
 
 impl RecordPointers {
-    /// The records in a list that have this name and type, each with its complete JSON object.
+    /// The most common fields of a single record.
+    pub(super) const DEFAULT: Self = Self {
+        id: Some("/id"),
+        rtype: "/type",
+        name: JsonNamePointer::Relative("/name"),
+        records: None,
+        value: "/content",
+        ttl: Some("/ttl"),
+        details: |record, _| record,
+    };
+
+    /// The records in a list that have the requested name and type, each with its complete JSON.
     pub(super) fn read_records<'v>(
         &self,
         list: impl IntoIterator<Item = &'v Value>,
-        zone: &ProviderZone,
-        key: &RrSetKey,
+        query: &RecordQuery<'_>,
     ) -> Result<Vec<ApiRecord>, InvalidResponse> {
-        let mut items = Vec::new();
-        for record in list {
-            if !is_same_record_type(record.text(self.rtype)?, key) {
+        let mut found = Vec::new();
+        for item in list {
+            if !query.has_type(item.text(self.rtype)?) || !self.name.matches(item, query)? {
                 continue;
             }
-            let name = match self.name {
-                JsonNamePointer::Relative(at) => parse_relative_name(record.text(at)?, zone),
-                JsonNamePointer::Absolute(at) => parse_name(record.text(at)?),
-            };
-            if name.as_ref() == Some(&key.name) {
-                items.push(ApiRecord {
-                    id: record.id(self.id)?,
-                    value: record.text(self.value)?.to_owned(),
-                    ttl: record.ttl(self.ttl),
-                    json: record.clone(),
-                    ..ApiRecord::default()
-                });
+            let id = self.id.map(|at| item.id(at)).transpose()?.unwrap_or_default();
+            let ttl = self.ttl.and_then(|at| item.ttl(at));
+            let records = self.records.map_or(Ok(std::slice::from_ref(item)), |at| item.items(at))?;
+            for json in records {
+                let (id, value) = (id.clone(), json.text(self.value)?.to_owned());
+                let record = ApiRecord { id, value, ttl, json: json.clone(), ..ApiRecord::default() };
+                found.push((self.details)(record, json));
             }
         }
-        Ok(items)
+        Ok(found)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::ProviderAccount;
     use dynflare_core::name::DomainName;
-    use dynflare_core::record::RecordType;
+    use dynflare_core::record::{RecordType, RrSetKey};
     use serde_json::json;
 
     fn name(text: &str) -> DomainName {
         DomainName::parse(text).expect("a name")
     }
 
-    #[test]
-    fn returns_only_matching_records_and_reports_missing_fields() {
-        let layout = RecordPointers {
-            id: "/id",
-            rtype: "/type",
-            name: JsonNamePointer::Relative("/name"),
-            value: "/value",
-            ttl: "/ttl",
-        };
+    /// The A records of `www.example.org` in a list.
+    fn read(pointers: RecordPointers, list: &[Value]) -> Result<Vec<ApiRecord>, InvalidResponse> {
+        let account = ProviderAccount { provider: super::super::ROWS[0].info, base: None, fields: [].into() };
         let zone = ProviderZone { name: name("example.org"), id: "1".to_owned() };
         let key = RrSetKey { name: name("www.example.org"), rtype: RecordType::A };
+        pointers.read_records(list, &RecordQuery { account: &account, zone: &zone, key: &key, page: None })
+    }
+
+    #[test]
+    fn records_of_an_rrset_have_its_identifier_and_ttl_and_their_own_details() {
+        let layout = RecordPointers {
+            records: Some("/records"),
+            details: |record, json| record.disabled_if(json["disabled"] == true),
+            ..RecordPointers::DEFAULT
+        };
+        let records =
+            [json!({ "content": "192.0.2.1" }), json!({ "content": "192.0.2.2", "disabled": true })];
+        let list = [json!({ "id": 1, "type": "A", "name": "www", "ttl": 60, "records": records })];
+        let record = |value: &str, json: &Value| ApiRecord {
+            id: "1".to_owned(),
+            value: value.to_owned(),
+            ttl: Some(60),
+            json: json.clone(),
+            ..ApiRecord::default()
+        };
+        let expected =
+            vec![record("192.0.2.1", &records[0]), record("192.0.2.2", &records[1]).disabled_if(true)];
+        assert_eq!(read(layout, &list), Ok(expected));
+    }
+
+    #[test]
+    fn returns_only_matching_records_and_reports_missing_fields() {
+        let layout = RecordPointers { value: "/value", ..RecordPointers::DEFAULT };
         let list = [
             json!({ "id": 1, "type": "A", "name": "www", "value": "192.0.2.1", "ttl": 60 }),
             json!({ "id": 2, "type": "AAAA", "name": "www", "value": "2001:db8::1" }),
             json!({ "id": 3, "type": "a", "name": "", "value": "192.0.2.3" }),
         ];
-        let items = layout.read_records(&list, &zone, &key).expect("all fields exist");
+        let items = read(layout, &list).expect("all fields exist");
         let expected = ApiRecord {
             id: "1".to_owned(),
             value: "192.0.2.1".to_owned(),
@@ -109,12 +154,9 @@ mod tests {
         };
         assert_eq!(items, [expected]);
         let absolute = RecordPointers { name: JsonNamePointer::Absolute("/name"), ..layout };
-        assert_eq!(absolute.read_records(&list, &zone, &key), Ok(Vec::new()));
+        assert_eq!(read(absolute, &list), Ok(Vec::new()));
         let lacking = [json!({ "id": 1, "type": "A", "name": "www" })];
-        assert_eq!(
-            layout.read_records(&lacking, &zone, &key),
-            Err(InvalidResponse("there is no text at `/value`".to_owned()))
-        );
+        assert_eq!(read(layout, &lacking), Err(InvalidResponse("there is no text at `/value`".to_owned())));
     }
 
     #[test]

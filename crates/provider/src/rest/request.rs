@@ -39,6 +39,12 @@ impl ApiRequest {
         Self::new(Method::POST, path).body(RequestBody::Json(body))
     }
 
+    /// A POST request with a form.
+    pub(super) fn post_form(path: impl Into<String>, fields: &[(&str, &str)]) -> Self {
+        let fields = fields.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned()));
+        Self::new(Method::POST, path).body(RequestBody::Form(fields.collect()))
+    }
+
     pub(super) fn put(path: impl Into<String>, body: Value) -> Self {
         Self::new(Method::PUT, path).body(RequestBody::Json(body))
     }
@@ -62,6 +68,22 @@ impl ApiRequest {
     pub(super) fn query(mut self, key: &str, value: impl ToString) -> Self {
         self.query.push((key.to_owned(), value.to_string()));
         self
+    }
+
+    /// Adds a query parameter if it has a value.
+    #[must_use]
+    pub(super) fn optional_query(self, key: &str, value: Option<&str>) -> Self {
+        match value {
+            Some(value) => self.query(key, value),
+            None => self,
+        }
+    }
+
+    /// Adds a field, if the body is a form.
+    pub(super) fn form_field(&mut self, key: &str, value: &str) {
+        if let RequestBody::Form(fields) = &mut self.body {
+            fields.push((key.to_owned(), value.to_owned()));
+        }
     }
 
     /// Adds a header. An invalid value is an error when the request is sent.
@@ -104,6 +126,14 @@ impl ApiRequest {
             RequestBody::Text(media, text) => Some((media, text.clone().into_bytes())),
         }
     }
+}
+
+/// Copies members of a current record to the body of a request, unless they are missing or `null`.
+pub(super) fn with_members(mut body: Value, current: &Value, members: &[&str]) -> Value {
+    for member in members.iter().filter(|member| !current[member].is_null()) {
+        body[member] = current[member].clone();
+    }
+    body
 }
 
 fn form(pairs: &[(String, String)]) -> String {

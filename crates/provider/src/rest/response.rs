@@ -88,6 +88,12 @@ impl ApiResponse {
         query_parameter(url, key)
     }
 
+    /// The number of the next page, from JSON Pointers to the numbers of this page and of the last one.
+    pub(super) fn next_page_number(&self, current: &str, last: &str) -> Option<String> {
+        let (current, last) = (self.json.number(current)?, self.json.number(last)?);
+        (current < last).then(|| (current + 1).to_string())
+    }
+
     /// The items of an array; see [`JsonExt::items`].
     pub(super) fn items(&self, at: &str) -> Result<&[Value], InvalidResponse> {
         self.json.items(at)
@@ -114,6 +120,8 @@ pub(super) trait JsonExt {
     fn id(&self, at: &str) -> Result<String, InvalidResponse>;
     /// An integer, which may be written as a string.
     fn number(&self, at: &str) -> Option<u64>;
+    /// A boolean, if there is one.
+    fn flag(&self, at: &str) -> Option<bool>;
     /// A time to live in seconds.
     fn ttl(&self, at: &str) -> Option<u32> {
         self.number(at).and_then(|ttl| u32::try_from(ttl).ok())
@@ -140,6 +148,10 @@ impl JsonExt for Value {
             Some(Value::Number(number)) => Ok(number.to_string()),
             _ => Err(InvalidResponse(format!("there is no identifier at `{at}`"))),
         }
+    }
+
+    fn flag(&self, at: &str) -> Option<bool> {
+        self.pointer(at)?.as_bool()
     }
 
     fn number(&self, at: &str) -> Option<u64> {

@@ -2,7 +2,6 @@
 
 use crate::ProviderZone;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::RrSetKey;
 pub(super) use dynflare_net::encoding::{hex, percent as percent_encode};
 
 /// Base64 (RFC 4648 §4), padded.
@@ -60,11 +59,6 @@ pub(super) fn character_strings(text: &str) -> Vec<String> {
         strings.last_mut().expect("invariant: there is at least one").push(character);
     }
     strings
-}
-
-/// Whether an API's name for a record type matches this type.
-pub(super) fn is_same_record_type(word: &str, key: &RrSetKey) -> bool {
-    word.eq_ignore_ascii_case(key.rtype.as_str())
 }
 
 #[cfg(test)]

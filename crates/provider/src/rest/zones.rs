@@ -1,8 +1,8 @@
 //! Finds the zone of a name: by its name, with a request, or in the list of all zones.
 
 use super::api_client::{ApiClient, NotFoundPolicy, RequestSubject};
+use super::lists::{ZoneList, ZoneListQuery, ZoneSearch};
 use super::response::{ApiResponse, ListPage};
-use super::traits::{RestApi, ZoneSearchMethod};
 use crate::ProviderZone;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
@@ -33,13 +33,12 @@ impl RestZoneCache {
     pub(super) async fn locate(
         &self,
         client: &ApiClient,
-        api: &dyn RestApi,
         zone: Option<&DomainName>,
         name: &DomainName,
     ) -> Result<ProviderZone, Fault> {
         match zone {
-            Some(zone) => self.exact(client, api, zone).await,
-            None => self.longest(client, api, name).await,
+            Some(zone) => self.exact(client, zone).await,
+            None => self.longest(client, name).await,
         }
     }
 
@@ -47,37 +46,35 @@ impl RestZoneCache {
     pub(super) fn list_zones<'z>(
         &'z self,
         client: &'z ApiClient,
-        api: &'z dyn RestApi,
     ) -> Option<BoxFuture<'z, Result<Vec<ProviderZone>, Fault>>> {
-        api.zones_request(None)?;
+        client.row.zones.as_ref()?;
         Some(Box::pin(async move {
             let _guard = self.listing.lock().await;
-            let seen = list(client, api).await?;
+            let seen = list(client).await?;
             *self.lock() = KnownZones { zones: seen.clone(), is_complete: true };
             Ok(seen)
         }))
     }
 
-    /// Clears the cache, because a zone may have been deleted and created again with another identifier.
-    pub(super) fn forget(&self) {
-        *self.lock() = KnownZones::default();
+    /// Clears the cache if the fault may mean that a zone was deleted and created again with another identifier.
+    pub(super) fn forget_after(&self, fault: &Fault) {
+        if matches!(fault.class, FaultClass::NoSuchZone | FaultClass::Denied) {
+            *self.lock() = KnownZones::default();
+        }
     }
 
-    async fn exact(
-        &self,
-        client: &ApiClient,
-        api: &dyn RestApi,
-        name: &DomainName,
-    ) -> Result<ProviderZone, Fault> {
-        let mut has_parent = false;
-        let request = match api.zone_search(name) {
-            ZoneSearchMethod::ByName => return Ok(ProviderZone { name: name.clone(), id: name.to_string() }),
-            ZoneSearchMethod::ByRequest(request) => Some(*request),
-            ZoneSearchMethod::ByParentRequest(request) => {
-                has_parent = true;
-                Some(*request)
+    async fn exact(&self, client: &ApiClient, name: &DomainName) -> Result<ProviderZone, Fault> {
+        let named = || ProviderZone { name: name.clone(), id: name.to_string() };
+        let Some(zones) = &client.row.zones else { return Ok(named()) };
+        let first_page = ZoneListQuery { account: &client.account, page: None };
+        let request = match zones.search {
+            ZoneSearch::ByName => return Ok(named()),
+            ZoneSearch::List => None,
+            ZoneSearch::ByAsciiRequest(_) if name.as_str().contains("xn--") => None,
+            ZoneSearch::ByRequest(request) | ZoneSearch::ByAsciiRequest(request) => {
+                Some(request(&client.account, name))
             }
-            ZoneSearchMethod::List => None,
+            ZoneSearch::ByParent => Some((zones.request)(&first_page)),
         };
         let _guard = self.listing.lock().await;
         if let Some(zone) = self.lock().zones.iter().find(|zone| zone.name == *name).cloned() {
@@ -86,30 +83,26 @@ impl RestZoneCache {
         let seen = match request {
             Some(request) => {
                 let response = client.send(request, RequestEffect::Read, RequestSubject::Zone).await?;
-                read(client, api, &response, None)?.items
+                read(client, zones, &response, None)?.items
             }
-            None => list(client, api).await?,
+            None => list(client).await?,
         };
-        if has_parent && (seen.is_empty() || longest(&seen, name).is_some()) {
+        if matches!(zones.search, ZoneSearch::ByParent) && (seen.is_empty() || longest(&seen, name).is_some())
+        {
             self.learn(&seen);
-            return Ok(ProviderZone { name: name.clone(), id: name.to_string() });
+            return Ok(named());
         }
         let found = seen.iter().find(|zone| zone.name == *name).cloned();
         self.learn(&seen);
         found.ok_or_else(|| unseen(client, name, &seen))
     }
 
-    async fn longest(
-        &self,
-        client: &ApiClient,
-        api: &dyn RestApi,
-        name: &DomainName,
-    ) -> Result<ProviderZone, Fault> {
+    async fn longest(&self, client: &ApiClient, name: &DomainName) -> Result<ProviderZone, Fault> {
         let _guard = self.listing.lock().await;
         if let Some(zone) = self.longest_known(name) {
             return Ok(zone);
         }
-        let seen = list(client, api).await?;
+        let seen = list(client).await?;
         *self.lock() = KnownZones { zones: seen.clone(), is_complete: true };
         longest(&seen, name).ok_or_else(|| unseen(client, name, &seen))
     }
@@ -130,27 +123,26 @@ impl RestZoneCache {
     }
 }
 
-async fn list(client: &ApiClient, api: &dyn RestApi) -> Result<Vec<ProviderZone>, Fault> {
-    let Some(first) = api.zones_request(None) else {
+async fn list(client: &ApiClient) -> Result<Vec<ProviderZone>, Fault> {
+    let Some(zones) = &client.row.zones else {
         let description = format!("{} cannot list zones", client.info.name);
         return Err(Fault::new(FaultClass::Invalid, description)
             .with_hint("set the zone in the record instead of `auto`"));
     };
-    let request = |page: Option<&str>| {
-        page.and_then(|page| api.zones_request(Some(page))).unwrap_or_else(|| first.clone())
-    };
+    let request = |page: Option<&str>| (zones.request)(&ZoneListQuery { account: &client.account, page });
     client
-        .fetch_all_pages(NotFoundPolicy::Error, request, |response, page| read(client, api, response, page))
+        .fetch_all_pages(NotFoundPolicy::Error, request, |response, page| read(client, zones, response, page))
         .await
 }
 
 fn read(
     client: &ApiClient,
-    api: &dyn RestApi,
+    zones: &ZoneList,
     response: &ApiResponse,
     page: Option<&str>,
 ) -> Result<ListPage<ProviderZone>, Fault> {
-    api.read_zones(response, page).map_err(|error| client.invalid_response_fault(&error, RequestEffect::Read))
+    let zones = zones.read.read(&ZoneListQuery { account: &client.account, page }, response);
+    zones.map_err(|error| client.invalid_response_fault(&error, RequestEffect::Read))
 }
 
 fn longest(zones: &[ProviderZone], name: &DomainName) -> Option<ProviderZone> {

@@ -5,54 +5,51 @@
 //! contains the serial number that was read together with them, so that the server rejects it if the zone has
 //! changed in the meantime. A failure has HTTP status 200, and the field `status` reports it.
 
-use crate::info::{
-    ADDRESSES_AND_TEXT, AccountField, AdapterKind, AttributeKind, ProviderCapabilities, ProviderInfo,
-    ProviderTestEvidence,
-};
-use crate::rest::request::{ApiRequest, RequestBody};
-use crate::rest::response::{ApiResponse, InvalidResponse, JsonExt, ListPage};
-use crate::rest::text::{
-    character_strings, is_same_record_type, parse_name, parse_relative_name, server_base_url,
-};
-use crate::rest::traits::{
-    ApiRecord, ApiRefusal, NewRrSet, RestApi, SigningContext, WholeZoneApi, ZoneEntry, ZoneSearchMethod,
-};
-use crate::rest::{AnyRestApi, HostNameFormat, RestProvider, TextFormat};
-use crate::{ProviderAccount, ProviderZone};
+use crate::rest::prelude::*;
 use domain::utils::base64;
-use dynflare_core::fault::FaultClass;
-use dynflare_core::name::DomainName;
-use dynflare_core::record::RrSetKey;
-use dynflare_net::http::Method;
-use serde_json::{Value, json};
+
+const INFO: ProviderInfo = ProviderInfo {
+    id: "cpanel",
+    name: "cPanel",
+    types: ADDRESSES_AND_TEXT,
+    min_ttl: 60,
+    docs: "https://api.docs.cpanel.net/openapi/cpanel/operation/dns-mass_edit_zone/",
+    fields: &[
+        AccountField::secret("token", "an API token, created under Security, Manage API Tokens")
+            .also_from_env(&["CPANEL_TOKEN"]),
+        AccountField::plain("server", "the URL of cPanel, such as https://192.0.2.1:2083")
+            .also_from_env(&["CPANEL_BASE_URL"]),
+        AccountField::plain("username", "the cPanel user name").also_from_env(&["CPANEL_USERNAME"]),
+    ],
+    evidence: ProviderTestEvidence::Documentation,
+    ..ProviderInfo::DEFAULT
+};
 
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
-    info: &ProviderInfo {
-        id: "cpanel",
-        name: "cPanel",
-        adapter: AdapterKind::RrSet,
-        types: ADDRESSES_AND_TEXT,
-        attributes: &[AttributeKind::Ttl],
-        min_ttl: 60,
-        capabilities: ProviderCapabilities::ALL,
-        docs: "https://api.docs.cpanel.net/openapi/cpanel/operation/dns-mass_edit_zone/",
-        fields: &[
-            AccountField::secret("token", "an API token, created under Security, Manage API Tokens")
-                .also_from_env(&["CPANEL_TOKEN"]),
-            AccountField::plain("server", "the URL of cPanel, such as https://192.0.2.1:2083")
-                .also_from_env(&["CPANEL_BASE_URL"]),
-            AccountField::plain("username", "the cPanel user name").also_from_env(&["CPANEL_USERNAME"]),
-        ],
-        env: &[],
-        evidence: ProviderTestEvidence::Documentation,
-    },
+    info: &INFO,
     base: "https://localhost:2083/execute",
     host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
-    open: |account| AnyRestApi::whole_zones(CPanel(account)),
+    api: RestApi {
+        base_url: |account| Some(server_base_url(account.find_value("server")?, "/execute")),
+        auth: ApiAuth::Custom(|account, request, _| {
+            let (user, token) = (account.value("username"), account.value("token"));
+            request.header("authorization", format!("cpanel {user}:{token}"));
+        }),
+        refusal,
+        ..RestApi::DEFAULT
+    },
+    zones: Some(ZoneList {
+        search: ZoneSearch::ByName,
+        request: |_| ApiRequest::get("/DomainInfo/list_domains"),
+        read: ZoneListReader::Custom(read_zones),
+    }),
+    records: RecordList {
+        request: |query| ApiRequest::get("/DNS/parse_zone").query("zone", &query.zone.id),
+        read: RecordListReader::WholeZone(read_zone_entries),
+    },
+    writes: ApiWrites::WholeZone(write_request),
 };
-
-struct CPanel(ProviderAccount);
 
 /// Decodes base64.
 fn decoded(text: &str) -> Result<String, InvalidResponse> {
@@ -66,113 +63,71 @@ fn name_of(text: &str, zone: &ProviderZone) -> Option<DomainName> {
     if text.ends_with('.') { parse_name(text) } else { parse_relative_name(text, zone) }
 }
 
-impl RestApi for CPanel {
-    fn base_url(&self) -> Option<String> {
-        Some(server_base_url(self.0.find_value("server")?, "/execute"))
+fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
+    if let Some(refusal) = ApiRefusal::from_status(response) {
+        return Some(refusal);
     }
-
-    fn authorize(&self, request: &mut ApiRequest, _signing: &SigningContext<'_>) {
-        let (user, token) = (self.0.value("username"), self.0.value("token"));
-        request.header("authorization", format!("cpanel {user}:{token}"));
-    }
-
-    fn refusal(&self, response: &ApiResponse) -> Option<ApiRefusal> {
-        if let Some(refusal) = ApiRefusal::from_status(response) {
-            return Some(refusal);
-        }
-        let output = response.json.optional_text("/errors/0").unwrap_or_default();
-        match response.json.number("/status") {
-            Some(1) => None,
-            Some(_) if output.contains("do not control") => {
-                Some(ApiRefusal::new(FaultClass::NoSuchZone, output))
-            }
-            // Another program has changed the zone since it was read. Nothing was written.
-            Some(_) if output.contains("serial number") => {
-                Some(ApiRefusal::new(FaultClass::Unconfirmed, output))
-            }
-            Some(_) => Some(ApiRefusal::new(FaultClass::Invalid, output)),
-            None => Some(ApiRefusal::new(FaultClass::Unexpected, output)),
-        }
-    }
-
-    fn zone_search(&self, _name: &DomainName) -> ZoneSearchMethod {
-        ZoneSearchMethod::ByName
-    }
-
-    fn zones_request(&self, _page: Option<&str>) -> Option<ApiRequest> {
-        Some(ApiRequest::get("/DomainInfo/list_domains"))
-    }
-
-    fn read_zones(
-        &self,
-        response: &ApiResponse,
-        _page: Option<&str>,
-    ) -> Result<ListPage<ProviderZone>, InvalidResponse> {
-        let main = response.json.optional_text("/data/main_domain").map(str::to_owned);
-        let mut names: Vec<String> = main.into_iter().collect();
-        for list in ["/data/addon_domains", "/data/parked_domains"] {
-            for name in response.json.pointer(list).and_then(Value::as_array).into_iter().flatten() {
-                names.push(name.text("")?.to_owned());
-            }
-        }
-        let zones = names.into_iter().filter_map(|id| parse_name(&id).map(|name| ProviderZone { name, id }));
-        Ok(ListPage::last(zones.collect()))
+    let output = response.json.optional_text("/errors/0").unwrap_or_default();
+    match response.json.number("/status") {
+        Some(1) => None,
+        Some(_) if output.contains("do not control") => Some(ApiRefusal::new(FaultClass::NoSuchZone, output)),
+        // Another program has changed the zone since it was read. Nothing was written.
+        Some(_) if output.contains("serial number") => Some(ApiRefusal::new(FaultClass::Unconfirmed, output)),
+        Some(_) => Some(ApiRefusal::new(FaultClass::Invalid, output)),
+        None => Some(ApiRefusal::new(FaultClass::Unexpected, output)),
     }
 }
 
-impl WholeZoneApi for CPanel {
-    fn zone_request(&self, zone: &ProviderZone, _key: &RrSetKey, _page: Option<&str>) -> ApiRequest {
-        ApiRequest::get("/DNS/parse_zone").query("zone", &zone.id)
+fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+    let main = response.json.optional_text("/data/main_domain").map(str::to_owned);
+    let mut names: Vec<String> = main.into_iter().collect();
+    for list in ["/data/addon_domains", "/data/parked_domains"] {
+        for name in response.json.pointer(list).and_then(Value::as_array).into_iter().flatten() {
+            names.push(name.text("")?.to_owned());
+        }
     }
+    let zones = names.into_iter().filter_map(|id| parse_name(&id).map(|name| ProviderZone { name, id }));
+    Ok(ListPage::last(zones.collect()))
+}
 
-    fn read_zone_entries(
-        &self,
-        zone: &ProviderZone,
-        key: &RrSetKey,
-        response: &ApiResponse,
-        _page: Option<&str>,
-    ) -> Result<ListPage<ZoneEntry>, InvalidResponse> {
-        let mut entries = Vec::new();
-        for line in response.items("/data")? {
-            if line.optional_text("/type") != Some("record") {
-                continue;
-            }
-            let data: Vec<String> = line
-                .items("/data_b64")?
-                .iter()
-                .map(|part| decoded(part.text("")?))
-                .collect::<Result<_, _>>()?;
-            let rtype = line.text("/record_type")?;
-            if rtype == "SOA" {
-                let serial = data
-                    .get(2)
-                    .ok_or_else(|| InvalidResponse("the SOA record has no serial number".to_owned()))?;
-                entries.push(ZoneEntry::Other(serial.as_str().into()));
-            }
-            if is_same_record_type(rtype, key)
-                && name_of(&decoded(line.text("/dname_b64")?)?, zone).as_ref() == Some(&key.name)
-            {
-                let value = data.concat();
-                let (ttl, json) = (line.ttl("/ttl"), line["line_index"].clone());
-                entries.push(ZoneEntry::Record(ApiRecord { value, ttl, json, ..ApiRecord::default() }));
-            }
+fn read_zone_entries(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ZoneEntry> {
+    let mut entries = Vec::new();
+    for line in response.items("/data")? {
+        if line.optional_text("/type") != Some("record") {
+            continue;
         }
-        Ok(ListPage::last(entries))
+        let data: Vec<String> =
+            line.items("/data_b64")?.iter().map(|part| decoded(part.text("")?)).collect::<Result<_, _>>()?;
+        let rtype = line.text("/record_type")?;
+        if rtype == "SOA" {
+            let serial = data
+                .get(2)
+                .ok_or_else(|| InvalidResponse("the SOA record has no serial number".to_owned()))?;
+            entries.push(ZoneEntry::Other(serial.as_str().into()));
+        }
+        if query.has_type(rtype)
+            && name_of(&decoded(line.text("/dname_b64")?)?, query.zone).as_ref() == Some(&query.key.name)
+        {
+            let value = data.concat();
+            let (ttl, json) = (line.ttl("/ttl"), line["line_index"].clone());
+            entries.push(ZoneEntry::Record(ApiRecord { value, ttl, json, ..ApiRecord::default() }));
+        }
     }
+    Ok(ListPage::last(entries))
+}
 
-    fn write_request(&self, zone: &ProviderZone, set: &NewRrSet<'_>, rest: &[Value]) -> ApiRequest {
-        let serial = rest.first().and_then(Value::as_str).unwrap_or_default();
-        let mut pairs = vec![("zone".to_owned(), zone.id.clone()), ("serial".to_owned(), serial.to_owned())];
-        for member in set.added() {
-            let line = json!({
-                "dname": format!("{}.", set.key.name), "ttl": set.ttl, "record_type": set.rtype(),
-                "data": character_strings(&member.value),
-            });
-            pairs.push(("add".to_owned(), line.to_string()));
-        }
-        for item in set.removed() {
-            pairs.push(("remove".to_owned(), item.json.to_string()));
-        }
-        ApiRequest::new(Method::POST, "/DNS/mass_edit_zone").body(RequestBody::Form(pairs))
+fn write_request(set: &NewRrSet<'_>, rest: &[Value]) -> ApiRequest {
+    let serial = rest.first().and_then(Value::as_str).unwrap_or_default();
+    let mut pairs = vec![("zone".to_owned(), set.zone.id.clone()), ("serial".to_owned(), serial.to_owned())];
+    for member in set.added() {
+        let line = json!({
+            "dname": format!("{}.", set.key.name), "ttl": set.ttl, "record_type": set.rtype(),
+            "data": character_strings(&member.value),
+        });
+        pairs.push(("add".to_owned(), line.to_string()));
     }
+    for item in set.removed() {
+        pairs.push(("remove".to_owned(), item.json.to_string()));
+    }
+    ApiRequest::new(Method::POST, "/DNS/mass_edit_zone").body(RequestBody::Form(pairs))
 }

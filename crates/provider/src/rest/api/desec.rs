@@ -5,126 +5,89 @@
 //! with a filter on the list: the path of an RRset at the zone apex is special, and with the list, a missing
 //! RRset differs from a missing zone.
 
-use crate::info::{
-    ALL_TYPES, AccountField, AdapterKind, AttributeKind, ProviderCapabilities, ProviderInfo,
-    ProviderTestEvidence,
+use crate::rest::prelude::*;
+
+const INFO: ProviderInfo = ProviderInfo {
+    id: "desec",
+    name: "deSEC",
+    types: ALL_TYPES,
+    min_ttl: 3600,
+    docs: "https://desec.readthedocs.io/en/latest/dns/rrsets.html",
+    fields: &[AccountField::secret("token", "an API token, created under Token Management")],
+    evidence: ProviderTestEvidence::Recorded("2025"),
+    ..ProviderInfo::DEFAULT
 };
-use crate::rest::json_list;
-use crate::rest::request::ApiRequest;
-use crate::rest::response::{ApiResponse, InvalidResponse, JsonExt, ListPage};
-use crate::rest::text::{is_same_record_type, parse_relative_name, percent_encode, relative_name};
-use crate::rest::traits::{ApiRecord, NewRrSet, RestApi, RrSetApi, SigningContext, ZoneSearchMethod};
-use crate::rest::{AnyRestApi, HostNameFormat, RestProvider, TextFormat};
-use crate::{ProviderAccount, ProviderZone};
-use dynflare_core::name::DomainName;
-use dynflare_core::record::RrSetKey;
-use serde_json::json;
 
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
-    info: &ProviderInfo {
-        id: "desec",
-        name: "deSEC",
-        adapter: AdapterKind::RrSet,
-        types: ALL_TYPES,
-        attributes: &[AttributeKind::Ttl],
-        min_ttl: 3600,
-        capabilities: ProviderCapabilities::ALL,
-        docs: "https://desec.readthedocs.io/en/latest/dns/rrsets.html",
-        fields: &[AccountField::secret("token", "an API token, created under Token Management")],
-        env: &[],
-        evidence: ProviderTestEvidence::Recorded("2025"),
-    },
+    info: &INFO,
     base: "https://desec.io/api/v1",
     host_names: HostNameFormat::TrailingDot,
     texts: TextFormat::Quoted,
-    open: |account| AnyRestApi::rrsets(Desec(account)),
+    api: RestApi {
+        auth: ApiAuth::Custom(|account, request, _| {
+            request.header("authorization", format!("Token {}", account.value("token")));
+        }),
+        nearest_ttl: |ttl| ttl.min(MAX_TTL),
+        extras: &Extras,
+        ..RestApi::DEFAULT
+    },
+    zones: Some(ZoneList {
+        search: ZoneSearch::ByName,
+        request: |query| ApiRequest::get("/domains/").query("cursor", query.page.unwrap_or_default()),
+        read: ZoneListReader::Json {
+            list: "",
+            id: "/name",
+            name: "/name",
+            next: NextPage::InResponse(|response| response.next_page_parameter("cursor")),
+        },
+    }),
+    records: RecordList {
+        request: |query| {
+            ApiRequest::get(format!("/domains/{}/rrsets/", query.zone.id))
+                .query("subname", query.relative_name(""))
+                .query("type", query.key.rtype)
+        },
+        read: RecordListReader::Json { list: "", item: RRSET, next: NextPage::None },
+    },
+    writes: ApiWrites::RrSets {
+        replace: replace_request,
+        delete: |set| ApiRequest::patch(path(set.zone, set.key), json!({ "records": [] })),
+    },
 };
 
 /// The maximum TTL in seconds.
 const MAX_TTL: u32 = 86_400;
 
-struct Desec(ProviderAccount);
+const RRSET: RecordPointers = RecordPointers {
+    id: None,
+    name: JsonNamePointer::Relative("/subname"),
+    records: Some("/records"),
+    value: "",
+    ..RecordPointers::DEFAULT
+};
 
 fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
     let name = percent_encode(relative_name(&key.name, zone, "@"));
     format!("/domains/{}/rrsets/{name}/{}/", zone.id, key.rtype)
 }
 
-impl RestApi for Desec {
-    fn authorize(&self, request: &mut ApiRequest, _signing: &SigningContext<'_>) {
-        request.header("authorization", format!("Token {}", self.0.value("token")));
+fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
+    if set.current.is_empty() {
+        let name = set.relative_name("");
+        let body = json!({ "subname": name, "type": set.rtype(), "ttl": set.ttl, "records": set.values() });
+        return ApiRequest::post(format!("/domains/{}/rrsets/", set.zone.id), body);
     }
-
-    fn zone_search(&self, _name: &DomainName) -> ZoneSearchMethod {
-        ZoneSearchMethod::ByName
+    let mut body = json!({ "records": set.values() });
+    if set.changes_ttl() {
+        body["ttl"] = json!(set.ttl);
     }
-
-    fn zones_request(&self, page: Option<&str>) -> Option<ApiRequest> {
-        Some(ApiRequest::get("/domains/").query("cursor", page.unwrap_or_default()))
-    }
-
-    fn read_zones(
-        &self,
-        response: &ApiResponse,
-        _page: Option<&str>,
-    ) -> Result<ListPage<ProviderZone>, InvalidResponse> {
-        let zones = json_list::zones(response.items("")?, "/name", "/name")?;
-        Ok(ListPage { items: zones, next: response.next_page_parameter("cursor") })
-    }
-
-    fn nearest_ttl(&self, ttl: u32) -> u32 {
-        ttl.min(MAX_TTL)
-    }
-
-    fn min_ttl_request(&self, zone: &ProviderZone) -> Option<(ApiRequest, &'static str)> {
-        Some((ApiRequest::get(format!("/domains/{}/", zone.id)), "/minimum_ttl"))
-    }
+    ApiRequest::patch(path(set.zone, set.key), body)
 }
 
-impl RrSetApi for Desec {
-    fn get_rrset_request(&self, zone: &ProviderZone, key: &RrSetKey, _page: Option<&str>) -> ApiRequest {
-        ApiRequest::get(format!("/domains/{}/rrsets/", zone.id))
-            .query("subname", relative_name(&key.name, zone, ""))
-            .query("type", key.rtype)
-    }
+struct Extras;
 
-    fn read_records(
-        &self,
-        zone: &ProviderZone,
-        key: &RrSetKey,
-        response: &ApiResponse,
-        _page: Option<&str>,
-    ) -> Result<ListPage<ApiRecord>, InvalidResponse> {
-        let mut items = Vec::new();
-        for set in response.items("")? {
-            if !is_same_record_type(set.text("/type")?, key)
-                || parse_relative_name(set.text("/subname")?, zone).as_ref() != Some(&key.name)
-            {
-                continue;
-            }
-            for value in set.items("/records")? {
-                let value = value.text("")?.to_owned();
-                items.push(ApiRecord { value, ttl: set.ttl("/ttl"), ..ApiRecord::default() });
-            }
-        }
-        Ok(ListPage::last(items))
-    }
-
-    fn replace_request(&self, zone: &ProviderZone, set: &NewRrSet<'_>) -> ApiRequest {
-        if set.current.is_empty() {
-            let name = relative_name(&set.key.name, zone, "");
-            let body =
-                json!({ "subname": name, "type": set.rtype(), "ttl": set.ttl, "records": set.values() });
-            return ApiRequest::post(format!("/domains/{}/rrsets/", zone.id), body);
-        }
-        let mut body = json!({ "records": set.values() });
-        if set.changes_ttl() {
-            body["ttl"] = json!(set.ttl);
-        }
-        ApiRequest::patch(path(zone, set.key), body)
-    }
-
-    fn delete_request(&self, zone: &ProviderZone, set: &NewRrSet<'_>) -> ApiRequest {
-        ApiRequest::patch(path(zone, set.key), json!({ "records": [] }))
+impl ApiExtras for Extras {
+    fn min_ttl_request(&self, zone: &ProviderZone) -> Option<(ApiRequest, &'static str)> {
+        Some((ApiRequest::get(format!("/domains/{}/", zone.id)), "/minimum_ttl"))
     }
 }

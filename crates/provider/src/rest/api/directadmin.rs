@@ -5,53 +5,61 @@
 //! Names are relative, or absolute with a trailing dot. Records without a TTL have that of the zone. A failure may have HTTP status 200, and the field
 //! `error` reports it. The list of domains is a query string.
 
-use crate::info::{
-    ADDRESSES_AND_TEXT, AccountField, AdapterKind, AttributeKind, ProviderCapabilities, ProviderInfo,
-    ProviderTestEvidence,
+use crate::rest::prelude::*;
+
+const INFO: ProviderInfo = ProviderInfo {
+    id: "directadmin",
+    name: "DirectAdmin",
+    types: ADDRESSES_AND_TEXT,
+    min_ttl: 60,
+    docs: "https://docs.directadmin.com/developer/api/legacy-api.html",
+    fields: &[
+        AccountField::secret(
+            "password",
+            "a login key with access to CMD_API_SHOW_DOMAINS and CMD_API_DNS_CONTROL",
+        ),
+        AccountField::plain("server", "the URL of DirectAdmin, such as https://192.0.2.1:2222")
+            .also_from_env(&["DIRECTADMIN_API_URL"]),
+        AccountField::plain("username", "the name of the user who owns the domains"),
+    ],
+    evidence: ProviderTestEvidence::Recorded("2019"),
+    ..ProviderInfo::DEFAULT
 };
-use crate::rest::request::{ApiRequest, RequestBody};
-use crate::rest::response::{ApiResponse, InvalidResponse, JsonExt, ListPage};
-use crate::rest::text::{is_same_record_type, parse_name, parse_relative_name, server_base_url};
-use crate::rest::traits::{
-    ApiRecord, ApiRefusal, NewRecord, RecordApi, RestApi, SigningContext, ZoneSearchMethod,
-};
-use crate::rest::{AnyRestApi, HostNameFormat, RestProvider, TextFormat};
-use crate::{ProviderAccount, ProviderZone};
-use dynflare_core::fault::FaultClass;
-use dynflare_core::name::DomainName;
-use dynflare_core::record::RrSetKey;
-use dynflare_net::http::Method;
-use serde_json::Value;
 
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
-    info: &ProviderInfo {
-        id: "directadmin",
-        name: "DirectAdmin",
-        adapter: AdapterKind::RrSet,
-        types: ADDRESSES_AND_TEXT,
-        attributes: &[AttributeKind::Ttl],
-        min_ttl: 60,
-        capabilities: ProviderCapabilities::ALL,
-        docs: "https://docs.directadmin.com/developer/api/legacy-api.html",
-        fields: &[
-            AccountField::secret(
-                "password",
-                "a login key with access to CMD_API_SHOW_DOMAINS and CMD_API_DNS_CONTROL",
-            ),
-            AccountField::plain("server", "the URL of DirectAdmin, such as https://192.0.2.1:2222")
-                .also_from_env(&["DIRECTADMIN_API_URL"]),
-            AccountField::plain("username", "the name of the user who owns the domains"),
-        ],
-        env: &[],
-        evidence: ProviderTestEvidence::Recorded("2019"),
-    },
+    info: &INFO,
     base: "https://localhost:2222",
     host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
-    open: |account| AnyRestApi::records(DirectAdmin(account)),
+    api: RestApi {
+        base_url: |account| Some(server_base_url(account.find_value("server")?, "")),
+        auth: ApiAuth::Basic("username", "password"),
+        refusal,
+        ..RestApi::DEFAULT
+    },
+    zones: Some(ZoneList {
+        search: ZoneSearch::List,
+        request: |_| ApiRequest::get("/CMD_API_SHOW_DOMAINS"),
+        read: ZoneListReader::Custom(read_zones),
+    }),
+    records: RecordList {
+        request: |query| {
+            ApiRequest::get("/CMD_API_DNS_CONTROL").query("json", "yes").query("domain", &query.zone.id)
+        },
+        read: RecordListReader::Custom(read_records),
+    },
+    writes: ApiWrites::Records(RecordWrites {
+        create: |new| control(new.zone, "add", &record(new)),
+        update: |new, item| {
+            let mut form = record(new);
+            form.push(chosen(new.key, item));
+            Some(control(new.zone, "edit", &form))
+        },
+        delete: |query, item| {
+            control(query.zone, "select", &[("delete".to_owned(), "yes".to_owned()), chosen(query.key, item)])
+        },
+    }),
 };
-
-struct DirectAdmin(ProviderAccount);
 
 fn control(zone: &ProviderZone, action: &str, form: &[(String, String)]) -> ApiRequest {
     let own = [("domain", &*zone.id), ("action", action), ("json", "yes")];
@@ -77,102 +85,48 @@ fn record(new: &NewRecord<'_>) -> Vec<(String, String)> {
     form
 }
 
-impl RestApi for DirectAdmin {
-    fn base_url(&self) -> Option<String> {
-        Some(server_base_url(self.0.find_value("server")?, ""))
+fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
+    if let Some(refusal) = ApiRefusal::from_status(response) {
+        return Some(refusal);
     }
-
-    fn authorize(&self, request: &mut ApiRequest, _signing: &SigningContext<'_>) {
-        request.basic(self.0.value("username"), self.0.value("password"));
-    }
-
-    fn refusal(&self, response: &ApiResponse) -> Option<ApiRefusal> {
-        if let Some(refusal) = ApiRefusal::from_status(response) {
-            return Some(refusal);
-        }
-        match response.json.pointer("/error") {
-            None | Some(Value::Null) => None,
-            Some(Value::String(none)) if none.is_empty() || none == "0" => None,
-            Some(error) => {
-                let result =
-                    response.json.optional_text("/result").or(response.json.optional_text("/details"));
-                Some(ApiRefusal::new(FaultClass::Invalid, format!("{error} {}", result.unwrap_or_default())))
-            }
-        }
-    }
-
-    fn zone_search(&self, _name: &DomainName) -> ZoneSearchMethod {
-        ZoneSearchMethod::List
-    }
-
-    fn zones_request(&self, _page: Option<&str>) -> Option<ApiRequest> {
-        Some(ApiRequest::get("/CMD_API_SHOW_DOMAINS"))
-    }
-
-    fn read_zones(
-        &self,
-        response: &ApiResponse,
-        _page: Option<&str>,
-    ) -> Result<ListPage<ProviderZone>, InvalidResponse> {
-        let text = response.text();
-        let all = form_urlencoded::parse(text.trim().as_bytes()).into_owned();
-        let (mut zones, mut others) = (Vec::new(), Vec::new());
-        for (key, id) in all {
-            if key == "list[]" {
-                zones.extend(parse_name(&id).map(|name| ProviderZone { name, id }));
-            } else {
-                others.push(key);
-            }
-        }
-        // If the response is a web page instead of the list, it looks like a key without a value.
-        match others.first() {
-            Some(_) => Err(InvalidResponse("there is no list of domains".to_owned())),
-            None => Ok(ListPage::last(zones)),
+    match response.json.pointer("/error") {
+        None | Some(Value::Null) => None,
+        Some(Value::String(none)) if none.is_empty() || none == "0" => None,
+        Some(error) => {
+            let result = response.json.optional_text("/result").or(response.json.optional_text("/details"));
+            Some(ApiRefusal::new(FaultClass::Invalid, format!("{error} {}", result.unwrap_or_default())))
         }
     }
 }
 
-impl RecordApi for DirectAdmin {
-    fn records_request(&self, zone: &ProviderZone, _key: &RrSetKey, _page: Option<&str>) -> ApiRequest {
-        ApiRequest::get("/CMD_API_DNS_CONTROL").query("json", "yes").query("domain", &zone.id)
-    }
-
-    fn read_records(
-        &self,
-        zone: &ProviderZone,
-        key: &RrSetKey,
-        response: &ApiResponse,
-        _page: Option<&str>,
-    ) -> Result<ListPage<ApiRecord>, InvalidResponse> {
-        let mut items = Vec::new();
-        for record in response.items("/records")? {
-            let name = record.text("/name")?;
-            let name = if name.ends_with('.') { parse_name(name) } else { parse_relative_name(name, zone) };
-            if is_same_record_type(record.text("/type")?, key) && name.as_ref() == Some(&key.name) {
-                let value = record.text("/value")?.to_owned();
-                let id = record.text("/combined")?.to_owned();
-                items.push(ApiRecord { id, value, ttl: record.ttl("/ttl"), ..ApiRecord::default() });
-            }
+fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+    let text = response.text();
+    let all = form_urlencoded::parse(text.trim().as_bytes()).into_owned();
+    let (mut zones, mut others) = (Vec::new(), Vec::new());
+    for (key, id) in all {
+        if key == "list[]" {
+            zones.extend(parse_name(&id).map(|name| ProviderZone { name, id }));
+        } else {
+            others.push(key);
         }
-        Ok(ListPage::last(items))
     }
+    // If the response is a web page instead of the list, it looks like a key without a value.
+    match others.first() {
+        Some(_) => Err(InvalidResponse("there is no list of domains".to_owned())),
+        None => Ok(ListPage::last(zones)),
+    }
+}
 
-    fn create_request(&self, zone: &ProviderZone, new: &NewRecord<'_>) -> ApiRequest {
-        control(zone, "add", &record(new))
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+    let mut items = Vec::new();
+    for record in response.items("/records")? {
+        let name = record.text("/name")?;
+        let name = if name.ends_with('.') { parse_name(name) } else { parse_relative_name(name, query.zone) };
+        if query.has_type(record.text("/type")?) && name.as_ref() == Some(&query.key.name) {
+            let value = record.text("/value")?.to_owned();
+            let id = record.text("/combined")?.to_owned();
+            items.push(ApiRecord { id, value, ttl: record.ttl("/ttl"), ..ApiRecord::default() });
+        }
     }
-
-    fn update_request(
-        &self,
-        zone: &ProviderZone,
-        item: &ApiRecord,
-        new: &NewRecord<'_>,
-    ) -> Option<ApiRequest> {
-        let mut form = record(new);
-        form.push(chosen(new.key, item));
-        Some(control(zone, "edit", &form))
-    }
-
-    fn delete_request(&self, zone: &ProviderZone, key: &RrSetKey, item: &ApiRecord) -> ApiRequest {
-        control(zone, "select", &[("delete".to_owned(), "yes".to_owned()), chosen(key, item)])
-    }
+    Ok(ListPage::last(items))
 }

@@ -4,56 +4,63 @@
 //! The credentials include the host of the API. Existing RRsets are updated with PUT, and new ones are
 //! created with POST. Zones are identified by their names.
 
-use crate::info::{
-    ALL_TYPES, AccountField, AdapterKind, AttributeKind, ProviderCapabilities, ProviderInfo,
-    ProviderTestEvidence,
-};
-use crate::rest::json_list;
-use crate::rest::request::ApiRequest;
-use crate::rest::response::{ApiResponse, InvalidResponse, JsonExt, ListPage};
-use crate::rest::text::{base64, hex, percent_encode, server_base_url};
-use crate::rest::traits::{ApiRecord, NewRrSet, RestApi, RrSetApi, SigningContext, ZoneSearchMethod};
-use crate::rest::{AnyRestApi, HostNameFormat, RestProvider, TextFormat};
-use crate::{ProviderAccount, ProviderZone};
-use dynflare_core::name::DomainName;
-use dynflare_core::record::RrSetKey;
+use crate::rest::prelude::*;
+use crate::rest::text::base64;
+use crate::rest::text::hex;
 use jiff::Timestamp;
 use ring::{digest, hmac};
-use serde_json::json;
+
+const INFO: ProviderInfo = ProviderInfo {
+    id: "edgedns",
+    name: "Akamai Edge DNS",
+    types: ALL_TYPES,
+    min_ttl: 30,
+    docs: "https://techdocs.akamai.com/edge-dns/reference/edge-dns-api",
+    fields: &[
+        AccountField::secret(
+            "access_token",
+            "the access token of an API client with access to DNS—Zone Record Management",
+        )
+        .also_from_env(&["AKAMAI_ACCESS_TOKEN"]),
+        AccountField::secret("client_secret", "the client secret of the API client")
+            .also_from_env(&["AKAMAI_CLIENT_SECRET"]),
+        AccountField::secret("client_token", "the client token of the API client")
+            .also_from_env(&["AKAMAI_CLIENT_TOKEN"]),
+        AccountField::plain("host", "the host name of the API client, such as akab-….luna.akamaiapis.net")
+            .also_from_env(&["AKAMAI_HOST"]),
+    ],
+    evidence: ProviderTestEvidence::OtherClients,
+    ..ProviderInfo::DEFAULT
+};
 
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
-    info: &ProviderInfo {
-        id: "edgedns",
-        name: "Akamai Edge DNS",
-        adapter: AdapterKind::RrSet,
-        types: ALL_TYPES,
-        attributes: &[AttributeKind::Ttl],
-        min_ttl: 30,
-        capabilities: ProviderCapabilities::ALL,
-        docs: "https://techdocs.akamai.com/edge-dns/reference/edge-dns-api",
-        fields: &[
-            AccountField::secret(
-                "access_token",
-                "the access token of an API client with access to DNS—Zone Record Management",
-            )
-            .also_from_env(&["AKAMAI_ACCESS_TOKEN"]),
-            AccountField::secret("client_secret", "the client secret of the API client")
-                .also_from_env(&["AKAMAI_CLIENT_SECRET"]),
-            AccountField::secret("client_token", "the client token of the API client")
-                .also_from_env(&["AKAMAI_CLIENT_TOKEN"]),
-            AccountField::plain(
-                "host",
-                "the host name of the API client, such as akab-….luna.akamaiapis.net",
-            )
-            .also_from_env(&["AKAMAI_HOST"]),
-        ],
-        env: &[],
-        evidence: ProviderTestEvidence::OtherClients,
-    },
+    info: &INFO,
     base: "https://akab.luna.akamaiapis.net/config-dns/v2",
     host_names: HostNameFormat::TrailingDot,
     texts: TextFormat::Quoted,
-    open: |account| AnyRestApi::rrsets(EdgeDns(account)),
+    api: RestApi {
+        base_url: |account| Some(server_base_url(account.find_value("host")?, "/config-dns/v2")),
+        auth: ApiAuth::Custom(authorize),
+        ..RestApi::DEFAULT
+    },
+    zones: Some(ZoneList {
+        search: ZoneSearch::ByRequest(|_, name| ApiRequest::get(format!("/zones/{name}"))),
+        request: |query| {
+            ApiRequest::get("/zones")
+                .query("page", query.page.unwrap_or("1"))
+                .query("pageSize", PAGE)
+                .query("types", "PRIMARY")
+        },
+        read: ZoneListReader::Custom(read_zones),
+    }),
+    records: RecordList {
+        request: |query| ApiRequest::get(path(query.zone, query.key)),
+        read: RecordListReader::RrSet { values: "/rdata", ttl: "/ttl" },
+    },
+    writes: ApiWrites::RrSets {
+        replace: replace_request,
+        delete: |set| ApiRequest::delete(path(set.zone, set.key)),
+    },
 };
 
 /// The page size for zones.
@@ -61,8 +68,6 @@ const PAGE: u64 = 100;
 
 /// The maximum number of octets of a body that are signed.
 const MAX_BODY: usize = 131_072;
-
-struct EdgeDns(ProviderAccount);
 
 /// Makes each signature unique.
 struct Stamp {
@@ -104,86 +109,35 @@ fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
     format!("/zones/{}/names/{}/types/{}", zone.id, percent_encode(key.name.as_str()), key.rtype)
 }
 
-impl RestApi for EdgeDns {
-    fn base_url(&self) -> Option<String> {
-        Some(server_base_url(self.0.find_value("host")?, "/config-dns/v2"))
-    }
-
-    fn authorize(&self, request: &mut ApiRequest, signing: &SigningContext<'_>) {
-        let now = i64::try_from(signing.now).ok().and_then(|now| Timestamp::from_second(now).ok());
-        let time = now.unwrap_or_default().strftime("%Y%m%dT%H:%M:%S+0000").to_string();
-        let stamp = Stamp { time, nonce: nonce() };
-        let (base, method) = (signing.base, request.method.to_string());
-        let (host, path) = (base.authority(), format!("{}{}", base.prefix(), request.target()));
-        let body = request.payload().map(|(_, body)| body).unwrap_or_default();
-        let target = [&*method, base.scheme().as_str(), &*host, &*path];
-        request.header("authorization", authorization(&self.0, &stamp, target, &body));
-    }
-
-    fn zone_search(&self, name: &DomainName) -> ZoneSearchMethod {
-        ZoneSearchMethod::by_request(ApiRequest::get(format!("/zones/{name}")))
-    }
-
-    fn zones_request(&self, page: Option<&str>) -> Option<ApiRequest> {
-        Some(
-            ApiRequest::get("/zones")
-                .query("page", page.unwrap_or("1"))
-                .query("pageSize", PAGE)
-                .query("types", "PRIMARY"),
-        )
-    }
-
-    fn read_zones(
-        &self,
-        response: &ApiResponse,
-        _page: Option<&str>,
-    ) -> Result<ListPage<ProviderZone>, InvalidResponse> {
-        let one = std::slice::from_ref(&response.json);
-        let all =
-            if response.json.optional_text("/zone").is_some() { one } else { response.items("/zones")? };
-        let zones = json_list::zones(all, "/zone", "/zone")?;
-        let of = |member: &str| response.json.number(&format!("/metadata/{member}"));
-        let numbers = of("page").zip(of("pageSize")).zip(of("totalElements"));
-        let next = numbers.filter(|((page, size), total)| page * size < *total);
-        Ok(ListPage { items: zones, next: next.map(|((page, _), _)| (page + 1).to_string()) })
-    }
+fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &SigningContext<'_>) {
+    let now = i64::try_from(signing.now).ok().and_then(|now| Timestamp::from_second(now).ok());
+    let time = now.unwrap_or_default().strftime("%Y%m%dT%H:%M:%S+0000").to_string();
+    let stamp = Stamp { time, nonce: nonce() };
+    let (base, method) = (signing.base, request.method.to_string());
+    let (host, path) = (base.authority(), format!("{}{}", base.prefix(), request.target()));
+    let body = request.payload().map(|(_, body)| body).unwrap_or_default();
+    let target = [&*method, base.scheme().as_str(), &*host, &*path];
+    request.header("authorization", authorization(account, &stamp, target, &body));
 }
 
-impl RrSetApi for EdgeDns {
-    fn get_rrset_request(&self, zone: &ProviderZone, key: &RrSetKey, _page: Option<&str>) -> ApiRequest {
-        ApiRequest::get(path(zone, key))
-    }
+fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+    let one = std::slice::from_ref(&response.json);
+    let all = if response.json.optional_text("/zone").is_some() { one } else { response.items("/zones")? };
+    let zones = json_list::zones(all, "/zone", "/zone")?;
+    let of = |member: &str| response.json.number(&format!("/metadata/{member}"));
+    let numbers = of("page").zip(of("pageSize")).zip(of("totalElements"));
+    let next = numbers.filter(|((page, size), total)| page * size < *total);
+    Ok(ListPage { items: zones, next: next.map(|((page, _), _)| (page + 1).to_string()) })
+}
 
-    fn read_records(
-        &self,
-        _zone: &ProviderZone,
-        _key: &RrSetKey,
-        response: &ApiResponse,
-        _page: Option<&str>,
-    ) -> Result<ListPage<ApiRecord>, InvalidResponse> {
-        if response.status == 404 {
-            return Ok(ListPage::last(Vec::new()));
-        }
-        let ttl = response.json.ttl("/ttl");
-        let values = response.items("/rdata")?.iter();
-        let items = values
-            .map(|value| Ok(ApiRecord { value: value.text("")?.to_owned(), ttl, ..ApiRecord::default() }));
-        Ok(ListPage::last(items.collect::<Result<_, InvalidResponse>>()?))
-    }
-
-    fn replace_request(&self, zone: &ProviderZone, set: &NewRrSet<'_>) -> ApiRequest {
-        let body = json!({
-            "name": set.key.name.as_str(), "type": set.rtype(), "ttl": set.ttl, "rdata": set.values(),
-        });
-        if set.current.is_empty() {
-            ApiRequest::post(path(zone, set.key), body)
-        } else {
-            ApiRequest::put(path(zone, set.key), body)
-        }
-    }
-
-    fn delete_request(&self, zone: &ProviderZone, set: &NewRrSet<'_>) -> ApiRequest {
-        ApiRequest::delete(path(zone, set.key))
+fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
+    let body = json!({
+        "name": set.key.name.as_str(), "type": set.rtype(), "ttl": set.ttl, "rdata": set.values(),
+    });
+    if set.current.is_empty() {
+        ApiRequest::post(path(set.zone, set.key), body)
+    } else {
+        ApiRequest::put(path(set.zone, set.key), body)
     }
 }
 

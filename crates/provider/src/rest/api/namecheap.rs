@@ -8,50 +8,43 @@
 //! Hosts with Namecheap's own dynamic DNS lose it when the zone is written, because no parameter preserves it. Their
 //! clients could then no longer update them, so such zones are not written.
 
-use crate::info::{
-    ADDRESSES_AND_TEXT, AccountField, AdapterKind, AttributeKind, ProviderCapabilities, ProviderInfo,
-    ProviderTestEvidence,
-};
-use crate::rest::request::{ApiRequest, RequestBody};
-use crate::rest::response::{ApiResponse, InvalidResponse, JsonExt, ListPage};
-use crate::rest::text::{is_same_record_type, parse_name, parse_relative_name, relative_name};
-use crate::rest::traits::{
-    ApiRecord, ApiRefusal, NewRrSet, RestApi, SigningContext, WholeZoneApi, ZoneEntry, ZoneSearchMethod,
-};
-use crate::rest::{AnyRestApi, HostNameFormat, RestProvider, TextFormat};
-use crate::{ProviderAccount, ProviderZone};
-use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::name::DomainName;
-use dynflare_core::record::RrSetKey;
-use dynflare_net::http::Method;
+use crate::rest::prelude::*;
 use dynflare_net::xml::Element;
-use serde_json::{Value, json};
+
+const INFO: ProviderInfo = ProviderInfo {
+    id: "namecheap",
+    name: "Namecheap",
+    types: ADDRESSES_AND_TEXT,
+    min_ttl: 60,
+    docs: "https://www.namecheap.com/support/api/methods/domains-dns/set-hosts/",
+    fields: &[
+        AccountField::plain("api_user", "the name of the account"),
+        AccountField::secret("api_key", "the API key, found under Profile, Tools, API Access"),
+        AccountField::plain(
+            "client_ip",
+            "this machine's IPv4 address, which must be on the account's list of allowed addresses",
+        ),
+    ],
+    evidence: ProviderTestEvidence::Recorded("2020, in the sandbox"),
+    ..ProviderInfo::DEFAULT
+};
 
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
-    info: &ProviderInfo {
-        id: "namecheap",
-        name: "Namecheap",
-        adapter: AdapterKind::RrSet,
-        types: ADDRESSES_AND_TEXT,
-        attributes: &[AttributeKind::Ttl],
-        min_ttl: 60,
-        capabilities: ProviderCapabilities::ALL,
-        docs: "https://www.namecheap.com/support/api/methods/domains-dns/set-hosts/",
-        fields: &[
-            AccountField::plain("api_user", "the name of the account"),
-            AccountField::secret("api_key", "the API key, found under Profile, Tools, API Access"),
-            AccountField::plain(
-                "client_ip",
-                "this machine's IPv4 address, which must be on the account's list of allowed addresses",
-            ),
-        ],
-        env: &[],
-        evidence: ProviderTestEvidence::Recorded("2020, in the sandbox"),
-    },
+    info: &INFO,
     base: "https://api.namecheap.com",
     host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
-    open: |account| AnyRestApi::whole_zones(Namecheap(account)),
+    api: RestApi { auth: ApiAuth::Custom(authorize), refusal, extras: &Extras, ..RestApi::DEFAULT },
+    zones: Some(ZoneList {
+        search: ZoneSearch::ByName,
+        request: |query| command("getList").query("PageSize", PAGE).query("Page", query.page.unwrap_or("1")),
+        read: ZoneListReader::Custom(read_zones),
+    }),
+    records: RecordList {
+        request: |query| of_zone("dns.getHosts", query.zone),
+        read: RecordListReader::WholeZone(read_zone_entries),
+    },
+    writes: ApiWrites::WholeZone(write_request),
 };
 
 /// The maximum page size for zones.
@@ -66,11 +59,10 @@ const HOST_ATTRIBUTES: [(&str, &str); 5] = [
     ("TTL", "TTL"),
 ];
 
-struct Namecheap(ProviderAccount);
-
 fn command(name: &str) -> ApiRequest {
-    let request = ApiRequest::new(Method::POST, "/xml.response").body(RequestBody::Form(Vec::new()));
-    request.query("Command", format!("namecheap.domains.{name}"))
+    ApiRequest::new(Method::POST, "/xml.response")
+        .body(RequestBody::Form(Vec::new()))
+        .query("Command", format!("namecheap.domains.{name}"))
 }
 
 fn of_zone(name: &str, zone: &ProviderZone) -> ApiRequest {
@@ -83,152 +75,119 @@ fn found<'e>(root: &'e Element, path: &str) -> Result<&'e Element, InvalidRespon
     Ok(root.require(&format!("CommandResponse/{path}"))?)
 }
 
-impl RestApi for Namecheap {
-    fn authorize(&self, request: &mut ApiRequest, _signing: &SigningContext<'_>) {
-        if let RequestBody::Form(form) = &mut request.body {
-            for (key, field) in [
-                ("ApiUser", "api_user"),
-                ("ApiKey", "api_key"),
-                ("UserName", "api_user"),
-                ("ClientIp", "client_ip"),
-            ] {
-                form.push((key.to_owned(), self.0.value(field).to_owned()));
-            }
-        }
-    }
-
-    fn refusal(&self, response: &ApiResponse) -> Option<ApiRefusal> {
-        if let Some(refusal) = ApiRefusal::from_status(response) {
-            // The limit is 20 requests per minute.
-            let is_limited = response.status == 405;
-            let class = if is_limited { FaultClass::RateLimited } else { refusal.class };
-            return Some(ApiRefusal { class, ..refusal });
-        }
-        let Ok(root) = response.xml() else {
-            return Some(ApiRefusal::new(FaultClass::Unexpected, "the response is not an XML document"));
-        };
-        if root.attribute("Status") == Ok("OK") {
-            return None;
-        }
-        let Some(error) = root.find("Errors/Error") else {
-            return Some(ApiRefusal::new(
-                FaultClass::Unexpected,
-                "the response reports neither success nor an error",
-            ));
-        };
-        let number = error.attribute("Number").unwrap_or_default();
-        let class = match number {
-            // The zone does not exist, or belongs to another account.
-            "2019166" | "2016166" | "3016166" => FaultClass::NoSuchZone,
-            "4011103" => FaultClass::Denied,
-            "500000" => FaultClass::RateLimited,
-            // Errors about the user, key or client address.
-            _ if number.starts_with("101") => FaultClass::Denied,
-            // Errors of the systems behind the API.
-            _ if number.starts_with(['3', '4', '5']) => FaultClass::Unavailable,
-            _ => FaultClass::Invalid,
-        };
-        Some(ApiRefusal::new(class, error.own_text()).with_code(number))
-    }
-
-    fn zone_search(&self, _name: &DomainName) -> ZoneSearchMethod {
-        ZoneSearchMethod::ByName
-    }
-
-    fn zones_request(&self, page: Option<&str>) -> Option<ApiRequest> {
-        Some(command("getList").query("PageSize", PAGE).query("Page", page.unwrap_or("1")))
-    }
-
-    fn read_zones(
-        &self,
-        response: &ApiResponse,
-        page: Option<&str>,
-    ) -> Result<ListPage<ProviderZone>, InvalidResponse> {
-        let root = response.xml()?;
-        let (mut zones, mut shown) = (Vec::new(), 0);
-        for zone in found(&root, "DomainGetListResult")?.all("Domain") {
-            let id = zone.attribute("Name")?.to_owned();
-            zones.extend(parse_name(&id).map(|name| ProviderZone { name, id }));
-            shown += 1;
-        }
-        Ok(ListPage::by_number(zones, page, shown, PAGE))
+fn authorize(account: &ProviderAccount, request: &mut ApiRequest, _signing: &SigningContext<'_>) {
+    for (key, field) in
+        [("ApiUser", "api_user"), ("ApiKey", "api_key"), ("UserName", "api_user"), ("ClientIp", "client_ip")]
+    {
+        request.form_field(key, account.value(field));
     }
 }
 
-impl WholeZoneApi for Namecheap {
-    fn zone_request(&self, zone: &ProviderZone, _key: &RrSetKey, _page: Option<&str>) -> ApiRequest {
-        of_zone("dns.getHosts", zone)
+fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
+    if let Some(refusal) = ApiRefusal::from_status(response) {
+        // The limit is 20 requests per minute.
+        let is_limited = response.status == 405;
+        let class = if is_limited { FaultClass::RateLimited } else { refusal.class };
+        return Some(ApiRefusal { class, ..refusal });
     }
+    let Ok(root) = response.xml() else {
+        return Some(ApiRefusal::new(FaultClass::Unexpected, "the response is not an XML document"));
+    };
+    if root.attribute("Status") == Ok("OK") {
+        return None;
+    }
+    let Some(error) = root.find("Errors/Error") else {
+        return Some(ApiRefusal::new(
+            FaultClass::Unexpected,
+            "the response reports neither success nor an error",
+        ));
+    };
+    let number = error.attribute("Number").unwrap_or_default();
+    let class = match number {
+        // The zone does not exist, or belongs to another account.
+        "2019166" | "2016166" | "3016166" => FaultClass::NoSuchZone,
+        "4011103" => FaultClass::Denied,
+        "500000" => FaultClass::RateLimited,
+        // Errors about the user, key or client address.
+        _ if number.starts_with("101") => FaultClass::Denied,
+        // Errors of the systems behind the API.
+        _ if number.starts_with(['3', '4', '5']) => FaultClass::Unavailable,
+        _ => FaultClass::Invalid,
+    };
+    Some(ApiRefusal::new(class, error.own_text()).with_code(number))
+}
 
-    fn read_zone_entries(
-        &self,
-        zone: &ProviderZone,
-        key: &RrSetKey,
-        response: &ApiResponse,
-        _page: Option<&str>,
-    ) -> Result<ListPage<ZoneEntry>, InvalidResponse> {
-        let root = response.xml()?;
-        let hosts = found(&root, "DomainDNSGetHostsResult")?;
-        if hosts.attribute("IsUsingOurDNS") == Ok("false") {
-            return Err(InvalidResponse("the zone does not use Namecheap's name servers".to_owned()));
-        }
-        let mut dynamic_hosts = Vec::new();
-        let mut parts = Vec::new();
-        // The example in the documentation has an upper-case letter, but actual responses do not.
-        for host in hosts.all("host").chain(hosts.all("Host")) {
-            let attributes =
-                HOST_ATTRIBUTES.iter().filter_map(|(shown, set)| Some((*set, host.attribute(shown).ok()?)));
-            let host_json: Value =
-                attributes.map(|(set, value)| (set.to_owned(), Value::from(value))).collect();
-            let is_here = parse_relative_name(host.attribute("Name")?, zone).as_ref() == Some(&key.name);
-            if is_here && is_same_record_type(host.attribute("Type")?, key) {
-                let value = host.attribute("Address")?.to_owned();
-                let ttl = host.attribute("TTL")?.parse().ok();
-                parts.push(ZoneEntry::Record(ApiRecord {
-                    value,
-                    ttl,
-                    json: host_json,
-                    ..ApiRecord::default()
-                }));
-            } else {
-                if host.attribute("IsDDNSEnabled") == Ok("true") {
-                    dynamic_hosts.push(host.attribute("Name")?);
-                }
-                parts.push(ZoneEntry::Other(host_json));
+fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+    let root = response.xml()?;
+    let (mut zones, mut shown) = (Vec::new(), 0);
+    for zone in found(&root, "DomainGetListResult")?.all("Domain") {
+        let id = zone.attribute("Name")?.to_owned();
+        zones.extend(parse_name(&id).map(|name| ProviderZone { name, id }));
+        shown += 1;
+    }
+    Ok(ListPage::by_number(zones, query.page, shown, PAGE))
+}
+
+fn read_zone_entries(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ZoneEntry> {
+    let root = response.xml()?;
+    let hosts = found(&root, "DomainDNSGetHostsResult")?;
+    if hosts.attribute("IsUsingOurDNS") == Ok("false") {
+        return Err(InvalidResponse("the zone does not use Namecheap's name servers".to_owned()));
+    }
+    let mut dynamic_hosts = Vec::new();
+    let mut parts = Vec::new();
+    // The example in the documentation has an upper-case letter, but actual responses do not.
+    for host in hosts.all("host").chain(hosts.all("Host")) {
+        let attributes =
+            HOST_ATTRIBUTES.iter().filter_map(|(shown, set)| Some((*set, host.attribute(shown).ok()?)));
+        let host_json: Value = attributes.map(|(set, value)| (set.to_owned(), Value::from(value))).collect();
+        let is_here = query.has_relative_name(host.attribute("Name")?);
+        if is_here && query.has_type(host.attribute("Type")?) {
+            let value = host.attribute("Address")?.to_owned();
+            let ttl = host.attribute("TTL")?.parse().ok();
+            parts.push(ZoneEntry::Record(ApiRecord { value, ttl, json: host_json, ..ApiRecord::default() }));
+        } else {
+            if host.attribute("IsDDNSEnabled") == Ok("true") {
+                dynamic_hosts.push(host.attribute("Name")?);
             }
+            parts.push(ZoneEntry::Other(host_json));
         }
-        let email = hosts.attribute("EmailType").unwrap_or_default();
-        let settings = json!({ "EmailType": email, "dynamic_hosts": dynamic_hosts.join(", ") });
-        parts.insert(0, ZoneEntry::Other(settings));
-        Ok(ListPage::last(parts))
     }
+    let email = hosts.attribute("EmailType").unwrap_or_default();
+    let settings = json!({ "EmailType": email, "dynamic_hosts": dynamic_hosts.join(", ") });
+    parts.insert(0, ZoneEntry::Other(settings));
+    Ok(ListPage::last(parts))
+}
 
-    fn write_obstacle(&self, rest: &[Value]) -> Option<Fault> {
+fn write_request(set: &NewRrSet<'_>, rest: &[Value]) -> ApiRequest {
+    let name = set.relative_name("@");
+    let new_hosts = set.records.iter().map(|member| {
+        let mut host = member.json_or(json!({ "HostName": name, "RecordType": set.rtype() }));
+        host["Address"] = member.value.as_str().into();
+        host["TTL"] = set.ttl.map(|ttl| ttl.to_string()).into();
+        host
+    });
+    let hosts: Vec<Value> = rest.iter().skip(1).cloned().chain(new_hosts).collect();
+    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
+    let email = rest.first().map(|first| text(&first["EmailType"])).filter(|email| !email.is_empty());
+    let mut form: Vec<(String, String)> =
+        email.map(|email| ("EmailType".to_owned(), email)).into_iter().collect();
+    for (number, host) in (1..).zip(&hosts) {
+        let members = host.as_object().into_iter().flatten();
+        form.extend(members.map(|(name, value)| (format!("{name}{number}"), text(value))));
+    }
+    of_zone("dns.setHosts", set.zone).body(RequestBody::Form(form))
+}
+
+struct Extras;
+
+impl ApiExtras for Extras {
+    fn zone_obstacle(&self, rest: &[Value]) -> Option<Fault> {
         let hosts = rest.first()?.optional_text("/dynamic_hosts").filter(|hosts| !hosts.is_empty())?;
         let description =
             format!("writing the zone would turn off Namecheap's dynamic DNS for these hosts: {hosts}");
         let hint = "use the provider `namecheap-dynamic` for this record, or turn off dynamic DNS for these hosts \
                     at Namecheap";
         Some(Fault::new(FaultClass::Invalid, description).with_hint(hint))
-    }
-
-    fn write_request(&self, zone: &ProviderZone, set: &NewRrSet<'_>, rest: &[Value]) -> ApiRequest {
-        let name = relative_name(&set.key.name, zone, "@");
-        let new_hosts = set.records.iter().map(|member| {
-            let mut host = member.json_or(json!({ "HostName": name, "RecordType": set.rtype() }));
-            host["Address"] = member.value.as_str().into();
-            host["TTL"] = set.ttl.map(|ttl| ttl.to_string()).into();
-            host
-        });
-        let hosts: Vec<Value> = rest.iter().skip(1).cloned().chain(new_hosts).collect();
-        let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-        let email = rest.first().map(|first| text(&first["EmailType"])).filter(|email| !email.is_empty());
-        let mut form: Vec<(String, String)> =
-            email.map(|email| ("EmailType".to_owned(), email)).into_iter().collect();
-        for (number, host) in (1..).zip(&hosts) {
-            let members = host.as_object().into_iter().flatten();
-            form.extend(members.map(|(key, value)| (format!("{key}{number}"), text(value))));
-        }
-        of_zone("dns.setHosts", zone).body(RequestBody::Form(form))
     }
 }

@@ -2,57 +2,62 @@
 //!
 //! Responses omit empty lists.
 
-use crate::info::{
-    ADDRESSES_AND_TEXT, AccountField, AdapterKind, AttributeKind, ProviderCapabilities, ProviderInfo,
-    ProviderTestEvidence,
+use crate::rest::prelude::*;
+
+const INFO: ProviderInfo = ProviderInfo {
+    id: "namecom",
+    name: "Name.com",
+    types: ADDRESSES_AND_TEXT,
+    min_ttl: 300,
+    docs: "https://docs.name.com/",
+    fields: &[
+        AccountField::plain("username", "the name of the account").also_from_env(&["NAMECOM_USER"]),
+        AccountField::secret("token", "an API token, from https://www.name.com/account/settings/api")
+            .also_from_env(&["NAMECOM_API_TOKEN"]),
+    ],
+    evidence: ProviderTestEvidence::Documentation,
+    ..ProviderInfo::DEFAULT
 };
-use crate::rest::json_list::{self, JsonNamePointer, RecordPointers};
-use crate::rest::request::ApiRequest;
-use crate::rest::response::{ApiResponse, InvalidResponse, JsonExt, ListPage};
-use crate::rest::text::relative_name;
-use crate::rest::traits::{ApiRecord, NewRecord, RecordApi, RestApi, SigningContext, ZoneSearchMethod};
-use crate::rest::{AnyRestApi, HostNameFormat, RestProvider, TextFormat};
-use crate::{ProviderAccount, ProviderZone};
-use dynflare_core::name::DomainName;
-use dynflare_core::record::RrSetKey;
-use serde_json::{Value, json};
 
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
-    info: &ProviderInfo {
-        id: "namecom",
-        name: "Name.com",
-        adapter: AdapterKind::RrSet,
-        types: ADDRESSES_AND_TEXT,
-        attributes: &[AttributeKind::Ttl],
-        min_ttl: 300,
-        capabilities: ProviderCapabilities::ALL,
-        docs: "https://docs.name.com/",
-        fields: &[
-            AccountField::plain("username", "the name of the account").also_from_env(&["NAMECOM_USER"]),
-            AccountField::secret("token", "an API token, from https://www.name.com/account/settings/api")
-                .also_from_env(&["NAMECOM_API_TOKEN"]),
-        ],
-        env: &[],
-        evidence: ProviderTestEvidence::Documentation,
-    },
+    info: &INFO,
     base: "https://api.name.com/core/v1",
     host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
-    open: |account| AnyRestApi::records(NameCom(account)),
+    api: RestApi { auth: ApiAuth::Basic("username", "token"), ..RestApi::DEFAULT },
+    zones: Some(ZoneList {
+        search: ZoneSearch::ByName,
+        request: |query| {
+            ApiRequest::get("/domains").query("perPage", PAGE).query("page", query.page.unwrap_or("1"))
+        },
+        read: ZoneListReader::Custom(|_, response| {
+            let (all, next) = listed(response, "/domains")?;
+            let zones = json_list::zones(all, "/domainName", "/domainName")?;
+            Ok(ListPage { items: zones, next })
+        }),
+    }),
+    records: RecordList {
+        request: |query| {
+            ApiRequest::get(format!("/domains/{}/records", query.zone.id))
+                .query("perPage", PAGE)
+                .query("page", query.page.unwrap_or("1"))
+        },
+        read: RecordListReader::Custom(read_records),
+    },
+    writes: ApiWrites::Records(RecordWrites {
+        create: |new| ApiRequest::post(format!("/domains/{}/records", new.zone.id), record(new)),
+        update: |new, item| {
+            Some(ApiRequest::put(format!("/domains/{}/records/{}", new.zone.id, item.id), record(new)))
+        },
+        delete: |query, item| ApiRequest::delete(format!("/domains/{}/records/{}", query.zone.id, item.id)),
+    }),
 };
 
 /// The maximum page size.
 const PAGE: usize = 1000;
 
-const RECORD: RecordPointers = RecordPointers {
-    id: "/id",
-    rtype: "/type",
-    name: JsonNamePointer::Absolute("/fqdn"),
-    value: "/answer",
-    ttl: "/ttl",
-};
-
-struct NameCom(ProviderAccount);
+const RECORD: RecordPointers =
+    RecordPointers { name: JsonNamePointer::Absolute("/fqdn"), value: "/answer", ..RecordPointers::DEFAULT };
 
 /// The items of a list, which the response omits if it is empty, and the number of the next page.
 fn listed<'a>(response: &'a ApiResponse, at: &str) -> Result<(&'a [Value], Option<String>), InvalidResponse> {
@@ -64,67 +69,13 @@ fn listed<'a>(response: &'a ApiResponse, at: &str) -> Result<(&'a [Value], Optio
     Ok((items, next.map(|page| page.to_string())))
 }
 
-fn record(zone: &ProviderZone, new: &NewRecord<'_>) -> Value {
-    let host = relative_name(&new.key.name, zone, "");
+fn record(new: &NewRecord<'_>) -> Value {
+    let host = new.relative_name("");
     json!({ "host": host, "type": new.rtype(), "answer": new.value, "ttl": new.ttl })
 }
 
-impl RestApi for NameCom {
-    fn authorize(&self, request: &mut ApiRequest, _signing: &SigningContext<'_>) {
-        request.basic(self.0.value("username"), self.0.value("token"));
-    }
-
-    fn zone_search(&self, _name: &DomainName) -> ZoneSearchMethod {
-        ZoneSearchMethod::ByName
-    }
-
-    fn zones_request(&self, page: Option<&str>) -> Option<ApiRequest> {
-        Some(ApiRequest::get("/domains").query("perPage", PAGE).query("page", page.unwrap_or("1")))
-    }
-
-    fn read_zones(
-        &self,
-        response: &ApiResponse,
-        _page: Option<&str>,
-    ) -> Result<ListPage<ProviderZone>, InvalidResponse> {
-        let (all, next) = listed(response, "/domains")?;
-        let zones = json_list::zones(all, "/domainName", "/domainName")?;
-        Ok(ListPage { items: zones, next })
-    }
-}
-
-impl RecordApi for NameCom {
-    fn records_request(&self, zone: &ProviderZone, _key: &RrSetKey, page: Option<&str>) -> ApiRequest {
-        let request = ApiRequest::get(format!("/domains/{}/records", zone.id));
-        request.query("perPage", PAGE).query("page", page.unwrap_or("1"))
-    }
-
-    fn read_records(
-        &self,
-        zone: &ProviderZone,
-        key: &RrSetKey,
-        response: &ApiResponse,
-        _page: Option<&str>,
-    ) -> Result<ListPage<ApiRecord>, InvalidResponse> {
-        let (all, next) = listed(response, "/records")?;
-        let items = RECORD.read_records(all, zone, key)?;
-        Ok(ListPage { items, next })
-    }
-
-    fn create_request(&self, zone: &ProviderZone, new: &NewRecord<'_>) -> ApiRequest {
-        ApiRequest::post(format!("/domains/{}/records", zone.id), record(zone, new))
-    }
-
-    fn update_request(
-        &self,
-        zone: &ProviderZone,
-        item: &ApiRecord,
-        new: &NewRecord<'_>,
-    ) -> Option<ApiRequest> {
-        Some(ApiRequest::put(format!("/domains/{}/records/{}", zone.id, item.id), record(zone, new)))
-    }
-
-    fn delete_request(&self, zone: &ProviderZone, _key: &RrSetKey, item: &ApiRecord) -> ApiRequest {
-        ApiRequest::delete(format!("/domains/{}/records/{}", zone.id, item.id))
-    }
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+    let (all, next) = listed(response, "/records")?;
+    let items = RECORD.read_records(all, query)?;
+    Ok(ListPage { items, next })
 }

@@ -9,71 +9,77 @@
 //! other elements, such as weight and health check, are sent back in the same order. Aliases and the RRsets of a
 //! traffic policy are never changed.
 
-use crate::info::{
-    ALL_TYPES, AccountField, AdapterKind, AttributeKind, ProviderCapabilities, ProviderInfo,
-    ProviderTestEvidence,
-};
-use crate::rest::request::{ApiRequest, RequestBody};
-use crate::rest::response::{ApiResponse, InvalidResponse, JsonExt, ListPage};
+use crate::rest::prelude::*;
 use crate::rest::sign::{body_bytes, sha256_hex, sigv4};
-use crate::rest::text::{is_same_record_type, parse_name};
-use crate::rest::traits::{
-    ApiRecord, ApiRefusal, NewRrSet, RecordWritability, RestApi, RrSetApi, SigningContext, ZoneSearchMethod,
-};
-use crate::rest::{AnyRestApi, HostNameFormat, RestProvider, TextFormat};
-use crate::{ProviderAccount, ProviderZone};
-use dynflare_core::fault::FaultClass;
-use dynflare_core::name::DomainName;
-use dynflare_core::record::RrSetKey;
-use dynflare_net::http::Method;
 use dynflare_net::xml::{Element, escaped};
-use serde_json::json;
 use std::fmt::Write as _;
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
-    info: &ProviderInfo {
-        id: "route53",
-        name: "Amazon Route 53",
-        adapter: AdapterKind::RrSet,
-        types: ALL_TYPES,
-        attributes: &[AttributeKind::Ttl],
-        min_ttl: 0,
-        capabilities: ProviderCapabilities::ALL,
-        docs: "https://docs.aws.amazon.com/Route53/latest/APIReference/",
-        fields: &[
-            AccountField::plain(
-                "access_key_id",
-                "the ID of an access key with the permissions route53:ListHostedZones, ListHostedZonesByName, \
-                 ListResourceRecordSets and ChangeResourceRecordSets",
-            )
-            .also_from_env(&["AWS_ACCESS_KEY_ID"]),
-            AccountField::secret("secret_access_key", "the secret access key")
-                .also_from_env(&["AWS_SECRET_ACCESS_KEY"]),
-            AccountField::secret(
-                "session_token",
-                "the session token, only for temporary credentials",
-            )
+const INFO: ProviderInfo = ProviderInfo {
+    id: "route53",
+    name: "Amazon Route 53",
+    types: ALL_TYPES,
+    min_ttl: 0,
+    docs: "https://docs.aws.amazon.com/Route53/latest/APIReference/",
+    fields: &[
+        AccountField::plain(
+            "access_key_id",
+            "the ID of an access key with the permissions route53:ListHostedZones, ListHostedZonesByName, \
+             ListResourceRecordSets and ChangeResourceRecordSets",
+        )
+        .also_from_env(&["AWS_ACCESS_KEY_ID"]),
+        AccountField::secret("secret_access_key", "the secret access key")
+            .also_from_env(&["AWS_SECRET_ACCESS_KEY"]),
+        AccountField::secret("session_token", "the session token, only for temporary credentials")
             .optional()
             .also_from_env(&["AWS_SESSION_TOKEN"]),
-            AccountField::plain(
-                "hosted_zone_id",
-                "the hosted zone ID, only needed if the access key cannot list hosted zones",
-            )
-            .optional()
-            .also_from_env(&["AWS_HOSTED_ZONE_ID"]),
-            AccountField::plain(
-                "region",
-                "the region for signing requests (default: us-east-1), only needed for other AWS partitions",
-            )
-            .optional(),
-        ],
-        env: &[],
-        evidence: ProviderTestEvidence::Servers("moto, an AWS emulator"),
-    },
+        AccountField::plain(
+            "hosted_zone_id",
+            "the hosted zone ID, only needed if the access key cannot list hosted zones",
+        )
+        .optional()
+        .also_from_env(&["AWS_HOSTED_ZONE_ID"]),
+        AccountField::plain(
+            "region",
+            "the region for signing requests (default: us-east-1), only needed for other AWS partitions",
+        )
+        .optional(),
+    ],
+    evidence: ProviderTestEvidence::Servers("moto, an AWS emulator"),
+    ..ProviderInfo::DEFAULT
+};
+
+pub(in crate::rest) const ROW: RestProvider = RestProvider {
+    info: &INFO,
     base: "https://route53.amazonaws.com",
     host_names: HostNameFormat::Any,
     texts: TextFormat::Quoted,
-    open: |account| AnyRestApi::rrsets(Route53(account)),
+    api: RestApi { auth: ApiAuth::Custom(authorize), refusal, extras: &Extras, ..RestApi::DEFAULT },
+    zones: Some(ZONES),
+    records: RecordList {
+        request: |query| {
+            let request = ApiRequest::get(sets_path(query.account, query.zone))
+                .query("name", format!("{}.", query.key.name));
+            // The list starts at this name and type.
+            request
+                .query("type", query.key.rtype)
+                .query("maxitems", PAGE)
+                .optional_query("identifier", query.page)
+        },
+        read: RecordListReader::Custom(read_records),
+    },
+    writes: ApiWrites::RrSets { replace: change, delete: change },
+};
+
+const ZONES: ZoneList = ZoneList {
+    search: ZoneSearch::ByRequest(|_, name| {
+        ApiRequest::get(format!("{VERSION}/hostedzonesbyname")).query("dnsname", format!("{name}."))
+    }),
+    request: |query| {
+        ApiRequest::get(format!("{VERSION}/hostedzone"))
+            .query("maxitems", 100)
+            .optional_query("marker", query.page)
+    },
+    read: ZoneListReader::Custom(read_zones),
 };
 
 /// The number of RRsets per page. The list contains all RRsets from a name on, so it is short.
@@ -82,29 +88,26 @@ const PAGE: usize = 10;
 /// The version in the path of every request and in the namespace of every body.
 const VERSION: &str = "/2013-04-01";
 
-struct Route53(ProviderAccount);
+fn sets_path(account: &ProviderAccount, zone: &ProviderZone) -> String {
+    let id = account.find_value("hosted_zone_id").unwrap_or(&zone.id);
+    format!("{VERSION}/hostedzone/{}/rrset", id.trim_start_matches("/hostedzone/"))
+}
 
-impl Route53 {
-    fn sets_path(&self, zone: &ProviderZone) -> String {
-        let id = self.0.find_value("hosted_zone_id").unwrap_or(&zone.id);
-        format!("{VERSION}/hostedzone/{}/rrset", id.trim_start_matches("/hostedzone/"))
+fn change(new: &NewRrSet<'_>) -> ApiRequest {
+    let mut changes = String::new();
+    if let Some(first) = new.first() {
+        let values: Vec<&str> = new.current.iter().map(|item| item.value.as_str()).collect();
+        changes += &set("DELETE", new, first.ttl, &values);
     }
-
-    fn change(&self, zone: &ProviderZone, new: &NewRrSet<'_>) -> ApiRequest {
-        let mut changes = String::new();
-        if let Some(first) = new.first() {
-            let values: Vec<&str> = new.current.iter().map(|item| item.value.as_str()).collect();
-            changes += &set("DELETE", new, first.ttl, &values);
-        }
-        if !new.records.is_empty() {
-            changes += &set("CREATE", new, new.ttl, &new.values());
-        }
-        let body = format!(
-            "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<ChangeResourceRecordSetsRequest xmlns=\"https://route53.amazonaws.com/doc{VERSION}/\">\
-             <ChangeBatch><Changes>{changes}</Changes></ChangeBatch></ChangeResourceRecordSetsRequest>"
-        );
-        ApiRequest::new(Method::POST, self.sets_path(zone)).body(RequestBody::Text("application/xml", body))
+    if !new.records.is_empty() {
+        changes += &set("CREATE", new, new.ttl, &new.values());
     }
+    let body = format!(
+        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<ChangeResourceRecordSetsRequest xmlns=\"https://route53.amazonaws.com/doc{VERSION}/\">\
+         <ChangeBatch><Changes>{changes}</Changes></ChangeBatch></ChangeResourceRecordSetsRequest>"
+    );
+    ApiRequest::new(Method::POST, sets_path(new.account, new.zone))
+        .body(RequestBody::Text("application/xml", body))
 }
 
 /// One change of a batch.
@@ -148,145 +151,106 @@ fn named(text: &str) -> Option<DomainName> {
     parse_name(&plain)
 }
 
-impl RestApi for Route53 {
-    fn authorize(&self, request: &mut ApiRequest, signing: &SigningContext<'_>) {
-        let scope = sigv4::AwsSigningContext {
-            key_id: self.0.value("access_key_id"),
-            secret: self.0.value("secret_access_key"),
-            token: self.0.find_value("session_token"),
-            region: self.0.find_value("region").unwrap_or("us-east-1"),
-            service: "route53",
-        };
-        // AWS only requires this header for S3, but moto does not verify queries without it.
-        let hash = sha256_hex(&body_bytes(request));
-        request.header("x-amz-content-sha256", hash);
-        sigv4::sign(request, &scope, signing);
-    }
-
-    fn refusal(&self, response: &ApiResponse) -> Option<ApiRefusal> {
-        let refusal = ApiRefusal::from_status(response)?;
-        let Ok(root) = response.xml() else { return Some(refusal) };
-        // Most errors have the form `<ErrorResponse><Error><Code>`, but that of a rejected batch is
-        // `<InvalidChangeBatch><Messages><Message>`.
-        let (code, output) = match root.find("Error").or_else(|| root.find("Errors/Error")) {
-            Some(error) => {
-                (error.text_at("Code").unwrap_or_default(), error.text_at("Message").unwrap_or_default())
-            }
-            None => (root.name.as_str(), root.text_at("Messages/Message").unwrap_or_default()),
-        };
-        let class = match code {
-            "NoSuchHostedZone" => FaultClass::NoSuchZone,
-            "Throttling" | "ThrottlingException" | "TooManyRequestsException" => FaultClass::RateLimited,
-            "PriorRequestNotComplete" => FaultClass::Unavailable,
-            "InvalidChangeBatch" if output.contains("but it already exists") => FaultClass::Unconfirmed,
-            "InvalidChangeBatch" if output.contains("not found") || output.contains("do not match") => {
-                FaultClass::Unconfirmed
-            }
-            _ => refusal.class,
-        };
-        Some(ApiRefusal::new(class, output).with_code(code))
-    }
-
-    fn zone_search(&self, name: &DomainName) -> ZoneSearchMethod {
-        match self.0.find_value("hosted_zone_id") {
-            Some(_) => ZoneSearchMethod::ByName,
-            None => ZoneSearchMethod::by_request(
-                ApiRequest::get(format!("{VERSION}/hostedzonesbyname")).query("dnsname", format!("{name}.")),
-            ),
-        }
-    }
-
-    fn zones_request(&self, page: Option<&str>) -> Option<ApiRequest> {
-        let request = ApiRequest::get(format!("{VERSION}/hostedzone")).query("maxitems", 100);
-        Some(match page {
-            Some(marker) => request.query("marker", marker),
-            None => request,
-        })
-    }
-
-    fn read_zones(
-        &self,
-        response: &ApiResponse,
-        _page: Option<&str>,
-    ) -> Result<ListPage<ProviderZone>, InvalidResponse> {
-        let root = response.xml()?;
-        let mut zones = Vec::new();
-        for zone in root.require("HostedZones")?.all("HostedZone") {
-            let id = zone.text_at("Id")?.trim_start_matches("/hostedzone/").to_owned();
-            let is_private =
-                zone.find("Config/PrivateZone").is_some_and(|private| private.own_text() == "true");
-            let name = named(zone.text_at("Name")?).filter(|_| !is_private);
-            zones.extend(name.map(|name| ProviderZone { name, id }));
-        }
-        Ok(ListPage { items: zones, next: root.text_at("NextMarker").ok().map(str::to_owned) })
-    }
+fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &SigningContext<'_>) {
+    let scope = sigv4::AwsSigningContext {
+        key_id: account.value("access_key_id"),
+        secret: account.value("secret_access_key"),
+        token: account.find_value("session_token"),
+        region: account.find_value("region").unwrap_or("us-east-1"),
+        service: "route53",
+    };
+    // AWS only requires this header for S3, but moto does not verify queries without it.
+    let hash = sha256_hex(&body_bytes(request));
+    request.header("x-amz-content-sha256", hash);
+    sigv4::sign(request, &scope, signing);
 }
 
-impl RrSetApi for Route53 {
-    fn get_rrset_request(&self, zone: &ProviderZone, key: &RrSetKey, page: Option<&str>) -> ApiRequest {
-        let request = ApiRequest::get(self.sets_path(zone)).query("name", format!("{}.", key.name));
-        // The list starts at this name and type.
-        let request = request.query("type", key.rtype).query("maxitems", PAGE);
-        match page {
-            Some(identifier) => request.query("identifier", identifier),
-            None => request,
+fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
+    let refusal = ApiRefusal::from_status(response)?;
+    let Ok(root) = response.xml() else { return Some(refusal) };
+    // Most errors have the form `<ErrorResponse><Error><Code>`, but that of a rejected batch is
+    // `<InvalidChangeBatch><Messages><Message>`.
+    let (code, output) = match root.find("Error").or_else(|| root.find("Errors/Error")) {
+        Some(error) => {
+            (error.text_at("Code").unwrap_or_default(), error.text_at("Message").unwrap_or_default())
+        }
+        None => (root.name.as_str(), root.text_at("Messages/Message").unwrap_or_default()),
+    };
+    let class = match code {
+        "NoSuchHostedZone" => FaultClass::NoSuchZone,
+        "Throttling" | "ThrottlingException" | "TooManyRequestsException" => FaultClass::RateLimited,
+        "PriorRequestNotComplete" => FaultClass::Unavailable,
+        "InvalidChangeBatch" if output.contains("but it already exists") => FaultClass::Unconfirmed,
+        "InvalidChangeBatch" if output.contains("not found") || output.contains("do not match") => {
+            FaultClass::Unconfirmed
+        }
+        _ => refusal.class,
+    };
+    Some(ApiRefusal::new(class, output).with_code(code))
+}
+
+fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+    let root = response.xml()?;
+    let mut zones = Vec::new();
+    for zone in root.require("HostedZones")?.all("HostedZone") {
+        let id = zone.text_at("Id")?.trim_start_matches("/hostedzone/").to_owned();
+        let is_private = zone.find("Config/PrivateZone").is_some_and(|private| private.own_text() == "true");
+        let name = named(zone.text_at("Name")?).filter(|_| !is_private);
+        zones.extend(name.map(|name| ProviderZone { name, id }));
+    }
+    Ok(ListPage { items: zones, next: root.text_at("NextMarker").ok().map(str::to_owned) })
+}
+
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+    let root = response.xml()?;
+    let is_here = |name: Option<&str>, rtype: Option<&str>| {
+        name.and_then(named).as_ref() == Some(&query.key.name)
+            && rtype.is_some_and(|rtype| query.has_type(rtype))
+    };
+    let mut items = Vec::new();
+    for set in root.require("ResourceRecordSets")?.all("ResourceRecordSet") {
+        if !is_here(Some(set.text_at("Name")?), Some(set.text_at("Type")?)) {
+            continue;
+        }
+        let line = set.find("SetIdentifier").map(Element::own_text);
+        let record = ApiRecord { id: line.unwrap_or_default().to_owned(), ..ApiRecord::default() };
+        let record = record.on_line(line, "");
+        let has_traffic_policy = set.find("TrafficPolicyInstanceId").is_some();
+        if let Some(alias) = set.find("AliasTarget/DNSName").filter(|_| !has_traffic_policy) {
+            // Without a routing policy, an alias allows no other RRsets.
+            let state = match line {
+                Some(_) => RecordWritability::Foreign,
+                None => RecordWritability::Exclusive,
+            };
+            items.push(ApiRecord { value: alias.own_text().to_owned(), state, ..record });
+            continue;
+        }
+        let state = if has_traffic_policy { RecordWritability::Exclusive } else { RecordWritability::Active };
+        let ttl = set.find("TTL").and_then(|ttl| ttl.own_text().parse().ok());
+        let place = set.children().iter().position(|element| element.name == "TTL").unwrap_or_default();
+        let (before, after) = set.children().split_at(place);
+        let json = json!({ "before": other_elements(before), "after": other_elements(after) });
+        for value in set.require("ResourceRecords")?.all("ResourceRecord") {
+            let (value, json) = (value.text_at("Value")?.to_owned(), json.clone());
+            items.push(ApiRecord { value, ttl, state, json, ..record.clone() });
         }
     }
+    let text = |at: &str| root.find(at).map(Element::own_text);
+    let is_more =
+        text("IsTruncated") == Some("true") && is_here(text("NextRecordName"), text("NextRecordType"));
+    let next = text("NextRecordIdentifier").filter(|_| is_more).map(str::to_owned);
+    Ok(ListPage { items, next })
+}
 
-    fn read_records(
-        &self,
-        _zone: &ProviderZone,
-        key: &RrSetKey,
-        response: &ApiResponse,
-        _page: Option<&str>,
-    ) -> Result<ListPage<ApiRecord>, InvalidResponse> {
-        let root = response.xml()?;
-        let is_here = |name: Option<&str>, rtype: Option<&str>| {
-            name.and_then(named).as_ref() == Some(&key.name)
-                && rtype.is_some_and(|rtype| is_same_record_type(rtype, key))
-        };
-        let mut items = Vec::new();
-        for set in root.require("ResourceRecordSets")?.all("ResourceRecordSet") {
-            if !is_here(Some(set.text_at("Name")?), Some(set.text_at("Type")?)) {
-                continue;
-            }
-            let line = set.find("SetIdentifier").map(Element::own_text);
-            let record = ApiRecord { id: line.unwrap_or_default().to_owned(), ..ApiRecord::default() };
-            let record = record.on_line(line, "");
-            let has_traffic_policy = set.find("TrafficPolicyInstanceId").is_some();
-            if let Some(alias) = set.find("AliasTarget/DNSName").filter(|_| !has_traffic_policy) {
-                // Without a routing policy, an alias allows no other RRsets.
-                let state = match line {
-                    Some(_) => RecordWritability::Foreign,
-                    None => RecordWritability::Exclusive,
-                };
-                items.push(ApiRecord { value: alias.own_text().to_owned(), state, ..record });
-                continue;
-            }
-            let state =
-                if has_traffic_policy { RecordWritability::Exclusive } else { RecordWritability::Active };
-            let ttl = set.find("TTL").and_then(|ttl| ttl.own_text().parse().ok());
-            let place = set.children().iter().position(|element| element.name == "TTL").unwrap_or_default();
-            let (before, after) = set.children().split_at(place);
-            let json = json!({ "before": other_elements(before), "after": other_elements(after) });
-            for value in set.require("ResourceRecords")?.all("ResourceRecord") {
-                let (value, json) = (value.text_at("Value")?.to_owned(), json.clone());
-                items.push(ApiRecord { value, ttl, state, json, ..record.clone() });
-            }
-        }
-        let text = |at: &str| root.find(at).map(Element::own_text);
-        let is_more =
-            text("IsTruncated") == Some("true") && is_here(text("NextRecordName"), text("NextRecordType"));
-        let next = text("NextRecordIdentifier").filter(|_| is_more).map(str::to_owned);
-        Ok(ListPage { items, next })
-    }
+/// For an account with `hosted_zone_id`, whose access key may have no permission to search zones.
+const ONE_ZONE: RestProvider =
+    RestProvider { zones: Some(ZoneList { search: ZoneSearch::ByName, ..ZONES }), ..ROW };
 
-    fn replace_request(&self, zone: &ProviderZone, set: &NewRrSet<'_>) -> ApiRequest {
-        self.change(zone, set)
-    }
+struct Extras;
 
-    fn delete_request(&self, zone: &ProviderZone, set: &NewRrSet<'_>) -> ApiRequest {
-        self.change(zone, set)
+impl ApiExtras for Extras {
+    fn row_for(&self, account: &ProviderAccount) -> Option<&'static RestProvider> {
+        account.find_value("hosted_zone_id").map(|_| &ONE_ZONE)
     }
 }
 

@@ -5,55 +5,78 @@
 //! be between one minute and one hour. Records of products, such as redirects, have a group other than
 //! `custom`. Conflicts with them are reported, because requests do not contain `force`.
 
-use crate::info::{
-    ADDRESSES_AND_TEXT, AccountField, AdapterKind, AttributeKind, ProviderCapabilities, ProviderInfo,
-    ProviderTestEvidence,
+use crate::rest::prelude::*;
+
+const INFO: ProviderInfo = ProviderInfo {
+    id: "spaceship",
+    name: "Spaceship",
+    types: ADDRESSES_AND_TEXT,
+    min_ttl: 60,
+    docs: "https://docs.spaceship.dev/#tag/DNS-records",
+    fields: &[
+        AccountField::secret(
+            "api_key",
+            "an API key with permission to read domains and to read and write DNS records",
+        ),
+        AccountField::secret("api_secret", "the secret of the API key"),
+    ],
+    evidence: ProviderTestEvidence::OtherClients,
+    ..ProviderInfo::DEFAULT
 };
-use crate::rest::json_list;
-use crate::rest::request::{ApiRequest, RequestBody};
-use crate::rest::response::{ApiResponse, InvalidResponse, JsonExt, ListPage};
-use crate::rest::text::{is_same_record_type, parse_relative_name, relative_name};
-use crate::rest::traits::{ApiRecord, NewRecord, RecordApi, RestApi, SigningContext, ZoneSearchMethod};
-use crate::rest::{AnyRestApi, HostNameFormat, RestProvider, TextFormat};
-use crate::{ProviderAccount, ProviderZone};
-use dynflare_core::name::DomainName;
-use dynflare_core::record::{RecordType, RrSetKey};
-use dynflare_net::http::Method;
-use serde_json::{Value, json};
 
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
-    info: &ProviderInfo {
-        id: "spaceship",
-        name: "Spaceship",
-        adapter: AdapterKind::RrSet,
-        types: ADDRESSES_AND_TEXT,
-        attributes: &[AttributeKind::Ttl],
-        min_ttl: 60,
-        capabilities: ProviderCapabilities::ALL,
-        docs: "https://docs.spaceship.dev/#tag/DNS-records",
-        fields: &[
-            AccountField::secret(
-                "api_key",
-                "an API key with permission to read domains and to read and write DNS records",
-            ),
-            AccountField::secret("api_secret", "the secret of the API key"),
-        ],
-        env: &[],
-        evidence: ProviderTestEvidence::OtherClients,
-    },
+    info: &INFO,
     base: "https://spaceship.dev/api/v1",
     host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
-    open: |account| AnyRestApi::records(Spaceship(account)),
+    api: RestApi {
+        auth: ApiAuth::Custom(|account, request, _| {
+            request.header("x-api-key", account.value("api_key"));
+            request.header("x-api-secret", account.value("api_secret"));
+        }),
+        nearest_ttl: |ttl| ttl.min(MAX_TTL),
+        ..RestApi::DEFAULT
+    },
+    zones: Some(ZoneList {
+        search: ZoneSearch::ByName,
+        request: |query| {
+            ApiRequest::get("/domains").query("take", ZONES).query("skip", query.page.unwrap_or("0"))
+        },
+        read: ZoneListReader::Json {
+            list: "/items",
+            id: "/name",
+            name: "/name",
+            next: NextPage::ByOffset(ZONES),
+        },
+    }),
+    records: RecordList {
+        request: |query| {
+            ApiRequest::get(format!("/dns/records/{}", query.zone.id))
+                .query("take", RECORDS)
+                .query("skip", query.page.unwrap_or("0"))
+        },
+        read: RecordListReader::Custom(read_records),
+    },
+    writes: ApiWrites::Records(RecordWrites {
+        create: save,
+        update: |new, item| (item.value == new.value).then(|| save(new)),
+        delete: |query, item| {
+            let path = format!("/dns/records/{}", query.zone.id);
+            ApiRequest::delete(path).body(RequestBody::Json(json!([record(
+                query.zone,
+                query.key,
+                &item.value
+            )])))
+        },
+    }),
 };
 
 /// The maximum page sizes for zones and for records.
 const ZONES: usize = 100;
 const RECORDS: usize = 500;
+
 /// The maximum TTL in seconds.
 const MAX_TTL: u32 = 3600;
-
-struct Spaceship(ProviderAccount);
 
 fn member(rtype: RecordType) -> &'static str {
     match rtype {
@@ -64,88 +87,28 @@ fn member(rtype: RecordType) -> &'static str {
 }
 
 fn record(zone: &ProviderZone, key: &RrSetKey, value: &str) -> Value {
-    json!({ "type": key.rtype.as_str(), "name": relative_name(&key.name, zone, "@"), member(key.rtype): value })
+    json!({
+        "type": key.rtype.as_str(), "name": relative_name(&key.name, zone, "@"), member(key.rtype): value,
+    })
 }
 
-fn save(zone: &ProviderZone, new: &NewRecord<'_>) -> ApiRequest {
-    let mut record = record(zone, new.key, new.value);
+fn save(new: &NewRecord<'_>) -> ApiRequest {
+    let mut record = record(new.zone, new.key, new.value);
     record["ttl"] = json!(new.ttl);
-    ApiRequest::put(format!("/dns/records/{}", zone.id), json!({ "items": [record] }))
+    ApiRequest::put(format!("/dns/records/{}", new.zone.id), json!({ "items": [record] }))
 }
 
-impl RestApi for Spaceship {
-    fn authorize(&self, request: &mut ApiRequest, _signing: &SigningContext<'_>) {
-        request.header("x-api-key", self.0.value("api_key"));
-        request.header("x-api-secret", self.0.value("api_secret"));
-    }
-
-    fn nearest_ttl(&self, ttl: u32) -> u32 {
-        ttl.min(MAX_TTL)
-    }
-
-    fn zone_search(&self, _name: &DomainName) -> ZoneSearchMethod {
-        ZoneSearchMethod::ByName
-    }
-
-    fn zones_request(&self, page: Option<&str>) -> Option<ApiRequest> {
-        Some(ApiRequest::get("/domains").query("take", ZONES).query("skip", page.unwrap_or("0")))
-    }
-
-    fn read_zones(
-        &self,
-        response: &ApiResponse,
-        page: Option<&str>,
-    ) -> Result<ListPage<ProviderZone>, InvalidResponse> {
-        let all = response.items("/items")?;
-        let zones = json_list::zones(all, "/name", "/name")?;
-        Ok(ListPage::by_offset(zones, page, all.len(), ZONES))
-    }
-}
-
-impl RecordApi for Spaceship {
-    fn records_request(&self, zone: &ProviderZone, _key: &RrSetKey, page: Option<&str>) -> ApiRequest {
-        let request = ApiRequest::get(format!("/dns/records/{}", zone.id));
-        request.query("take", RECORDS).query("skip", page.unwrap_or("0"))
-    }
-
-    fn read_records(
-        &self,
-        zone: &ProviderZone,
-        key: &RrSetKey,
-        response: &ApiResponse,
-        page: Option<&str>,
-    ) -> Result<ListPage<ApiRecord>, InvalidResponse> {
-        let all = response.items("/items")?;
-        let at = format!("/{}", member(key.rtype));
-        let mut items = Vec::new();
-        for record in all {
-            if is_same_record_type(record.text("/type")?, key)
-                && parse_relative_name(record.text("/name")?, zone).as_ref() == Some(&key.name)
-            {
-                let value = record.text(&at)?.to_owned();
-                let item = ApiRecord { value, ttl: record.ttl("/ttl"), ..ApiRecord::default() };
-                let group = record.optional_text("/group/type").unwrap_or("custom");
-                items.push(item.foreign_if(group != "custom"));
-            }
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+    let all = response.items("/items")?;
+    let at = format!("/{}", member(query.key.rtype));
+    let mut items = Vec::new();
+    for record in all {
+        if query.has_type(record.text("/type")?) && query.has_relative_name(record.text("/name")?) {
+            let value = record.text(&at)?.to_owned();
+            let item = ApiRecord { value, ttl: record.ttl("/ttl"), ..ApiRecord::default() };
+            let group = record.optional_text("/group/type").unwrap_or("custom");
+            items.push(item.foreign_if(group != "custom"));
         }
-        Ok(ListPage::by_offset(items, page, all.len(), RECORDS))
     }
-
-    fn create_request(&self, zone: &ProviderZone, new: &NewRecord<'_>) -> ApiRequest {
-        save(zone, new)
-    }
-
-    fn update_request(
-        &self,
-        zone: &ProviderZone,
-        item: &ApiRecord,
-        new: &NewRecord<'_>,
-    ) -> Option<ApiRequest> {
-        (item.value == new.value).then(|| save(zone, new))
-    }
-
-    fn delete_request(&self, zone: &ProviderZone, key: &RrSetKey, item: &ApiRecord) -> ApiRequest {
-        let path = format!("/dns/records/{}", zone.id);
-        ApiRequest::new(Method::DELETE, path).body(RequestBody::Json(json!([record(zone, key, &item.value)])))
-    }
+    Ok(ListPage::by_offset(items, query.page, all.len(), RECORDS))
 }

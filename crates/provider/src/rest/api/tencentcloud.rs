@@ -4,43 +4,48 @@
 //! applies to empty lists. The minimum TTL is 600 in the free edition and lower in paid ones. An update without
 //! line, weight or remark would reset them.
 
-use crate::info::{
-    ADDRESSES_AND_TEXT, AccountField, AdapterKind, AttributeKind, ProviderCapabilities, ProviderInfo,
-    ProviderTestEvidence,
-};
-use crate::rest::json_list::{self, JsonNamePointer, RecordPointers};
-use crate::rest::request::ApiRequest;
-use crate::rest::response::{ApiResponse, InvalidResponse, JsonExt, ListPage};
+use crate::rest::prelude::*;
 use crate::rest::sign::tc3;
-use crate::rest::text::relative_name;
-use crate::rest::traits::{
-    ApiRecord, ApiRefusal, NewRecord, RecordApi, RestApi, SigningContext, ZoneSearchMethod,
+
+const INFO: ProviderInfo = ProviderInfo {
+    id: "tencentcloud",
+    name: "Tencent Cloud DNSPod",
+    types: ADDRESSES_AND_TEXT,
+    min_ttl: 600,
+    docs: "https://cloud.tencent.com/document/product/1427/56153",
+    fields: KEY,
+    evidence: ProviderTestEvidence::Documentation,
+    ..ProviderInfo::DEFAULT
 };
-use crate::rest::{AnyRestApi, HostNameFormat, RestProvider, TextFormat};
-use crate::{ProviderAccount, ProviderZone};
-use dynflare_core::fault::FaultClass;
-use dynflare_core::name::DomainName;
-use dynflare_core::record::RrSetKey;
-use serde_json::{Value, json};
 
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
-    info: &ProviderInfo {
-        id: "tencentcloud",
-        name: "Tencent Cloud DNSPod",
-        adapter: AdapterKind::RrSet,
-        types: ADDRESSES_AND_TEXT,
-        attributes: &[AttributeKind::Ttl],
-        min_ttl: 600,
-        capabilities: ProviderCapabilities::ALL,
-        docs: "https://cloud.tencent.com/document/product/1427/56153",
-        fields: KEY,
-        env: &[],
-        evidence: ProviderTestEvidence::Documentation,
-    },
+    info: &INFO,
     base: "https://dnspod.tencentcloudapi.com",
     host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
-    open: |account| AnyRestApi::records(TencentCloud(account)),
+    api: RestApi {
+        auth: ApiAuth::Custom(|account, request, signing| {
+            sign(account, "dnspod", request, signing);
+        }),
+        refusal: read_refusal,
+        ..RestApi::DEFAULT
+    },
+    zones: Some(ZoneList {
+        search: ZoneSearch::ByAsciiRequest(|_, name| {
+            action("DescribeDomainList", json!({ "Keyword": name.as_str(), "Limit": PAGE }))
+        }),
+        request: |query| action("DescribeDomainList", json!({ "Offset": offset(query.page), "Limit": PAGE })),
+        read: ZoneListReader::Custom(read_zones),
+    }),
+    records: RecordList { request: records_request, read: RecordListReader::Custom(read_records) },
+    writes: ApiWrites::Records(RecordWrites {
+        create: create_request,
+        update: |new, item| Some(update_request(new, item)),
+        delete: |query, item| {
+            let body = json!({ "Domain": query.zone.id, "RecordId": item.json["RecordId"] });
+            action("DeleteRecord", body)
+        },
+    }),
 };
 
 /// The fields of a Tencent Cloud account.
@@ -61,14 +66,17 @@ const PAGE: usize = 3000;
 const DEFAULT_LINE: &str = "0";
 
 const RECORD: RecordPointers = RecordPointers {
-    id: "/RecordId",
+    id: Some("/RecordId"),
     rtype: "/Type",
     name: JsonNamePointer::Relative("/Name"),
     value: "/Value",
-    ttl: "/TTL",
+    ttl: Some("/TTL"),
+    details: |record, json| {
+        let is_disabled = json.optional_text("/Status") == Some("DISABLE");
+        record.on_line(json.optional_text("/LineId"), DEFAULT_LINE).disabled_if(is_disabled)
+    },
+    ..RecordPointers::DEFAULT
 };
-
-struct TencentCloud(ProviderAccount);
 
 fn action(name: &str, body: Value) -> ApiRequest {
     let mut request = ApiRequest::post("/", body);
@@ -98,8 +106,7 @@ pub(super) fn sign(
 /// the zone, and those that start with an entry of `record` are about the record.
 pub(super) fn refusal(response: &ApiResponse, zone: &[&str], record: &[&str]) -> Option<ApiRefusal> {
     let Some(response) = response.json.get("Response") else {
-        let strange = || ApiRefusal::new(FaultClass::Unexpected, response.text());
-        return Some(ApiRefusal::from_status(response).unwrap_or_else(strange));
+        return Some(ApiRefusal::from_unknown_format(response));
     };
     let code = response.optional_text("/Error/Code")?;
     let starts = |words: &[&str]| words.iter().any(|word| code.starts_with(word));
@@ -119,112 +126,66 @@ pub(super) fn refusal(response: &ApiResponse, zone: &[&str], record: &[&str]) ->
     Some(ApiRefusal::new(class, response.optional_text("/Error/Message").unwrap_or_default()).with_code(code))
 }
 
-impl RestApi for TencentCloud {
-    fn authorize(&self, request: &mut ApiRequest, signing: &SigningContext<'_>) {
-        sign(&self.0, "dnspod", request, signing);
+fn read_refusal(response: &ApiResponse) -> Option<ApiRefusal> {
+    // These codes stand for an empty list.
+    let code = response.json.optional_text("/Response/Error/Code").unwrap_or_default();
+    if ["ResourceNotFound.NoDataOfRecord", "ResourceNotFound.NoDataOfDomain"].contains(&code) {
+        return None;
     }
-
-    fn refusal(&self, response: &ApiResponse) -> Option<ApiRefusal> {
-        // These codes stand for an empty list.
-        let code = response.json.optional_text("/Response/Error/Code").unwrap_or_default();
-        if ["ResourceNotFound.NoDataOfRecord", "ResourceNotFound.NoDataOfDomain"].contains(&code) {
-            return None;
-        }
-        let zone = [
-            "InvalidParameterValue.DomainNotExists",
-            "InvalidParameter.DomainIdInvalid",
-            "FailedOperation.NotDomainOwner",
-        ];
-        refusal(response, &zone, &["InvalidParameter.RecordIdInvalid", "ResourceNotFound"])
-    }
-
-    fn zone_search(&self, name: &DomainName) -> ZoneSearchMethod {
-        if name.as_str().contains("xn--") {
-            return ZoneSearchMethod::List;
-        }
-        ZoneSearchMethod::by_request(action(
-            "DescribeDomainList",
-            json!({ "Keyword": name.as_str(), "Limit": PAGE }),
-        ))
-    }
-
-    fn zones_request(&self, page: Option<&str>) -> Option<ApiRequest> {
-        Some(action("DescribeDomainList", json!({ "Offset": offset(page), "Limit": PAGE })))
-    }
-
-    fn read_zones(
-        &self,
-        response: &ApiResponse,
-        page: Option<&str>,
-    ) -> Result<ListPage<ProviderZone>, InvalidResponse> {
-        if response.json.optional_text("/Response/Error/Code").is_some() {
-            return Ok(ListPage::last(Vec::new()));
-        }
-        let all = response.items("/Response/DomainList")?;
-        let zones = json_list::zones(all, "/Name", "/Name")?;
-        Ok(ListPage::by_offset(zones, page, all.len(), PAGE))
-    }
+    let zone = [
+        "InvalidParameterValue.DomainNotExists",
+        "InvalidParameter.DomainIdInvalid",
+        "FailedOperation.NotDomainOwner",
+    ];
+    refusal(response, &zone, &["InvalidParameter.RecordIdInvalid", "ResourceNotFound"])
 }
 
-impl RecordApi for TencentCloud {
-    fn records_request(&self, zone: &ProviderZone, key: &RrSetKey, page: Option<&str>) -> ApiRequest {
-        let body = json!({
-            "Domain": zone.id, "Subdomain": relative_name(&key.name, zone, "@"), "RecordType": key.rtype.as_str(),
-            "Offset": offset(page), "Limit": PAGE,
-        });
-        action("DescribeRecordList", body)
+fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+    if response.json.optional_text("/Response/Error/Code").is_some() {
+        return Ok(ListPage::last(Vec::new()));
     }
+    let all = response.items("/Response/DomainList")?;
+    let zones = json_list::zones(all, "/Name", "/Name")?;
+    Ok(ListPage::by_offset(zones, query.page, all.len(), PAGE))
+}
 
-    fn read_records(
-        &self,
-        zone: &ProviderZone,
-        key: &RrSetKey,
-        response: &ApiResponse,
-        page: Option<&str>,
-    ) -> Result<ListPage<ApiRecord>, InvalidResponse> {
-        if response.json.optional_text("/Response/Error/Code").is_some() {
-            return Ok(ListPage::last(Vec::new()));
+fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
+    let body = json!({
+        "Domain": query.zone.id, "Subdomain": query.relative_name("@"),
+        "RecordType": query.key.rtype.as_str(),
+        "Offset": offset(query.page), "Limit": PAGE,
+    });
+    action("DescribeRecordList", body)
+}
+
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+    if response.json.optional_text("/Response/Error/Code").is_some() {
+        return Ok(ListPage::last(Vec::new()));
+    }
+    let all = response.items("/Response/RecordList")?;
+    let items = RECORD.read_records(all, query)?;
+    Ok(ListPage::by_offset(items, query.page, all.len(), PAGE))
+}
+
+fn create_request(new: &NewRecord<'_>) -> ApiRequest {
+    let body = json!({
+        "Domain": new.zone.id, "SubDomain": new.relative_name("@"), "RecordType": new.rtype(),
+        "RecordLine": "默认", "RecordLineId": DEFAULT_LINE, "Value": new.value, "TTL": new.ttl,
+    });
+    action("CreateRecord", body)
+}
+
+fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
+    let mut body = json!({
+        "Domain": new.zone.id, "RecordId": item.json["RecordId"], "RecordType": new.rtype(),
+        "SubDomain": new.relative_name("@"), "Value": new.value, "TTL": new.ttl,
+    });
+    for (code, ours) in
+        [("Line", "RecordLine"), ("LineId", "RecordLineId"), ("Weight", "Weight"), ("Remark", "Remark")]
+    {
+        if let Some(value) = item.json.get(code).filter(|value| !value.is_null()) {
+            body[ours] = value.clone();
         }
-        let all = response.items("/Response/RecordList")?;
-        let items = RECORD.read_records(all, zone, key)?.into_iter().map(|record| {
-            let line = record.json.optional_text("/LineId").map(str::to_owned);
-            let is_disabled = record.json.optional_text("/Status") == Some("DISABLE");
-            record.on_line(line.as_deref(), DEFAULT_LINE).disabled_if(is_disabled)
-        });
-        let items = items.collect();
-        Ok(ListPage::by_offset(items, page, all.len(), PAGE))
     }
-
-    fn create_request(&self, zone: &ProviderZone, new: &NewRecord<'_>) -> ApiRequest {
-        let body = json!({
-            "Domain": zone.id, "SubDomain": relative_name(&new.key.name, zone, "@"), "RecordType": new.rtype(),
-            "RecordLine": "默认", "RecordLineId": DEFAULT_LINE, "Value": new.value, "TTL": new.ttl,
-        });
-        action("CreateRecord", body)
-    }
-
-    fn update_request(
-        &self,
-        zone: &ProviderZone,
-        item: &ApiRecord,
-        new: &NewRecord<'_>,
-    ) -> Option<ApiRequest> {
-        let mut body = json!({
-            "Domain": zone.id, "RecordId": item.json["RecordId"], "RecordType": new.rtype(),
-            "SubDomain": relative_name(&new.key.name, zone, "@"), "Value": new.value, "TTL": new.ttl,
-        });
-        for (code, ours) in
-            [("Line", "RecordLine"), ("LineId", "RecordLineId"), ("Weight", "Weight"), ("Remark", "Remark")]
-        {
-            if let Some(value) = item.json.get(code).filter(|value| !value.is_null()) {
-                body[ours] = value.clone();
-            }
-        }
-        Some(action("ModifyRecord", body))
-    }
-
-    fn delete_request(&self, zone: &ProviderZone, _key: &RrSetKey, item: &ApiRecord) -> ApiRequest {
-        let body = json!({ "Domain": zone.id, "RecordId": item.json["RecordId"] });
-        action("DeleteRecord", body)
-    }
+    action("ModifyRecord", body)
 }

@@ -2,9 +2,9 @@
 //! <https://www.alibabacloud.com/help/en/sdk/product-overview/v3-request-structure-and-signature>.
 
 use super::{CanonicalRequest, body_bytes, canonical_request, format_time, hmac_sha256, sha256_hex};
+use crate::rest::auth::SigningContext;
 use crate::rest::request::ApiRequest;
 use crate::rest::text::hex;
-use crate::rest::traits::SigningContext;
 
 /// Signs the request. Headers such as `x-acs-action` must already be set.
 pub(in crate::rest) fn sign(

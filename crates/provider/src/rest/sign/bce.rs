@@ -1,9 +1,9 @@
 //! bce-auth-v1 of Baidu AI Cloud: <https://cloud.baidu.com/doc/Reference/s/Njwvz1wot>.
 
 use super::{canonical_query, format_time, hmac_sha256};
+use crate::rest::auth::SigningContext;
 use crate::rest::request::ApiRequest;
 use crate::rest::text::{hex, percent_encode};
-use crate::rest::traits::SigningContext;
 
 /// How long a signed request is valid, in seconds.
 const LIFETIME: u64 = 1800;

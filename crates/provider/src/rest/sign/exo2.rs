@@ -1,9 +1,9 @@
 //! EXO2-HMAC-SHA256 of Exoscale: <https://openapi-v2.exoscale.com/topic/topic-api-request-signature>.
 
 use super::{body_bytes, hmac_sha256};
+use crate::rest::auth::SigningContext;
 use crate::rest::request::ApiRequest;
 use crate::rest::text::base64;
-use crate::rest::traits::SigningContext;
 
 /// How long a signed request is valid, in seconds.
 const LIFETIME: u64 = 10 * 60;

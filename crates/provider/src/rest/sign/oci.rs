@@ -2,9 +2,9 @@
 //! <https://docs.oracle.com/en-us/iaas/Content/API/Concepts/signingrequests.htm>.
 
 use super::{body_bytes, format_time, rsa};
+use crate::rest::auth::SigningContext;
 use crate::rest::request::ApiRequest;
 use crate::rest::text::base64;
-use crate::rest::traits::SigningContext;
 use ring::digest;
 use ring::signature::RsaKeyPair;
 

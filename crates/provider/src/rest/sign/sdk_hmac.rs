@@ -1,9 +1,9 @@
 //! SDK-HMAC-SHA256 of Huawei Cloud: <https://support.huaweicloud.com/intl/en-us/devg-apisign/api-sign-algorithm.html>.
 
 use super::{CanonicalRequest, canonical_request, format_time, hmac_sha256};
+use crate::rest::auth::SigningContext;
 use crate::rest::request::ApiRequest;
 use crate::rest::text::hex;
-use crate::rest::traits::SigningContext;
 
 /// Signs the request. The signed path always ends with a slash.
 pub(in crate::rest) fn sign(

@@ -2,9 +2,9 @@
 //! <https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_sigv-create-signed-request.html>.
 
 use super::{CanonicalRequest, canonical_request, format_time, hmac_sha256};
+use crate::rest::auth::SigningContext;
 use crate::rest::request::ApiRequest;
 use crate::rest::text::hex;
-use crate::rest::traits::SigningContext;
 
 /// The credentials, region and service for a signature.
 #[derive(Clone, Copy, Debug)]

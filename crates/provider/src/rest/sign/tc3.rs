@@ -1,9 +1,9 @@
 //! TC3-HMAC-SHA256 of Tencent Cloud: <https://www.tencentcloud.com/document/product/267/37447>.
 
 use super::{CanonicalRequest, canonical_request, format_time, hmac_sha256};
+use crate::rest::auth::SigningContext;
 use crate::rest::request::ApiRequest;
 use crate::rest::text::hex;
-use crate::rest::traits::SigningContext;
 
 /// The media type, which is part of the signature.
 const JSON: &str = "application/json; charset=utf-8";

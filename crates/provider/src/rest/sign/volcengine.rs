@@ -1,9 +1,9 @@
 //! HMAC-SHA256 of Volcengine: <https://www.volcengine.com/docs/6369/67269>.
 
 use super::{CanonicalRequest, body_bytes, canonical_request, format_time, hmac_sha256, sha256_hex};
+use crate::rest::auth::SigningContext;
 use crate::rest::request::ApiRequest;
 use crate::rest::text::hex;
-use crate::rest::traits::SigningContext;
 
 /// Signs the request, including its host and all headers. The last pair contains region and service.
 pub(in crate::rest) fn sign(

@@ -9,17 +9,8 @@
 pub(super) mod list;
 pub(super) mod resources;
 
-use crate::ProviderAccount;
-use crate::ProviderZone;
-use crate::info::AccountField;
-use crate::rest::request::ApiRequest;
-use crate::rest::response::{ApiResponse, InvalidResponse, JsonExt, ListPage};
-use crate::rest::traits::ApiRefusal;
+use crate::rest::prelude::*;
 use dynflare_core::address::Family;
-use dynflare_core::fault::FaultClass;
-use dynflare_core::name::DomainName;
-use dynflare_core::record::RrSetKey;
-use serde_json::Value;
 use std::net::IpAddr;
 
 /// The default base URL of the API.
@@ -53,32 +44,22 @@ fn slug(text: &str) -> String {
 /// status may still contain `"success": false`.
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let code = response.json.pointer("/errors/0/code").map(Value::to_string);
-    let with_code = |refusal: ApiRefusal| match &code {
-        Some(code) => refusal.with_code(code.clone()),
-        None => refusal,
-    };
-    if let Some(refusal) = ApiRefusal::from_status(response) {
-        return Some(with_code(refusal));
-    }
-    if response.json.pointer("/success") == Some(&Value::Bool(false)) {
+    let refusal = ApiRefusal::from_status(response).or_else(|| {
         let output = response.json.optional_text("/errors/0/message").unwrap_or_default();
-        return Some(with_code(ApiRefusal::new(FaultClass::Invalid, output)));
-    }
-    None
+        (response.json.flag("/success") == Some(false)).then(|| ApiRefusal::new(FaultClass::Invalid, output))
+    })?;
+    Some(refusal.with_optional_code(code))
 }
 
 /// The request for a page of resources.
-fn things(account: &ProviderAccount, path: &str, page: Option<&str>) -> ApiRequest {
-    ApiRequest::get(format!("/accounts/{}{path}", account.value("account_id")))
+fn things(query: &ZoneListQuery<'_>, path: &str) -> ApiRequest {
+    ApiRequest::get(format!("/accounts/{}{path}", query.account.value("account_id")))
         .query("per_page", PAGE)
-        .query("page", page.unwrap_or("1"))
+        .query("page", query.page.unwrap_or("1"))
 }
 
 /// Reads the resources in a response as zones.
-fn read_things(
-    response: &ApiResponse,
-    page: Option<&str>,
-) -> Result<ListPage<ProviderZone>, InvalidResponse> {
+fn read_things(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
     let all = response.items("/result")?;
     let mut zones = Vec::new();
     for value in all {
@@ -89,7 +70,7 @@ fn read_things(
     }
     // Responses without pagination do not contain the number of pages.
     let pages = response.json.number("/result_info/total_pages").unwrap_or(1);
-    let number = page.and_then(|page| page.parse::<u64>().ok()).unwrap_or(1);
+    let number = query.page.and_then(|page| page.parse::<u64>().ok()).unwrap_or(1);
     Ok(ListPage { items: zones, next: (number < pages).then(|| (number + 1).to_string()) })
 }
 

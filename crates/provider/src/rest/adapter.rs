@@ -1,0 +1,165 @@
+//! Provides RRsets for every row: reads the current records, plans the edits, and has them written.
+
+use super::api_client::{ApiClient, NotFoundPolicy, RequestSubject};
+use super::current_records::CurrentRecords;
+use super::lists::ZoneEntry;
+use super::record_writes::write_records;
+use super::records::{NewRrSet, RecordQuery};
+use super::response::{ApiResponse, JsonExt};
+use super::row::ApiWrites;
+use super::rrset_writes::write_rrsets;
+use super::zones::RestZoneCache;
+use crate::{ListedRecord, ProviderZone, RrSetAdapter};
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::name::DomainName;
+use dynflare_core::plan::RrSetReplacement;
+use dynflare_core::record::{RecordType, RrSet, RrSetKey};
+use dynflare_net::{BoxFuture, RequestEffect};
+use serde_json::Value;
+
+/// An account at a provider with its own HTTP API.
+pub(super) struct RestAdapter {
+    client: ApiClient,
+    zones: RestZoneCache,
+}
+
+impl RestAdapter {
+    pub(super) fn new(client: ApiClient) -> Self {
+        Self { client, zones: RestZoneCache::default() }
+    }
+
+    fn query<'a>(&'a self, zone: &'a ProviderZone, key: &'a RrSetKey) -> RecordQuery<'a> {
+        RecordQuery { account: &self.client.account, zone, key, page: None }
+    }
+
+    /// The records with this name and type, and the other data that a write must send back.
+    async fn read(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<(CurrentRecords, Vec<Value>), Fault> {
+        let (list, query) = (&self.client.row.records, self.query(zone, key));
+        let request = |page: Option<&str>| (list.request)(&RecordQuery { page, ..query });
+        let read = |response: &ApiResponse, page: Option<&str>| {
+            let entries = list.read.read(&RecordQuery { page, ..query }, response);
+            entries.map_err(|error| self.client.unread(response, &error))
+        };
+        let (mut records, mut rest) = (Vec::new(), Vec::new());
+        for entry in self.client.fetch_all_pages(NotFoundPolicy::Accept, request, read).await? {
+            match entry {
+                ZoneEntry::Record(record) => records.push(record),
+                ZoneEntry::Other(value) => rest.push(value),
+            }
+        }
+        Ok((CurrentRecords::new(self.client.row, zone, key, records), rest))
+    }
+
+    async fn get(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
+        let (current, _) = self.read(zone, key).await.inspect_err(|fault| self.zones.forget_after(fault))?;
+        let set = current.rrset(self.client.info.min_ttl)?;
+        match self.min_ttl(zone, &set).await {
+            Some(min_ttl) => current.rrset(min_ttl),
+            None => Ok(set),
+        }
+    }
+
+    /// The minimum TTL of a new RRset in this zone, if it differs between zones.
+    async fn min_ttl(&self, zone: &ProviderZone, set: &RrSet) -> Option<u32> {
+        let (request, at) = self.client.api.extras.min_ttl_request(zone).filter(|_| set.values.is_empty())?;
+        // Without a response, the provider's general minimum applies.
+        self.client.send(request, RequestEffect::Read, RequestSubject::Zone).await.ok()?.json.ttl(at)
+    }
+
+    async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
+        let (client, query) = (&self.client, self.query(zone, &step.expect.key));
+        let _guard = client.write_lock.lock().await;
+        let (current, rest) = self.read(zone, query.key).await?;
+        let edits = current.edits(step, |ttl| client.valid_ttl(ttl))?;
+        if let Some(reason) = (client.api.value_error)(query.account, &step.values) {
+            return Err(Fault::new(FaultClass::Invalid, reason));
+        }
+        if let Some(obstacle) = client.api.extras.zone_obstacle(&rest) {
+            return Err(obstacle);
+        }
+        let mut done = 0;
+        let written = match client.row.writes {
+            ApiWrites::Records(writes) => write_records(client, writes, &query, &edits, &mut done).await,
+            ApiWrites::RrSets { replace, delete } => {
+                let request =
+                    |set: &NewRrSet<'_>| if set.records.is_empty() { delete(set) } else { replace(set) };
+                write_rrsets(client, request, &query, &edits, &mut done).await
+            }
+            ApiWrites::WholeZone(write) => {
+                write_rrsets(client, |set| write(set, &rest), &query, &edits, &mut done).await
+            }
+        };
+        let written = written.inspect_err(|fault| self.zones.forget_after(fault));
+        // The changes that were made before a failure are published, too.
+        let published = if done > 0 { self.publish(zone).await } else { Ok(()) };
+        match written {
+            Ok(()) => published,
+            // The caller reads the records again, because a part of them has changed.
+            Err(fault) if done > 0 => Err(Fault { class: FaultClass::Unconfirmed, ..fault }),
+            Err(fault) => Err(fault),
+        }
+    }
+
+    async fn publish(&self, zone: &ProviderZone) -> Result<(), Fault> {
+        if let Some(request) = (self.client.api.publish)(zone) {
+            self.client.send(request, RequestEffect::Write, RequestSubject::Zone).await?;
+        }
+        Ok(())
+    }
+}
+
+impl RrSetAdapter for RestAdapter {
+    fn find_zone<'a>(
+        &'a self,
+        zone: Option<&'a DomainName>,
+        name: &'a DomainName,
+    ) -> BoxFuture<'a, Result<ProviderZone, Fault>> {
+        Box::pin(self.zones.locate(&self.client, zone, name))
+    }
+
+    fn list_zones(&self) -> Option<BoxFuture<'_, Result<Vec<ProviderZone>, Fault>>> {
+        self.zones.list_zones(&self.client)
+    }
+
+    fn get<'a>(&'a self, zone: &'a ProviderZone, key: &'a RrSetKey) -> BoxFuture<'a, Result<RrSet, Fault>> {
+        Box::pin(self.get(zone, key))
+    }
+
+    fn list<'a>(
+        &'a self,
+        zone: &'a ProviderZone,
+        key: &'a RrSetKey,
+    ) -> BoxFuture<'a, Result<Vec<ListedRecord>, Fault>> {
+        Box::pin(async move { self.read(zone, key).await?.0.listing() })
+    }
+
+    fn find_alias<'a>(
+        &'a self,
+        zone: &'a ProviderZone,
+        name: &'a DomainName,
+    ) -> BoxFuture<'a, Option<String>> {
+        Box::pin(async move {
+            let key = RrSetKey { name: name.clone(), rtype: RecordType::Cname };
+            if !self.client.api.has_aliases {
+                return None;
+            }
+            self.read(zone, &key).await.ok()?.0.alias_target()
+        })
+    }
+
+    fn has_public_zones(&self) -> bool {
+        self.client.info.has_public_zones()
+    }
+
+    fn replace<'a>(
+        &'a self,
+        zone: &'a ProviderZone,
+        step: &'a RrSetReplacement,
+    ) -> BoxFuture<'a, Result<(), Fault>> {
+        Box::pin(self.replace(zone, step))
+    }
+
+    fn close(&self) -> BoxFuture<'_, ()> {
+        Box::pin(self.client.close())
+    }
+}

@@ -1,0 +1,113 @@
+//! Describes how an API authorizes requests: with fields of the account, a session, or a signature.
+
+use super::request::ApiRequest;
+use super::response::{ApiResponse, InvalidResponse, JsonExt};
+use crate::ProviderAccount;
+use dynflare_net::BaseUrl;
+use dynflare_net::secret::Secret;
+
+/// How credentials are added to a request. Fields of the account are named by their keys.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum ApiAuth {
+    /// A field is the bearer token.
+    Bearer(&'static str),
+    /// Two fields are user and password (RFC 7617).
+    Basic(&'static str, &'static str),
+    /// A header contains a field.
+    Header {
+        name: &'static str,
+        field: &'static str,
+    },
+    /// The token of the session is the bearer token.
+    SessionBearer,
+    /// The header with this name contains the token of the session.
+    SessionHeader(&'static str),
+    Custom(fn(&ProviderAccount, &mut ApiRequest, &SigningContext<'_>)),
+}
+
+impl ApiAuth {
+    /// Adds the credentials to a request. This is the last change before it is sent, so that it can be signed.
+    pub(super) fn authorize(
+        self,
+        account: &ProviderAccount,
+        request: &mut ApiRequest,
+        signing: &SigningContext<'_>,
+    ) {
+        match (self, signing.session) {
+            (Self::Bearer(field), _) => request.bearer(account.value(field)),
+            (Self::Basic(user, password), _) => request.basic(account.value(user), account.value(password)),
+            (Self::Header { name, field }, _) => request.header(name, account.value(field)),
+            (Self::SessionBearer, Some(session)) => request.bearer(session.token.expose()),
+            (Self::SessionHeader(name), Some(session)) => request.header(name, session.token.expose()),
+            (Self::SessionBearer | Self::SessionHeader(_), None) => {}
+            (Self::Custom(authorize), _) => authorize(account, request, signing),
+        }
+    }
+}
+
+/// How to start a session.
+#[derive(Clone, Copy)]
+pub(super) struct ApiLogin {
+    /// The request; `None` if the account needs no session.
+    pub(super) request: fn(&ProviderAccount, &SigningContext<'_>) -> Option<LoginRequest>,
+    pub(super) read: fn(&ApiResponse) -> Result<Session, InvalidResponse>,
+}
+
+/// The data that signatures need.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct SigningContext<'a> {
+    /// Seconds since 1970-01-01 UTC.
+    pub(super) now: u64,
+    /// The base URL of the API.
+    pub(super) base: &'a BaseUrl,
+    /// The session, if there is one.
+    pub(super) session: Option<&'a Session>,
+}
+
+/// The request that starts a session.
+pub(super) struct LoginRequest {
+    pub(super) request: ApiRequest,
+    /// Its base URL, if it differs from that of the API.
+    pub(super) base: Option<BaseUrl>,
+}
+
+impl LoginRequest {
+    /// A login at the base URL of the API.
+    pub(super) fn new(request: ApiRequest) -> Self {
+        Self { request, base: None }
+    }
+
+    /// A login at another URL. If the account has a custom base URL, the login uses that, too.
+    pub(super) fn at_url(
+        login_base: &str,
+        request: ApiRequest,
+        default_base: &str,
+        signing: &SigningContext<'_>,
+    ) -> Self {
+        let is_usual = signing.base.to_string() == default_base;
+        Self { request, base: is_usual.then(|| login_base.parse().ok()).flatten() }
+    }
+}
+
+/// A session that a login started.
+#[derive(Clone)]
+pub(super) struct Session {
+    /// The token that authorizes requests. It is secret.
+    pub(super) token: Secret,
+    /// Its lifetime in seconds; `None` if it lasts until the API rejects it.
+    pub(super) lifetime: Option<u64>,
+}
+
+impl Session {
+    /// Reads the response to a request for an access token (RFC 6749 §5.1).
+    pub(super) fn from_access_token(response: &ApiResponse) -> Result<Self, InvalidResponse> {
+        let token = Secret::new(response.json.text("/access_token")?);
+        Ok(Self { token, lifetime: response.json.number("/expires_in") })
+    }
+}
+
+impl std::fmt::Debug for Session {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Session").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,156 @@
+//! Describes the lists of an API, its zones and its records, and reads their pages.
+
+use super::json_list::{self, RecordPointers};
+use super::records::{ApiRecord, RecordQuery};
+use super::request::ApiRequest;
+use super::response::{ApiResponse, InvalidResponse, JsonExt, ListPage};
+use crate::{ProviderAccount, ProviderZone};
+use dynflare_core::name::DomainName;
+use serde_json::Value;
+
+/// A page of a list, or why the response contains none.
+pub(super) type PageResult<T> = Result<ListPage<T>, InvalidResponse>;
+
+/// The list of all zones of an account.
+#[derive(Clone, Copy)]
+pub(super) struct ZoneList {
+    pub(super) search: ZoneSearch,
+    /// The request for a page.
+    pub(super) request: fn(&ZoneListQuery<'_>) -> ApiRequest,
+    /// Reads the response to that request, or to that of `search`.
+    pub(super) read: ZoneListReader,
+}
+
+/// Which page of an account's zones is requested.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ZoneListQuery<'a> {
+    pub(super) account: &'a ProviderAccount,
+    /// [`ListPage::next`] of the previous page; `None` for the first one.
+    pub(super) page: Option<&'a str>,
+}
+
+/// How to find a zone by its name.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum ZoneSearch {
+    /// The zone's name is its identifier.
+    ByName,
+    /// Send this request.
+    ByRequest(fn(&ProviderAccount, &DomainName) -> ApiRequest),
+    /// Send this request, but search the list of all zones for an internationalized name.
+    ByAsciiRequest(fn(&ProviderAccount, &DomainName) -> ApiRequest),
+    /// The list contains domains, and the API serves every zone in them. If the list is empty, it serves every zone.
+    ByParent,
+    /// Search the list of all zones.
+    List,
+}
+
+/// How to read the zones in a response.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum ZoneListReader {
+    /// From an array, with JSON Pointers to it and to the identifier and name in each item.
+    Json {
+        list: &'static str,
+        id: &'static str,
+        name: &'static str,
+        next: NextPage,
+    },
+    Custom(fn(&ZoneListQuery<'_>, &ApiResponse) -> PageResult<ProviderZone>),
+}
+
+impl ZoneListReader {
+    pub(super) fn read(self, query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+        match self {
+            Self::Json { list, id, name, next } => {
+                let all = response.items(list)?;
+                Ok(next.page(json_list::zones(all, id, name)?, all.len(), query.page, response))
+            }
+            Self::Custom(read) => read(query, response),
+        }
+    }
+}
+
+/// A list that contains the records with a name and type, on all lines. It may contain other records, too.
+#[derive(Clone, Copy)]
+pub(super) struct RecordList {
+    /// The request for a page.
+    pub(super) request: fn(&RecordQuery<'_>) -> ApiRequest,
+    pub(super) read: RecordListReader,
+}
+
+/// How to read all records with exactly the requested name and type in a response. Records of an RRset have its TTL.
+/// The response may have status 404.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum RecordListReader {
+    /// From the array at the JSON Pointer `list`.
+    Json {
+        list: &'static str,
+        item: RecordPointers,
+        next: NextPage,
+    },
+    /// The response is the requested RRset, with JSON Pointers to its array of values and to its TTL. Status 404
+    /// means that it does not exist.
+    RrSet {
+        values: &'static str,
+        ttl: &'static str,
+    },
+    Custom(fn(&RecordQuery<'_>, &ApiResponse) -> PageResult<ApiRecord>),
+    /// Also reads the other data that a write must send back. The pages may contain different kinds of data.
+    WholeZone(fn(&RecordQuery<'_>, &ApiResponse) -> PageResult<ZoneEntry>),
+}
+
+impl RecordListReader {
+    pub(super) fn read(self, query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ZoneEntry> {
+        let ListPage { items, next } = match self {
+            Self::Json { list, item, next } => {
+                let all = response.items(list)?;
+                next.page(item.read_records(all, query)?, all.len(), query.page, response)
+            }
+            Self::RrSet { .. } if response.status == 404 => ListPage::last(Vec::new()),
+            Self::RrSet { values, ttl } => {
+                let mut items = Vec::new();
+                for value in response.items(values)? {
+                    let (value, json) = (value.text("")?.to_owned(), response.json.clone());
+                    items.push(ApiRecord { value, ttl: json.ttl(ttl), json, ..ApiRecord::default() });
+                }
+                ListPage::last(items)
+            }
+            Self::Custom(read) => read(query, response)?,
+            Self::WholeZone(read) => return read(query, response),
+        };
+        Ok(ListPage { items: items.into_iter().map(ZoneEntry::Record).collect(), next })
+    }
+}
+
+/// A part of the data that is read for an RRset.
+#[derive(Clone, Debug)]
+pub(super) enum ZoneEntry {
+    /// A record of the RRset.
+    Record(ApiRecord),
+    /// Other data that must be sent back.
+    Other(Value),
+}
+
+/// How to find the next page of a list.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum NextPage {
+    /// The list has only one page.
+    None,
+    /// Pages have numbers from 1. Another one follows if a page has this many items.
+    ByNumber(usize),
+    /// Pages are requested by offset. Another one follows if a page has this many items.
+    ByOffset(usize),
+    /// The response contains the parameter for the next page, if there is one.
+    InResponse(fn(&ApiResponse) -> Option<String>),
+}
+
+impl NextPage {
+    /// `shown` is the number of items in the response; `items` may contain fewer.
+    fn page<T>(self, items: Vec<T>, shown: usize, page: Option<&str>, response: &ApiResponse) -> ListPage<T> {
+        match self {
+            Self::None => ListPage::last(items),
+            Self::ByNumber(size) => ListPage::by_number(items, page, shown, size),
+            Self::ByOffset(size) => ListPage::by_offset(items, page, shown, size),
+            Self::InResponse(next) => ListPage { items, next: next(response) },
+        }
+    }
+}

@@ -1,0 +1,31 @@
+//! The names that the files in [`api`](super::api) use.
+
+pub(super) use super::auth::{ApiAuth, ApiLogin, LoginRequest, Session, SigningContext};
+pub(super) use super::data_format::{HostNameFormat, TextFormat};
+pub(super) use super::json_list::{self, JsonNamePointer, RecordPointers};
+pub(super) use super::lists::{
+    NextPage, PageResult, RecordList, RecordListReader, ZoneEntry, ZoneList, ZoneListQuery, ZoneListReader,
+    ZoneSearch,
+};
+pub(super) use super::records::{
+    ApiRecord, NewRecord, NewRrSet, RecordQuery, RecordWritability, RrSetMember,
+};
+pub(super) use super::refusal::{ApiRefusal, error_message};
+pub(super) use super::request::{ApiRequest, RequestBody, with_members};
+pub(super) use super::response::{ApiResponse, InvalidResponse, JsonExt, ListPage, query_parameter};
+pub(super) use super::row::{ApiExtras, ApiWrites, PreparedWrite, RecordWrites, RestApi, RestProvider};
+pub(super) use super::text::{
+    character_strings, nearest, parse_name, parse_relative_name, percent_encode, relative_name,
+    server_base_url,
+};
+pub(super) use crate::info::{
+    ADDRESSES, ADDRESSES_AND_TEXT, ALL_TYPES, AccountField, ProviderCapabilities, ProviderInfo,
+    ProviderTestEvidence,
+};
+pub(super) use crate::{ProviderAccount, ProviderZone};
+pub(super) use dynflare_core::fault::{Fault, FaultClass};
+pub(super) use dynflare_core::name::DomainName;
+pub(super) use dynflare_core::record::{RecordType, RrSetKey};
+pub(super) use dynflare_net::http::Method;
+pub(super) use dynflare_net::secret::Secret;
+pub(super) use serde_json::{Value, json};

@@ -1,0 +1,67 @@
+//! Writes edits to an API that changes single records.
+
+use super::api_client::{ApiClient, RequestSubject};
+use super::current_records::{RecordEdit, RecordEdits};
+use super::records::{NewRecord, RecordQuery};
+use super::row::RecordWrites;
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_net::RequestEffect;
+
+/// Changes records in place, or creates the new ones before the old ones are deleted. `done` counts the
+/// requests that have succeeded.
+pub(super) async fn write_records(
+    client: &ApiClient,
+    writes: RecordWrites,
+    query: &RecordQuery<'_>,
+    edits: &RecordEdits<'_>,
+    done: &mut usize,
+) -> Result<(), Fault> {
+    let RecordQuery { account, zone, key, .. } = *query;
+    let mut obstacle = edits.obstacle.clone();
+    let mut outdated = Vec::new();
+    for edited in edits.in_write_order() {
+        let (value, ttl) = match &edited.edit {
+            RecordEdit::Keep => continue,
+            RecordEdit::Delete => {
+                outdated.push(edited.record);
+                continue;
+            }
+            RecordEdit::Write { value, ttl } => (value, *ttl),
+        };
+        let new = NewRecord { account, zone, key, value, ttl, previous: Some(edited.record) };
+        let (request, subject) = match (writes.update)(&new, edited.record) {
+            Some(request) => (request, RequestSubject::Record),
+            // The API cannot create a second record with the same value, and deleting the record first
+            // just to change its TTL would interrupt the service.
+            None if *value == edited.record.value => {
+                obstacle = Some(unchangeable_ttl_fault(client.info.name));
+                continue;
+            }
+            None => {
+                outdated.push(edited.record);
+                ((writes.create)(&new), RequestSubject::Zone)
+            }
+        };
+        client.send(request, RequestEffect::Write, subject).await?;
+        *done += 1;
+    }
+    for value in &edits.additions {
+        let request =
+            (writes.create)(&NewRecord { account, zone, key, value, ttl: edits.ttl, previous: None });
+        client.send(request, RequestEffect::Write, RequestSubject::Zone).await?;
+        *done += 1;
+    }
+    for record in outdated {
+        let request = (writes.delete)(query, record);
+        client.send(request, RequestEffect::Write, RequestSubject::Record).await?;
+        *done += 1;
+    }
+    // Otherwise, the caller notices the rest when it reads the records again.
+    obstacle.filter(|_| *done == 0).map_or(Ok(()), Err)
+}
+
+fn unchangeable_ttl_fault(name: &str) -> Fault {
+    let description = format!("{name} cannot change the TTL of a record without deleting it first");
+    let hint = "remove `enforce` to keep the current TTL, or change it at the provider";
+    Fault::new(FaultClass::Invalid, description).with_hint(hint)
+}

@@ -1,0 +1,218 @@
+//! The data that the functions of a row receive and return: queries, current records and desired records.
+
+use super::text::{parse_name, parse_relative_name, relative_name};
+use crate::{ProviderAccount, ProviderZone};
+use dynflare_core::record::RrSetKey;
+use serde_json::Value;
+
+/// Which records are requested.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct RecordQuery<'a> {
+    pub(super) account: &'a ProviderAccount,
+    pub(super) zone: &'a ProviderZone,
+    pub(super) key: &'a RrSetKey,
+    /// [`ListPage::next`](super::response::ListPage::next) of the previous page; `None` for the first one.
+    pub(super) page: Option<&'a str>,
+}
+
+impl<'a> RecordQuery<'a> {
+    /// The name relative to the zone. `apex` is the result for the name of the zone.
+    pub(super) fn relative_name(&self, apex: &'a str) -> &'a str {
+        relative_name(&self.key.name, self.zone, apex)
+    }
+
+    /// Whether an API's word for a record type is the requested type.
+    pub(super) fn has_type(&self, word: &str) -> bool {
+        word.eq_ignore_ascii_case(self.key.rtype.as_str())
+    }
+
+    /// Whether a full name is the requested one.
+    pub(super) fn has_name(&self, text: &str) -> bool {
+        parse_name(text).as_ref() == Some(&self.key.name)
+    }
+
+    /// Whether a name that is relative to the zone is the requested one.
+    pub(super) fn has_relative_name(&self, text: &str) -> bool {
+        parse_relative_name(text, self.zone).as_ref() == Some(&self.key.name)
+    }
+}
+
+/// A record in a response.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct ApiRecord {
+    /// Its identifier, or that of its RRset; empty if it has none.
+    pub(super) id: String,
+    /// Its data, exactly as in the response.
+    pub(super) value: String,
+    /// Its own TTL in seconds; `None` if it inherits the TTL of the zone or of the provider.
+    pub(super) ttl: Option<u32>,
+    /// The group of clients for which it answers: a carrier, country, view or weight. `None` for the default
+    /// line, which answers all other clients.
+    pub(super) line: Option<String>,
+    pub(super) state: RecordWritability,
+    /// Other data that must be sent back when the record is changed; `Null` if there is none.
+    pub(super) json: Value,
+}
+
+/// Whether Dynflare may change a record.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum RecordWritability {
+    #[default]
+    Active,
+    /// The user has disabled it. It is not published.
+    Disabled,
+    /// It belongs to the provider, to one of its products or to another program.
+    Foreign,
+    /// It is an alias or belongs to a policy, and allows no other records with this name and type. Updates fail.
+    Exclusive,
+}
+
+impl ApiRecord {
+    /// Sets the line. A missing or empty one is the default line, and so is `default`.
+    #[must_use]
+    pub(super) fn on_line(self, line: Option<&str>, default: &str) -> Self {
+        let line = line.filter(|line| !line.is_empty() && *line != default);
+        Self { line: line.map(str::to_owned), ..self }
+    }
+
+    /// For APIs where a TTL of 0 means that it is inherited.
+    #[must_use]
+    pub(super) fn without_zero_ttl(self) -> Self {
+        Self { ttl: self.ttl.filter(|ttl| *ttl > 0), ..self }
+    }
+
+    #[must_use]
+    pub(super) fn disabled_if(self, is_disabled: bool) -> Self {
+        if is_disabled { Self { state: RecordWritability::Disabled, ..self } } else { self }
+    }
+
+    #[must_use]
+    pub(super) fn foreign_if(self, is_foreign: bool) -> Self {
+        if is_foreign { Self { state: RecordWritability::Foreign, ..self } } else { self }
+    }
+}
+
+/// The desired state of a record.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct NewRecord<'a> {
+    pub(super) account: &'a ProviderAccount,
+    pub(super) zone: &'a ProviderZone,
+    pub(super) key: &'a RrSetKey,
+    /// Its data in the format of the API.
+    pub(super) value: &'a str,
+    /// Its TTL in seconds; `None` if it inherits the TTL. Only records whose response contained no TTL can
+    /// inherit it.
+    pub(super) ttl: Option<u32>,
+    /// The record that it replaces. A new record takes over its other attributes.
+    pub(super) previous: Option<&'a ApiRecord>,
+}
+
+impl<'a> NewRecord<'a> {
+    /// The name relative to the zone. `apex` is the result for the name of the zone.
+    pub(super) fn relative_name(&self, apex: &'a str) -> &'a str {
+        relative_name(&self.key.name, self.zone, apex)
+    }
+
+    pub(super) fn rtype(&self) -> &'static str {
+        self.key.rtype.as_str()
+    }
+
+    /// The TTL as text; empty if it is inherited.
+    pub(super) fn ttl_text(&self) -> String {
+        self.ttl.map(|ttl| ttl.to_string()).unwrap_or_default()
+    }
+}
+
+/// The desired state of an RRset.
+#[derive(Clone, Debug)]
+pub(super) struct NewRrSet<'a> {
+    pub(super) account: &'a ProviderAccount,
+    pub(super) zone: &'a ProviderZone,
+    pub(super) key: &'a RrSetKey,
+    /// All of its records, including disabled ones and those for other lines.
+    pub(super) records: Vec<RrSetMember<'a>>,
+    /// Its TTL in seconds; `None` if it inherits the TTL. Only an RRset whose response contained no TTL can
+    /// inherit it.
+    pub(super) ttl: Option<u32>,
+    /// Its records as they were read; empty if it does not exist.
+    pub(super) current: Vec<&'a ApiRecord>,
+}
+
+/// A record of a [`NewRrSet`].
+#[derive(Clone, Debug)]
+pub(super) struct RrSetMember<'a> {
+    /// Its data in the format of the API.
+    pub(super) value: String,
+    /// The current record whose other attributes it keeps; `None` for an additional record.
+    pub(super) previous: Option<&'a ApiRecord>,
+}
+
+impl<'a> NewRrSet<'a> {
+    /// The name relative to the zone. `apex` is the result for the name of the zone.
+    pub(super) fn relative_name(&self, apex: &'a str) -> &'a str {
+        relative_name(&self.key.name, self.zone, apex)
+    }
+
+    pub(super) fn rtype(&self) -> &'static str {
+        self.key.rtype.as_str()
+    }
+
+    /// The data of all records, for APIs whose records have no other attributes.
+    pub(super) fn values(&self) -> Vec<&str> {
+        self.records.iter().map(|member| member.value.as_str()).collect()
+    }
+
+    /// The first current record, which contains the identifier and attributes of the RRset; `None` if it does
+    /// not exist.
+    pub(super) fn first(&self) -> Option<&'a ApiRecord> {
+        self.current.first().copied()
+    }
+
+    /// The identifier of the existing RRset, or an empty text.
+    pub(super) fn id(&self) -> &'a str {
+        self.first().map(|record| record.id.as_str()).unwrap_or_default()
+    }
+
+    pub(super) fn changes_ttl(&self) -> bool {
+        self.current.iter().any(|record| record.ttl != self.ttl)
+    }
+
+    pub(super) fn changes_values(&self) -> bool {
+        self.records.len() != self.current.len() || self.records.iter().any(|member| !member.is_unchanged())
+    }
+
+    /// The records to add, for APIs that add and remove single records in one request.
+    pub(super) fn added(&self) -> impl Iterator<Item = &RrSetMember<'a>> {
+        self.records.iter().filter(|member| self.changes_ttl_of(member) || !member.is_unchanged())
+    }
+
+    /// The current records to remove, for the same APIs.
+    pub(super) fn removed(&self) -> impl Iterator<Item = &'a ApiRecord> {
+        let is_kept = |record: &ApiRecord| {
+            self.records.iter().any(|member| {
+                member.is_unchanged()
+                    && !self.changes_ttl_of(member)
+                    && member.previous.is_some_and(|previous| std::ptr::eq(previous, record))
+            })
+        };
+        self.current.iter().copied().filter(move |record| !is_kept(record))
+    }
+
+    /// Disabled records keep their TTL, because they are never changed.
+    fn changes_ttl_of(&self, member: &RrSetMember<'_>) -> bool {
+        member
+            .previous
+            .is_some_and(|record| record.state == RecordWritability::Active && record.ttl != self.ttl)
+    }
+}
+
+impl RrSetMember<'_> {
+    fn is_unchanged(&self) -> bool {
+        self.previous.is_some_and(|record| record.value == self.value)
+    }
+
+    /// The JSON of the current record, or `new` for an additional one.
+    pub(super) fn json_or(&self, new: Value) -> Value {
+        self.previous.map_or(new, |record| record.json.clone())
+    }
+}

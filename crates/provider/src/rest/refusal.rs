@@ -1,0 +1,90 @@
+//! Why an API rejected a request, and the usual ways in which APIs report it.
+
+use super::response::ApiResponse;
+use dynflare_core::fault::FaultClass;
+
+/// Why an API rejected a request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct ApiRefusal {
+    pub(super) class: FaultClass,
+    /// The API's message.
+    pub(super) message: String,
+    /// The API's error code, in addition to the HTTP status.
+    pub(super) code: Option<String>,
+    /// What the user can do, if that is more precise than the general advice for the class.
+    pub(super) hint: Option<&'static str>,
+}
+
+impl ApiRefusal {
+    pub(super) fn new(class: FaultClass, output: impl Into<String>) -> Self {
+        Self { class, message: output.into(), code: None, hint: None }
+    }
+
+    /// Adds the API's error code.
+    #[must_use]
+    pub(super) fn with_code(self, code: impl Into<String>) -> Self {
+        Self { code: Some(code.into()), ..self }
+    }
+
+    /// Adds the API's error code, if the response contains one.
+    #[must_use]
+    pub(super) fn with_optional_code(self, code: Option<impl ToString>) -> Self {
+        Self { code: code.map(|code| code.to_string()), ..self }
+    }
+
+    /// Replaces the message, if the response contains a better one.
+    #[must_use]
+    pub(super) fn with_message(self, message: Option<&str>) -> Self {
+        Self { message: message.map_or(self.message, str::to_owned), ..self }
+    }
+
+    #[must_use]
+    pub(super) fn with_hint(self, hint: &'static str) -> Self {
+        Self { hint: Some(hint), ..self }
+    }
+
+    /// The refusal in a response that does not have the format of the API, even if its status is a success.
+    pub(super) fn from_unknown_format(response: &ApiResponse) -> Self {
+        Self::from_status(response).unwrap_or_else(|| Self::new(FaultClass::Unexpected, response.text()))
+    }
+
+    /// Classifies a response by its HTTP status; `None` for a success. The client decides what a 404 refers
+    /// to, and whether a write with a 5xx may have taken effect.
+    pub(super) fn from_status(response: &ApiResponse) -> Option<Self> {
+        let class = match response.status {
+            200..=299 => return None,
+            401 | 403 => FaultClass::Denied,
+            404 | 410 => FaultClass::NoSuchName,
+            429 => FaultClass::RateLimited,
+            400 | 405 | 409 | 412 | 413 | 415 | 422 => FaultClass::Invalid,
+            408 | 423 | 425 | 500.. => FaultClass::Unavailable,
+            _ => FaultClass::Unexpected,
+        };
+        Some(Self::new(class, error_message(response)))
+    }
+}
+
+/// Where APIs put their error messages, most specific first.
+const ERROR_POINTERS: [&str; 12] = [
+    "/error/message",
+    "/errors/0/message",
+    "/errors/0/reason",
+    "/errors/0/detail",
+    "/errors/0",
+    "/message",
+    "/detail",
+    "/error_description",
+    "/error",
+    "/msg",
+    "/0/message",
+    "/description",
+];
+
+/// The API's error message.
+pub(super) fn error_message(response: &ApiResponse) -> String {
+    let found = ERROR_POINTERS.iter().find_map(|at| response.json.pointer(at)?.as_str());
+    match found {
+        Some(text) => text.to_owned(),
+        None => response.text().trim().to_owned(),
+    }
+}

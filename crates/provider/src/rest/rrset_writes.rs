@@ -1,0 +1,112 @@
+//! Writes edits to an API that changes whole RRsets or zones.
+
+use super::api_client::{ApiClient, RequestSubject};
+use super::current_records::{EditedRecord, RecordEdit, RecordEdits};
+use super::records::{NewRrSet, RecordQuery, RrSetMember};
+use super::request::ApiRequest;
+use super::row::{ApiWrites, PreparedWrite, RestProvider};
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_net::RequestEffect;
+
+/// Writes each RRset that changes with the request that `request` creates. `done` counts the written RRsets.
+pub(super) async fn write_rrsets(
+    client: &ApiClient,
+    request: impl Fn(&NewRrSet<'_>) -> ApiRequest,
+    query: &RecordQuery<'_>,
+    edits: &RecordEdits<'_>,
+    done: &mut usize,
+) -> Result<(), Fault> {
+    if let (Some(obstacle), false) = (&edits.obstacle, edits.is_changed()) {
+        return Err(obstacle.clone());
+    }
+    for set in new_sets(client.row, query, edits) {
+        if let Some(obstacle) = client.api.extras.rrset_obstacle(&set) {
+            return Err(obstacle);
+        }
+        let request = prepared_request(client, &set).await?.unwrap_or_else(|| request(&set));
+        let subject = if set.current.is_empty() { RequestSubject::Zone } else { RequestSubject::Record };
+        client.send(request, RequestEffect::Write, subject).await?;
+        if let Some(request) = client.api.extras.update_ttl_request(&set).filter(|_| !set.records.is_empty())
+        {
+            let written = client.send(request, RequestEffect::Write, RequestSubject::Record).await;
+            written.map_err(|fault| Fault { class: FaultClass::Unconfirmed, ..fault })?;
+        }
+        *done += 1;
+    }
+    Ok(())
+}
+
+/// The request that writes an RRset, if it depends on the response to another one. A deletion never does.
+async fn prepared_request(client: &ApiClient, set: &NewRrSet<'_>) -> Result<Option<ApiRequest>, Fault> {
+    let prepared = (client.api.prepare)(set).filter(|_| !set.records.is_empty());
+    let Some(PreparedWrite { request, replace }) = prepared else { return Ok(None) };
+    let response = client.send(request, RequestEffect::Read, RequestSubject::Zone).await?;
+    replace(set, &response)
+        .map(Some)
+        .map_err(|error| client.invalid_response_fault(&error, RequestEffect::Read))
+}
+
+/// The identifier of the RRset that contains a record. In a whole zone, each name and type has only one.
+fn set_id<'a>(row: &RestProvider, edited: &EditedRecord<'a>) -> &'a str {
+    if matches!(row.writes, ApiWrites::WholeZone(_)) { "" } else { &edited.record.id }
+}
+
+/// The RRsets to write, in this order. If nothing changes, the visible ones are written unchanged, so that
+/// they do not expire.
+fn new_sets<'a>(
+    row: &RestProvider,
+    query: &RecordQuery<'a>,
+    edits: &'a RecordEdits<'a>,
+) -> Vec<NewRrSet<'a>> {
+    let is_default = |one: &&EditedRecord<'_>| one.is_visible && one.record.line.is_none();
+    let default_id = edits.records.iter().find(is_default).map_or("", |one| set_id(row, one));
+    let mut ids: Vec<&str> = edits.in_write_order().map(|one| set_id(row, one)).collect();
+    ids.push(default_id);
+    let mut sets = Vec::new();
+    for (index, id) in ids.iter().enumerate() {
+        if ids[index + 1..].contains(id) {
+            continue;
+        }
+        let members: Vec<&EditedRecord<'a>> =
+            edits.records.iter().filter(|one| set_id(row, one) == *id).collect();
+        let additions: &[String] = if *id == default_id { &edits.additions } else { &[] };
+        let is_due = if edits.is_changed() {
+            !additions.is_empty() || members.iter().any(|one| one.edit != RecordEdit::Keep)
+        } else {
+            members.iter().any(|one| one.is_visible)
+        };
+        if is_due {
+            sets.push(new_set(query, &members, additions, edits.ttl));
+        }
+    }
+    sets
+}
+
+/// The new state of the RRset with these members. `ttl` is that of a new RRset.
+fn new_set<'a>(
+    query: &RecordQuery<'a>,
+    members: &[&EditedRecord<'a>],
+    additions: &[String],
+    ttl: Option<u32>,
+) -> NewRrSet<'a> {
+    let mut records = Vec::new();
+    for EditedRecord { record, edit, .. } in members {
+        let value = match edit {
+            RecordEdit::Keep => &record.value,
+            RecordEdit::Delete => continue,
+            RecordEdit::Write { value, .. } => value,
+        };
+        records.push(RrSetMember { value: value.clone(), previous: Some(*record) });
+    }
+    records.extend(additions.iter().map(|value| RrSetMember { value: value.clone(), previous: None }));
+    // All records of an RRset have the same TTL, and only that of the visible ones changes.
+    let new_ttl = |one: &&EditedRecord<'_>| match one.edit {
+        RecordEdit::Write { ttl, .. } => Some(ttl),
+        RecordEdit::Keep => Some(one.record.ttl),
+        RecordEdit::Delete => None,
+    };
+    let visible = members.iter().copied().filter(|one| one.is_visible).find_map(|one| new_ttl(&one));
+    let ttl = visible.or_else(|| members.iter().find_map(new_ttl)).unwrap_or(ttl);
+    let RecordQuery { account, zone, key, .. } = *query;
+    NewRrSet { account, zone, key, records, ttl, current: members.iter().map(|one| one.record).collect() }
+}
