@@ -161,6 +161,7 @@ impl RoundSetup {
                 zone: record.zone.clone(),
                 zone_id: record.zone_id.clone(),
                 template: record.template.clone(),
+                text: Some(record.text.as_str().into()),
                 family_requirement: record.family_requirement,
             })
             .collect();

@@ -177,6 +177,9 @@ pub struct UpdateArgs {
     /// Retry updates that were stopped, once you have fixed the cause at the provider
     #[arg(long)]
     pub retry_stopped: bool,
+    /// Update now, even if the address has changed too often; the services must still agree
+    #[arg(long)]
+    pub force: bool,
 }
 
 /// The options of `dynflare detect`.

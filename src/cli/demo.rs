@@ -143,6 +143,7 @@ impl DemoEnvironment {
                 family_requirement: FamilyRequirement::Required,
                 uplink_selection: UplinkSelection::Default,
                 provider_uplink: None,
+                text: None,
                 up_to_date_rrset: None,
                 known_addresses: None,
                 policy: RecordPolicy::default(),

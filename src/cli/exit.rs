@@ -7,7 +7,7 @@ use std::process::ExitCode;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Exit {
-    /// All records are up to date or were updated.
+    /// All records have the current address.
     Success = 0,
     /// A record failed, and repeating the command will not help.
     Failed = 1,
@@ -25,7 +25,7 @@ pub enum Exit {
 
 /// All codes with their meaning, for the documentation.
 pub const MEANINGS: &[(Exit, &str)] = &[
-    (Exit::Success, "success: the records are up to date"),
+    (Exit::Success, "success: the records have the current address; warnings do not change the exit code"),
     (Exit::Failed, "a record failed, and repeating the command will not help; `doctor`: there are errors"),
     (Exit::Usage, "the command line or the configuration is invalid"),
     (

@@ -115,20 +115,10 @@ fn dispatch(invocation: &Invocation, environment: &Environment) -> Exit {
         with_settings(invocation, environment, (format, secrets), command)
     };
     match &invocation.command {
-        CliCommand::Update(arguments) => {
-            let policy = if arguments.retry_stopped {
-                update::SuspensionPolicy::Lift
-            } else {
-                update::SuspensionPolicy::Keep
-            };
-            round((command, policy), invocation, environment, format)
+        CliCommand::Update(arguments) => round(command, *arguments, invocation, environment),
+        CliCommand::Plan => {
+            round(update::RoundCommand::Plan, args::UpdateArgs::default(), invocation, environment)
         }
-        CliCommand::Plan => round(
-            (update::RoundCommand::Plan, update::SuspensionPolicy::Keep),
-            invocation,
-            environment,
-            format,
-        ),
         CliCommand::Records => with_config(SecretsToRead::ReadRecords, &|settings, output| {
             block_on(format, records::run(settings, output))
         }),
@@ -221,18 +211,19 @@ fn text(output: &Output, name: &str, text: &str) -> Exit {
 
 /// Runs one round. It prints the notices itself because it omits those that an earlier run has printed.
 fn round(
-    options: update::RoundOptions,
+    command: update::RoundCommand,
+    arguments: args::UpdateArgs,
     invocation: &Invocation,
     environment: &Environment,
-    format: OutputFormat,
 ) -> Exit {
-    let secrets = if options.0 == update::RoundCommand::Update {
+    let format = invocation.output;
+    let secrets = if command == update::RoundCommand::Update {
         SecretsToRead::Update
     } else {
         SecretsToRead::ReadRecords
     };
     with_notices(invocation, environment, (format, secrets), |settings, notices, output| {
-        block_on(format, update::run(settings, options, notices, output))
+        block_on(format, update::run(settings, command, arguments, notices, output))
     })
 }
 

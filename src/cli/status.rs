@@ -14,6 +14,7 @@ use crate::setup;
 use crate::state_file::{self, LoadedState, StateFileWarning};
 use dynflare_core::incident::IncidentEntry;
 use dynflare_core::record::AccountRrSetKey;
+use dynflare_core::saved_state::RecordDetails;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -227,6 +228,7 @@ struct KnownRecord {
     left_over: bool,
     last: Option<HistoryEvent>,
     incident: Option<IncidentEntry>,
+    details: RecordDetails,
 }
 
 /// The state that the last run saved.
@@ -259,6 +261,9 @@ impl LastRun {
         }
         for (record_key, incident) in saved_state.troubles.all() {
             records.entry(record_key.into()).or_default().incident = Some(incident.clone());
+        }
+        for (record_key, details) in saved_state.all_details() {
+            records.entry(record_key.into()).or_default().details.clone_from(details);
         }
         for event in history.events {
             let Some(record) = &event.record else { continue };
@@ -315,10 +320,12 @@ impl KnownRecord {
             None if self.left_over => {
                 ("left-over", Some("this machine no longer has this address".to_owned()))
             }
+            None if self.details.skipped && self.values.is_empty() => ("absent", None),
             None if !is_configured => (text::NOT_CONFIGURED, None),
+            None if self.values.is_empty() && self.written.is_none() => ("new", None),
             None => ("unchanged", None),
         };
-        RecordStatus {
+        let status = RecordStatus {
             record: record.clone(),
             values: Some(self.values.clone()),
             state: state.to_owned(),
@@ -327,7 +334,8 @@ impl KnownRecord {
             cause,
             changed: self.written,
             ..RecordStatus::default()
-        }
+        };
+        status.with_details(&self.details)
     }
 
     fn into_value(self, record: &RecordIdentity) -> Value {
@@ -337,7 +345,7 @@ impl KnownRecord {
         json!({
             "account": record.account, "name": record.name, "type": record.rtype,
             "values": self.values, "written": self.written, "left_over": self.left_over, "failing": failing,
-            "last_news": self.last,
+            "last_news": self.last, "proxied": self.details.proxied, "warnings": self.details.warnings,
         })
     }
 }

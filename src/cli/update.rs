@@ -1,6 +1,6 @@
 //! `dynflare`, `dynflare update`, `dynflare plan`: one round.
 
-use super::args::OutputFormat;
+use super::args::{OutputFormat, UpdateArgs};
 use super::exit::Exit;
 use super::notifications::Notifications;
 use super::output::Output;
@@ -35,21 +35,11 @@ pub(super) enum RoundCommand {
     Plan,
 }
 
-/// How to treat updates that the provider has permanently rejected.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum SuspensionPolicy {
-    /// They are not sent again.
-    Keep,
-    /// They are sent again (`--retry-stopped`).
-    Lift,
-}
-
-pub(super) type RoundOptions = (RoundCommand, SuspensionPolicy);
-
 /// Runs one round and prints the outcome of each record.
 pub(super) async fn run(
     settings: &Settings,
-    (command, suspensions): RoundOptions,
+    command: RoundCommand,
+    arguments: UpdateArgs,
     notices: &[ConfigNotice],
     output: &Output,
 ) -> Exit {
@@ -58,7 +48,7 @@ pub(super) async fn run(
         RoundCommand::DryRun | RoundCommand::Plan => setup::read_saved_state,
     };
     let LoadedState { file, mut saved_state, warning } = load(settings);
-    if suspensions == SuspensionPolicy::Lift {
+    if arguments.retry_stopped || arguments.force {
         saved_state.lift_suspensions();
     }
     let is_interactive = command != RoundCommand::Update
@@ -90,6 +80,9 @@ pub(super) async fn run(
     let settings = &settings;
     let setup = RoundSetup::with_network(network, settings, &RequestBudgets::new());
     let mut round = setup.round(settings, setup.records.clone(), saved_state, mode);
+    if arguments.force {
+        round.skip_waiting_times();
+    }
     round.state_store =
         state_writer.clone().map(|state_writer| Arc::new(state_writer) as Arc<dyn StateStore>);
     let notifications =

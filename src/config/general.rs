@@ -225,6 +225,12 @@ declare_settings! {
         default: "10",
         description: "how often the content of one name may change within an hour",
     }
+    flap_window: Duration {
+        parse: |value| value.duration(Duration::ZERO..=DAY),
+        default: "15m",
+        description: "how long a name waits if its address alternates, up to 1d; the first return to the previous \
+            address is always published at once; `[serve]` has its own",
+    }
     max_deletions: u32 {
         parse: |value| value.integer(0..=1_000),
         default: "1",

@@ -48,8 +48,8 @@ pub const OPTIONS: &[RecordOption] = &[
     },
     RecordOption {
         key: "enforce",
-        description: "`true`: also restore attributes such as TTL and comment if they were changed; by default, they \
-                      are only set when the record is created",
+        description: "`true`: also restore `comment`, `proxied`, `tags` and `ttl` if they were changed at the provider; \
+                      by default, an option is applied when you change it here",
         set: |options, value| store(&mut options.enforce, value.boolean()),
     },
     RecordOption {

@@ -120,7 +120,7 @@ impl Settings {
             changes_per_hour: self.general.max_changes_per_hour.value as usize,
             allow: self.general.allow.value.clone(),
             deny: self.general.deny.value.clone(),
-            ..SafetyLimits::default()
+            flap_window: self.general.flap_window.value.as_secs(),
         }
     }
 

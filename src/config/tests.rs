@@ -453,6 +453,7 @@ fn effective_settings_include_their_origins() {
             "deadline = 12s (default)",
             "deny = 192.0.2.0/24 (dynflare.toml:2)",
             "failing_after = 3 (default)",
+            "flap_window = 15m (default)",
             "interval = 5m (default)",
             "lease = none (default)",
             "listen = none (default)",

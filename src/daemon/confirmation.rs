@@ -3,9 +3,8 @@
 
 use crate::config::{AccountSettings, Settings};
 use crate::confirm::ConfirmationRequest;
-use crate::report::event::{RecordEvent, RecordOutcome, Steps};
+use crate::report::event::{RecordEvent, RecordOutcome};
 use crate::report::status::Confirmation;
-use dynflare_core::plan::RecordChange;
 use dynflare_core::record::AccountRrSetKey;
 use std::net::SocketAddr;
 
@@ -15,11 +14,12 @@ pub(super) fn question(
     settings: &Settings,
     event: &RecordEvent,
 ) -> Option<(AccountRrSetKey, Result<ConfirmationRequest, Confirmation>)> {
-    let RecordOutcome::Changed(steps, effect) = &event.outcome else { return None };
+    let RecordOutcome::Changed(_, effect) = &event.outcome else { return None };
     let (Some(zone), true) = (&event.zone, settings.general.confirm.value) else { return None };
-    let record_key = AccountRrSetKey { account: event.account.clone(), key: event.key.clone() };
+    let record_key = event.account_rrset_key();
     let is_dns = settings.accounts.get(&event.account).is_none_or(answers_by_dns);
-    if is_proxied(steps) || !is_dns {
+    // Name servers return the addresses of the proxy.
+    if event.is_proxied() == Some(true) || !is_dns {
         return Some((record_key, Err(Confirmation::by_api())));
     }
     let desired = event.desired.as_ref().map(|desired| desired.values.clone());
@@ -49,17 +49,6 @@ fn answers_by_dns(account: &AccountSettings) -> bool {
     }
 }
 
-/// Whether the record is proxied, so that name servers return the proxy's addresses.
-fn is_proxied(steps: &Steps) -> bool {
-    steps.changes().iter().any(|change| match change {
-        RecordChange::Update { record, attributes, .. } => {
-            attributes.proxied.or(record.attributes.proxied) == Some(true)
-        }
-        RecordChange::Create { attributes, .. } => attributes.proxied == Some(true),
-        RecordChange::Delete { .. } => false,
-    })
-}
-
 /// The server that received the update. It may not be listed in the zone's NS records.
 fn server(account: &AccountSettings) -> Option<SocketAddr> {
     match account {
@@ -77,7 +66,7 @@ mod tests {
     use super::*;
     use crate::config::{ConfigArguments, Environment, SecretsToRead, load_text};
     use dynflare_core::name::DomainName;
-    use dynflare_core::plan::PlanEffect;
+    use dynflare_core::plan::{PlanEffect, RecordChange, Steps};
     use dynflare_core::record::{Record, RecordAttributes, RecordType, RrSetKey};
     use std::path::Path;
 

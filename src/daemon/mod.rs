@@ -11,6 +11,7 @@ mod clock;
 mod confirmation;
 mod dependencies;
 mod lease;
+mod record_details;
 mod run;
 pub mod service;
 mod shared_state;

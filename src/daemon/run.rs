@@ -13,6 +13,7 @@ use super::clock::DaemonClock;
 use super::confirmation;
 use super::dependencies::{ConfigLoadResult, DaemonDependencies, RoundEvent};
 use super::lease::Replica;
+use super::record_details::note_details;
 use super::shared_state::SharedState;
 use super::status_tracker::StatusTracker;
 use super::translate;
@@ -403,7 +404,9 @@ impl Daemon {
         if !changes.is_empty() && matches!(event.outcome, RecordOutcome::Changed(..)) {
             self.confirm(&event);
         }
-        self.unpublished.extend(changes);
+        let warnings = note_details(&event, &mut self.state.get(), now, &self.cleaner);
+        self.tracker.note_details(record, &self.state.get());
+        self.unpublished.extend(changes.into_iter().chain(warnings.iter().cloned()));
         // The replica that makes a pending change logs it.
         if outcome != AttemptOutcome::LeftToWriter {
             let event = Box::new(event);
@@ -411,6 +414,11 @@ impl Daemon {
                 record,
                 if is_new { LogEvent::Record(event) } else { LogEvent::RepeatedProblem(event) },
             ));
+        }
+        // Otherwise, the error already says the same.
+        if outcome.is_up_to_date() {
+            let log_event = |warning| (record, LogEvent::Incident(Box::new(warning)));
+            self.unreported.extend(warnings.into_iter().map(log_event));
         }
         outcome
     }

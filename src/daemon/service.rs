@@ -6,6 +6,7 @@
 
 use crate::config::Environment;
 use crate::report::status::{DaemonStatus, RecordCondition};
+use crate::report::words::pluralize;
 use std::future::pending;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
@@ -140,22 +141,24 @@ impl ServiceManager {
     }
 }
 
-/// The status in one line: the number of records that are up to date, the first problem, and the addresses.
+/// The status in one line: the number of names that are up to date, the first problem, and the addresses.
 pub fn status_line(status: &DaemonStatus) -> String {
-    let is_up_to_date = |condition| matches!(condition, RecordCondition::UpToDate | RecordCondition::Skipped);
-    let up_to_date = status.records.iter().filter(|record| is_up_to_date(record.condition())).count();
     let mut parts = Vec::new();
     if status.round.is_none() {
         parts.push("the first check is running".to_owned());
     } else {
-        parts.push(format!("{up_to_date} of {} records up to date", status.records.len()));
+        let up_to_date = status.count_names(&[RecordCondition::UpToDate]);
+        parts.push(format!(
+            "{up_to_date} of {} up to date",
+            pluralize(status.name_conditions().len(), "name")
+        ));
     }
     if let Some(error) = &status.config_mistake {
         parts.push(format!("the new configuration is invalid: {error}"));
     }
-    let failing = status.records.iter().find(|record| !record.right && record.cause.is_some());
-    if let Some((failing, cause)) = failing.and_then(|failing| Some((failing, failing.cause.as_ref()?))) {
-        parts.push(format!("{} {}: {cause}", failing.record.name, failing.record.rtype));
+    let problems = status.records.iter().filter_map(|record| Some((record, record.problems().next()?.0)));
+    if let Some((record, cause)) = problems.min_by_key(|(record, _)| record.condition()) {
+        parts.push(format!("{}: {cause}", record.record.name_and_type()));
     }
     let addresses: Vec<String> =
         status.addresses.iter().filter_map(|one| one.address).map(|address| address.to_string()).collect();

@@ -1,6 +1,7 @@
 //! Evaluates a single run, for example from a crontab, like the first round of a daemon: which notifications
 //! to send, and what the next run must know.
 
+use super::record_details::note_details;
 use super::status_tracker::StatusTracker;
 use super::translate;
 use crate::config::Settings;
@@ -41,6 +42,8 @@ pub(crate) fn evaluate_single_run(
         tracker.note(record, event, now.wall, cleaner);
         report.endings.push((record, translate::attempt_outcome(event)));
         events.extend(history::unreported_changes(event, &mut outcome.saved_state, now.wall, cleaner));
+        events.extend(note_details(event, &mut outcome.saved_state, now.wall, cleaner));
+        tracker.note_details(record, &outcome.saved_state);
     }
     for action in scheduler.handle_event(now, DaemonEvent::RoundEnded(report)) {
         if let SchedulerAction::Tell(notification) = action {

@@ -19,6 +19,7 @@ use dynflare_core::incident::Incidents;
 use dynflare_core::quorum::Opinion;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::record_policy::GraceState;
+use dynflare_core::saved_state::{RecordDetails, SavedState};
 use dynflare_core::scheduler::{CurrentTime, DetectionPath, IncidentNotification, Scheduler};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,6 +29,7 @@ use std::sync::Arc;
 struct Entry {
     up_to_date_values: Option<DesiredRrSet>,
     status: RecordStatus,
+    details: RecordDetails,
     /// The problem that was logged last, so that it is not logged after each attempt: the outcome and its
     /// fault class. The message is not compared, because it may name a different server each time.
     reported: Option<(&'static str, Option<FaultClass>)>,
@@ -108,8 +110,7 @@ impl StatusTracker {
 
     /// The record that an event belongs to. `None` if it is no longer configured.
     pub(super) fn record_of_event(&self, event: &RecordEvent) -> Option<usize> {
-        let record_key = AccountRrSetKey { account: event.account.clone(), key: event.key.clone() };
-        self.positions.get(&record_key).copied()
+        self.positions.get(&event.account_rrset_key()).copied()
     }
 
     /// Whether every record has been processed at least once. Otherwise, a provider has not responded yet,
@@ -140,7 +141,16 @@ impl StatusTracker {
                 (Some(*record), HistoryEventDetails::Refused { cause: cause(record).unwrap_or_default() })
             }
             IncidentNotification::Recovered { record, since } => {
-                (Some(*record), HistoryEventDetails::Recovered { since: *since })
+                let mut warnings =
+                    self.entries.get(*record).into_iter().flat_map(|entry| &entry.details.warnings);
+                let details = match warnings.find(|warning| warning.differs) {
+                    None => HistoryEventDetails::Recovered { since: *since },
+                    Some(warning) => HistoryEventDetails::Warning {
+                        cause: format!("updates work again, but {}", warning.cause),
+                        hint: warning.hint.clone(),
+                    },
+                };
+                (Some(*record), details)
             }
             IncidentNotification::ConfigWrong(reason) => {
                 (None, HistoryEventDetails::Config { cause: reason.clone() })
@@ -153,6 +163,8 @@ impl StatusTracker {
                 record.and_then(|record| self.entries.get(record)).map(|entry| entry.ballots.clone())
             }
             HistoryEventDetails::Changed { .. }
+            | HistoryEventDetails::Options { .. }
+            | HistoryEventDetails::Warning { .. }
             | HistoryEventDetails::Recovered { .. }
             | HistoryEventDetails::Config { .. }
             | HistoryEventDetails::ConfigRight => None,
@@ -246,6 +258,17 @@ impl StatusTracker {
         is_new
     }
 
+    /// Adopts the saved details of a record. Its saved values count until the provider has been read.
+    pub(super) fn note_details(&mut self, record: usize, state: &SavedState) {
+        let (Some(record_key), Some(entry)) = (self.keys.get(record), self.entries.get_mut(record)) else {
+            return;
+        };
+        entry.details = state.details(record_key).cloned().unwrap_or_default();
+        if entry.status.values.is_none() {
+            entry.status.values = state.published(record_key).map(<[String]>::to_vec);
+        }
+    }
+
     /// Marks the last round as failed, because a late response of a provider was an error. A round only
     /// counts as failed once.
     pub(super) fn note_round_failure(&mut self) {
@@ -322,7 +345,7 @@ impl StatusTracker {
             next_try: scheduler.next_try(index).map(to_wall_clock),
             unanswered: entry.status.unanswered.filter(|_| scheduler.is_awaiting_answer(index)),
             service: self.services.get(index).cloned().flatten(),
-            ..entry.status.clone()
+            ..entry.status.clone().with_details(&entry.details)
         };
         let next = scheduler.next_round();
         Arc::new(DaemonStatus {

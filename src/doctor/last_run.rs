@@ -7,14 +7,12 @@ use crate::report::event::{RecordEvent, RecordOutcome};
 use crate::report::time_format::format_ago;
 use crate::report::words::{group, join_some};
 use dynflare_core::incident::{IncidentEntry, Incidents};
-use dynflare_core::record::AccountRrSetKey;
 
 /// The findings about the records that still need the change that failed. `now` is in seconds since 1970.
 pub fn judge(events: &[RecordEvent], incidents: &Incidents, now: u64, cleaner: &Cleaner) -> Vec<Finding> {
     let pending = events.iter().filter(|event| matches!(event.outcome, RecordOutcome::Pending(..)));
     let failed = pending.filter_map(|event| {
-        let record_key = AccountRrSetKey { account: event.account.clone(), key: event.key.clone() };
-        let IncidentEntry { cause, last, .. } = incidents.of(&record_key)?;
+        let IncidentEntry { cause, last, .. } = incidents.of(&event.account_rrset_key())?;
         Some(((&event.account, cause, last), &event.key))
     });
     let finding = |((account, cause, last), keys): ((&String, &String, &u64), Vec<_>)| {
@@ -37,7 +35,7 @@ mod tests {
     use dynflare_core::incident::{Incident, SentNotification};
     use dynflare_core::name::DomainName;
     use dynflare_core::plan::{PlanEffect, Steps};
-    use dynflare_core::record::{RecordType, RrSetKey};
+    use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 
     #[test]
     fn reports_failed_updates_that_are_still_necessary() {

@@ -1,6 +1,7 @@
 //! Judges whether other clients change the same records: from other records at the same names, from the answers of the
 //! name servers, and from the history.
 
+use super::record::is_overwritten;
 use super::{Finding, FindingLevel, FindingSubject};
 use crate::report::clean::Cleaner;
 use crate::report::event::{RecordEvent, RecordOutcome};
@@ -25,7 +26,6 @@ pub fn judge(events: &[RecordEvent], history: &[HistoryEvent], now: u64, cleaner
     let records: BTreeSet<RecordIdentity> = events.iter().map(RecordIdentity::of).collect();
     let mut findings: Vec<Finding> =
         events.iter().flat_map(|event| unmanaged_records(event, cleaner)).collect();
-    findings.extend(events.iter().filter_map(|event| overwritten_values(event, cleaner)));
     for record in &records {
         let changes: Vec<Change<'_>> = history.iter().filter_map(|event| Change::of(event, record)).collect();
         findings.extend(changed_by_others(record, &changes, now, cleaner));
@@ -36,7 +36,7 @@ pub fn judge(events: &[RecordEvent], history: &[HistoryEvent], now: u64, cleaner
         matches!(event.outcome, RecordOutcome::Failed(..) | RecordOutcome::Unconfirmed(_))
     };
     let read_count = events.iter().filter(|event| !is_unread(event)).count();
-    if findings.is_empty() && read_count > 0 {
+    if findings.is_empty() && read_count > 0 && !events.iter().any(is_overwritten) {
         let scope =
             if read_count == events.len() { "these records" } else { "the records that could be read" };
         let message = format!("no sign of another client that changes {scope}");
@@ -77,28 +77,6 @@ fn unmanaged_records<'e>(event: &'e RecordEvent, cleaner: &'e Cleaner) -> impl I
     })
 }
 
-/// Reports that the name servers do not return what was sent to a write-only provider.
-fn overwritten_values(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
-    let desired = event.desired.as_ref()?;
-    let (in_dns, is_repeated) = event.notes.iter().find_map(|note| match note {
-        PlanNote::Overwritten { in_dns, is_repeated } => Some((in_dns, is_repeated)),
-        _ => None,
-    })?;
-    let message = format!(
-        "{}: the name servers return {}, but the last update was {}",
-        RecordIdentity::of(event),
-        values(in_dns, cleaner),
-        values(&desired.values, cleaner)
-    );
-    let hint = if *is_repeated {
-        "if another client updates this name, stop it; Dynflare sends its update again, at most once an hour"
-    } else {
-        "repeated updates had no effect: if another client updates this name, stop it and run `dynflare update \
-         --retry-stopped`; if the name belongs to a proxy, no action is needed"
-    };
-    Some(Finding::new(FindingLevel::Warning, FindingSubject::OtherClients, message).hint(hint))
-}
-
 /// A change that Dynflare has made.
 struct Change<'n> {
     at: u64,
@@ -115,6 +93,8 @@ impl<'n> Change<'n> {
                 Some(Self { at: event.at, from, to })
             }
             HistoryEventDetails::Changed { .. }
+            | HistoryEventDetails::Options { .. }
+            | HistoryEventDetails::Warning { .. }
             | HistoryEventDetails::Failing { .. }
             | HistoryEventDetails::Refused { .. }
             | HistoryEventDetails::Recovered { .. }
@@ -300,14 +280,14 @@ mod tests {
             let mut desired = template.expect("a template").empty_rrset();
             desired.values = vec!["203.0.113.7".to_owned()];
             let event = RecordEvent { desired: Some(desired), ..event(vec![note]) };
-            let found = judge(std::slice::from_ref(&event), &[], NOW, &Cleaner::default());
+            assert_eq!(judge(std::slice::from_ref(&event), &[], NOW, &Cleaner::default()), []);
+            let found = crate::doctor::record::judge(std::slice::from_ref(&event), &Cleaner::default());
+            assert_eq!(found[0].subject, FindingSubject::OtherClients);
             let hint = found.first().and_then(|finding| finding.hint.clone()).unwrap_or_default();
             assert!(hint.contains(words), "{hint}");
             let message = "home.example.org A at cf: the name servers return 198.51.100.4, but the last update was \
                            203.0.113.7";
             assert_eq!(of_findings(found), [(FindingLevel::Warning, message.to_owned())]);
-            let record = super::super::record::judge(&[event], &Cleaner::default());
-            assert_eq!(record, [], "the record is not reported as up to date");
         }
     }
 

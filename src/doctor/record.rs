@@ -6,6 +6,7 @@ use crate::report::cause::left_over_reason;
 use crate::report::clean::Cleaner;
 use crate::report::event::{RecordEvent, RecordOutcome};
 use crate::report::outcome_text::{outcome_text, step_lines};
+use crate::report::warning::{has_difference, is_difference, warnings};
 use crate::report::words::{group, guard_cause, join_some, refusal_cause, refusal_hint};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::PlanNote;
@@ -42,6 +43,17 @@ pub fn judge(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
             | FaultClass::Unexpected => finding,
         }
     }));
+    let warned = events.iter().flat_map(|event| {
+        let subject =
+            if is_overwritten(event) { FindingSubject::OtherClients } else { FindingSubject::Record };
+        warnings(event, cleaner)
+            .into_iter()
+            .map(move |warning| ((&event.account, subject, warning), &event.key))
+    });
+    findings.extend(group(warned).into_iter().map(|((account, subject, warning), keys)| {
+        let message = format!("{} at {account}: {}", join_some(&keys), warning.cause);
+        Finding { hint: warning.hint, ..Finding::new(FindingLevel::Warning, subject, message) }
+    }));
     findings.extend(events.iter().flat_map(|event| note_findings(event, cleaner)));
     findings
 }
@@ -52,8 +64,8 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
     let finding =
         |level, message: String| Finding::new(level, FindingSubject::Record, format!("{record}: {message}"));
     Some(match &event.outcome {
-        // `other-clients` contains the finding.
-        RecordOutcome::Unchanged(_) if is_overwritten(event) => return None,
+        // The warning is the finding.
+        RecordOutcome::Unchanged(_) if has_difference(event) => return None,
         RecordOutcome::Unchanged(_) => finding(FindingLevel::Ok, outcome_text(event, cleaner)?),
         RecordOutcome::Changed(steps, _) | RecordOutcome::Pending(steps, _) => {
             finding(FindingLevel::Note, format!("pending change: {}", step_lines(steps, cleaner).join("; ")))
@@ -86,7 +98,7 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
 }
 
 /// Whether the name servers return other values than the last update contained.
-fn is_overwritten(event: &RecordEvent) -> bool {
+pub(super) fn is_overwritten(event: &RecordEvent) -> bool {
     event.notes.iter().any(|note| matches!(note, PlanNote::Overwritten { .. }))
 }
 
@@ -95,10 +107,12 @@ fn note_findings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Finding> {
     let record = format!("{} at {}", event.key, event.account);
     let finding_of = |note: &PlanNote| {
         let (message, hint) = match note {
+            _ if is_difference(event, note) => return None,
             PlanNote::Satisfied(_)
             | PlanNote::Adopted(_)
             | PlanNote::Left(..)
-            | PlanNote::Overwritten { .. } => return None,
+            | PlanNote::Overwritten { .. }
+            | PlanNote::Drift { .. } => return None,
             PlanNote::Unmarked(observed) => (
                 format!(
                     "the comment of {} does not mark it as managed by Dynflare",
@@ -122,10 +136,6 @@ fn note_findings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Finding> {
                     "the zone delegates {part} to other name servers, so this record would have no effect"
                 ),
                 "write the delegated zone and its provider in the record, or delete the NS records of this zone",
-            ),
-            PlanNote::Drift { record, .. } => (
-                format!("{} has other attributes than configured", cleaner.excerpt(&record.content)),
-                "`dynflare plan -v` shows them; set `enforce = true` to correct them",
             ),
         };
         Some(

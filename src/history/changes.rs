@@ -4,7 +4,6 @@
 use crate::report::clean::Cleaner;
 use crate::report::event::{RecordEvent, RecordOutcome};
 use crate::report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
-use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::{PastChange, SavedState};
 
 /// The changes of a record that the history does not contain yet, oldest first. `event` is the outcome of the last
@@ -15,8 +14,7 @@ pub(crate) fn unreported_changes(
     now: u64,
     cleaner: &Cleaner,
 ) -> Vec<HistoryEvent> {
-    let record_key = AccountRrSetKey { account: event.account.clone(), key: event.key.clone() };
-    let mut changes = state.take_unreported_changes(&record_key);
+    let mut changes = state.take_unreported_changes(&event.account_rrset_key());
     let mut current = HistoryEvent::of_change(event, now, cleaner);
     if let RecordOutcome::Changed(..) = event.outcome
         && let (Some(change), Some(current)) = (changes.pop(), &mut current)
@@ -25,7 +23,8 @@ pub(crate) fn unreported_changes(
         current.at = change.at;
     }
     let earlier = changes.into_iter().filter(|change| !change.from.is_empty() || !change.to.is_empty());
-    earlier.map(|change| event_for(change, event, cleaner)).chain(current).collect()
+    let options = HistoryEvent::of_options(event, now, cleaner);
+    earlier.map(|change| event_for(change, event, cleaner)).chain(current).chain(options).collect()
 }
 
 fn event_for(change: PastChange, event: &RecordEvent, cleaner: &Cleaner) -> HistoryEvent {

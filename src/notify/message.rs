@@ -79,8 +79,10 @@ impl NotificationMessage {
         let first = events.first().expect("invariant: a message has an event");
         let (hint, urgency) = match &first.details {
             HistoryEventDetails::Changed { .. }
+            | HistoryEventDetails::Options { .. }
             | HistoryEventDetails::Recovered { .. }
             | HistoryEventDetails::ConfigRight => (None, Urgency::Normal),
+            HistoryEventDetails::Warning { hint, .. } => (hint.as_deref(), Urgency::Urgent),
             HistoryEventDetails::Failing { .. } => {
                 (Some("run `dynflare status` to see whether it still fails"), Urgency::Urgent)
             }
@@ -130,25 +132,16 @@ impl NotificationMessage {
 
     /// The cause, if the event has one.
     pub fn cause(&self) -> &str {
-        match self.events.first().map(|event| &event.details) {
-            Some(
-                HistoryEventDetails::Failing { cause, .. }
-                | HistoryEventDetails::Refused { cause }
-                | HistoryEventDetails::Config { cause },
-            ) => cause,
-            Some(
-                HistoryEventDetails::Changed { .. }
-                | HistoryEventDetails::Recovered { .. }
-                | HistoryEventDetails::ConfigRight,
-            )
-            | None => "",
-        }
+        self.events.first().and_then(|event| event.details.cause()).unwrap_or_default()
     }
 
     /// The values before a change.
     pub fn values_before(&self) -> &[String] {
         match self.event().map(|event| &event.details) {
-            Some(HistoryEventDetails::Changed { from: Some(from), .. }) => from,
+            Some(
+                HistoryEventDetails::Changed { from: Some(from), .. }
+                | HistoryEventDetails::Options { to: from, .. },
+            ) => from,
             Some(_) | None => &[],
         }
     }
@@ -156,7 +149,7 @@ impl NotificationMessage {
     /// The values after a change.
     pub fn values_after(&self) -> &[String] {
         match self.event().map(|event| &event.details) {
-            Some(HistoryEventDetails::Changed { to, .. }) => to,
+            Some(HistoryEventDetails::Changed { to, .. } | HistoryEventDetails::Options { to, .. }) => to,
             Some(_) | None => &[],
         }
     }
@@ -186,12 +179,8 @@ impl NotificationMessage {
 /// What the records of a message have in common. An outage can end, and an address can change, for all records at once.
 fn cause_key(event: &HistoryEvent) -> (HistoryEventKind, String) {
     let cause = match &event.details {
-        HistoryEventDetails::Failing { cause, .. }
-        | HistoryEventDetails::Refused { cause }
-        | HistoryEventDetails::Config { cause } => cause.as_str(),
-        HistoryEventDetails::Changed { .. }
-        | HistoryEventDetails::Recovered { .. }
-        | HistoryEventDetails::ConfigRight => "",
+        HistoryEventDetails::Options { change, .. } => change,
+        details => details.cause().unwrap_or_default(),
     };
     (event.details.kind(), cause.to_owned())
 }
@@ -201,6 +190,12 @@ fn clean_event(event: &HistoryEvent, cleaner: &Cleaner) -> HistoryEvent {
     match &mut event.details {
         HistoryEventDetails::Changed { from, to } => {
             from.iter_mut().flatten().chain(to).for_each(|value| *value = cleaner.clean(value));
+        }
+        HistoryEventDetails::Options { change, to } => {
+            to.iter_mut().chain([change]).for_each(|text| *text = cleaner.clean(text));
+        }
+        HistoryEventDetails::Warning { cause, hint } => {
+            hint.iter_mut().chain([cause]).for_each(|text| *text = cleaner.clean(text));
         }
         HistoryEventDetails::Failing { cause, .. }
         | HistoryEventDetails::Refused { cause }

@@ -1,7 +1,7 @@
 //! The last changes and incidents. Events of several records with the same cause are one entry.
 
 use super::{PageContent, capitalize, prose, text, time, value};
-use crate::report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
+use crate::report::history_event::{HistoryEvent, HistoryEventDetails, HistoryEventKind, RecordIdentity};
 use dynflare_core::quantity::pluralize;
 use maud::{Markup, html};
 
@@ -22,10 +22,9 @@ struct Entry<'a> {
     from: &'a [String],
 }
 
-/// The last changes of values.
+/// The last changes of values and options.
 pub(super) fn render_changes(page: PageContent<'_>) -> Markup {
-    let entries =
-        group_events(page.events, |event| matches!(event.details, HistoryEventDetails::Changed { .. }));
+    let entries = group_events(page.events, |event| event.details.kind() == HistoryEventKind::Changed);
     html! {
         section #changes aria-labelledby="changes-title" {
             h2 #changes-title { "Last changes" }
@@ -36,8 +35,7 @@ pub(super) fn render_changes(page: PageContent<'_>) -> Markup {
 
 /// The last incidents, or nothing if there were none.
 pub(super) fn render_incidents(page: PageContent<'_>) -> Markup {
-    let entries =
-        group_events(page.events, |event| !matches!(event.details, HistoryEventDetails::Changed { .. }));
+    let entries = group_events(page.events, |event| event.details.kind() != HistoryEventKind::Changed);
     html! {
         @if !entries.is_empty() {
             details #incidents {
@@ -77,13 +75,15 @@ fn group_events(events: &[HistoryEvent], is_included: fn(&HistoryEvent) -> bool)
 /// Whether two events have the same cause: the same new values, or the same error. A record that was created is not part
 /// of a change of the address.
 fn is_same_kind(one: &HistoryEventDetails, other: &HistoryEventDetails) -> bool {
-    use HistoryEventDetails::{Changed, Failing, Recovered, Refused};
+    use HistoryEventDetails::{Changed, Failing, Options, Recovered, Refused, Warning};
     let is_new = |from: &Option<Vec<String>>| from.as_ref().is_some_and(Vec::is_empty);
     match (one, other) {
         (Changed { from: old, to: one }, Changed { from: other_old, to: other }) => {
             one == other && is_new(old) == is_new(other_old)
         }
         (Failing { cause: one, .. }, Failing { cause: other, .. })
+        | (Options { change: one, .. }, Options { change: other, .. })
+        | (Warning { cause: one, .. }, Warning { cause: other, .. })
         | (Refused { cause: one }, Refused { cause: other }) => one == other,
         (Recovered { .. }, Recovered { .. }) => true,
         _ => false,

@@ -4,7 +4,7 @@ use super::icon::StatusIcon;
 use super::problems::PageProblem;
 use super::{PageContent, ago, capitalize, detection, records, text, value};
 use crate::report::history_event::HistoryEventDetails;
-use crate::report::status::{AddressStatus, DaemonStatus, RecordCondition, RecordStatus};
+use crate::report::status::{AddressStatus, DaemonStatus, RecordCondition};
 use crate::report::time_format::format_until;
 use dynflare_core::quantity::pluralize;
 use maud::{Markup, html};
@@ -132,13 +132,13 @@ pub(super) fn missing_address(status: &AddressStatus) -> String {
     format!("No IPv{} {}", status.family, connection.as_deref().unwrap_or("on this connection"))
 }
 
-/// The headline: whether the records are up to date, or a problem that concerns all of them.
+/// The headline: whether the names are up to date, or a problem that concerns all of them.
 fn summarize(
     status: &DaemonStatus,
     state: OverallStatus,
     problems: &[PageProblem<'_>],
 ) -> (StatusIcon, String) {
-    let conditions = status.records.iter().map(RecordStatus::condition);
+    let conditions = status.name_conditions().into_iter();
     let active: Vec<_> = conditions.filter(|condition| *condition != RecordCondition::Skipped).collect();
     let total = active.len();
     let count = |is_counted: fn(&RecordCondition) -> bool| {
@@ -146,9 +146,9 @@ fn summarize(
     };
     let not_up_to_date = |icon, number: usize| {
         let text = match (number, total) {
-            (_, 1) => "The record is not up to date".to_owned(),
-            (1, _) => format!("1 of {total} records is not up to date"),
-            _ => format!("{number} of {total} records are not up to date"),
+            (_, 1) => "The name is not up to date".to_owned(),
+            (1, _) => format!("1 of {total} names is not up to date"),
+            _ => format!("{number} of {total} names are not up to date"),
         };
         (icon, text)
     };
@@ -160,17 +160,17 @@ fn summarize(
         return (StatusIcon::Bad, problem.title.to_owned());
     }
     match (count(|condition| *condition != RecordCondition::UpToDate), total) {
-        (0, 0) => (StatusIcon::Waiting, "No records to update".to_owned()),
-        (0, 1) => (StatusIcon::Good, "The record is up to date".to_owned()),
-        (0, _) => (StatusIcon::Good, format!("All {total} records are up to date")),
+        (0, 0) => (StatusIcon::Waiting, "No names to update".to_owned()),
+        (0, 1) => (StatusIcon::Good, "The name is up to date".to_owned()),
+        (0, _) => (StatusIcon::Good, format!("All {total} names are up to date")),
         (_, 1) if state == OverallStatus::AddressGone => {
-            (StatusIcon::Waiting, "The record has lost its address".to_owned())
+            (StatusIcon::Waiting, "The name has lost its address".to_owned())
         }
         (1, _) if state == OverallStatus::AddressGone => {
-            (StatusIcon::Waiting, format!("1 of {total} records has lost its address"))
+            (StatusIcon::Waiting, format!("1 of {total} names has lost its address"))
         }
         (gone, _) if state == OverallStatus::AddressGone => {
-            (StatusIcon::Waiting, format!("{gone} of {total} records have lost their address"))
+            (StatusIcon::Waiting, format!("{gone} of {total} names have lost their address"))
         }
         (waiting, _) => not_up_to_date(StatusIcon::Waiting, waiting),
     }

@@ -11,7 +11,7 @@ use maud::{Markup, html};
 /// A problem. Records that fail for the same reason share one.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct PageProblem<'a> {
-    /// What is wrong, if the problem does not concern records.
+    /// The headline of the page, unless a record is not up to date.
     pub(super) title: &'static str,
     /// The affected records.
     records: Vec<&'a RecordStatus>,
@@ -42,14 +42,14 @@ pub(super) fn find_problems(page: PageContent<'_>) -> Vec<PageProblem<'_>> {
             ..PageProblem::default()
         });
     }
-    let failing = status.records.iter().filter(|record| record.condition().is_problem());
-    let failing =
-        failing.map(|record| ((&record.record.account, record.problem_cause(), &record.hint), record));
-    problems.extend(group(failing).into_iter().map(|((_, cause, hint), records)| PageProblem {
+    let of_records = status.records.iter().flat_map(|record| {
+        record.problems().map(move |(cause, hint)| ((&record.record.account, cause, hint), record))
+    });
+    problems.extend(group(of_records).into_iter().map(|((_, cause, hint), records)| PageProblem {
+        title: "Updated with a warning",
         records,
         cause: cause.to_owned(),
-        solution: hint.clone(),
-        ..PageProblem::default()
+        solution: hint.map(str::to_owned),
     }));
     if let (true, Err(reason)) = (problems.is_empty(), status.health(page.now)) {
         problems.push(PageProblem {
@@ -94,7 +94,7 @@ fn render_problem(page: PageContent<'_>, problem: &PageProblem<'_>) -> Markup {
             h3 { (StatusIcon::Bad.render()) span { (render_title(problem)) } }
             p { (prose(&capitalize(&problem.cause))) }
             @if let Some(solution) = &problem.solution { p.solution { b { "Solution: " } (prose(solution)) } }
-            @if let Some(since) = records.iter().map(|record| record.since).min() {
+            @if let Some(since) = records.iter().filter(|record| record.warnings.is_empty()).map(|record| record.since).min() {
                 p.quiet {
                     "Started " (ago(page, since))
                     @if let Some(next) = next_try { ", " (next_attempt(next, page.now)) }

@@ -2,14 +2,17 @@
 
 use super::icon::StatusIcon;
 use super::{PageContent, ago, capitalize, text, value};
-use crate::report::status::{Confirmation, RecordCondition, RecordStatus};
+use crate::report::status::{RecordCondition, RecordStatus};
 use crate::report::words;
 use maud::{Markup, html};
 
 /// The complete section.
 pub(super) fn render_records(page: PageContent<'_>) -> Markup {
-    let (skipped, active): (Vec<_>, Vec<_>) =
-        page.status.records.iter().partition(|record| record.condition() == RecordCondition::Skipped);
+    let (skipped, active): (Vec<_>, Vec<_>) = page
+        .status
+        .shown_records()
+        .into_iter()
+        .partition(|record| record.condition() == RecordCondition::Skipped);
     // The account is only useful if there are several.
     let account = active.first().map(|first| &first.record.account);
     let has_one_account = active.iter().all(|record| Some(&record.record.account) == account);
@@ -53,13 +56,16 @@ fn render_row(page: PageContent<'_>, record: &RecordStatus, with_account: bool) 
             td.values role="cell" {
                 @match record.values.as_deref() {
                     None | Some([]) => span.quiet { "none" },
-                    Some(values) => { @for record in values { (value(record)) " " } }
+                    Some(values) => {
+                        @for record in values { (value(record)) " " }
+                        @if record.proxied { small.quiet { "proxied" } }
+                    }
                 }
             }
             @if with_account { td.account role="cell" { (text(&record.record.account)) } }
             td.status role="cell" {
                 span.state.(icon.class()) { (icon.render()) (state) }
-                @if let Some(confirmation) = &record.confirmation && is_incomplete(confirmation) {
+                @if let Some(confirmation) = &record.confirmation && confirmation.is_incomplete() {
                     " " span.quiet { (capitalize(&text(&confirmation.clause()))) }
                 }
             }
@@ -78,14 +84,10 @@ fn describe_state(record: &RecordStatus) -> (StatusIcon, &'static str) {
         RecordCondition::AwaitsProvider => (StatusIcon::Waiting, "Waiting for the provider"),
         RecordCondition::AwaitsWriter => (StatusIcon::Waiting, "Waiting for another replica"),
         RecordCondition::NotConfigured => (StatusIcon::Waiting, "Not in this configuration"),
+        RecordCondition::Different => (StatusIcon::Bad, "Not up to date"),
         RecordCondition::Outdated => (StatusIcon::Bad, "Outdated"),
         RecordCondition::Failing => (StatusIcon::Bad, "Failing"),
     }
-}
-
-/// Whether some name servers do not return the new value.
-fn is_incomplete(confirmation: &Confirmation) -> bool {
-    matches!(confirmation.state.as_str(), "waiting" | "partly")
 }
 
 /// The name and type of a record.

@@ -3,6 +3,7 @@
 use super::*;
 use crate::report::history_event::{HistoryEventDetails, RecordIdentity, StoredBallot};
 use crate::report::status::{AddressStatus, RecordStatus, RoundStatus};
+use dynflare_core::saved_state::RecordWarning;
 
 /// A text that would run a script if it were not escaped. The tests use it for every external text.
 const HOSTILE: &str = "\"'><script>alert(1)</script><img src=x onerror=alert(2)>&lt;\u{202e}\u{1b}[2J";
@@ -31,6 +32,12 @@ fn failing(name: &str) -> RecordStatus {
     let cause = Some("the API token was rejected".to_owned());
     let hint = Some("create a token: https://dash.example.org/tokens".to_owned());
     RecordStatus { right: false, state: "failed".into(), since: 40, cause, hint, ..up_to_date(name) }
+}
+
+fn warned(differs: bool) -> RecordStatus {
+    let warning =
+        RecordWarning { cause: "the proxy is off".into(), hint: Some("turn it on".into()), differs };
+    RecordStatus { right: !differs, warnings: vec![warning], ..up_to_date("a") }
 }
 
 fn hostile() -> (DaemonStatus, Vec<HistoryEvent>) {
@@ -133,10 +140,10 @@ fn visible_text(page: &str) -> String {
 #[test]
 fn says_first_whether_all_records_are_up_to_date() {
     for (records, title, sentence) in [
-        (vec![up_to_date("a")], "Up to date", "The record is up to date"),
-        (vec![up_to_date("a"), up_to_date("b")], "Up to date", "All 2 records are up to date"),
-        (vec![up_to_date("a"), failing("b")], "1 problem", "1 of 2 records is not up to date 1 problem"),
-        (vec![failing("a")], "1 problem", "The record is not up to date 1 problem"),
+        (vec![up_to_date("a")], "Up to date", "The name is up to date"),
+        (vec![up_to_date("a"), up_to_date("b")], "Up to date", "All 2 names are up to date"),
+        (vec![up_to_date("a"), failing("b")], "1 problem", "1 of 2 names is not up to date 1 problem"),
+        (vec![failing("a")], "1 problem", "The name is not up to date 1 problem"),
     ] {
         let page = shown(&checked(records), &[]);
         assert!(page.contains(&format!("<title>{title} · Dynflare</title>")), "{page}");
@@ -160,15 +167,16 @@ fn the_headline_never_contradicts_a_record_or_a_problem() {
     let unanswered = RecordStatus { unanswered: Some(90), ..up_to_date("a") };
     let skipped = RecordStatus { values: Some(Vec::new()), ..with_state("absent", true) };
     let records = [
-        (up_to_date("a"), "All 2 records are up to date", "Up to date"),
-        (skipped, "The record is up to date", "Skipped (no address)"),
-        (with_state("absent", true), "1 of 2 records has lost its address", "Address is gone"),
-        (with_state("grace", true), "1 of 2 records has lost its address", "Will be deleted"),
-        (with_state("new", false), "1 of 2 records is not up to date", "Not checked yet"),
-        (with_state("pending", false), "1 of 2 records is not up to date", "Waiting for another replica"),
-        (unanswered, "1 of 2 records is not up to date", "Waiting for the provider"),
-        (outdated, "1 of 2 records is not up to date", "Outdated"),
-        (failing("a"), "1 of 2 records is not up to date", "Failing"),
+        (up_to_date("a"), "All 2 names are up to date", "Up to date"),
+        (skipped, "The name is up to date", "Skipped (no address)"),
+        (with_state("absent", true), "1 of 2 names has lost its address", "Address is gone"),
+        (with_state("grace", true), "1 of 2 names has lost its address", "Will be deleted"),
+        (with_state("new", false), "1 of 2 names is not up to date", "Not checked yet"),
+        (with_state("pending", false), "1 of 2 names is not up to date", "Waiting for another replica"),
+        (unanswered, "1 of 2 names is not up to date", "Waiting for the provider"),
+        (outdated, "1 of 2 names is not up to date", "Outdated"),
+        (failing("a"), "1 of 2 names is not up to date", "Failing"),
+        (warned(true), "1 of 2 names is not up to date", "Not up to date"),
     ];
     for (record, expected, state) in records {
         let status = checked(vec![record.clone(), up_to_date("b")]);
@@ -212,6 +220,15 @@ fn records_with_the_same_error_are_one_problem_with_a_solution() {
     let text = visible_text(&page);
     assert!(text.contains(problem), "{text}");
     assert!(page.contains("<a href=\"https://dash.example.org/tokens\">"), "{page}");
+}
+
+#[test]
+fn a_warning_is_shown_with_its_solution_and_is_never_green() {
+    let page = shown(&checked(vec![RecordStatus { proxied: true, ..warned(false) }]), &[]);
+    assert_eq!(headline(&page), ("bad".to_owned(), "Updated with a warning".to_owned()));
+    let text = visible_text(&page);
+    assert!(text.contains("a.example.org A at cloudflare The proxy is off Solution: turn it on"), "{text}");
+    assert!(text.contains("203.0.113.7 proxied"), "{text}");
 }
 
 #[test]
@@ -272,8 +289,8 @@ fn a_missing_address_family_is_one_line_without_errors() {
     let mut status = checked(vec![up_to_date("a"), skipped]);
     status.addresses = vec![v4, v6];
     let text = visible_text(&shown(&status, &[]));
-    assert!(text.contains("IPv4 203.0.113.7 No IPv6 on this connection The record is up to date"), "{text}");
-    assert!(text.contains("Skipped (no address): a.example.org AAAA"), "{text}");
+    assert!(text.contains("IPv4 203.0.113.7 No IPv6 on this connection The name is up to date"), "{text}");
+    assert!(!text.contains("AAAA"), "{text}");
     assert!(!text.contains("service-1") && !text.contains("problem"), "{text}");
 
     // The same answers are a problem if a record needs the address.

@@ -7,8 +7,8 @@ use dynflare_core::desired::DesiredRrSet;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 pub use dynflare_core::plan::Steps;
-use dynflare_core::plan::{PlanEffect, PlanNote, PlanRefusal};
-use dynflare_core::record::RrSetKey;
+use dynflare_core::plan::{PlanEffect, PlanNote, PlanRefusal, RecordChange};
+use dynflare_core::record::{AccountRrSetKey, RecordAttributes, RrSetKey};
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::safety;
 use dynflare_core::service_names::ServiceRequest;
@@ -46,6 +46,10 @@ pub struct RecordEvent {
     pub detections: Vec<Arc<DetectionReport>>,
     /// The desired state, if known.
     pub desired: Option<DesiredRrSet>,
+    /// What the record contained before the update, if known.
+    pub existing: Option<ExistingValues>,
+    /// The record as the user wrote it, if known.
+    pub record_text: Option<Arc<str>>,
     /// Whether the provider was asked.
     pub knowledge_origin: KnowledgeOrigin,
     /// The seconds until the next attempt, if there is an automatic one.
@@ -65,11 +69,54 @@ impl RecordEvent {
             notes: Vec::new(),
             detections: Vec::new(),
             desired: None,
+            existing: None,
+            record_text: None,
             knowledge_origin: KnowledgeOrigin::Provider,
             next_try: None,
             service: None,
         }
     }
+
+    /// The key in the saved state.
+    pub fn account_rrset_key(&self) -> AccountRrSetKey {
+        AccountRrSetKey { account: self.account.clone(), key: self.key.clone() }
+    }
+
+    /// Whether the provider's proxy answers for the record now. `None` if this is unknown.
+    pub fn is_proxied(&self) -> Option<bool> {
+        let after_change = |change: &RecordChange| match change {
+            RecordChange::Update { record, attributes, .. } => {
+                attributes.proxied.or(record.attributes.proxied)
+            }
+            RecordChange::Create { attributes, .. } => attributes.proxied,
+            RecordChange::Delete { .. } => None,
+        };
+        let changes =
+            if let RecordOutcome::Changed(steps, _) = &self.outcome { steps.changes() } else { &[] };
+        changes.iter().filter_map(after_change).max().or(self.existing.as_ref().map(|found| found.is_proxied))
+    }
+}
+
+/// What a record contained when it was read.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ExistingValues {
+    /// The values, without texts of another kind.
+    pub values: Vec<String>,
+    /// Whether the provider's proxy answers for one of them.
+    pub is_proxied: bool,
+}
+
+/// The attributes of existing records that these steps change.
+pub fn changed_attributes(steps: &Steps) -> Option<RecordAttributes> {
+    if let Some(step) = steps.replace() {
+        let stays = !step.expect.values.is_empty() && !step.values.is_empty();
+        let is_changed = stays && step.expect.ttl.is_some_and(|ttl| ttl != step.ttl);
+        return is_changed.then(|| RecordAttributes { ttl: Some(step.ttl), ..RecordAttributes::default() });
+    }
+    steps.changes().iter().find_map(|change| match change {
+        RecordChange::Update { attributes, .. } if !attributes.is_empty() => Some(attributes.clone()),
+        RecordChange::Update { .. } | RecordChange::Create { .. } | RecordChange::Delete { .. } => None,
+    })
 }
 
 /// How it is known that a record is up to date.

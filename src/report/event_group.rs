@@ -2,7 +2,7 @@
 
 use super::clean::Cleaner;
 use super::event::{LogEvent, RecordEvent};
-use super::history_event::RecordIdentity;
+use super::history_event::{HistoryEventDetails, RecordIdentity};
 use super::human::{DetailLevel, StandardStream, render};
 use super::problem::{ListLength, RecordProblem, list_records};
 use super::words::group;
@@ -24,6 +24,8 @@ impl GroupKey {
         let key = match event {
             LogEvent::Record(record) => problem(record).map(|problem| Self::Problem(problem, false)),
             LogEvent::RepeatedProblem(record) => problem(record).map(|problem| Self::Problem(problem, true)),
+            // A warning has its own hint.
+            LogEvent::Incident(event) if matches!(event.details, HistoryEventDetails::Warning { .. }) => None,
             LogEvent::Incident(event) if event.record.is_some() => {
                 Some(Self::Incident(event.details.sentence(event.at)))
             }
@@ -84,7 +86,7 @@ pub fn record_events<'e>(events: &[&'e LogEvent]) -> impl Iterator<Item = &'e Re
 mod tests {
     use super::*;
     use crate::report::event::{ApplyProgress, RecordOutcome};
-    use crate::report::history_event::{HistoryEvent, HistoryEventDetails};
+    use crate::report::history_event::HistoryEvent;
     use dynflare_core::fault::{Fault, FaultClass};
     use dynflare_core::name::DomainName;
     use dynflare_core::record::{RecordType, RrSetKey};

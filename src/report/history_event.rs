@@ -6,7 +6,7 @@
 
 use super::clean::Cleaner;
 use super::detection::{DetectionReport, SourceOutcome, SourceReport};
-use super::event::{RecordEvent, RecordOutcome};
+use super::event::{RecordEvent, RecordOutcome, changed_attributes};
 use super::words;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::Opinion;
@@ -57,6 +57,15 @@ impl HistoryEvent {
             },
             ballots: StoredBallot::for_event(event, cleaner),
         })
+    }
+
+    /// Creates the event for a record whose options were changed. `None` for any other outcome.
+    pub fn of_options(event: &RecordEvent, at: u64, cleaner: &Cleaner) -> Option<Self> {
+        let RecordOutcome::Changed(steps, _) = &event.outcome else { return None };
+        let change = words::attribute_change(&changed_attributes(steps)?, cleaner);
+        let to = event.desired.iter().flat_map(|desired| &desired.values).map(|value| cleaner.clean(value));
+        let details = HistoryEventDetails::Options { change, to: to.collect() };
+        Some(Self { at, record: Some(RecordIdentity::of(event)), details, ballots: Vec::new() })
     }
 
     /// The event in one line, without its time.
@@ -120,6 +129,21 @@ pub enum HistoryEventDetails {
         /// The new values.
         to: Vec<String>,
     },
+    /// The provider has confirmed a change of the options, such as the TTL.
+    Options {
+        /// The change in one line.
+        change: String,
+        /// The current values. Programs that receive changes expect them.
+        to: Vec<String>,
+    },
+    /// The user should know about the record, although nothing has failed.
+    Warning {
+        /// What was found, in one line.
+        cause: String,
+        /// What the user can do.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        hint: Option<String>,
+    },
     /// The record has failed often enough to count as an incident.
     Failing {
         /// The number of consecutive failures.
@@ -160,6 +184,8 @@ impl HistoryEventDetails {
                 (from, []) => format!("deleted {}", words::join_and(from)),
                 (from, to) => format!("{} -> {}", words::join_and(from), words::join_and(to)),
             },
+            Self::Options { change, .. } => change.clone(),
+            Self::Warning { cause, .. } => format!("warning: {cause}"),
             Self::Failing { times: 1, cause, .. } => format!("failed: {cause}"),
             Self::Failing { times, since, cause } => {
                 format!(
@@ -177,12 +203,23 @@ impl HistoryEventDetails {
         }
     }
 
+    /// The reason, if the event is a problem.
+    pub fn cause(&self) -> Option<&str> {
+        match self {
+            Self::Warning { cause, .. }
+            | Self::Failing { cause, .. }
+            | Self::Refused { cause }
+            | Self::Config { cause } => Some(cause),
+            Self::Changed { .. } | Self::Options { .. } | Self::Recovered { .. } | Self::ConfigRight => None,
+        }
+    }
+
     /// The kind of event, as used in the notification settings and in the history.
     pub fn kind(&self) -> HistoryEventKind {
         match self {
-            Self::Changed { .. } => HistoryEventKind::Changed,
+            Self::Changed { .. } | Self::Options { .. } => HistoryEventKind::Changed,
             Self::Failing { .. } => HistoryEventKind::Failing,
-            Self::Refused { .. } => HistoryEventKind::Refused,
+            Self::Refused { .. } | Self::Warning { .. } => HistoryEventKind::Refused,
             Self::Recovered { .. } => HistoryEventKind::Recovered,
             Self::Config { .. } | Self::ConfigRight => HistoryEventKind::Config,
         }

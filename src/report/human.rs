@@ -8,6 +8,7 @@ use super::event::{LogEvent, RecordEvent, RecordOutcome};
 use super::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
 use super::outcome_text::outcome_text;
 use super::problem::{ListLength, RecordProblem};
+use super::warning::{is_difference, warning_text};
 use super::words::{fault_cause, format_wait, join_and, note};
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::PlanNote;
@@ -77,8 +78,16 @@ pub fn render(event: &LogEvent, detail: DetailLevel, cleaner: &Cleaner) -> Optio
 fn event_line(event: &HistoryEvent) -> Line {
     match &event.details {
         HistoryEventDetails::Changed { .. }
+        | HistoryEventDetails::Options { .. }
         | HistoryEventDetails::Recovered { .. }
         | HistoryEventDetails::ConfigRight => Line::output(DetailLevel::Changes, event.sentence()),
+        HistoryEventDetails::Warning { cause, hint } => {
+            let record = event.record.as_ref().map(ToString::to_string).unwrap_or_default();
+            Line {
+                min_detail: DetailLevel::Changes,
+                ..Line::error(warning_text(&record, cause, hint.as_deref()))
+            }
+        }
         // The error of the record was logged just before.
         HistoryEventDetails::Failing { times: 1, .. } | HistoryEventDetails::Refused { .. } => {
             Line { min_detail: DetailLevel::Verbose, ..Line::error(event.sentence()) }
@@ -149,8 +158,10 @@ pub fn fault_block(head: &str, fault: &Fault, cleaner: &Cleaner) -> String {
 fn details(record: &RecordEvent, detail: DetailLevel, cleaner: &Cleaner) -> Vec<String> {
     let is_verbose = detail >= DetailLevel::Verbose;
     let is_unchanged = matches!(record.outcome, RecordOutcome::Unchanged(_));
-    // An arrow between two values already shows that a record was replaced.
-    let is_useful = |plan_note: &&PlanNote| !is_unchanged && !matches!(plan_note, PlanNote::Adopted(_));
+    // An arrow between two values already shows that a record was replaced, and a difference has its own warning.
+    let is_useful = |plan_note: &&PlanNote| {
+        !is_unchanged && !matches!(plan_note, PlanNote::Adopted(_)) && !is_difference(record, plan_note)
+    };
     let notes = record.notes.iter().filter(|plan_note| is_verbose || is_useful(plan_note));
     let notes = notes.filter_map(|plan_note| note(plan_note, cleaner)).map(|note| format!("note: {note}"));
     let ballots = record.detections.iter().filter(|_| is_verbose).flat_map(|report| ballots(report, cleaner));

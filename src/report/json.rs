@@ -5,6 +5,7 @@ use super::clean::Cleaner;
 use super::detection::{DetectionReport, SourceOutcome, SourceReport};
 use super::event::{ApplyProgress, LogEvent, RecordEvent, RecordOutcome, Steps};
 use super::nat::NatReport;
+use super::warning::warnings;
 use super::words;
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::RecordChange;
@@ -44,6 +45,10 @@ pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
     });
     let notes: Vec<String> = event.notes.iter().filter_map(|note| words::note(note, cleaner)).collect();
     put(&mut object, "notes", json!(notes));
+    let warnings = warnings(event, cleaner);
+    if !warnings.is_empty() {
+        put(&mut object, "warnings", json!(warnings));
+    }
     if let Some(request) = &event.service {
         put(&mut object, "service", json!(cleaner.excerpt(&request.service)));
     }

@@ -25,4 +25,5 @@ pub mod shell;
 pub mod status;
 pub mod style;
 pub mod time_format;
+pub mod warning;
 pub mod words;

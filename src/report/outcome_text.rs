@@ -2,8 +2,9 @@
 
 use super::cause::{absence_reason, left_over_reason};
 use super::clean::Cleaner;
-use super::event::{RecordEvent, RecordOutcome, Steps};
-use super::words::{attribute_list, change, format_wait, values};
+use super::event::{RecordEvent, RecordOutcome, Steps, changed_attributes};
+use super::warning::has_difference;
+use super::words::{attribute_change, change, format_wait, values};
 use dynflare_core::plan::{PlanEffect, PushReason, PushStep, RecordChange};
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::service_names::ServiceNeed;
@@ -22,6 +23,7 @@ pub fn outcome_text(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
 
 fn outcome_without_service(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
     Some(match &record.outcome {
+        RecordOutcome::Unchanged(_) if has_difference(record) => "not up to date".to_owned(),
         RecordOutcome::Unchanged(current) if current.is_empty() => "up to date".to_owned(),
         RecordOutcome::Unchanged(current) => format!("up to date ({})", values(current, cleaner)),
         RecordOutcome::Changed(steps, effect) => effect_text(steps, effect, cleaner),
@@ -54,7 +56,16 @@ fn effect_text(steps: &Steps, effect: &PlanEffect, cleaner: &Cleaner) -> String 
         ([], added) if !steps.knows_previous() => format!("set to {}", values(added, cleaner)),
         ([], added) => format!("created {}", values(added, cleaner)),
         (removed, []) => format!("deleted {}", values(removed, cleaner)),
-        (removed, added) => format!("{} -> {}", values(removed, cleaner), values(added, cleaner)),
+        (removed, added) => {
+            let options =
+                changed_attributes(steps).map(|changed| format!(", {}", attribute_change(&changed, cleaner)));
+            format!(
+                "{} -> {}{}",
+                values(removed, cleaner),
+                values(added, cleaner),
+                options.unwrap_or_default()
+            )
+        }
     }
 }
 
@@ -111,7 +122,7 @@ fn record_change(step: &RecordChange, cleaner: &Cleaner) -> String {
             if attributes.is_empty() {
                 arrow
             } else {
-                format!("{arrow}, set {}", attribute_list(attributes, cleaner))
+                format!("{arrow}, {}", attribute_change(attributes, cleaner))
             }
         }
         RecordChange::Update { .. } | RecordChange::Create { .. } | RecordChange::Delete { .. } => {

@@ -11,6 +11,7 @@ use super::human::{DetailLevel, min_detail};
 use super::outcome_text::outcome_text;
 use super::problem::{ListLength, RecordProblem};
 use super::style::Style;
+use super::warning::{has_difference, is_difference, warning_text, warnings};
 use super::words::{group, note, pluralize};
 use dynflare_core::plan::PlanNote;
 use dynflare_core::record_policy::GraceState;
@@ -98,6 +99,8 @@ enum OutcomeKind {
     Updated,
     Pending,
     UpToDate,
+    /// The record has the current address, but differs from the configuration in another way.
+    Different,
     /// The machine has no address for the record.
     Skipped,
     /// The record still has an address that the machine no longer has.
@@ -110,6 +113,7 @@ impl OutcomeKind {
         match record.outcome {
             RecordOutcome::Changed(..) => Self::Updated,
             RecordOutcome::Pending(..) => Self::Pending,
+            RecordOutcome::Unchanged(_) if has_difference(record) => Self::Different,
             RecordOutcome::Unchanged(_) => Self::UpToDate,
             RecordOutcome::Absent(_) | RecordOutcome::LeftOver(_, _, GraceState::NotYet) => Self::Skipped,
             RecordOutcome::LeftOver(..) | RecordOutcome::Grace(..) => Self::Outdated,
@@ -126,6 +130,7 @@ impl OutcomeKind {
             Self::Updated => Style::Good.paint("updated"),
             Self::Pending => "to be changed".to_owned(),
             Self::UpToDate => Style::Good.paint("up to date"),
+            Self::Different => Style::Warning.paint("not up to date"),
             Self::Skipped => "skipped".to_owned(),
             Self::Outdated => Style::Warning.paint("outdated"),
             Self::Failed => Style::Bad.paint("failed"),
@@ -177,6 +182,7 @@ impl<'a> RoundWriter<'a> {
                 OutcomeKind::Updated | OutcomeKind::Pending => Style::Good.paint(text),
                 OutcomeKind::Outdated
                 | OutcomeKind::UpToDate
+                | OutcomeKind::Different
                 | OutcomeKind::Skipped
                 | OutcomeKind::Failed => {
                     return None;
@@ -228,15 +234,18 @@ impl<'a> RoundWriter<'a> {
         let is_outdated = |record: &&RecordEvent| {
             OutcomeKind::of(record) == OutcomeKind::Outdated && self.detail >= min_detail(&record.outcome)
         };
-        let warnings = records.clone().filter(is_outdated).filter_map(|record| {
+        let outdated = records.clone().filter(is_outdated).filter_map(|record| {
             let hint = explain_outcome(record, self.cleaner).and_then(|explanation| explanation.hint);
-            let hint = hint.map(|hint| format!("\n  hint: {hint}")).unwrap_or_default();
-            Some((outcome_text(record, self.cleaner)? + &hint, RecordIdentity::of(record)))
+            Some(((outcome_text(record, self.cleaner)?, hint), RecordIdentity::of(record)))
         });
-        let warning = |(text, records): (String, Vec<_>)| {
-            Block::Problem(format!("warning: {}: {text}", self.names(&records)))
+        let others = records.clone().flat_map(|record| {
+            let warnings = warnings(record, self.cleaner).into_iter();
+            warnings.map(|warning| ((warning.cause, warning.hint), RecordIdentity::of(record)))
+        });
+        let warning = |((cause, hint), records): ((String, Option<String>), Vec<_>)| {
+            Block::Problem(warning_text(&self.names(&records), &cause, hint.as_deref()))
         };
-        let mut blocks: Vec<Block> = group(warnings).into_iter().map(warning).collect();
+        let mut blocks: Vec<Block> = group(outdated.chain(others)).into_iter().map(warning).collect();
         let notes = records.flat_map(|record| {
             let notes = record.notes.iter().filter(|note| self.shows_note(record, note));
             notes.filter_map(|plan_note| Some((note(plan_note, self.cleaner)?, RecordIdentity::of(record))))
@@ -259,9 +268,11 @@ impl<'a> RoundWriter<'a> {
             OutcomeKind::Pending => !matches!(note, PlanNote::Adopted(_)),
             OutcomeKind::Updated => !matches!(note, PlanNote::Adopted(_) | PlanNote::Replaces(_)),
             OutcomeKind::Outdated => self.detail >= min_detail(&record.outcome),
-            OutcomeKind::UpToDate | OutcomeKind::Skipped | OutcomeKind::Failed => false,
+            OutcomeKind::UpToDate | OutcomeKind::Different | OutcomeKind::Skipped | OutcomeKind::Failed => {
+                false
+            }
         };
-        is_useful || self.is_verbose()
+        (is_useful || self.is_verbose()) && !is_difference(record, note)
     }
 
     /// `1 record updated, 3 up to date · IPv4 203.0.113.7 (3 services agree)`.
@@ -274,9 +285,9 @@ impl<'a> RoundWriter<'a> {
 
     /// How many records have which outcome, without pending changes: `1 record updated, 3 up to date`.
     fn counts(&self) -> Option<String> {
-        use OutcomeKind::{Failed, Outdated, Skipped, UpToDate, Updated};
+        use OutcomeKind::{Different, Failed, Outdated, Skipped, UpToDate, Updated};
         let mut counts = Vec::new();
-        for kind in [Updated, Failed, UpToDate, Outdated, Skipped] {
+        for kind in [Updated, Failed, Different, UpToDate, Outdated, Skipped] {
             let count = self.report.records.iter().filter(|record| OutcomeKind::of(record) == kind).count();
             if count > 0 {
                 let number = if counts.is_empty() { pluralize(count, "record") } else { count.to_string() };

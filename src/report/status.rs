@@ -6,8 +6,9 @@
 use super::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
 use super::style::Style;
 use super::{time_format, words};
+use dynflare_core::saved_state::{RecordDetails, RecordWarning};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 mod condition;
@@ -122,11 +123,34 @@ impl DaemonStatus {
         if now <= self.healthy_until {
             return Ok(());
         }
-        let failing = match self.records.iter().filter(|record| !record.right).count() {
+        let failing = match self.count_names(&[RecordCondition::Failing]) {
             0 => String::new(),
-            failing => format!("; {} failing", words::pluralize(failing, "record")),
+            failing => format!("; {} failing", words::pluralize(failing, "name")),
         };
         Err(format!("{}{failing}", self.last_success(now)))
+    }
+
+    /// The condition of each name, which is the worst one of its records. Users think of names: they rarely know that
+    /// one has two records.
+    pub fn name_conditions(&self) -> Vec<RecordCondition> {
+        let names = words::group(self.records.iter().map(|record| (&record.record.name, record.condition())));
+        names.into_iter().filter_map(|(_, conditions)| conditions.into_iter().min()).collect()
+    }
+
+    /// How many names have one of these conditions.
+    pub fn count_names(&self, counted: &[RecordCondition]) -> usize {
+        self.name_conditions().iter().filter(|condition| counted.contains(condition)).count()
+    }
+
+    /// The records that lists show. A skipped record is left out if its name has another one.
+    pub fn shown_records(&self) -> Vec<&RecordStatus> {
+        let is_active = |record: &&RecordStatus| record.condition() != RecordCondition::Skipped;
+        let names: BTreeSet<&String> =
+            self.records.iter().filter(is_active).map(|record| &record.record.name).collect();
+        self.records
+            .iter()
+            .filter(|record| is_active(record) || !names.contains(&record.record.name))
+            .collect()
     }
 
     /// Whether the loop of the daemon has stopped, because a round has not started or ended in time.
@@ -275,6 +299,12 @@ pub struct RecordStatus {
     /// The service that requests the name. `None` for a configured record.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub service: Option<ServiceStatus>,
+    /// Whether the provider's proxy answers for the record.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub proxied: bool,
+    /// What the user should know although nothing has failed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<RecordWarning>,
 }
 
 /// A service that requests a name.
@@ -292,15 +322,32 @@ impl RecordStatus {
         RecordCondition::of(self)
     }
 
-    /// The cause of a problem.
-    pub fn problem_cause(&self) -> &str {
-        self.cause.as_deref().unwrap_or("unknown")
+    /// Adds the saved details. Warnings only count while the record has no other problem.
+    #[must_use]
+    pub fn with_details(mut self, details: &RecordDetails) -> Self {
+        self.proxied = details.proxied;
+        if self.condition() == RecordCondition::UpToDate {
+            self.warnings.clone_from(&details.warnings);
+            self.right = !self.warnings.iter().any(|warning| warning.differs);
+        } else if self.cause.is_some() {
+            self.values = details.values.clone().or(self.values);
+            self.hint = self.hint.or_else(|| details.hint.clone());
+        }
+        self
     }
 
-    /// Whether the record has a problem. Outdated values that are kept after an address has disappeared are
-    /// the user's choice, and pending changes are made by another replica.
+    /// The cause and the hint of each problem and warning.
+    pub fn problems(&self) -> impl Iterator<Item = (&str, Option<&str>)> {
+        let has_cause = matches!(self.condition(), RecordCondition::Failing | RecordCondition::Outdated);
+        let problem = has_cause.then(|| (self.cause.as_deref().unwrap_or("unknown"), self.hint.as_deref()));
+        let warnings = self.warnings.iter().map(|warning| (warning.cause.as_str(), warning.hint.as_deref()));
+        problem.into_iter().chain(warnings)
+    }
+
+    /// Whether the update of the record fails. Outdated values that are kept after an address has disappeared are
+    /// the user's choice, like changes at the provider, and pending changes are made by another replica.
     pub fn is_failing(&self) -> bool {
-        !self.right && !matches!(self.state.as_str(), "left-over" | "pending")
+        !self.right && self.warnings.is_empty() && !matches!(self.state.as_str(), "left-over" | "pending")
     }
 }
 
@@ -325,6 +372,11 @@ impl Confirmation {
     /// provider's API has confirmed its content.
     pub fn by_api() -> Self {
         Self { state: "by-api".to_owned(), ..Self::default() }
+    }
+
+    /// Whether some name servers do not return the new values.
+    pub fn is_incomplete(&self) -> bool {
+        matches!(self.state.as_str(), "waiting" | "partly")
     }
 
     /// Formats the confirmation as a clause: `confirmed by 4 of 4 name servers in 0.8 s`.

@@ -78,7 +78,7 @@ pub fn change(change: &RecordChange, cleaner: &Cleaner) -> String {
                 ));
             }
             if !attributes.is_empty() {
-                parts.push(format!("set {}", attribute_list(attributes, cleaner)));
+                parts.push(attribute_change(attributes, cleaner));
             }
             parts.join(" and ")
         }
@@ -95,7 +95,12 @@ pub fn values<T: AsRef<str>>(items: &[T], cleaner: &Cleaner) -> String {
     join_and(&clean)
 }
 
-pub(super) fn attribute_list(attributes: &RecordAttributes, cleaner: &Cleaner) -> String {
+/// Describes new attributes of an existing record: `set TTL 120 s and proxy off`.
+pub(super) fn attribute_change(attributes: &RecordAttributes, cleaner: &Cleaner) -> String {
+    format!("set {}", attribute_list(attributes, cleaner))
+}
+
+fn attribute_list(attributes: &RecordAttributes, cleaner: &Cleaner) -> String {
     let RecordAttributes { ttl, proxied, comment, tags } = attributes;
     let mut parts = Vec::new();
     match ttl {
@@ -104,7 +109,7 @@ pub(super) fn attribute_list(attributes: &RecordAttributes, cleaner: &Cleaner) -
         None => {}
     }
     if let Some(proxied) = proxied {
-        parts.push(if *proxied { "proxied" } else { "not proxied" }.to_owned());
+        parts.push(if *proxied { "proxy on" } else { "proxy off" }.to_owned());
     }
     if let Some(comment) = comment {
         parts.push(format!("comment \"{}\"", cleaner.excerpt(comment)));
@@ -151,12 +156,7 @@ pub fn note(note: &PlanNote, cleaner: &Cleaner) -> Option<String> {
             values(in_dns, cleaner),
             if *is_repeated { "" } else { "; if this continues, the update is not sent again" }
         )),
-        PlanNote::Drift { record, wanted: desired, there: current } => Some(format!(
-            "{} has {} instead of {}; set `enforce = true` to correct this",
-            content(record),
-            attribute_list(&select_attributes(current, desired), cleaner),
-            attribute_list(desired, cleaner)
-        )),
+        PlanNote::Drift { wanted, there, .. } => Some(options_cause(wanted, there, cleaner)),
     }
 }
 
@@ -169,14 +169,35 @@ pub fn undeleted_values(record: &RecordEvent, cleaner: &Cleaner) -> Vec<String> 
     kept.filter_map(|kept| note(kept, cleaner)).map(|text| format!("{subject}: {text}")).collect()
 }
 
-/// The existing attributes that are also configured.
-fn select_attributes(current: &RecordAttributes, desired: &RecordAttributes) -> RecordAttributes {
-    RecordAttributes {
-        ttl: current.ttl.filter(|_| desired.ttl.is_some()),
-        proxied: current.proxied.filter(|_| desired.proxied.is_some()),
-        comment: current.comment.clone().filter(|_| desired.comment.is_some()),
-        tags: current.tags.clone().filter(|_| desired.tags.is_some()),
+/// Compares the options that differ. `wanted` contains only those.
+pub(super) fn options_cause(
+    wanted: &RecordAttributes,
+    there: &RecordAttributes,
+    cleaner: &Cleaner,
+) -> String {
+    let (mut found, mut configured) = (Vec::new(), Vec::new());
+    if let Some(proxied) = wanted.proxied {
+        found.push(format!("the proxy is {}", if proxied { "off" } else { "on" }));
+        configured.push(format!("`proxied={proxied}`"));
     }
+    if let Some(ttl) = wanted.ttl {
+        let current = there.ttl.filter(|ttl| *ttl != 1);
+        found.push(current.map_or("the TTL is automatic".to_owned(), |ttl| format!("the TTL is {ttl} s")));
+        configured.push(format!("`ttl={ttl}`"));
+    }
+    if let Some(comment) = &wanted.comment {
+        found.push(format!(
+            "the comment is \"{}\"",
+            cleaner.excerpt(there.comment.as_deref().unwrap_or_default())
+        ));
+        configured.push(format!("`comment={}`", cleaner.excerpt(comment)));
+    }
+    if let Some(tags) = &wanted.tags {
+        let current = there.tags.as_deref().unwrap_or_default().join(",");
+        found.push(format!("the tags are \"{}\"", cleaner.excerpt(&current)));
+        configured.push(format!("`tags={}`", cleaner.excerpt(&tags.join(","))));
+    }
+    format!("{} at the provider, but the configuration has {}", join_and(&found), join_and(&configured))
 }
 
 /// Explains why the existing records do not allow an update.
@@ -240,15 +261,19 @@ pub fn guard_cause(refusal: &safety::SafetyRefusal) -> Explanation {
             "check the changes with `dynflare plan`, then raise `max_deletions`".to_owned(),
         ),
         safety::SafetyRefusal::Flapping { value, wait: seconds } => (
-            format!("{value} was replaced only recently"),
+            format!("the address alternates: {value} was replaced only recently"),
             format!(
-                "no action needed; if the address stays the same, it is published in {}",
+                "if the address stays the same, it is published in {} (`flap_window`); to publish it now, run \
+                 `dynflare update --force`",
                 format_wait(*seconds)
             ),
         ),
         safety::SafetyRefusal::Rate { limit, wait: seconds } => (
             format!("the record was already changed {} in the last hour", pluralize(*limit, "time")),
-            format!("wait {}, or raise `max_changes_per_hour`", format_wait(*seconds)),
+            format!(
+                "wait {}, or raise `max_changes_per_hour`; to update it now, run `dynflare update --force`",
+                format_wait(*seconds)
+            ),
         ),
     };
     Explanation { cause, hint: Some(hint) }

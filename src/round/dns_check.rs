@@ -4,7 +4,7 @@
 use super::isolated_tasks;
 use super::reconcile::{RecordTarget, ZoneReconciler};
 use super::zone::IndexedRecordEvents;
-use crate::report::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
+use crate::report::event::{ExistingValues, KnowledgeOrigin, RecordEvent, RecordOutcome};
 use dynflare_core::decision;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -22,7 +22,17 @@ impl ZoneReconciler<'_> {
     /// Asks the name servers for the unchanged records, and sends the values again if they return others. Without an
     /// answer, nothing is sent.
     pub(super) async fn check_dns(&self, mut events: IndexedRecordEvents) -> IndexedRecordEvents {
-        let Some(name_servers) = &self.context.round.name_servers else { return events };
+        let Some(name_servers) = &self.context.round.name_servers else {
+            // The last update is assumed to be in effect.
+            for (_, event) in &mut events {
+                if let RecordOutcome::Unchanged(values) = &event.outcome {
+                    event
+                        .existing
+                        .get_or_insert_with(|| ExistingValues { values: values.clone(), is_proxied: false });
+                }
+            }
+            return events;
+        };
         let unchecked =
             events.iter().enumerate().filter(|(_, (index, event))| self.is_unchecked(*index, event));
         let (permits, deadline) = (Arc::new(Semaphore::new(MAX_LOOKUPS)), Instant::now() + LIMIT);
@@ -60,7 +70,10 @@ impl ZoneReconciler<'_> {
                 // The next check is due after the audit interval.
                 let knowledge_origin =
                     if is_unchanged { KnowledgeOrigin::Provider } else { checked.knowledge_origin };
-                *event = RecordEvent { detections, desired, knowledge_origin, ..checked };
+                let in_dns = reconciler.in_dns.get(&event.key);
+                let existing =
+                    in_dns.map(|set| ExistingValues { values: set.values.clone(), is_proxied: false });
+                *event = RecordEvent { detections, desired, existing, knowledge_origin, ..checked };
             }
         }
         events

@@ -18,6 +18,8 @@ pub struct ManagedRecord {
     pub zone_id: Option<String>,
     /// The desired content.
     pub template: RecordTemplate,
+    /// The record as the user wrote it, for hints.
+    pub text: Option<Arc<str>>,
     /// Whether a missing address is a failure.
     pub family_requirement: FamilyRequirement,
     /// The uplinks whose addresses the record contains.

@@ -10,6 +10,7 @@ mod breakers;
 mod detections;
 mod dns_check;
 mod evidence;
+mod existing_records;
 mod interrupt;
 mod isolated_tasks;
 mod late_results;
@@ -181,6 +182,7 @@ impl RoundContext {
         };
         RecordEvent {
             zone: zone.map(|zone| zone.name.clone()).or_else(|| managed.zone.clone()),
+            record_text: managed.text.clone(),
             ..RecordEvent::new(managed.account.clone(), managed.template.key().clone(), outcome)
         }
     }
@@ -216,6 +218,13 @@ impl Round {
         self.records.iter_mut().for_each(|managed| managed.up_to_date_rrset = None);
         self.mode = RoundMode::Withdraw;
         (!self.records.is_empty()).then_some(self)
+    }
+
+    /// Removes Dynflare's own waiting times, because the user wants the current address now. Those that a provider
+    /// requires stay, and so does the time before a record is deleted.
+    pub fn skip_waiting_times(&mut self) {
+        (self.limits.flap_window, self.limits.changes_per_hour) = (0, usize::MAX);
+        self.detection.uplinks.values_mut().for_each(|uplink| uplink.hold_down = std::time::Duration::ZERO);
     }
 
     /// The addresses that the records had after the last round.

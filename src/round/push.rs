@@ -5,8 +5,9 @@
 //! update that was permanently refused is only repeated after a change of the settings, and the provider's
 //! minimum interval is respected.
 
+use super::existing_records::ExistingRecords;
 use super::isolated_tasks;
-use super::reconcile::{ExistingRecords, RecordTarget, ZoneReconciler};
+use super::reconcile::{RecordTarget, ZoneReconciler};
 use super::write_permit::while_permitted;
 use super::zone::IndexedRecordEvents;
 use crate::report::event::{ApplyProgress, KnowledgeOrigin, RecordEvent, RecordOutcome};

@@ -4,22 +4,23 @@
 //! If it is unclear whether a write succeeded, the records are listed again. Missing changes are applied once
 //! more, and after that in a later round.
 
+use super::existing_records::ExistingRecords;
 use super::isolated_tasks;
 use super::new_names::new_names;
 use super::write_permit::while_permitted;
 use super::zone::IndexedRecordEvents;
 use super::{Round, RoundContext, RoundMode};
-use crate::report::event::{ApplyProgress, RecordEvent, RecordOutcome};
+use crate::report::event::{ApplyProgress, RecordEvent, RecordOutcome, changed_attributes};
 use dynflare_core::address::Family;
-use dynflare_core::decision::{self, DecisionInput, ExistingAddress, RemovalCause, UpdateDecision};
-use dynflare_core::desired::{DesiredRrSet, TakeoverPolicy};
+use dynflare_core::decision::{self, DecisionInput, RemovalCause, UpdateDecision};
+use dynflare_core::desired::{DesiredRrSet, DriftPolicy, TakeoverPolicy};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{KnownValues, ObservedRecords, PlannedChange, RecordChange, RrSetReplacement};
 use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSet, RrSetKey};
 use dynflare_core::record_policy::{CleanupPolicy, GraceState, RecordPolicy};
-use dynflare_core::safety::SafetyLimits;
-use dynflare_core::saved_state::SavedState;
+use dynflare_core::safety::{self, SafetyLimits};
+use dynflare_core::saved_state::{PastChange, SavedState};
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_provider::{Adapter, ProviderZone, RecordFilter, RrSetAdapter};
 use std::collections::{BTreeMap, BTreeSet};
@@ -40,63 +41,6 @@ pub(super) struct ZoneReconciler<'a> {
     pub(super) zone: Option<&'a ProviderZone>,
     /// What the name servers return for records of a write-only provider, as far as they were asked.
     pub(super) in_dns: BTreeMap<RrSetKey, RrSet>,
-}
-
-/// The existing records of the zone with the requested names and types.
-pub(super) enum ExistingRecords {
-    /// By name, because each decision only depends on the records with one name.
-    Records(Result<BTreeMap<DomainName, Vec<Record>>, Fault>),
-    RrSets(BTreeMap<RrSetKey, Result<RrSet, Fault>>),
-    /// The provider does not return records, so only the saved state is available.
-    Unavailable,
-}
-
-impl ExistingRecords {
-    /// The existing records with this name and type. `None` if the provider does not return records.
-    fn observed(&self, key: &RrSetKey) -> Option<Result<ObservedRecords<'_>, Fault>> {
-        Some(match self {
-            Self::Records(records) => match records {
-                Ok(records) => {
-                    Ok(ObservedRecords::Records(records.get(&key.name).map_or(&[], Vec::as_slice)))
-                }
-                Err(fault) => Err(fault.clone()),
-            },
-            Self::RrSets(sets) => match sets.get(key) {
-                Some(set) => set.as_ref().map(ObservedRecords::RrSet).map_err(Fault::clone),
-                None => Err(Fault::new(FaultClass::Unexpected, "the record was not read")),
-            },
-            Self::Unavailable => return None,
-        })
-    }
-
-    /// The known address records of a name.
-    fn addresses(&self, name: &DomainName) -> Vec<ExistingAddress<'_>> {
-        let mut addresses = Vec::new();
-        match self {
-            Self::Records(records) => {
-                for record in records.iter().filter_map(|records| records.get(name)).flatten() {
-                    let comment = record.attributes.comment.as_deref();
-                    addresses.push(ExistingAddress { key: &record.key, content: &record.content, comment });
-                }
-            }
-            Self::RrSets(sets) => {
-                for set in
-                    sets.values().filter_map(|set| set.as_ref().ok()).filter(|set| set.key.name == *name)
-                {
-                    let address = |content| ExistingAddress { key: &set.key, content, comment: None };
-                    addresses.extend(set.values.iter().map(String::as_str).map(address));
-                }
-            }
-            Self::Unavailable => {}
-        }
-        addresses.retain(|address| address.key.rtype.family().is_some());
-        addresses
-    }
-
-    /// Whether the provider did not accept the identifier of the zone.
-    pub(super) fn is_zone_unknown(&self) -> bool {
-        matches!(self, Self::Records(Err(Fault { class: FaultClass::NoSuchZone | FaultClass::Denied, .. })))
-    }
 }
 
 /// The values that a record should have.
@@ -276,6 +220,7 @@ impl ZoneReconciler<'_> {
                         any_done = true;
                         self.note_known(key, &change.after_some(&is_done));
                     }
+                    let fault = self.give_up_rejected_options(&pending.target, &change, fault);
                     // An earlier attempt may have already applied a part of the changes.
                     let was_partial =
                         pending.failed_attempt.is_some_and(|(before, _)| before.steps != change.steps);
@@ -292,6 +237,20 @@ impl ZoneReconciler<'_> {
             self.context.save_state().await;
         }
         open
+    }
+
+    /// Makes sure that changed options which the provider rejects do not prevent later updates of the address. The
+    /// next check reports them as a difference.
+    fn give_up_rejected_options(&self, target: &RecordTarget, change: &PlannedChange, fault: Fault) -> Fault {
+        let has_changed_options =
+            target.desired.on_drift == DriftPolicy::Leave && changed_attributes(&change.steps).is_some();
+        if fault.class != FaultClass::Invalid || !has_changed_options {
+            return fault;
+        }
+        self.note_options(target);
+        let hint = fault.hint.as_deref().unwrap_or(fault.class.remedy());
+        let hint = format!("{hint}; the next check updates the record without the changed options");
+        fault.with_hint(hint)
     }
 
     /// Saves the new values before they are written, if nothing else will show that Dynflare manages them.
@@ -345,6 +304,7 @@ impl ZoneReconciler<'_> {
             (Ok(decision), _) => {
                 if let UpdateDecision::Keep(kept) = &decision {
                     self.note_found(&target.desired.key, &kept.current);
+                    self.note_options(&target);
                 }
                 return self.event_without_write(target, decision);
             }
@@ -377,7 +337,7 @@ impl ZoneReconciler<'_> {
     /// not create are outdated.
     fn kept_outcome(&self, target: RecordTarget, known: KnownValues) -> RecordOutcome {
         // A client of `dynflare serve` can request a deletion although this machine has an address.
-        let is_requested = self.context.round.records[target.index].known_addresses.is_some();
+        let is_requested = self.is_requested(target.index);
         match target.absent {
             Some(family) if !is_requested && !known.managed.is_empty() => {
                 RecordOutcome::LeftOver(family, known.managed, GraceState::NotYet)
@@ -446,26 +406,39 @@ impl ZoneReconciler<'_> {
         let is_stopping = self.context.round.mode == RoundMode::Withdraw;
         let removal =
             if is_stopping { Some(RemovalCause::Stop) } else { absent.map(|_| RemovalCause::NoAddress) };
-        Ok(decision::decide(&DecisionInput {
+        let input = DecisionInput {
             key: &key,
             observed,
             desired,
             removal,
             state: &state,
             policy,
-            limits: &self.limits(*index, desired),
+            limits: &self.limits(*index, desired, state.changes(&key)),
             last_attempt,
             now: self.context.round.now,
-        }))
+        };
+        Ok(if self.is_requested(*index) {
+            decision::decide(&input)
+        } else {
+            decision::decide_with_changed_options(&input)
+        })
+    }
+
+    /// Whether the values of a record are requested, for example by a client of `dynflare serve`, and not detected.
+    fn is_requested(&self, index: usize) -> bool {
+        self.context.round.records[index].known_addresses.is_some()
     }
 
     /// The limits of the safety checks for one record.
-    fn limits(&self, index: usize, desired: &DesiredRrSet) -> SafetyLimits {
+    fn limits(&self, index: usize, desired: &DesiredRrSet, recent: &[PastChange]) -> SafetyLimits {
         let Round { records, limits, .. } = &self.context.round;
         // Switching between uplinks is intended, and is limited by their hold-down time instead.
         let in_turn =
             matches!(&records[index].uplink_selection, UplinkSelection::InTurn(names) if names.len() > 1);
-        let flap_window = if in_turn { 0 } else { limits.flap_window };
+        // A detected address may return once. The window of `dynflare serve` is short, and applies to every return.
+        let is_first_return =
+            !self.is_requested(index) && !safety::has_returned(desired.key.rtype, recent, limits.flap_window);
+        let flap_window = if in_turn || is_first_return { 0 } else { limits.flap_window };
         let limits = SafetyLimits { flap_window, ..limits.clone() };
         if desired.values.is_empty() {
             limits.for_record_deletion(records[index].value_count())
@@ -557,9 +530,17 @@ impl ZoneReconciler<'_> {
     ) -> RecordEvent {
         let key = &target.desired.key;
         self.note_known(key, known);
+        self.note_options(target);
         self.state().note_change(&self.account_rrset_key(key), &change.effect, self.context.round.now);
         let event = self.event(target.index, RecordOutcome::Changed(change.steps, change.effect));
         RecordEvent { notes: change.notes, ..event }
+    }
+
+    /// Saves the options of a record that has values, so that later changes of them are applied.
+    fn note_options(&self, RecordTarget { index, desired, .. }: &RecordTarget) {
+        if self.context.round.mode.writes() && !desired.values.is_empty() && !self.is_requested(*index) {
+            self.state().note_options(&self.account_rrset_key(&desired.key), &desired.attributes);
+        }
     }
 
     /// Saves the managed values after reading them, if they have changed.

@@ -3,8 +3,9 @@
 
 use super::detections::{DetectionPath, DetectionProgress, RunningDetections};
 use super::evidence::{self, KnownAddresses};
+use super::existing_records::ExistingRecords;
 use super::isolated_tasks;
-use super::reconcile::{ExistingRecords, RecordTarget, ZoneReconciler};
+use super::reconcile::{RecordTarget, ZoneReconciler};
 use super::zone_lookup::ZoneOrigin;
 use super::{RecordGroup, RoundContext, RoundMode};
 use crate::report::detection::DetectionReport;
@@ -36,10 +37,11 @@ pub(super) async fn update_group(
         && indices.iter().all(|index| context.is_settled(*index));
     let (shared, same_group) = (Arc::clone(&context), group.clone());
     let mut events = if is_settled {
-        update_if_changed(shared, same_group, indices, detections).await
+        update_if_changed(shared, same_group, indices, detections.clone()).await
     } else {
-        read_and_update(shared, same_group, indices, detections).await
+        read_and_update(shared, same_group, indices, detections.clone()).await
     };
+    context.skip_unneeded(&mut events, &detections).await;
     context.explain_wrong_zone(&group, &mut events).await;
     events
 }
@@ -364,5 +366,8 @@ async fn reconcile(
         }
     }
     events.extend(settled);
+    for (index, event) in &mut events {
+        event.existing = listing.values(&reconciler.context.round.records[*index].template);
+    }
     events
 }

@@ -23,6 +23,7 @@ impl StateFile {
         merge_suspensions(&mut merged.stops, &base.stops, &current.stops);
         merge_incidents(&mut merged.troubles, &base.troubles, &current.troubles);
         merge_notices(&mut merged.notices, &base.notices, &current.notices);
+        merged.merge_details(base, current);
         merged.zones.merge(&base.zones, &current.zones);
         merged.services.merge(&base.services, &current.services);
         for (uplink, family, last_seen) in current.uplinks.observations() {

@@ -147,6 +147,7 @@ impl ZoneRound<'_> {
             uplink_selection: UplinkSelection::Default,
             provider_uplink: None,
             known_addresses: Some(agreed),
+            text: None,
             up_to_date_rrset: None,
             // A client that reports "offline" is reliable, so the record is deleted without a grace period.
             policy: RecordPolicy {

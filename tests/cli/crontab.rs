@@ -100,10 +100,10 @@ async fn status_lists_records_that_never_needed_an_update() {
     world.lab.cloudflare.add_record("example.org", ours);
     world.run("", TOKEN, &[]).await.exits(0).says("");
     let shown = world.run("", TOKEN, &["status"]).await.exits(0);
-    assert!(shown.stdout.starts_with("up to date: 1 record · last run "), "{shown:?}");
+    assert!(shown.stdout.starts_with("up to date: 1 name · last run "), "{shown:?}");
     assert!(shown.stdout.contains("\n  home.example.org  A  203.0.113.7\n"), "{shown:?}");
     let others = world.run("", TOKEN, &["-r", "cloudflare:example.org:A:other", "status"]).await.exits(0);
-    assert!(others.stdout.contains("\n  other.example.org  A               never changed\n"), "{others:?}");
+    assert!(others.stdout.contains("\n  other.example.org  A               not checked yet\n"), "{others:?}");
 }
 
 #[tokio::test]
@@ -153,10 +153,12 @@ async fn history_and_status_show_failed_runs_until_one_succeeds() {
     world.run("", REVOKED, &[]).await.exits(1);
     let shown = world.run("", TOKEN, &["status"]).await.exits(0);
     let lines: Vec<&str> = shown.stdout.lines().collect();
-    assert!(lines[0].starts_with("1 record failing · last run "), "{shown:?}");
+    assert!(lines[0].starts_with("1 name failing · last run "), "{shown:?}");
     assert_eq!(lines[1], "error: cannot update home.example.org A at cloudflare");
     assert!(lines[2].starts_with("  cause: the token was rejected (HTTP 40"), "{shown:?}");
-    assert!(lines[3].starts_with("  failing for "), "{shown:?}");
+    assert!(lines[3].starts_with("  hint: copy the token again"), "{shown:?}");
+    assert!(lines[4].starts_with("  failing for "), "{shown:?}");
+    assert!(lines[5].starts_with("  home.example.org  A  203.0.113.7  failing for "), "{shown:?}");
     let right = world.run("", TOKEN, &[]).await.exits(0);
     assert!(right.stdout.contains("\nhome.example.org A: up to date again after "), "{right:?}");
     let shown = world.run("", TOKEN, &["status"]).await.exits(0);
@@ -239,7 +241,9 @@ async fn simultaneous_runs_do_not_lose_each_others_state() {
     }
     let memory =
         fs::read_to_string(world.lab.folder.path().join("state/memory.json")).expect("the saved state");
-    assert_eq!(memory.matches("\"name\": \"host").count(), 8, "{memory}");
+    for field in ["\"published\"", "\"options\""] {
+        assert_eq!(memory.matches(field).count(), 8, "{memory}");
+    }
 }
 
 #[tokio::test]

@@ -1,6 +1,7 @@
 //! Tests of the real binary: exact output and exit codes, against servers on loopback.
 
 mod address;
+mod alternation;
 #[cfg(unix)]
 mod beside;
 #[cfg(target_os = "linux")]
@@ -38,6 +39,7 @@ mod machine;
 mod name_only;
 mod nameservers;
 mod notify;
+mod options;
 mod other_client;
 mod ownership;
 #[cfg(unix)]

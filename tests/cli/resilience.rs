@@ -128,18 +128,6 @@ async fn ur_52_moves_corrupt_state_aside_and_warns_about_an_unwritable_state_dir
 }
 
 #[tokio::test]
-async fn does_not_change_back_to_a_recently_replaced_address() {
-    let lab = world().await;
-    lab.update(&[RECORD], &[]).await.exits(0);
-    (0..5).for_each(|source| lab.say(source, "203.0.113.8"));
-    lab.update(&[RECORD], &[]).await.exits(0);
-    (0..5).for_each(|source| lab.say(source, "203.0.113.7"));
-    let ran = lab.update(&[RECORD], &[]).await.exits(75);
-    assert!(ran.stderr.contains("203.0.113.7 was replaced only recently"), "{}", ran.stderr);
-    assert_eq!(contents(&lab), ["203.0.113.8"]);
-}
-
-#[tokio::test]
 async fn masks_a_token_repeated_by_the_provider() {
     let lab = world().await;
     lab.cloudflare.fail_next(

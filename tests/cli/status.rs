@@ -90,7 +90,7 @@ async fn shows_the_status_of_a_daemon_as_text_and_as_json() {
     let daemon = Played::new("shown");
     let shown = daemon.asked(&["status"]).await.exits(0).warns("");
     let lines: Vec<&str> = shown.stdout.lines().collect();
-    assert_eq!(lines, ["up to date: 1 record · last checked 3 minutes ago, next check in 2 minutes", ROW]);
+    assert_eq!(lines, ["up to date: 1 name · last checked 3 minutes ago, next check in 2 minutes", ROW]);
     let json = daemon.asked(&["status", "--json"]).await.exits(0);
     let value: serde_json::Value = serde_json::from_str(&json.stdout).expect("one value");
     assert_eq!(
@@ -125,7 +125,7 @@ async fn verbose_output_has_columns_at_a_wide_terminal_and_blocks_at_a_narrow_on
     assert_eq!(code, 0, "{wide}");
     assert!(wide.contains("\u{1b}[1mNAME"), "{wide:?}");
     for line in [
-        "1 of 2 records failing · last checked 3 minutes ago, next check in 2 minutes",
+        "1 of 2 names failing · last checked 3 minutes ago, next check in 2 minutes",
         "error: cannot update www.example.org AAAA at cloudflare",
         "  cause: the token was rejected",
         "home.example.org  A     cloudflare  203.0.113.7  up to date              2 hours ago",
@@ -182,7 +182,7 @@ async fn without_a_daemon_status_shows_the_last_run_and_the_check_fails() {
     let shown = ask(&state, &["status"]).await.exits(0).warns("");
     let none = format!("no daemon is running with the state directory {}", state.display());
     let lines: Vec<&str> = shown.stdout.lines().collect();
-    assert!(lines[0].starts_with("up to date: 1 record · last run "), "{lines:?}");
+    assert!(lines[0].starts_with("up to date: 1 name · last run "), "{lines:?}");
     assert!(lines[1].starts_with("  home.example.org  A  203.0.113.7  changed "), "{lines:?}");
     assert_eq!(lines[2], none);
     ask(&state, &["status", "--check"]).await.exits(1).says(&format!("not healthy: {none}\n"));

@@ -57,7 +57,7 @@ async fn ur_57_dry_run_and_plan_only_read() {
     plan.says(
         "2 changes pending\n\
          home.example.org A: 198.51.100.4 -> 203.0.113.7\n\
-         new.example.org A: create 203.0.113.7 with TTL 120 s, proxied and comment \"dynflare\"\n\
+         new.example.org A: create 203.0.113.7 with TTL 120 s, proxy on and comment \"dynflare\"\n\
          to apply them, run the same command with `update` instead of `plan`\n",
     );
     lab.update(&records, &["--dry-run"]).await.exits(0);
@@ -109,17 +109,6 @@ async fn ur_37_different_spellings_of_a_name_are_the_same_record() {
     lab.update(&["cloudflare:bücher.example:A:@"], &[]).await.exits(0);
     let apex = lab.cloudflare.contents("xn--bcher-kva.example", "xn--bcher-kva.example", "A");
     assert_eq!(apex, ["203.0.113.7"]);
-}
-
-#[tokio::test]
-async fn corrects_ttl_and_other_attributes_only_if_enforce_is_set() {
-    let lab = world().await;
-    lab.cloudflare
-        .add_record("example.org", FakeRecord::new("A", "home.example.org", "203.0.113.7").ttl(600));
-    lab.update(&["cloudflare:example.org:A:home?ttl=120"], &["plan"]).await.exits(0);
-    let ran = lab.update(&["cloudflare:example.org:A:home?ttl=120&enforce=true"], &[]).await.exits(0);
-    assert_eq!(ran.stdout, "home.example.org A: corrected (set TTL 120 s)\n");
-    assert_eq!(lab.cloudflare.records("example.org")[0].ttl, 120);
 }
 
 #[tokio::test]

@@ -34,7 +34,7 @@ async fn a_daemon_answers_status_kick_metrics_and_history() {
     assert!(record["at"].as_u64().is_some() && record["detections"][0]["address"] == "203.0.113.7");
 
     let shown = daemon.asked(&["status"]).await.exits(0);
-    assert!(shown.stdout.starts_with("up to date: 1 record · "), "{shown:?}");
+    assert!(shown.stdout.starts_with("up to date: 1 name · "), "{shown:?}");
     assert!(shown.stdout.contains("  home.example.org  A  203.0.113.7  changed "), "{shown:?}");
     daemon.asked(&["status", "--check"]).await.exits(0);
     assert!(get(&at, "/healthz").await.starts_with("HTTP/1.1 200 "));
@@ -118,7 +118,7 @@ async fn names_the_records_that_a_new_configuration_no_longer_contains() {
     daemon.says("created 203.0.113.7").await;
     daemon.lab.folder.file("dynflare.toml", &one);
     let is_reloaded = async {
-        while !daemon.asked(&["status"]).await.stdout.starts_with("up to date: 1 record ") {
+        while !daemon.asked(&["status"]).await.stdout.starts_with("up to date: 1 name ") {
             sleep(Duration::from_millis(100)).await;
         }
     };

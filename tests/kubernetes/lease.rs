@@ -157,7 +157,7 @@ async fn a_suspended_writer_does_not_publish_its_old_address() {
 /// Waits until the replica has found the record to be up to date.
 async fn sleep_until_checked(replica: &Replica) {
     let checked = async {
-        while !replica.ask(&["status"]).await.0.contains("up to date: 1 record") {
+        while !replica.ask(&["status"]).await.0.contains("up to date: 1 name") {
             sleep(Duration::from_millis(100)).await;
         }
     };

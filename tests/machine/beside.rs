@@ -26,7 +26,7 @@ async fn commands_of_root_share_the_configuration_credentials_and_state_of_the_s
     machine.run_checked(&["rm", "/etc/dynflare/cloudflare-token"]);
 
     let expected = [
-        (&["status"][..], 0, "up to date: 1 record"),
+        (&["status"][..], 0, "up to date: 1 name"),
         (&["history"], 0, "home.example.org"),
         (&["check"], 0, "the configuration is valid"),
         (&["records"], 0, "203.0.113.5"),

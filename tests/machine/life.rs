@@ -64,7 +64,7 @@ async fn ur_56_the_service_starts_reloads_recovers_from_failures_and_stops() {
     machine.run_checked(&["systemctl", "start", UNIT]);
     assert!(is_active(&machine), "{}", machine.journal());
     holds(&world, &machine, "home", "203.0.113.5");
-    says(&machine, "1 of 1 records up to date; 203.0.113.5");
+    says(&machine, "1 of 1 name up to date; 203.0.113.5");
     has_entry(&machine, "home.example.org", "created 203.0.113.5");
     let first = machine.property(UNIT, "MainPID");
     assert!(machine.run_checked(&["ls", "/var/lib/dynflare/"]).contains("memory.json"));
@@ -75,7 +75,7 @@ async fn ur_56_the_service_starts_reloads_recovers_from_failures_and_stops() {
     machine.wait_until("it runs again", |machine| {
         is_active(machine) && machine.property(UNIT, "MainPID") != first
     });
-    says(&machine, "1 of 1 records up to date");
+    says(&machine, "1 of 1 name up to date");
 
     // A reload applies a changed configuration. An invalid one is reported and changes nothing.
     let process = machine.property(UNIT, "MainPID");
@@ -91,17 +91,17 @@ async fn ur_56_the_service_starts_reloads_recovers_from_failures_and_stops() {
     world.lab.block(LabHost::HOME, "ip daddr 198.51.100.0/24", PacketAction::Drop);
     machine.run_checked(&["systemctl", "kill", "--signal=USR1", UNIT]);
     move_to(&world, "203.0.113.9");
-    says(&machine, "0 of 2 records up to date");
+    says(&machine, "0 of 2 names up to date");
     // The daemon gets no event when the network is back. It retries within seconds.
     world.lab.unblock(LabHost::HOME);
     holds(&world, &machine, "home", "203.0.113.9");
-    says(&machine, "2 of 2 records up to date");
+    says(&machine, "2 of 2 names up to date");
 
     // The service also survives an outage of the provider.
     world.lab.block(LabHost::HOME, &format!("ip daddr {PROVIDER}"), PacketAction::Reject);
     move_to(&world, "203.0.113.21");
     machine.run_checked(&["systemctl", "kill", "--signal=USR1", UNIT]);
-    says(&machine, "0 of 2 records up to date");
+    says(&machine, "0 of 2 names up to date");
     world.lab.unblock(LabHost::HOME);
     holds(&world, &machine, "more", "203.0.113.21");
     holds(&world, &machine, "home", "203.0.113.21");
@@ -119,7 +119,7 @@ async fn ur_56_the_service_starts_reloads_recovers_from_failures_and_stops() {
     let health = page(&world, "/healthz");
     assert!(health.starts_with("HTTP/1.1 "), "{health}");
     assert!(is_active(&machine), "the request started the service: {}", machine.journal());
-    says(&machine, "1 of 1 records up to date");
+    says(&machine, "1 of 1 name up to date");
     let metrics = page(&world, "/metrics");
     assert!(metrics.contains("# TYPE"), "{metrics}");
 
@@ -139,10 +139,10 @@ async fn a_normal_start_reload_and_stop_log_no_warnings() {
     let Some(world) = World::new() else { return };
     let Some(machine) = world.machine(&World::config(&["home"], ""), "") else { return };
     machine.run_checked(&["systemctl", "start", UNIT]);
-    says(&machine, "1 of 1 records up to date");
+    says(&machine, "1 of 1 name up to date");
     machine.write("etc/dynflare/dynflare.toml", &World::config(&["home", "more"], ""));
     machine.run_checked(&["systemctl", "reload", UNIT]);
-    says(&machine, "2 of 2 records up to date");
+    says(&machine, "2 of 2 names up to date");
     machine.run_checked(&["systemctl", "stop", UNIT]);
     let entries = |priority: &str| {
         let priority = format!("--priority={priority}");

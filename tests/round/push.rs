@@ -338,7 +338,10 @@ async fn blocks_flapping_addresses_for_write_only_providers_too() {
     let saved_state = other.pushes(&home(), adapter.clone()).await.saved_state;
     adapter.calls();
     let back = round(&adapter, &home(), saved_state, NOW + 120).await;
-    assert_eq!((outcomes(&back), adapter.calls().len()), (vec!["guarded"], 0));
+    assert_eq!((outcomes(&back), adapter.calls().len()), (vec!["changed"], 1));
+    let again = Play { v4: Says::Address("203.0.113.8"), ..play(back.saved_state, NOW + 180) };
+    let again = again.pushes(&home(), adapter.clone()).await;
+    assert_eq!((outcomes(&again), adapter.calls().len()), (vec!["guarded"], 0));
 }
 
 /// A round without any answer from the sources.

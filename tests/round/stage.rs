@@ -419,6 +419,7 @@ impl Play {
             family_requirement: self.need,
             uplink_selection: self.ways(),
             provider_uplink: (self.by_uplink == Some(key.rtype)).then(|| "fibre".into()),
+            text: None,
             up_to_date_rrset: self.settled.iter().find(|desired| desired.key == *key).cloned(),
             known_addresses: None,
             policy: self.conditions,

@@ -26,7 +26,11 @@ pub(crate) fn words(news: &HistoryEvent) -> String {
         HistoryEventDetails::Recovered { .. } => format!("tell recovered {letter}"),
         HistoryEventDetails::Config { .. } => "tell configuration wrong".to_owned(),
         HistoryEventDetails::ConfigRight => "tell configuration right".to_owned(),
-        HistoryEventDetails::Changed { .. } => unreachable!("a change is no incident"),
+        HistoryEventDetails::Changed { .. }
+        | HistoryEventDetails::Options { .. }
+        | HistoryEventDetails::Warning { .. } => {
+            unreachable!("{news:?} is no incident")
+        }
     }
 }
 
@@ -67,6 +71,8 @@ pub(crate) fn ended(managed: &ManagedRecord, word: &str) -> RecordEvent {
         }
     };
     RecordEvent {
+        existing: None,
+        record_text: None,
         account: managed.account.clone(),
         key: managed.template.key().clone(),
         zone: managed.zone.clone(),

@@ -112,7 +112,8 @@ impl Scripted {
     /// Checks that a round starts with the last saved state, and saves an intended value.
     fn intends(&self, round: &Round) -> impl Future<Output = ()> + Send + 'static {
         let mut world = self.world();
-        // Incidents are managed by the loop itself.
+        // Incidents and details are managed by the loop itself.
+        world.memory.merge_details(&SavedState::default(), &round.saved_state);
         world.memory.troubles = round.saved_state.troubles.clone();
         assert_eq!(round.saved_state, world.memory, "the round has the last saved state");
         let place = round.records[0].account_rrset_key();

@@ -25,10 +25,13 @@ use crate::saved_state::{MAX_REPEATS, PushCertainty, SavedState};
 use alloc::string::String;
 use alloc::vec::Vec;
 
+mod options;
 mod takeover;
 #[cfg(test)]
 mod tests;
 
+#[doc(hidden)]
+pub use options::decide_with_changed_options;
 pub use takeover::{ExistingAddress, refuse_shared_name};
 
 /// How long name servers may need to publish an update, in seconds, in addition to the TTL.

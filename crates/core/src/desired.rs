@@ -95,7 +95,7 @@ fn of_family(family: Family, known: DetectedAddress) -> DetectedAddress {
 /// What happens if an attribute of an existing record differs from the user's setting.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum DriftPolicy {
-    /// It is kept and mentioned in the plan. The setting only applies to new records.
+    /// It is kept and mentioned in the plan.
     #[default]
     Leave,
     /// It is corrected (`enforce = true`).

@@ -148,14 +148,19 @@ pub struct Record {
 /// The attributes of a record other than its content. `None` means not specified, so the current value is
 /// kept.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct RecordAttributes {
     /// The TTL in seconds. At Cloudflare, 1 means automatic.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "Option::is_none"))]
     pub ttl: Option<u32>,
     /// Whether Cloudflare's proxy answers for the record.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "Option::is_none"))]
     pub proxied: Option<bool>,
     /// The comment, which contains the ownership mark.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "Option::is_none"))]
     pub comment: Option<String>,
     /// Tags in the provider's form, sorted.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "Option::is_none"))]
     pub tags: Option<Vec<String>>,
 }
 

@@ -7,7 +7,7 @@
 use crate::address::{Family, Prefix};
 use crate::plan::PlanEffect;
 use crate::quorum;
-use crate::record::comparison_form;
+use crate::record::{RecordType, comparison_form};
 use crate::saved_state::PastChange;
 use alloc::string::String;
 use alloc::vec;
@@ -118,6 +118,25 @@ pub fn check(
     rate(recent, now, limits)
 }
 
+/// Whether the last replacement of a value was a return: it restored a value that had been replaced less than `window`
+/// seconds before. A single return is normal, for example after a failover. Only another one is an alternation.
+#[doc(hidden)]
+pub fn has_returned(rtype: RecordType, recent: &[PastChange], window: u64) -> bool {
+    let is_replacement = |change: &&PastChange| !change.from.is_empty() && !change.to.is_empty();
+    let mut replacements = recent.iter().rev().filter(is_replacement);
+    replacements.next().is_some_and(|last| {
+        replacements.any(|change| {
+            change.at.abs_diff(last.at) < window && restored_value(rtype, &last.to, change).is_some()
+        })
+    })
+}
+
+/// The first of the added values that an earlier change has removed.
+fn restored_value<'v>(rtype: RecordType, added: &'v [String], earlier: &PastChange) -> Option<&'v String> {
+    let form = |value: &String| comparison_form(rtype, value);
+    added.iter().find(|value| earlier.from.iter().any(|removed| form(removed) == form(value)))
+}
+
 /// Checks only address records. In other content, an address is part of a text whose meaning only the user
 /// knows.
 fn addresses(effect: &PlanEffect, limits: &SafetyLimits) -> Result<(), SafetyRefusal> {
@@ -140,12 +159,9 @@ fn flapping(
     if effect.removed.is_empty() {
         return Ok(());
     }
-    let form = |value: &String| comparison_form(effect.key.rtype, value);
     for change in recent.iter().rev() {
         let age = change.at.abs_diff(now);
-        let back =
-            effect.added.iter().find(|value| change.from.iter().any(|removed| form(removed) == form(value)));
-        if let Some(value) = back
+        if let Some(value) = restored_value(effect.key.rtype, &effect.added, change)
             && age < limits.flap_window
         {
             return Err(SafetyRefusal::Flapping { value: value.clone(), wait: limits.flap_window - age });

@@ -22,10 +22,13 @@ use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
 
+mod details;
 mod push;
 #[cfg(test)]
 mod tests;
 
+#[doc(hidden)]
+pub use details::{RecordDetails, RecordWarning};
 pub use push::{LastPush, MAX_REPEATS, MIN_REPEAT_INTERVAL, PushCertainty, PushRepeats};
 
 /// How long a change is stored, in seconds.
@@ -127,6 +130,8 @@ pub struct SavedState {
     /// The names that services request.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     pub services: ServiceNames,
+    #[cfg_attr(feature = "serde", serde(with = "rows", default, skip_serializing_if = "is_default"))]
+    details: BTreeMap<AccountRrSetKey, RecordDetails>,
 }
 
 impl SavedState {
@@ -370,6 +375,7 @@ impl SavedState {
             let is_recent = |change: &PastChange| change.at.abs_diff(now) < KEPT_FOR;
             has_values || entry.changes.iter().any(is_recent) || is_used(&key.key.name)
         });
+        self.details.retain(|key, _| self.places.contains_key(key) || is_used(&key.key.name));
     }
 
     /// Removes the state of a record set.
@@ -395,6 +401,7 @@ impl SavedState {
             && self.stops == other.stops
             && self.notices == other.notices
             && self.services == other.services
+            && self.details == other.details
             && self.troubles.has_same_notifications(&other.troubles)
     }
 
@@ -402,14 +409,16 @@ impl SavedState {
     /// that request them. The rest describes the network of this machine, or what its log contains.
     #[must_use]
     pub fn shared_part(&self) -> Self {
-        let Self { places, stops, troubles, services, .. } = self.clone();
-        Self { places, stops, troubles, services, ..Self::default() }
+        let mut shared = Self::default();
+        shared.adopt_shared_part(self.clone());
+        shared
     }
 
     /// Replaces that part by the state of another machine.
     pub fn adopt_shared_part(&mut self, shared: Self) {
-        let Self { places, stops, troubles, services, .. } = shared;
+        let Self { places, stops, troubles, services, details, .. } = shared;
         (self.places, self.stops, self.troubles, self.services) = (places, stops, troubles, services);
+        self.details = details;
     }
 
     /// All entries in order, for saving.

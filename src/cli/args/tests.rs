@@ -59,7 +59,7 @@ fn a_name_needs_no_option_and_no_command() {
 fn parses_every_command() {
     for (line, command) in [
         ("update", CliCommand::Update(UpdateArgs::default())),
-        ("update --retry-stopped", CliCommand::Update(UpdateArgs { retry_stopped: true })),
+        ("update --retry-stopped", CliCommand::Update(UpdateArgs { retry_stopped: true, force: false })),
         ("plan", CliCommand::Plan),
         ("records", CliCommand::Records),
         ("-p", CliCommand::Records),

@@ -165,14 +165,14 @@ fn the_status_is_one_line_and_sent_when_it_changes() {
     service.status(&DaemonStatus { at: 5, ..status.clone() });
     status.records.push(record("mail.example.org", Some("the token was rejected\nREADY=1")));
     service.status(&status);
-    assert_eq!(manager.receive(), "STATUS=1 of 1 records up to date; 203.0.113.7");
+    assert_eq!(manager.receive(), "STATUS=1 of 1 name up to date; 203.0.113.7");
     let expected =
-        "STATUS=1 of 2 records up to date; mail.example.org A: the token was rejected READY=1; 203.0.113.7";
+        "STATUS=1 of 2 names up to date; mail.example.org A: the token was rejected READY=1; 203.0.113.7";
     assert_eq!(manager.receive(), expected);
     let values = Some(vec!["203.0.113.9".to_owned()]);
     let gone = RecordStatus { state: "absent".to_owned(), values, ..record("old.example.org", None) };
     let lost = DaemonStatus { records: vec![gone], round: status.round.clone(), ..DaemonStatus::default() };
-    assert_eq!(status_line(&lost), "0 of 1 records up to date");
+    assert_eq!(status_line(&lost), "0 of 1 name up to date");
     status.config_mistake = Some("x".repeat(1_000));
     assert_eq!(status_line(&status).chars().count(), STATUS_LENGTH);
 }

@@ -44,6 +44,12 @@ pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
     let Some(first) = events.first() else { return Default::default() };
     match &first.details {
         HistoryEventDetails::Changed { .. } => (format!("{short} changed"), changes(&events)),
+        HistoryEventDetails::Options { change, .. } => {
+            (format!("{short} changed"), format!("{full}: {change}"))
+        }
+        HistoryEventDetails::Warning { cause, .. } => {
+            (format!("{short} {} your attention", subject.verb("needs", "need")), format!("{full}: {cause}"))
+        }
         HistoryEventDetails::Failing { cause, .. } => {
             let (repetition, since) = failures(&events);
             let text = format!(

@@ -119,7 +119,10 @@ impl MqttChannel {
                 State { value: None, problem: Some("ON") }
             }
             HistoryEventDetails::Recovered { .. } => State { value: None, problem: Some("OFF") },
-            HistoryEventDetails::Config { .. } | HistoryEventDetails::ConfigRight => return None,
+            HistoryEventDetails::Options { .. }
+            | HistoryEventDetails::Warning { .. }
+            | HistoryEventDetails::Config { .. }
+            | HistoryEventDetails::ConfigRight => return None,
         };
         Some((event.record.clone()?, state))
     }

@@ -2,29 +2,31 @@
 
 use super::RecordStatus;
 
-/// The condition of a record.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The condition of a record, the worst first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RecordCondition {
-    /// It has the current address.
-    UpToDate,
-    /// It needs no value, because this machine has no address for it.
-    Skipped,
+    /// The update failed, or the address is unknown.
+    Failing,
+    /// Nothing has failed, but DNS differs from what the user asked for.
+    Different,
+    /// The address has disappeared, and the record keeps it.
+    Outdated,
+    /// The provider has not responded yet.
+    AwaitsProvider,
+    /// It was not checked yet.
+    NotChecked,
+    /// Another replica updates it.
+    AwaitsWriter,
     /// The address has disappeared a short time ago. The record still contains it.
     AddressGone,
     /// The address has disappeared, and the record will be deleted.
     EndsSoon,
-    /// The address has disappeared, and the record keeps it.
-    Outdated,
-    /// The update failed, or the address is unknown.
-    Failing,
-    /// It was not checked yet.
-    NotChecked,
-    /// The provider has not responded yet.
-    AwaitsProvider,
-    /// Another replica updates it.
-    AwaitsWriter,
+    /// It has the current address and the configured options.
+    UpToDate,
     /// An earlier run with another configuration has updated it.
     NotConfigured,
+    /// It needs no value, because this machine has no address for it.
+    Skipped,
 }
 
 impl RecordCondition {
@@ -33,6 +35,7 @@ impl RecordCondition {
         match record.state.as_str() {
             "left-over" if has_problem => Self::Outdated,
             _ if has_problem => Self::Failing,
+            _ if record.warnings.iter().any(|warning| warning.differs) => Self::Different,
             _ if record.unanswered.is_some() => Self::AwaitsProvider,
             "new" => Self::NotChecked,
             "pending" if !record.right => Self::AwaitsWriter,
@@ -48,6 +51,6 @@ impl RecordCondition {
 
     /// Whether the user should know about it. Outdated values that are kept are the user's choice, but lead nowhere.
     pub fn is_problem(self) -> bool {
-        matches!(self, Self::Failing | Self::Outdated)
+        matches!(self, Self::Failing | Self::Different | Self::Outdated)
     }
 }

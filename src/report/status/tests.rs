@@ -36,10 +36,10 @@ fn a_record_that_fails_for_long_makes_the_daemon_unhealthy() {
     let next = Some(NextRound { at: 2_100, cause: "retry".into() });
     let records = vec![RecordStatus::default(), RecordStatus { right: true, ..RecordStatus::default() }];
     let mut unhealthy = DaemonStatus { at: 2_001, next, records, ..status() };
-    let reason = "last successful check 16 minutes ago; 1 record failing";
+    let reason = "last successful check 16 minutes ago; 1 name failing";
     assert_eq!(unhealthy.health(2_001), Err(reason.to_owned()));
     unhealthy.fine = None;
-    let reason = "no successful check since the start 25 minutes ago; 1 record failing";
+    let reason = "no successful check since the start 25 minutes ago; 1 name failing";
     assert_eq!(unhealthy.health(2_001), Err(reason.to_owned()));
 }
 
@@ -197,14 +197,15 @@ fn text(status: &DaemonStatus, detail: DetailLevel) -> String {
 }
 
 #[test]
-fn the_text_begins_with_the_result_and_lists_errors_before_the_other_records() {
+fn the_text_begins_with_the_result_and_lists_errors_before_the_records() {
     let expected = "\
-1 of 2 records failing · last checked 10 s ago, next check in 5 minutes
+1 of 2 names failing · last checked 10 s ago, next check in 5 minutes
 error: cannot update www.example.org A at cloudflare
   cause: the token was rejected [2J
   hint: give the token Zone.DNS:Edit
   failing for 10 minutes, next attempt in 60 s
   home.example.org | A | 203.0.113.7 | changed 60 s ago
+  www.example.org | A |  | failing for 10 minutes
 IPv4 203.0.113.7 · no IPv6 over fibre";
     assert_eq!(text(&everything(), DetailLevel::All), expected);
 }
@@ -214,19 +215,58 @@ fn says_in_the_first_line_that_all_records_are_up_to_date() {
     let mut status = everything();
     status.records.pop();
     let shown = text(&status, DetailLevel::All);
-    assert!(shown.starts_with("up to date: 1 record · last checked 10 s ago, "), "{shown}");
+    assert!(shown.starts_with("up to date: 1 name · last checked 10 s ago, "), "{shown}");
     status.records.push(RecordStatus { state: "absent".into(), right: true, ..RecordStatus::default() });
     let shown = text(&status, DetailLevel::All);
-    assert!(shown.starts_with("up to date: 1 record, 1 skipped · "), "{shown}");
+    assert!(shown.starts_with("up to date: 1 name, 1 skipped · "), "{shown}");
     let up_to_date = status.records.remove(0);
-    assert!(text(&status, DetailLevel::All).starts_with("1 record skipped · "));
+    assert!(text(&status, DetailLevel::All).starts_with("1 name skipped · "));
     let outdated =
         RecordStatus { state: "left-over".into(), cause: Some("x".into()), ..RecordStatus::default() };
     status.records.extend([outdated, RecordStatus { state: "grace".into(), ..up_to_date }]);
     let shown = text(&status, DetailLevel::All);
-    assert!(shown.starts_with("1 record skipped, 1 to be deleted, 1 outdated · "), "{shown}");
+    assert!(shown.starts_with("1 of 2 names not up to date · "), "{shown}");
     status.round = None;
     assert!(text(&status, DetailLevel::All).starts_with("starting · next check in 5 minutes"));
+}
+
+#[test]
+fn counts_names_and_says_once_that_there_is_no_ipv6() {
+    let mut status = everything();
+    (status.records[1].values, status.records[1].proxied) = (Some(vec!["198.51.100.4".into()]), true);
+    for record in status.records.clone() {
+        let record = RecordIdentity { rtype: "AAAA".into(), ..record.record };
+        status.records.push(RecordStatus {
+            record,
+            state: "absent".into(),
+            right: true,
+            ..RecordStatus::default()
+        });
+    }
+    let shown = text(&status, DetailLevel::All);
+    assert!(shown.starts_with("1 of 2 names failing · "), "{shown}");
+    assert!(
+        shown.contains("  www.example.org | A | 198.51.100.4 (proxied) | failing for 10 minutes\n"),
+        "{shown}"
+    );
+    assert!(!shown.contains("AAAA") && shown.matches("no IPv6").count() == 1, "{shown}");
+}
+
+#[test]
+fn a_difference_is_not_up_to_date_but_no_failure() {
+    let mut status = everything();
+    status.records.pop();
+    let warning = |differs| RecordWarning { cause: "why".into(), hint: Some("how".into()), differs };
+    for (differs, headline) in
+        [(true, "1 name not up to date · "), (false, "updated with a warning: 1 name · ")]
+    {
+        let details = RecordDetails { warnings: vec![warning(differs)], ..RecordDetails::default() };
+        let record = status.records[0].clone().with_details(&details);
+        assert_eq!((record.right, record.is_failing()), (!differs, false));
+        let shown = text(&DaemonStatus { records: vec![record], ..status.clone() }, DetailLevel::All);
+        assert!(shown.starts_with(headline), "{shown}");
+        assert!(shown.contains("\nwarning: home.example.org A at cloudflare: why\n  hint: how\n"), "{shown}");
+    }
 }
 
 #[test]
@@ -235,7 +275,7 @@ fn an_attempt_that_is_due_is_in_progress() {
     status.records[1].next_try = Some(1_000);
     status.next = status.next.map(|next| NextRound { at: 999, ..next });
     let shown = text(&status, DetailLevel::All);
-    assert!(shown.starts_with("1 of 2 records failing · last checked 10 s ago, checking now\n"), "{shown}");
+    assert!(shown.starts_with("1 of 2 names failing · last checked 10 s ago, checking now\n"), "{shown}");
     assert!(shown.contains("\n  failing for 10 minutes, trying again now\n"), "{shown}");
 }
 

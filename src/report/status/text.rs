@@ -10,6 +10,7 @@ use crate::report::human::{DetailLevel, error_text};
 use crate::report::problem::{ListLength, describe_records};
 use crate::report::style::Style;
 use crate::report::time_format::{format_ago, format_until};
+use crate::report::warning::warning_text;
 use crate::report::words::{group, pluralize};
 use dynflare_core::quantity::format_rounded_duration;
 
@@ -43,6 +44,12 @@ pub fn last_run_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel, rea
     let mut blocks = vec![Block::Text(headline)];
     blocks.extend(record_problems(status, now, detail).into_iter().map(Block::Text));
     blocks.extend(record_list(status, now));
+    for (rtype, text) in [("A", "no IPv4"), ("AAAA", "no IPv6")] {
+        let mut of_type = status.records.iter().filter(|record| record.record.rtype == rtype);
+        if of_type.any(|record| record.condition() == RecordCondition::Skipped) {
+            blocks.push(Block::Text(text.to_owned()));
+        }
+    }
     blocks.push(Block::Text(reason.to_owned()));
     blocks
 }
@@ -70,26 +77,28 @@ fn headline(status: &DaemonStatus, now: u64) -> String {
     format!("{state} · {}", checks.join(", "))
 }
 
-/// Whether the records are up to date: `up to date: 2 records, 1 skipped`, `1 of 2 records failing`.
+/// Whether the names are up to date: `up to date: 2 names`, `1 of 2 names failing`.
 fn summary(status: &DaemonStatus, now: u64) -> String {
-    let conditions: Vec<RecordCondition> = status.records.iter().map(RecordStatus::condition).collect();
+    let conditions = status.name_conditions();
     let count = |counted: &[RecordCondition]| conditions.iter().filter(|one| counted.contains(one)).count();
     let total = conditions.len();
     if total == 0 {
         return "no service requests a name".to_owned();
     }
+    let names = |number| {
+        if number == total { pluralize(total, "name") } else { format!("{number} of {total} names") }
+    };
     let failing = count(&[RecordCondition::Failing]);
     if failing > 0 {
-        let records = if failing == total {
-            pluralize(total, "record")
-        } else {
-            format!("{failing} of {total} records")
-        };
-        return Style::Bad.paint(format!("{records} failing"));
+        return Style::Bad.paint(format!("{} failing", names(failing)));
+    }
+    let different = count(&[RecordCondition::Different, RecordCondition::Outdated]);
+    if different > 0 {
+        return Style::Warning.paint(format!("{} not up to date", names(different)));
     }
     let waiting = count(&[RecordCondition::NotChecked, RecordCondition::AwaitsProvider]);
     if waiting > 0 {
-        return format!("waiting for {waiting} of {}", pluralize(total, "record"));
+        return format!("waiting for {}", names(waiting));
     }
     if status.health(now).is_err() {
         return Style::Bad.paint(status.last_success(now));
@@ -98,7 +107,6 @@ fn summary(status: &DaemonStatus, now: u64) -> String {
         (RecordCondition::Skipped, "skipped"),
         (RecordCondition::AddressGone, "without an address"),
         (RecordCondition::EndsSoon, "to be deleted"),
-        (RecordCondition::Outdated, "outdated"),
         (RecordCondition::AwaitsWriter, "waiting"),
         (RecordCondition::NotConfigured, "not configured"),
     ];
@@ -109,15 +117,15 @@ fn summary(status: &DaemonStatus, now: u64) -> String {
     };
     match (count(&[RecordCondition::UpToDate]), others.as_slice()) {
         (0, [(number, state), others @ ..]) => {
-            format!("{} {state}{}", pluralize(*number, "record"), list(others))
+            format!("{} {state}{}", pluralize(*number, "name"), list(others))
         }
         (up_to_date, others) => {
-            format!(
-                "{}: {}{}",
-                Style::Good.paint("up to date"),
-                pluralize(up_to_date, "record"),
-                list(others)
-            )
+            let state = if status.records.iter().all(|record| record.warnings.is_empty()) {
+                Style::Good.paint("up to date")
+            } else {
+                Style::Warning.paint("updated with a warning")
+            };
+            format!("{state}: {}{}", pluralize(up_to_date, "name"), list(others))
         }
     }
 }
@@ -151,17 +159,17 @@ fn lease_text(lease: &LeaseStatus) -> String {
 /// Errors and warnings about records. Records with the same problem share one message.
 pub fn record_problems(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Vec<String> {
     let length = if detail >= DetailLevel::Verbose { ListLength::Complete } else { ListLength::Short };
-    let problems = status.records.iter().filter(|record| record.condition().is_problem()).map(|record| {
-        let (cause, hint) = (clean(record.problem_cause()), record.hint.as_deref().map(clean));
-        ((is_failing(record), cause, hint), record)
+    let problems = status.records.iter().flat_map(|record| {
+        record
+            .problems()
+            .map(move |(cause, hint)| ((is_failing(record), clean(cause), hint.map(clean)), record))
     });
     let text =
         |((is_failing, cause, hint), records): ((bool, String, Option<String>), Vec<&RecordStatus>)| {
             let names: Vec<RecordIdentity> = records.iter().map(|record| record.record.clone()).collect();
             let names = clean(describe_records(&names, length));
             if !is_failing {
-                let hint = hint.map(|hint| format!("\n  hint: {hint}")).unwrap_or_default();
-                return format!("warning: {names}: {cause}{hint}");
+                return warning_text(&names, &cause, hint.as_deref());
             }
             let since = records.iter().map(|record| record.since).min().unwrap_or(now);
             let next = records.iter().filter_map(|record| record.next_try).min();
@@ -180,26 +188,31 @@ pub fn next_attempt(at: u64, now: u64) -> String {
     format_until(at, now).map_or_else(|| "trying again now".to_owned(), |time| format!("next attempt {time}"))
 }
 
-/// The records without errors, as a short list without headings. It only contains accounts if there are several.
+/// The records as a short list without headings. It only contains accounts if there are several.
 fn record_list(status: &DaemonStatus, now: u64) -> Option<Block> {
-    let records = &status.records;
+    let records = status.shown_records();
     let has_several_accounts =
         records.windows(2).any(|pair| pair[0].record.account != pair[1].record.account);
     let row = |record: &RecordStatus| {
-        let values = record.values.as_ref().map(|values| values.join(" ")).unwrap_or_default();
-        let state = state_text(record, now).unwrap_or_else(|| match record.changed {
-            Some(at) => format!("changed {}", format_ago(at, now)),
-            None if values.is_empty() => "never changed".to_owned(),
-            None => String::new(),
-        });
+        let unconfirmed = record.confirmation.as_ref().filter(|confirmation| confirmation.state == "partly");
+        let state = state_text(record, now)
+            .or_else(|| unconfirmed.map(|confirmation| clean(confirmation.clause())))
+            .or_else(|| record.changed.map(|at| format!("changed {}", format_ago(at, now))))
+            .unwrap_or_default();
         let state = with_service(state, record);
         let mut cells = vec![format!("  {}", clean(&record.record.name)), clean(&record.record.rtype)];
         cells.extend(has_several_accounts.then(|| clean(&record.record.account)));
-        cells.extend([clean(values), state]);
+        cells.extend([clean(values_text(record)), state]);
         cells
     };
-    let rows: Vec<Vec<String>> = records.iter().filter(|record| !is_failing(record)).map(row).collect();
+    let rows: Vec<Vec<String>> = records.into_iter().map(row).collect();
     (!rows.is_empty()).then_some(Block::Table(Vec::new(), rows))
+}
+
+/// The values that a record has in DNS, as far as they are known.
+fn values_text(record: &RecordStatus) -> String {
+    let values = record.values.as_deref().unwrap_or_default().join(" ");
+    if record.proxied && !values.is_empty() { format!("{values} (proxied)") } else { values }
 }
 
 /// Adds the service that requests the name to the state of a record.
@@ -220,6 +233,7 @@ pub fn state_text(record: &RecordStatus, now: u64) -> Option<String> {
         RecordCondition::AddressGone => "address is gone",
         RecordCondition::EndsSoon => "no address, will be deleted",
         RecordCondition::NotChecked => "not checked yet",
+        RecordCondition::Different => "not up to date",
         RecordCondition::Outdated => "outdated",
         RecordCondition::AwaitsWriter => "waiting for the replica that writes",
         RecordCondition::AwaitsProvider => {
@@ -243,7 +257,7 @@ fn record_table(status: &DaemonStatus, now: u64) -> Block {
             record.record.name.clone(),
             record.record.rtype.clone(),
             record.record.account.clone(),
-            record.values.as_ref().map(|values| values.join(" ")).unwrap_or_default(),
+            values_text(record),
             with_service(state_text(record, now).unwrap_or_else(|| "up to date".to_owned()), record),
             record.changed.map(|at| format_ago(at, now)).unwrap_or_default(),
             confirmation.unwrap_or_default(),

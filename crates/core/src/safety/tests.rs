@@ -1,6 +1,6 @@
 //! Tests of each limit at its boundary.
 
-use super::{SafetyLimits, SafetyRefusal, check};
+use super::{SafetyLimits, SafetyRefusal, check, has_returned};
 use crate::name::DomainName;
 use crate::plan::PlanEffect;
 use crate::quorum;
@@ -159,6 +159,23 @@ fn never_delays_adding_a_deleted_value_again() {
     // the name without one.
     let recent = [past(NOW, &[A], &[])];
     assert_eq!(check(&effect(RecordType::A, &[], &[A]), &recent, NOW + 1, &limits()), Ok(()));
+}
+
+#[test]
+fn only_a_recent_return_as_the_last_replacement_is_part_of_an_alternation() {
+    let (away, back) = (past(NOW, &[A], &[B]), past(NOW + 899, &[B], &[A]));
+    for (recent, expected) in [
+        (vec![], false),
+        (vec![away.clone()], false),
+        (vec![away.clone(), back.clone()], true),
+        (vec![away.clone(), past(NOW + 900, &[B], &[A])], false),
+        (vec![away.clone(), back.clone(), past(NOW + 900, &[], &[])], true),
+        (vec![away.clone(), back, past(NOW + 900, &[A], &[C])], false),
+        (vec![away, past(NOW + 1, &[B], &[C]), past(NOW + 2, &[C], &[A])], true),
+        (vec![past(NOW, &[A], &[]), past(NOW + 1, &[], &[A])], false),
+    ] {
+        assert_eq!(has_returned(RecordType::A, &recent, 900), expected, "{recent:?}");
+    }
 }
 
 #[test]

@@ -1,0 +1,85 @@
+//! What is stored about a record in addition to its values: its options, and what the status shows about it.
+
+use super::SavedState;
+use crate::record::{AccountRrSetKey, RecordAttributes};
+#[cfg(feature = "serde")]
+use crate::serialization::is_default;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// The details of one record set.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
+pub struct RecordDetails {
+    /// The options with which the record was last updated or read. `None` if they are unknown.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub options: Option<RecordAttributes>,
+    /// Whether the provider's proxy answers for the record.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub proxied: bool,
+    /// Whether the record needs no value, because this machine has no address for it.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub skipped: bool,
+    /// While the record fails: the values that were last read at the provider.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub values: Option<Vec<String>>,
+    /// While the record fails: what the user can do.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub hint: Option<String>,
+    /// The current warnings.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub warnings: Vec<RecordWarning>,
+    /// When the user was last notified that a change must wait, in seconds since 1970-01-01 UTC.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub delay_notified: Option<u64>,
+}
+
+/// Something that the user should know about a record, although its update did not fail.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub struct RecordWarning {
+    /// What was found, in one line and without secrets.
+    pub cause: String,
+    /// What the user can do.
+    pub hint: Option<String>,
+    /// Whether DNS differs from what the user asked for. The record is then not up to date.
+    pub differs: bool,
+}
+
+#[doc(hidden)]
+impl SavedState {
+    /// The details of a record set.
+    pub fn details(&self, key: &AccountRrSetKey) -> Option<&RecordDetails> {
+        self.details.get(key)
+    }
+
+    /// The same, for changing them.
+    pub fn details_mut(&mut self, key: &AccountRrSetKey) -> &mut RecordDetails {
+        self.details.entry(key.clone()).or_default()
+    }
+
+    /// The details of all record sets, in order.
+    pub fn all_details(&self) -> impl Iterator<Item = (&AccountRrSetKey, &RecordDetails)> {
+        self.details.iter()
+    }
+
+    /// Notes the configured options, so that a later run can see which of them the user has changed.
+    ///
+    /// `proxied=false` is remembered even if the option is missing now. Otherwise, a single run without options would
+    /// make it look new to the service, which would turn off a proxy that was turned on at the provider.
+    pub fn note_options(&mut self, key: &AccountRrSetKey, options: &RecordAttributes) {
+        let saved = &mut self.details_mut(key).options;
+        let proxy_off = saved.as_ref().and_then(|saved| saved.proxied).filter(|proxied| !proxied);
+        *saved = Some(RecordAttributes { proxied: options.proxied.or(proxy_off), ..options.clone() });
+    }
+
+    /// Applies the changes of details between `before` and `after`.
+    pub fn merge_details(&mut self, before: &Self, after: &Self) {
+        for (key, details) in
+            after.all_details().filter(|(key, details)| before.details(key) != Some(details))
+        {
+            self.details.insert(key.clone(), details.clone());
+        }
+        self.details.retain(|key, _| after.details.contains_key(key) || !before.details.contains_key(key));
+    }
+}
