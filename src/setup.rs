@@ -2,10 +2,13 @@
 
 use crate::config::{AccountSettings, ProviderCallRoute, Settings};
 use crate::confirm::{ConfirmationSettings, Confirmer};
-use crate::round::{DetectionSetup, Interrupt, ManagedRecord, Round, RoundMode, Uplink};
+use crate::round::{
+    DetectionHistory, DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode, Uplink,
+};
 use crate::state_file::{self, LoadedState, StateFile};
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::desired::AgreedAddresses;
+use dynflare_core::quorum::QuorumTimeouts;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_net::{Network, NetworkSettings};
@@ -14,6 +17,7 @@ use dynflare_provider::{
     Adapter, RequestBudgets, cloudflare::Cloudflare, custom_api, exec::ExecAdapter, rest, rfc2136::Rfc2136,
     update_url, update_url::UpdateUrlAdapter,
 };
+use dynflare_source::interface::local_network::LocalNetwork;
 use dynflare_source::{AddressFilters, Source};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -67,14 +71,16 @@ pub(crate) async fn close_accounts(accounts: &BTreeMap<String, Adapter>) {
     }
 }
 
-/// The adapter of an account, which uses the account's proxy. `None` if there is no such account.
+/// The adapter of an account, which uses the account's proxy. Its requests get the time by which `deadline` is longer
+/// than usual. `None` if there is no such account.
 pub(crate) fn open(
     settings: &Settings,
     account: &str,
     network: &Network,
     budgets: &RequestBudgets,
 ) -> Option<Adapter> {
-    let network = &network.with_proxies(settings.proxies.for_account(account));
+    let extra_time = settings.general.deadline.value.saturating_sub(QuorumTimeouts::default().deadline);
+    let network = &network.with_proxies(settings.proxies.for_account(account)).with_extra_time(extra_time);
     Some(match settings.accounts.get(account)? {
         AccountSettings::Cloudflare(settings) => {
             Adapter::Records(Arc::new(Cloudflare::with_budgets(settings.clone(), network, budgets)))
@@ -118,7 +124,17 @@ pub(crate) fn detection_setup(
         network: network.clone(),
         uplinks: uplinks.collect(),
         seed: seed(),
+        review: ReviewSetup {
+            allow_vpn: settings.general.allow_vpn.value,
+            temporary_ipv6: settings.general.temporary_ipv6.value,
+            local_network: Some(Arc::new(LocalNetwork::read)),
+        },
     }
+}
+
+/// What earlier runs have detected and published, for commands that detect the address without a round.
+pub(crate) fn detection_history(settings: &Settings) -> DetectionHistory {
+    DetectionHistory::new(&managed_records(settings), &read_saved_state(settings).saved_state)
 }
 
 /// The uplink for requests to the provider of a record: the record's uplink, if it has only one with
@@ -127,6 +143,29 @@ fn provider_call_uplink(settings: &Settings, selection: &UplinkSelection) -> Opt
     let [uplink] = selection.names() else { return None };
     settings.uplinks.get(uplink).filter(|settings| settings.provider_calls == ProviderCallRoute::ByUplink)?;
     Some(Arc::clone(uplink))
+}
+
+/// The records, in the order of the settings.
+fn managed_records(settings: &Settings) -> Vec<ManagedRecord> {
+    settings
+        .records
+        .iter()
+        .map(|record| ManagedRecord {
+            uplink_selection: record.uplink_selection.clone(),
+            provider_uplink: provider_call_uplink(settings, &record.uplink_selection),
+            up_to_date_rrset: None,
+            known_addresses: record
+                .has_ended()
+                .then(|| AgreedAddresses::new(DetectedAddress::NoAddress, DetectedAddress::NoAddress)),
+            policy: record.policy,
+            account: record.account.clone(),
+            zone: record.zone.clone(),
+            zone_id: record.zone_id.clone(),
+            template: record.template.clone(),
+            text: Some(record.text.as_str().into()),
+            family_requirement: record.family_requirement,
+        })
+        .collect()
 }
 
 /// The parts that all rounds of a configuration share.
@@ -146,25 +185,7 @@ impl RoundSetup {
 
     /// Like [`RoundSetup::new`], with an existing network.
     pub(crate) fn with_network(network: Network, settings: &Settings, budgets: &RequestBudgets) -> Self {
-        let records: Vec<ManagedRecord> = settings
-            .records
-            .iter()
-            .map(|record| ManagedRecord {
-                uplink_selection: record.uplink_selection.clone(),
-                provider_uplink: provider_call_uplink(settings, &record.uplink_selection),
-                up_to_date_rrset: None,
-                known_addresses: record
-                    .has_ended()
-                    .then(|| AgreedAddresses::new(DetectedAddress::NoAddress, DetectedAddress::NoAddress)),
-                policy: record.policy,
-                account: record.account.clone(),
-                zone: record.zone.clone(),
-                zone_id: record.zone_id.clone(),
-                template: record.template.clone(),
-                text: Some(record.text.as_str().into()),
-                family_requirement: record.family_requirement,
-            })
-            .collect();
+        let records = managed_records(settings);
         let accounts = Arc::new(adapters(settings, &records, &network, budgets));
         let credential_sources = Arc::new(settings.credential_sources.clone());
         Self { records, accounts, credential_sources, network }

@@ -13,7 +13,7 @@ use crate::report::detection_text::{answer_blocks, detection_text};
 use crate::report::event::LogEvent;
 use crate::report::human::DetailLevel;
 use crate::report::json;
-use crate::round::{DetectionSetup, Interrupt, ManagedRecord, Round, RoundMode, RoundOutcome};
+use crate::round::{DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode, RoundOutcome};
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::desired::{OwnerMark, RecordTemplate};
 use dynflare_core::name::DomainName;
@@ -119,6 +119,7 @@ impl DemoEnvironment {
             network: self.network.clone(),
             uplinks: BTreeMap::new(),
             seed: getrandom::u64().map_err(io::Error::other)?,
+            review: ReviewSetup::default(),
         })
     }
 
@@ -126,7 +127,7 @@ impl DemoEnvironment {
     async fn detect_all(&self) -> io::Result<DetectionReport> {
         let setup = self.detection_setup()?;
         let detection = setup.detection_context().ask_all(Family::V4).await;
-        Ok(DetectionReport { detection, sources: setup.sources, uplink: None })
+        Ok(DetectionReport::new(detection, setup.sources, None))
     }
 
     /// Runs one round of the real program.

@@ -10,13 +10,13 @@ use crate::report::block::Block;
 use crate::report::detection::DetectionReport;
 use crate::report::detection_text::{answer_blocks, detection_text};
 use crate::report::human::DetailLevel;
-use crate::report::nat::{self, NatObservation, NatReport};
+use crate::report::nat::{self, NatObservation, NatReport, Reachability};
 use crate::report::{json, words};
-use crate::round::{DetectionPath, DetectionSetup};
+use crate::round::{DetectionHistory, DetectionPath, DetectionSetup};
 use crate::setup;
 use dynflare_core::address::Family;
 use dynflare_core::fault::Fault;
-use dynflare_core::quorum::{AddressPart, Opinion, QuorumOutcome};
+use dynflare_core::quorum::AddressPart;
 use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_core::saved_state::SavedState;
 use dynflare_net::ConnectionRoute;
@@ -37,7 +37,7 @@ pub(super) async fn run(settings: &Settings, arguments: args::DetectArgs, output
     let needs: Vec<(Family, AddressPart)> =
         settings.records.iter().flat_map(|record| record.template.needs()).collect();
     let tasks = async {
-        let reports = detect_everything(&setup, &needs).await;
+        let reports = detect_everything(&setup, &needs, &setup::detection_history(settings)).await;
         (reports, router(settings, arguments, &network).await)
     };
     let (reports, router) = progress::show_while("asking all services", output, tasks).await;
@@ -82,13 +82,8 @@ fn blocks(
 /// if none is required. If records only need the network, that is sufficient. Certainty that there is no
 /// address does not count.
 fn exit(settings: &Settings, reports: &[DetectionReport]) -> Exit {
-    let has_address = |family: &Family| {
-        let is_agreed = |report: &DetectionReport| {
-            matches!(report.verdict().outcome, QuorumOutcome::Agreed(Opinion::Address(_)))
-                || !report.agreed_networks().is_empty()
-        };
-        reports.iter().any(|report| report.family() == *family && is_agreed(report))
-    };
+    let has_address =
+        |family: &Family| reports.iter().any(|report| report.family() == *family && report.has_result());
     let required =
         settings.records.iter().filter(|record| record.family_requirement == FamilyRequirement::Required);
     let required: BTreeSet<Family> = required.flat_map(|record| record.template.families()).collect();
@@ -142,27 +137,29 @@ pub(super) async fn detect_nat(detections: &[DetectionReport], router: Option<Ip
     let mut reports = Vec::new();
     for report in detections.iter().filter(|report| report.uplink.is_none()) {
         let family = report.family();
-        let public = match report.verdict().outcome {
-            QuorumOutcome::Agreed(Opinion::Address(address)) => Some(address),
-            QuorumOutcome::Agreed(Opinion::NoAddress)
-            | QuorumOutcome::Split
-            | QuorumOutcome::TooFew
-            | QuorumOutcome::Unknown => None,
-        };
+        let public = report.address();
         let router = router.filter(|address| Family::of(*address) == family);
         let local_addresses = interface::default_interface_addresses(family).await;
-        reports.push(NatObservation { family, router, local_addresses, public }.judge());
+        let mut connection = NatObservation { family, router, local_addresses, public }.judge();
+        if report.detour.is_some() && public.is_some() {
+            connection.reachability = Reachability::VpnOrProxy;
+        }
+        reports.push(connection);
     }
     reports
 }
 
 /// The answers of all sources over the default route and every uplink.
-async fn detect_everything(setup: &DetectionSetup, needs: &[(Family, AddressPart)]) -> Vec<DetectionReport> {
+async fn detect_everything(
+    setup: &DetectionSetup,
+    needs: &[(Family, AddressPart)],
+    history: &DetectionHistory,
+) -> Vec<DetectionReport> {
     let uplinks = [None].into_iter().chain(setup.uplinks.keys().cloned().map(Some));
     let paths_of = |uplink: Option<Arc<str>>| {
         Family::BOTH.map(|family| DetectionPath { family, uplink: uplink.clone() })
     };
-    detect_all(setup, uplinks.flat_map(paths_of).collect(), needs).await
+    detect_all(setup, uplinks.flat_map(paths_of).collect(), needs, history).await
 }
 
 /// The answers of all sources for these detection paths, requested in parallel.
@@ -170,13 +167,14 @@ pub(super) async fn detect_all(
     setup: &DetectionSetup,
     paths: Vec<DetectionPath>,
     needs: &[(Family, AddressPart)],
+    history: &DetectionHistory,
 ) -> Vec<DetectionReport> {
     let mut tasks = JoinSet::new();
     for (index, path) in paths.into_iter().enumerate() {
         let family_needs = needs.iter().filter(|(family, _)| *family == path.family);
         let parts: Vec<AddressPart> = family_needs.map(|(_, part)| *part).collect();
-        let setup = setup.clone();
-        tasks.spawn(async move { (index, setup.ask_all(&path, &parts).await) });
+        let (setup, history) = (setup.clone(), history.clone());
+        tasks.spawn(async move { (index, setup.ask_all(&path, &parts, &history).await) });
     }
     let mut reports: BTreeMap<usize, DetectionReport> = BTreeMap::new();
     while let Some(result) = tasks.join_next().await {

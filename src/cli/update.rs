@@ -112,7 +112,6 @@ pub(super) async fn run(
             events.into_iter().filter(|event| matches!(event.details, HistoryEventDetails::Recovered { .. })),
         );
     }
-    notes.extend(daemon::vpn_notice(&outcome.records).iter().map(|notice| note(notice)));
     let exit = match command {
         RoundCommand::Update | RoundCommand::DryRun => Exit::for_round(&outcome.records),
         RoundCommand::Plan => Exit::for_plan(&outcome.records),

@@ -126,7 +126,8 @@ declare_settings! {
         parse: |value| value.duration(SECOND..=5 * MINUTE),
         default: "12s",
         argument: "--deadline",
-        description: "how long one address detection may take, 1s to 5m",
+        description: "how long one address detection may take, 1s to 5m; more than 12s also gives each source and each \
+            request to a provider more time",
     }
     privacy: AddressDisclosure {
         parse: |value| value.one_of(AddressDisclosure::WORDS),
@@ -146,6 +147,18 @@ declare_settings! {
         default: "none",
         argument: "--deny",
         description: "address blocks to reject; has priority over `allow`",
+    }
+    allow_vpn: bool {
+        parse: LocatedValue::boolean,
+        default: "false",
+        description: "whether to publish an address that was detected through a VPN or a transparent proxy; otherwise, the \
+            records keep their address when one starts",
+    }
+    temporary_ipv6: bool {
+        parse: LocatedValue::boolean,
+        default: "false",
+        description: "whether to publish the temporary IPv6 address that services see, instead of the permanent one of \
+            the same interface and prefix",
     }
 
     "Daemon":

@@ -24,9 +24,9 @@ use super::sources;
 use super::uplinks;
 use super::value::{ConfigValue, LocatedValue};
 use dynflare_core::desired::OwnerMark;
-use dynflare_core::quorum::{QuorumRules, QuorumTimeouts};
-use dynflare_source::Source;
+use dynflare_core::quorum::QuorumRules;
 use dynflare_source::router::events::RouterEventMode;
+use dynflare_source::{Source, time_limits};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -339,8 +339,7 @@ impl SettingsLoader {
         (panel, quorum): (Option<usize>, Option<usize>),
         general: &GeneralSettings,
     ) -> QuorumRules {
-        let (times, deadline) = (QuorumTimeouts::default(), general.deadline.value);
-        let times = QuorumTimeouts { deadline, source_timeout: times.source_timeout.min(deadline), ..times };
+        let times = time_limits::for_deadline(general.deadline.value);
         QuorumRules::new(panel, quorum, general.rule.value)
             .and_then(|rules| rules.with_timeouts(times))
             .unwrap_or_else(|error| {

@@ -447,6 +447,7 @@ fn effective_settings_include_their_origins() {
         rows,
         [
             "allow = none (default)",
+            "allow_vpn = false (default)",
             "audit_interval = 1h (default)",
             "confirm = true (default)",
             "confirm_deadline = 1m (default)",
@@ -472,6 +473,7 @@ fn effective_settings_include_their_origins() {
             "rule = majority (default)",
             "sentinel = 30s (default)",
             "state_dir = none (default)",
+            "temporary_ipv6 = false (default)",
             "providers.cloudflare.token = *** (dynflare.toml:4)",
             "providers.cloudflare.email = a@example.org (dynflare.toml:5)",
             "providers.rfc2136.key = *** ($RFC2136_KEY)",

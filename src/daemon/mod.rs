@@ -19,7 +19,6 @@ mod single_run;
 mod status_tracker;
 mod translate;
 pub mod trigger;
-mod vpn;
 
 use crate::config::Settings;
 use crate::report::status::DaemonStatus;
@@ -33,7 +32,6 @@ pub(crate) use single_run::{SingleRunOutcome, evaluate_single_run};
 use std::future::Future;
 use std::sync::Arc;
 use tokio::sync::watch;
-pub(crate) use vpn::vpn_notice;
 
 /// Creates the daemon, which runs until it is stopped, and a receiver for its status reports.
 pub fn run(

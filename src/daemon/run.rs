@@ -18,7 +18,6 @@ use super::shared_state::SharedState;
 use super::status_tracker::StatusTracker;
 use super::translate;
 use super::trigger::{self, Sentinel};
-use super::vpn::vpn_notice;
 use crate::config::Settings;
 use crate::config::calendar::Schedule;
 use crate::confirm::{ConfirmationSettings, Confirmer};
@@ -356,7 +355,6 @@ impl Daemon {
             let text = crate::report::breakers::describe_open_breaker(breaker, &self.cleaner);
             self.report(&LogEvent::Notice(text));
         }
-        let vpn_notice = vpn_notice(&round.records);
         let mut events = round.records.into_iter().peekable();
         for record in running.records {
             let event = events.next_if(|event| self.tracker.is_event_of_record(record, event));
@@ -371,9 +369,6 @@ impl Daemon {
         }
         self.forget_deleted_services(&report);
         self.publish_changes();
-        if let Some(notice) = vpn_notice {
-            self.report(&LogEvent::Notice(notice));
-        }
         if !self.round_report_due {
             return report;
         }

@@ -295,20 +295,21 @@ impl StatusTracker {
 
     /// Stores the result of a detection.
     pub(super) fn note_detection(&mut self, report: &DetectionReport, now: u64, cleaner: &Cleaner) {
-        let path = translate::detection_path_of_report(report);
+        let path = report.path();
         let status = self.addresses.entry(path).or_insert_with(|| AddressStatus {
             family: family_number(report.family()),
             uplink: report.uplink.as_deref().map(str::to_owned),
             ..AddressStatus::default()
         });
-        report.verdict().outcome.as_str().clone_into(&mut status.verdict);
+        let outcome = report.verdict().outcome;
+        if report.is_held() { "detour" } else { outcome.as_str() }.clone_into(&mut status.verdict);
         status.ballots = StoredBallot::from_detection(report, cleaner);
         let to_u32 = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
         (status.panel, status.quorum) = (to_u32(report.verdict().panel), to_u32(report.verdict().quorum));
         let took_ms = u64::try_from(report.detection.duration.as_millis()).unwrap_or(u64::MAX);
         let agreed = report.verdict().outcome.agreed().is_some();
         status.add_detection(DetectionSummary { at: now, took_ms, agreed });
-        if let Some(opinion) = report.verdict().outcome.agreed() {
+        if let Some(opinion) = outcome.agreed().filter(|_| !report.is_held()) {
             let address = match opinion {
                 Opinion::Address(address) => Some(address),
                 Opinion::NoAddress => {

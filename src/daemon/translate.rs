@@ -2,7 +2,7 @@
 //! their index.
 
 use crate::config::Settings;
-use crate::report::detection::DetectionReport;
+use crate::report::detection::{DetectionReport, TemporaryAddress};
 use crate::report::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
 use crate::round::ManagedRecord;
 use crate::setup::RoundSetup;
@@ -77,12 +77,14 @@ pub(super) fn attempt_outcome(event: &RecordEvent) -> AttemptOutcome {
     }
 }
 
-/// The accepted result of a detection. `None` if there was no agreement.
+/// What the sources agree on, which is also the answer that the sentinel expects. This can be an address that is not
+/// published: a temporary one, or that of a detour. `None` if there was no agreement.
 pub(super) fn agreed_opinion(report: &DetectionReport) -> Option<(DetectionPath, Opinion)> {
-    Some((detection_path_of_report(report), report.verdict().outcome.agreed()?))
-}
-
-/// The detection path of a detection.
-pub(super) fn detection_path_of_report(report: &DetectionReport) -> DetectionPath {
-    DetectionPath { family: report.family(), uplink: report.uplink.clone() }
+    let opinion = match report.temporary {
+        Some(TemporaryAddress::Replaced(seen)) => Opinion::Address(seen),
+        Some(TemporaryAddress::Chosen | TemporaryAddress::WithoutPermanent) | None => {
+            report.verdict().outcome.agreed()?
+        }
+    };
+    Some((report.path(), opinion))
 }

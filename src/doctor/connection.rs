@@ -1,6 +1,8 @@
 //! Judges the connection: whether a name with the public address leads to this machine.
 
 use super::{Finding, FindingLevel, FindingSubject};
+use crate::report::clean::Cleaner;
+use crate::report::detection::DetectionReport;
 use crate::report::nat::{NatReport, Reachability};
 use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_net::proxy::Proxy;
@@ -39,6 +41,16 @@ pub fn judge_reachability(
         _ => report.advice(),
     };
     Some(Finding { hint: hint.map(str::to_owned), ..finding })
+}
+
+/// The finding if a VPN or a transparent proxy prevents updates.
+pub fn judge_detour(report: &DetectionReport, cleaner: &Cleaner) -> Option<Finding> {
+    let reason = report.hold_reason()?;
+    let message = cleaner.clean(&format!("{}: {}", report.label(), reason.cause));
+    Some(Finding {
+        hint: reason.hint,
+        ..Finding::new(FindingLevel::Error, FindingSubject::Connection, message)
+    })
 }
 
 /// The finding about the default proxy. The checks of the accounts show whether it works.

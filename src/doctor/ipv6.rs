@@ -1,9 +1,25 @@
 //! Judges which of this machine's IPv6 addresses the sources see, and whether it is stable.
 
 use super::{Finding, FindingLevel, FindingSubject};
+use crate::report::detection::{DetectionReport, TemporaryAddress};
 use crate::report::words::join_and;
 use dynflare_source::interface::selection::{AddressSelection, UnselectedReason};
 use std::net::{IpAddr, Ipv6Addr};
+
+/// The finding if the sources report a temporary address, and the published one is what the user wants.
+pub fn judge_temporary_address(report: &DetectionReport) -> Option<Finding> {
+    let address = report.address()?;
+    let message = match report.temporary? {
+        TemporaryAddress::Replaced(seen) => {
+            format!(
+                "external services see the temporary address {seen}; the permanent address {address} is published"
+            )
+        }
+        TemporaryAddress::Chosen => format!("the temporary address {address} is published, as configured"),
+        TemporaryAddress::WithoutPermanent => return None,
+    };
+    Some(Finding::new(FindingLevel::Ok, FindingSubject::Ipv6, message))
+}
 
 /// The finding about the addresses of the interface with the default route, and about the detected address.
 pub fn judge_address_selection(selection: &AddressSelection, agreed: Option<IpAddr>) -> Finding {

@@ -129,8 +129,9 @@ pub(super) mod tests {
     pub(in super::super) fn heard(answers: &[(&str, FakeAnswer)], quorum: usize) -> DetectionReport {
         let panel = quorum * 2 - 1;
         let rules = QuorumRules::new(Some(panel), Some(quorum), VotingRule::Majority).expect("rules");
+        let service = Source::parse_spec("url:https://ip.example.net").expect("a source");
         let sources: Vec<Source> =
-            answers.iter().map(|(id, _)| Source::fixed(None, None).with_id(*id).with_operator(*id)).collect();
+            answers.iter().map(|(id, _)| service.clone().with_id(*id).with_operator(*id)).collect();
         let answers: Vec<SourceAnswer> = answers
             .iter()
             .enumerate()
@@ -180,7 +181,7 @@ pub(super) mod tests {
             dropped: Vec::new(),
         };
         let detection = Detection { family: Family::V4, verdict, answers, duration: Duration::ZERO };
-        DetectionReport { detection, sources: Arc::from(sources), uplink: None }
+        DetectionReport::new(detection, Arc::from(sources), None)
     }
 
     #[test]
@@ -261,6 +262,16 @@ pub(super) mod tests {
         assert_eq!(hint(&[a, b]).as_deref(), Some("look at the name servers"));
         let blocked = "your network may block a: allow them, or add other services to `pool`";
         assert_eq!(hint(&[a, ("c", FakeAnswer::Address("203.0.113.7"))]).as_deref(), Some(blocked));
+    }
+
+    #[test]
+    fn only_services_without_an_answer_may_be_blocked() {
+        let fails = FakeAnswer::Failure("is broken");
+        let mut report = heard(&[("a", fails), ("b", fails), ("c", fails)], 3);
+        report.detection.answers[1].details.is_refused = true;
+        report.sources = [report.source(0).clone(), report.source(1).clone(), Source::file("c")].into();
+        let hint = detection_hint(&report).unwrap_or_default();
+        assert!(hint.contains("whether your network blocks a; "), "{hint}");
     }
 
     #[test]

@@ -83,7 +83,12 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
             .hint("no action needed if you want this; otherwise, set `on_no_address = \"keep\"`"),
         RecordOutcome::NotAgreed(family) => {
             let message = format!("cannot be updated, because the {family} address is unknown");
-            finding(FindingLevel::Error, message).hint("see `quorum`")
+            let is_held = event.detections.iter().any(|report| report.is_held());
+            finding(FindingLevel::Error, message).hint(if is_held {
+                "see `connection`"
+            } else {
+                "see `quorum`"
+            })
         }
         RecordOutcome::Refused(refusal) => finding(FindingLevel::Error, refusal_cause(refusal, cleaner))
             .hint(refusal_hint(refusal, event.desired.as_ref())),

@@ -67,6 +67,9 @@ fn summarize_answers(status: &AddressStatus) -> String {
         (Some(_), 0) => vec![verb(agreeing, "agree")],
         (Some(_), _) => vec![verb(agreeing, "agree"), verb(others, "disagree")],
         (None, 0) => Vec::new(),
+        (None, _) if status.verdict == "detour" => {
+            vec![format!("{} through a VPN or proxy", pluralize(others, "answer"))]
+        }
         (None, _) => vec![format!("{} without agreement", pluralize(others, "answer"))],
     };
     if failed > 0 {

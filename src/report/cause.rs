@@ -1,12 +1,13 @@
 //! Explains why a record is not up to date, and what the user can do.
 
 use super::clean::Cleaner;
-use super::detection::DetectionReport;
+use super::detection::{DetectionReport, TemporaryAddress};
 use super::event::{RecordEvent, RecordOutcome};
 use super::words::{
     fault_cause, guard_cause, join_and, join_some, pluralize, refusal_cause, refusal_hint, values,
 };
 use dynflare_core::address::Family;
+use dynflare_core::detour::{Detour, DetourDecision};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::{Opinion, QuorumOutcome};
 use dynflare_core::record_policy::GraceState;
@@ -99,6 +100,9 @@ fn not_agreed_reason(record: &RecordEvent, family: Family, cleaner: &Cleaner) ->
         return Explanation { cause, hint: Some(hint) };
     }
     let of_family = || record.detections.iter().filter(|detection| detection.family() == family);
+    if let Some(held) = of_family().find(|detection| detection.is_held()) {
+        return Explanation { cause: disagreement(held, cleaner), hint: detection_hint(held) };
+    }
     let causes: Vec<String> = of_family().map(|detection| disagreement(detection, cleaner)).collect();
     let cause = if causes.is_empty() {
         "an internal error interrupted the address detection".to_owned()
@@ -111,14 +115,87 @@ fn not_agreed_reason(record: &RecordEvent, family: Family, cleaner: &Cleaner) ->
     Explanation { cause, hint: Some(hint) }
 }
 
-/// Suggests what to do if a detection has no result because of failed services.
+impl DetectionReport {
+    /// Why the result is not published although the sources may agree. `None` unless it [is held](Self::is_held).
+    pub fn hold_reason(&self) -> Option<Explanation> {
+        let detour = &self.detour.as_ref().filter(|_| self.is_held())?.detour;
+        let (family, remedy) = (self.family(), detour_remedy(detour));
+        if let (Detour::Vpn(interface), false) = (detour, self.has_result()) {
+            return Some(Explanation {
+                cause: format!(
+                    "{family} is missing, probably because the VPN on the interface `{interface}` blocks it"
+                ),
+                hint: Some(format!(
+                    "turn off the VPN; if {family} should count as missing, set `allow_vpn = true`"
+                )),
+            });
+        }
+        let subject = self
+            .address()
+            .map_or_else(|| format!("the {family} network"), |address| format!("the address {address}"));
+        Some(Explanation {
+            cause: detour_cause(&subject, detour),
+            hint: Some(format!("{remedy}; to publish this address, set `allow_vpn = true`")),
+        })
+    }
+
+    /// Why the user may not want the result that is published. The text stays the same as long as the reason does, and
+    /// is not cleaned.
+    pub fn warning(&self) -> Option<Explanation> {
+        let subject = self.uplink.as_ref().map_or_else(
+            || format!("the {} address", self.family()),
+            |uplink| format!("the {} address of {uplink}", self.family()),
+        );
+        let (cause, hint) = match (&self.detour, self.temporary) {
+            (Some(finding), _) if finding.decision == DetourDecision::Warn => (
+                detour_cause(&subject, &finding.detour),
+                format!("if you want to publish it, set `allow_vpn = true`; otherwise, {}", detour_remedy(&finding.detour)),
+            ),
+            (_, Some(TemporaryAddress::WithoutPermanent)) if !self.is_held() => (
+                format!("{subject} is temporary, because the interface has no permanent one in the same prefix"),
+                "let the system create a permanent address, too (RFC 7217); to keep publishing temporary ones, set \
+                 `temporary_ipv6 = true`"
+                    .to_owned(),
+            ),
+            _ => return None,
+        };
+        Some(Explanation { cause, hint: Some(hint) })
+    }
+}
+
+fn detour_cause(subject: &str, detour: &Detour) -> String {
+    match detour {
+        Detour::Vpn(interface) => format!(
+            "{subject} is probably that of your VPN, because the connection goes through the interface `{interface}`"
+        ),
+        Detour::TransparentProxy(block) => format!(
+            "{subject} is probably that of a transparent proxy, because services are reached at addresses in {block}"
+        ),
+    }
+}
+
+fn detour_remedy(detour: &Detour) -> &'static str {
+    match detour {
+        Detour::Vpn(_) => "turn off the VPN, or define an uplink for the normal interface",
+        Detour::TransparentProxy(_) => "exclude this machine from the proxy and from its name server",
+    }
+}
+
+/// Suggests what to do if a detection has no result because of a detour or of failed services.
 pub fn detection_hint(detection: &DetectionReport) -> Option<String> {
+    if let Some(reason) = detection.hold_reason() {
+        return reason.hint;
+    }
     failure_hint(detection).map(str::to_owned).or_else(|| blocked_services_hint(detection))
 }
 
 /// Suggests what to do if too few services answered, and none contradicted: the network may block the others.
 fn blocked_services_hint(detection: &DetectionReport) -> Option<String> {
-    let (verdict, failures) = (detection.verdict(), detection.failures());
+    let (verdict, mut failures) = (detection.verdict(), detection.failures());
+    // The network cannot have blocked a source on this machine, or one that has answered with an address.
+    failures.retain(|(source, _)| {
+        source.is_remote() && !detection.answer_details(source).is_some_and(|details| details.is_refused)
+    });
     let has_too_few = matches!(verdict.outcome, QuorumOutcome::TooFew | QuorumOutcome::Unknown);
     if !has_too_few || failures.is_empty() {
         return None;
@@ -153,6 +230,9 @@ fn disagreement(detection: &DetectionReport, cleaner: &Cleaner) -> String {
 
 /// Explains why a detection has no result.
 pub fn why_not_agreed(detection: &DetectionReport, cleaner: &Cleaner) -> String {
+    if let Some(reason) = detection.hold_reason() {
+        return reason.cause;
+    }
     let verdict = detection.verdict();
     let family = detection.family();
     let list = |opinions: Vec<(Opinion, Vec<&str>)>| {

@@ -1,8 +1,10 @@
 //! The result of a detection together with its sources.
 
 use dynflare_core::address::{Family, Prefix};
+use dynflare_core::detour::{Detour, DetourDecision, PublishedMatch};
 use dynflare_core::fault::Fault;
 use dynflare_core::quorum::{AddressPart, Opinion, QuorumOutcome, Verdict};
+use dynflare_core::uplink::DetectionPath;
 use dynflare_source::{AnswerDetails, Detection, Source};
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -16,6 +18,34 @@ pub struct DetectionReport {
     pub sources: Arc<[Source]>,
     /// The uplink. `None` stands for the default route.
     pub uplink: Option<Arc<str>>,
+    /// The VPN or transparent proxy that has affected the result.
+    pub detour: Option<DetourFinding>,
+    /// Whether the sources have agreed on a temporary address of this machine.
+    pub temporary: Option<TemporaryAddress>,
+}
+
+/// A detour, and what follows from it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DetourFinding {
+    /// The VPN or proxy.
+    pub detour: Detour,
+    /// Whether the result is used.
+    pub decision: DetourDecision,
+    /// How the result relates to the published addresses.
+    pub published: PublishedMatch,
+    /// Whether the way to the Internet was the same during the whole detection.
+    pub is_stable: bool,
+}
+
+/// What has happened to a temporary IPv6 address.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TemporaryAddress {
+    /// The services see this address. The result contains the permanent one instead.
+    Replaced(IpAddr),
+    /// It is the result, because the user wants that.
+    Chosen,
+    /// It is the result, because the interface has no permanent address in the same prefix.
+    WithoutPermanent,
 }
 
 /// The outcome for one source.
@@ -39,6 +69,34 @@ pub struct SourceReport<'a> {
 }
 
 impl DetectionReport {
+    /// A result that has not been reviewed.
+    pub fn new(detection: Detection, sources: Arc<[Source]>, uplink: Option<Arc<str>>) -> Self {
+        Self { detection, sources, uplink, detour: None, temporary: None }
+    }
+
+    /// The family and the uplink.
+    pub fn path(&self) -> DetectionPath {
+        DetectionPath { family: self.family(), uplink: self.uplink.clone() }
+    }
+
+    /// The agreed address, even if it [is held](Self::is_held).
+    pub fn address(&self) -> Option<IpAddr> {
+        match self.verdict().outcome.agreed()? {
+            Opinion::Address(address) => Some(address),
+            Opinion::NoAddress => None,
+        }
+    }
+
+    /// Whether the sources agree on an address or a network.
+    pub fn has_result(&self) -> bool {
+        self.address().is_some() || !self.agreed_networks().is_empty()
+    }
+
+    /// Whether the result must not be used, because a detour has affected it.
+    pub fn is_held(&self) -> bool {
+        self.detour.as_ref().is_some_and(|finding| finding.decision == DetourDecision::Hold)
+    }
+
     /// A label for the detection: `IPv4`, `IPv4 over fibre`.
     pub fn label(&self) -> String {
         match &self.uplink {
@@ -57,9 +115,10 @@ impl DetectionReport {
         &self.detection.verdict
     }
 
-    /// Whether this machine does not have this family: there is no route, or certainly no address.
+    /// Whether this machine does not have this family: there is no route, or certainly no address, and no VPN explains it.
     pub fn is_absent(&self) -> bool {
-        self.detection.has_no_route() || self.verdict().outcome == QuorumOutcome::Agreed(Opinion::NoAddress)
+        let has_no_address = self.verdict().outcome == QuorumOutcome::Agreed(Opinion::NoAddress);
+        (self.detection.has_no_route() || has_no_address) && !self.is_held()
     }
 
     /// Whether no source returned an address, not even one without a vote.
@@ -186,14 +245,20 @@ impl DetectionReport {
         self.detection.answers.iter().find(matching).map(|answer| &answer.details)
     }
 
-    /// The messages of all sources, each with the name of its source.
+    /// The messages of all sources, each with the name of its source, and about a replaced address.
     pub fn notes(&self) -> Vec<String> {
         let answers = self.detection.answers.iter();
         let notes_of = |answer: &dynflare_source::SourceAnswer| {
             let id = self.source(answer.source).id.clone();
             answer.details.notes.clone().into_iter().map(move |note| format!("{id}: {note}"))
         };
-        answers.flat_map(notes_of).collect()
+        let replaced = match self.temporary {
+            Some(TemporaryAddress::Replaced(seen)) => Some(format!(
+                "the services see the temporary address {seen}; the permanent one is used instead"
+            )),
+            Some(TemporaryAddress::Chosen | TemporaryAddress::WithoutPermanent) | None => None,
+        };
+        answers.flat_map(notes_of).chain(replaced).collect()
     }
 
     fn operators(&self, indexes: impl Iterator<Item = usize>) -> Vec<&str> {

@@ -1,20 +1,32 @@
 //! The results of the address detection as text.
 
 use super::block::Block;
-use super::cause::{detection_hint, why_not_agreed};
+use super::cause::{Explanation, detection_hint, why_not_agreed};
 use super::clean::Cleaner;
 use super::detection::{DetectionReport, SourceOutcome, SourceReport};
 use super::style::Style;
 use super::words::fault_cause;
 use dynflare_core::quorum::{Opinion, QuorumOutcome};
 
-/// The result for one address family: `IPv4: 203.0.113.7 (5 of 7 services agree)`, or why there is none.
+/// The result for one address family: `IPv4: 203.0.113.7 (5 of 7 services agree)`, or why there is none. A reason
+/// against publishing it follows.
 pub fn detection_text(report: &DetectionReport, cleaner: &Cleaner) -> String {
+    let result = result_text(report, cleaner);
+    let (heading, Explanation { cause, hint }) = match (report.hold_reason(), report.warning()) {
+        (Some(reason), _) => ("not published", reason),
+        (None, Some(warning)) => ("warning", warning),
+        (None, None) => return result,
+    };
+    let hint = hint.map(|hint| format!("\n  hint: {}", cleaner.clean(&hint))).unwrap_or_default();
+    format!("{result}\n  {}: {}{hint}", Style::Warning.paint(heading), cleaner.clean(&cause))
+}
+
+fn result_text(report: &DetectionReport, cleaner: &Cleaner) -> String {
     let (label, family) = (report.label(), report.family());
     if report.detection.has_no_route() {
         return format!("{label}: none (no {family} route)");
     }
-    if report.is_absent() {
+    if report.verdict().outcome == QuorumOutcome::Agreed(Opinion::NoAddress) {
         return format!("{label}: none (this machine has no {family} address)");
     }
     if report.source_outcomes().is_empty() {

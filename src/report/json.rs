@@ -128,6 +128,7 @@ pub fn detection(detection: &DetectionReport, cleaner: &Cleaner) -> Value {
         "address": verdict.outcome.agreed().map(|opinion| opinion.to_string()),
         "beside": detection.additional_addresses().iter().map(ToString::to_string).collect::<Vec<_>>(),
         "networks": networks,
+        "held": detection.hold_reason().map(|reason| cleaner.clean(&reason.cause)),
         "quorum": verdict.quorum,
         "panel": verdict.panel,
         "asked": replies,

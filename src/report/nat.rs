@@ -196,8 +196,8 @@ impl NatReport {
                 "ask your Internet provider for a public IPv4 address, publish AAAA records, or use a tunnel",
             ),
             Reachability::VpnOrProxy => Some(
-                "exclude Dynflare from the VPN or proxy (for example with an uplink for the interface), or the name \
-                 will point to the VPN or proxy",
+                "exclude Dynflare from the VPN or proxy (for example with an uplink for the interface), so that \
+                 the services see your own address",
             ),
             Reachability::Unknown => {
                 Some("check for a firewall, or whether your Internet provider supports this address family")
@@ -232,11 +232,13 @@ impl NatReport {
                  provider assigned the shared address {}",
                 describe(router.or_else(|| local_address(AddressScope::Carrier)))
             ),
-            Reachability::VpnOrProxy => format!(
-                "through a VPN or proxy: external services see {}, but the connection has {}",
-                describe(*public),
-                describe(router.or_else(|| local_address(AddressScope::Global)))
-            ),
+            Reachability::VpnOrProxy => {
+                let own = router
+                    .or_else(|| local_address(AddressScope::Global))
+                    .filter(|own| Some(*own) != *public);
+                let own = own.map(|own| format!(", but the connection has {own}")).unwrap_or_default();
+                format!("through a VPN or proxy: external services see {}{own}", describe(*public))
+            }
             Reachability::Unknown => "connected, but the public address is unknown".to_owned(),
             Reachability::None => "none".to_owned(),
         }

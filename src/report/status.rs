@@ -226,7 +226,7 @@ pub struct AddressStatus {
     pub since: Option<u64>,
     /// The time of the last agreement.
     pub agreed_at: Option<u64>,
-    /// The outcome of the last detection: `agreed`, `none`, `split`, `too-few`, `unknown`.
+    /// The outcome of the last detection: `agreed`, `none`, `split`, `too-few`, `unknown`, `detour`.
     pub verdict: String,
     /// The number of operators on the panel.
     #[serde(default)]

@@ -1,13 +1,13 @@
 //! The address detections of a round. There is one for each family and uplink, shared by all zones that need
 //! it.
 
-use super::Interrupt;
+use super::{DetectionHistory, Interrupt, ReviewSetup};
 use crate::report::detection::DetectionReport;
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::quorum::{AddressPart, Opinion, QuorumOutcome, QuorumRules};
 pub use dynflare_core::uplink::DetectionPath;
 use dynflare_net::{BoxFuture, Network, SocketBinding};
-use dynflare_source::{AddressFilters, DetectionContext, Source};
+use dynflare_source::{AddressFilters, Detection, DetectionContext, Source};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,6 +32,8 @@ pub struct DetectionSetup {
     pub uplinks: BTreeMap<Arc<str>, Uplink>,
     /// The random seed for selecting sources.
     pub seed: u64,
+    /// What happens to the addresses of VPNs and to temporary ones.
+    pub review: ReviewSetup,
 }
 
 /// A named uplink.
@@ -46,7 +48,7 @@ pub struct Uplink {
 impl DetectionSetup {
     /// The parameters for a detection.
     pub fn detection_context(&self) -> DetectionContext<'_> {
-        let Self { sources, rules, filters, network, uplinks: _, seed: _ } = self;
+        let Self { sources, rules, filters, network, uplinks: _, seed: _, review: _ } = self;
         DetectionContext { sources, rules, filters, network }
     }
 
@@ -61,10 +63,30 @@ impl DetectionSetup {
     }
 
     /// Asks every source that serves the family, over an uplink or the default route.
-    pub async fn ask_all(&self, path: &DetectionPath, parts: &[AddressPart]) -> Option<DetectionReport> {
+    pub async fn ask_all(
+        &self,
+        path: &DetectionPath,
+        parts: &[AddressPart],
+        history: &DetectionHistory,
+    ) -> Option<DetectionReport> {
         let setup = self.for_uplink(path.uplink.as_ref())?;
-        let detection = setup.detection_context().ask_all_for_parts(path.family, parts).await;
-        Some(DetectionReport { detection, sources: setup.sources, uplink: path.uplink.clone() })
+        let detection = async { Some(setup.detection_context().ask_all_for_parts(path.family, parts).await) };
+        setup.run_and_review(detection, (path, parts), history).await
+    }
+
+    /// Runs a detection and reviews its result.
+    async fn run_and_review(
+        &self,
+        detection: impl Future<Output = Option<Detection>>,
+        (path, parts): (&DetectionPath, &[AddressPart]),
+        history: &DetectionHistory,
+    ) -> Option<DetectionReport> {
+        let (before, detection) = tokio::join!(self.review.read_network(), detection);
+        let mut report = DetectionReport::new(detection?, Arc::clone(&self.sources), path.uplink.clone());
+        let after = self.review.read_network().await;
+        self.review.replace_temporary_address(&mut report, parts, (&after, &self.filters), history);
+        report.detour = self.review.find_detour(&report, [&before, &after], history);
+        Some(report)
     }
 
     /// Prepares one detection for each path, with the parts of the address that any record needs. The caller must spawn
@@ -72,6 +94,7 @@ impl DetectionSetup {
     pub(super) fn prepare(
         &self,
         needs: &[(DetectionPath, AddressPart)],
+        history: &Arc<DetectionHistory>,
         interrupt: &Interrupt,
     ) -> (RunningDetections, Vec<BoxFuture<'static, ()>>) {
         let mut tasks: Vec<BoxFuture<'static, ()>> = Vec::new();
@@ -86,19 +109,19 @@ impl DetectionSetup {
             let (sender, receiver) = watch::channel(None);
             // The configuration check rejects records with unknown uplinks.
             if let Some(setup) = self.for_uplink(path.uplink.as_ref()) {
-                let DetectionPath { family, uplink } = path.clone();
+                let (path, history) = (path.clone(), Arc::clone(history));
                 let interrupted = interrupt.clone().wait();
                 tasks.push(Box::pin(async move {
                     let context = setup.detection_context();
-                    let result = tokio::select! {
-                        result = context.detect_parts(family, &parts, setup.seed) => result,
-                        () = interrupted => return,
-                    };
                     // The configuration check rejects sources that cannot reach the quorum, except for
                     // families that no record requires.
-                    if let Ok(detection) = result {
-                        let report =
-                            DetectionReport { detection, sources: Arc::clone(&setup.sources), uplink };
+                    let detection =
+                        async { context.detect_parts(path.family, &parts, setup.seed).await.ok() };
+                    let result = tokio::select! {
+                        result = setup.run_and_review(detection, (&path, &parts), &history) => result,
+                        () = interrupted => return,
+                    };
+                    if let Some(report) = result {
                         // All zones that needed the result may have failed.
                         let _unheard = sender.send(Some(Arc::new(report)));
                     }
@@ -175,16 +198,22 @@ impl RunningDetections {
 
 /// Converts the result of a detection.
 pub(super) fn detected_address(report: &DetectionReport) -> DetectedAddress {
-    to_observation(report.verdict().outcome)
+    to_observation(report, report.verdict().outcome)
 }
 
 /// Converts the results for networks, with their prefix length.
 pub(super) fn detected_networks(report: &DetectionReport) -> Vec<(u8, DetectedAddress)> {
-    report.verdict().networks.iter().map(|(length, outcome)| (*length, to_observation(*outcome))).collect()
+    report
+        .verdict()
+        .networks
+        .iter()
+        .map(|(length, outcome)| (*length, to_observation(report, *outcome)))
+        .collect()
 }
 
-fn to_observation(outcome: QuorumOutcome) -> DetectedAddress {
+fn to_observation(report: &DetectionReport, outcome: QuorumOutcome) -> DetectedAddress {
     match outcome {
+        _ if report.is_held() => DetectedAddress::Unknown("detour".to_owned()),
         QuorumOutcome::Agreed(Opinion::Address(address)) => DetectedAddress::Address(address),
         QuorumOutcome::Agreed(Opinion::NoAddress) => DetectedAddress::NoAddress,
         QuorumOutcome::Split | QuorumOutcome::TooFew | QuorumOutcome::Unknown => {

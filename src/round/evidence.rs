@@ -150,6 +150,11 @@ impl UplinkSelector<'_> {
         found: DetectedAddress,
     ) -> DetectedAddress {
         let DetectedAddress::Unknown(_) = found else { return found };
+        if matches!(self.progress(family, Some(name)), DetectionProgress::Finished(report) if report.is_held())
+        {
+            // The uplink works, so the user must see that its address is unknown.
+            return found;
+        }
         let has_agreed = |name: &Arc<str>| self.state(managed, family, name) == UplinkState::Agreed;
         let seen = self
             .history
@@ -171,8 +176,8 @@ impl UplinkSelector<'_> {
     /// If not, the record may switch to the address of another uplink. This requires certainty that the
     /// uplink has failed. A missing answer is sufficient, and so are fewer answers than the quorum, because
     /// servers within the provider's own network may respond although the rest of the Internet is
-    /// unreachable. Contradictory answers mean that the uplink works, and a detection that panicked says
-    /// nothing.
+    /// unreachable. Contradictory answers and those of a detour mean that the uplink works, and a detection
+    /// that panicked says nothing.
     fn state(&self, managed: &ManagedRecord, family: Family, uplink: &Arc<str>) -> UplinkState {
         let report = match self.progress(family, Some(uplink)) {
             DetectionProgress::Pending => return UplinkState::Pending,
@@ -183,7 +188,7 @@ impl UplinkSelector<'_> {
         let parts = needs.iter().filter(|(other, _)| *other == family);
         let outcomes: Vec<QuorumOutcome> =
             parts.map(|(_, part)| report.verdict().outcome_for_part(*part)).collect();
-        if outcomes.contains(&QuorumOutcome::Split) {
+        if outcomes.contains(&QuorumOutcome::Split) || (report.is_held() && report.has_result()) {
             UplinkState::Unclear
         } else if outcomes.iter().all(|outcome| matches!(outcome, QuorumOutcome::Agreed(Opinion::Address(_))))
         {

@@ -19,6 +19,7 @@ mod mode;
 mod new_names;
 mod push;
 mod reconcile;
+mod review;
 mod state_store;
 mod write_permit;
 mod zone;
@@ -34,7 +35,6 @@ pub use detections::{DetectionPath, DetectionSetup, Uplink};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RefreshState;
-use dynflare_core::quorum::Opinion;
 use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_core::safety::SafetyLimits;
 use dynflare_core::saved_state::SavedState;
@@ -47,6 +47,7 @@ use isolated_tasks::IsolatedTasks;
 pub use late_results::LateResultSender;
 pub use managed_record::ManagedRecord;
 pub use mode::RoundMode;
+pub use review::{DetectionHistory, LocalNetworkReader, ReviewSetup};
 pub use state_store::StateStore;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -154,11 +155,10 @@ impl RoundContext {
         }
         for report in detections {
             opened.extend(breakers::note(&mut state.tracks, report, self.round.now));
-            if let Some(uplink) = &report.uplink {
-                let address = match report.verdict().outcome.agreed() {
-                    Some(Opinion::Address(address)) => Some(address),
-                    Some(Opinion::NoAddress) | None => None,
-                };
+            review::note_route(state.routes_mut(), report, self.round.now);
+            if let Some(uplink) = report.uplink.as_ref().filter(|_| !report.is_held() || !report.has_result())
+            {
+                let address = report.address();
                 if address.is_none() && !report.agreed_networks().is_empty() {
                     state.uplinks.note_network_only(uplink, report.family(), self.round.now);
                 } else {
@@ -271,7 +271,8 @@ impl Round {
         let published = self.published_addresses(&state);
         let sources = self.detection.sources.iter().cloned();
         self.detection.sources = sources.map(|source| source.with_published_addresses(&published)).collect();
-        let (detections, detection_tasks) = self.detection.prepare(&needs, &self.interrupt);
+        let history = Arc::new(DetectionHistory::new(&self.records, &state));
+        let (detections, detection_tasks) = self.detection.prepare(&needs, &history, &self.interrupt);
         let earlier = state.uplinks.clone();
         let context = Arc::new(RoundContext {
             round: self,

@@ -26,6 +26,7 @@ impl StateFile {
         merged.merge_details(base, current);
         merged.zones.merge(&base.zones, &current.zones);
         merged.services.merge(&base.services, &current.services);
+        merged.routes_mut().merge(base.routes(), current.routes());
         for (uplink, family, last_seen) in current.uplinks.observations() {
             if base.uplinks.observation(uplink, family) != Some(last_seen) {
                 merged.uplinks.restore(uplink.to_owned(), family, last_seen);

@@ -118,6 +118,7 @@ fn context(provider: &Arc<Held>) -> ZoneContext {
             network,
             uplinks: BTreeMap::new(),
             seed: 1,
+            review: crate::round::ReviewSetup::default(),
         },
         up_to_date_check: UpToDateCheck::EarlierRounds,
         audit_log: Weak::new(),

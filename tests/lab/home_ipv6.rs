@@ -2,9 +2,9 @@
 //!
 //! The daemon has no schedule: it only reacts to changes that the kernel reports.
 
-use crate::lab::running::{PATIENCE, PROVIDER, TOKEN, World, v4};
+use crate::lab::running::{PATIENCE, PROVIDER, SOURCES, TOKEN, World, v4, v6};
 use crate::lab::{combined_output, dynflare};
-use dynflare_testkit::lab::{LabHost, LabProcess, installed};
+use dynflare_testkit::lab::{LabHost, LabProcess, echo, installed};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
@@ -139,6 +139,36 @@ async fn publishes_the_stable_address_once_although_advertisements_renew_it() {
     assert!(addresses.contains("temporary"), "{addresses}");
     assert_eq!(home.published(), [stable]);
     assert_eq!(home.world.fake.writes().len(), 1, "{}", daemon.log());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn publishes_the_stable_address_although_services_see_the_temporary_one() {
+    let Some(home) = Home::new("temporary") else { return };
+    let world = &home.world;
+    let _router = home.advertise(LabHost::ROUTER, &[(OLD, 3600)]);
+    let stable = format!("{OLD}:{STABLE}");
+    home.wait_until_usable(&stable);
+    home.wait_until_usable("temporary");
+    let hosts = SOURCES.map(|source| format!("[{}]", v6(source)));
+    let _services =
+        hosts.each_ref().map(|host| echo(world.lab.listen(LabHost::INTERNET, &format!("{host}:80"))));
+    let config = world.config(hosts.each_ref().map(String::as_str), &v4(PROVIDER));
+    let config = config.replace(":A:", ":AAAA:").replace("192.0.2.0/24", "2001:db8::/32");
+
+    let daemon = world.run_with(LabHost::HOME, &format!("sentinel = \"10s\"\n{config}"));
+    daemon.wait_for(&format!("created {stable}"));
+    let requests = world.fake.log().len();
+    std::thread::sleep(Duration::from_secs(12));
+    assert_eq!(world.fake.log().len(), requests, "the sentinel has started a check: {}", daemon.log());
+    drop(daemon);
+
+    let output = world.command(&["detect"], &config, 0);
+    assert!(output.contains(&format!("IPv6: {stable} (3 services agree)")), "{output}");
+    let output = world.command(&["doctor", "-v"], &config, 0);
+    assert!(output.contains(&format!("the permanent address {stable} is published")), "{output}");
+    world.command(&["update"], &format!("temporary_ipv6 = true\n{config}"), 0);
+    let temporary = format!("{}/64 scope global temporary", home.published().concat());
+    assert!(home.addresses().contains(&temporary), "{temporary}: {}", home.addresses());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

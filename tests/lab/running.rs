@@ -4,17 +4,21 @@ mod confirmed;
 mod early;
 mod hole;
 mod nameless;
+mod slow;
 
+use crate::lab::{combined_output, dynflare};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{Lab, LabHost, LabProcess, LabTopology, echo};
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 pub(super) const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
 
 /// Three operators and the provider. The number is the last part of their IPv4 and IPv6 addresses.
-const SOURCES: [u8; 3] = [10, 20, 30];
+pub(super) const SOURCES: [u8; 3] = [10, 20, 30];
 pub(super) const PROVIDER: u8 = 40;
 
 /// A generous time limit for busy machines.
@@ -24,7 +28,7 @@ pub(super) fn v4(server: u8) -> String {
     format!("198.51.100.{server}")
 }
 
-fn v6(server: u8) -> String {
+pub(super) fn v6(server: u8) -> String {
     format!("2001:db8:cafe::{server}")
 }
 
@@ -57,15 +61,36 @@ impl World {
 
     /// Starts the daemon on a host with these sources and this provider.
     fn run(&self, place: LabHost, sources: [&str; 3], provider: &str) -> LabProcess {
+        self.run_with(place, &self.config(sources, provider))
+    }
+
+    /// The configuration with these sources and this provider.
+    pub(super) fn config(&self, sources: [&str; 3], provider: &str) -> String {
         let pool = sources.map(|host| format!("\"url:http://{host}/\"")).join(", ");
-        let text = format!(
+        format!(
             "version = 1\nrecords = [\"cloudflare:example.com:A:home\"]\npool = [{pool}]\npanel = 3\n\
              allow = [\"203.0.113.0/24\", \"192.0.2.0/24\"]\nconfirm = false\nrouter_events = \"off\"\n\
              state_dir = \"{}\"\n\
              [providers.cloudflare]\nbase_url = \"http://{provider}/client/v4\"\ntoken = \"{TOKEN}\"\n",
             self.folder.join("state").display()
-        );
-        self.run_with(place, &text)
+        )
+    }
+
+    /// The configuration with the addresses of the usual sources and of the provider.
+    pub(super) fn usual_config(&self) -> String {
+        self.config(SOURCES.map(v4).each_ref().map(String::as_str), &v4(PROVIDER))
+    }
+
+    /// Runs a command at home with this configuration, checks its exit code, and returns its output.
+    #[track_caller]
+    pub(super) fn command(&self, arguments: &[&str], config: &str, exit: i32) -> String {
+        let file = self.folder.join("command.toml").display().to_string();
+        std::fs::write(&file, config).expect("the file can be written");
+        std::fs::set_permissions(&file, Permissions::from_mode(0o600)).expect("a new file");
+        let output = dynflare(&self.lab, LabHost::HOME, &[arguments, &["--config", &file]].concat());
+        let text = combined_output(&output);
+        assert_eq!(output.status.code(), Some(exit), "{arguments:?}: {text}");
+        text
     }
 
     /// Starts the daemon on a host with this configuration.
@@ -75,7 +100,7 @@ impl World {
         self.lab.spawn_in(place, &["env", "-i", env!("CARGO_BIN_EXE_dynflare"), "run", "--config", &file])
     }
 
-    fn contents(&self) -> Vec<String> {
+    pub(super) fn contents(&self) -> Vec<String> {
         self.fake.contents("example.com", "home.example.com", "A")
     }
 

@@ -1,58 +1,115 @@
-//! A VPN starts, so that services see its address instead of that of the connection.
+//! A VPN or a transparent proxy starts, so that services see its address instead of that of the connection.
 
-use crate::lab::{combined_output, dynflare};
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology, echo};
-use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
+use crate::lab::running::{PROVIDER, World, v4};
+use dynflare_testkit::lab::{LabHost, echo};
 
-/// A provider with one record, which is in a file next to the program.
-const PROVIDER: &str = "#!/bin/sh\ncase \"$(cat)\" in\n\
-                        *'\"get\"'*) echo \"{\\\"values\\\": [\\\"$(cat \"$0.value\")\\\"], \\\"ttl\\\": 300}\";;\n\
-                        *) echo 203.0.113.5 > \"$0.value\"; echo '{}';;\nesac\n";
+const OWN: &str = "203.0.113.5";
+const EXIT: &str = "192.0.2.66";
+const CAUSE: &str = "is probably that of your VPN, because the connection goes through the interface `wg0`";
 
-const NOTE: &str = "note: the new address of home.example.org A is probably that of your VPN, because the connection goes \
-                    through the interface `wg0`";
+/// The routes of OpenVPN, which leave the default route alone.
+const START: &str = "route add 0.0.0.0/1 via 192.0.2.1\nroute add 128.0.0.0/1 via 192.0.2.1";
+
+/// A home with the interface `wg0`, which has no routes to the Internet yet.
+fn with_vpn(name: &str) -> Option<World> {
+    let world = World::new(name)?;
+    world.lab.cable((LabHost::HOME, "wg0"), (LabHost::INTERNET, "vpn0"));
+    world.lab.ip(LabHost::INTERNET, "addr add 192.0.2.1/24 dev vpn0\nlink set vpn0 up");
+    world.lab.ip(LabHost::HOME, &format!("addr add {EXIT}/24 dev wg0\nlink set wg0 up"));
+    Some(world)
+}
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn notes_once_that_services_report_the_address_of_a_vpn() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
-    let _service = echo(lab.listen(LabHost::INTERNET, "198.51.100.10:80"));
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("vpn");
-    std::fs::create_dir_all(&folder).expect("the target folder can be written");
-    let file = |name: &str, text: &str| {
-        let path = folder.join(name);
-        std::fs::write(&path, text).expect("the file can be written");
-        path
-    };
-    let program = file("provider", PROVIDER);
-    std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o700)).expect("a new file");
-    let update = |source: &str| {
-        let config = format!(
-            "version = 1\nrecords = [\"mine:example.org:A:home\"]\npool = [{source:?}]\nquorum = 1\nstate_dir = {:?}\n\
-             allow = [\"203.0.113.0/24\"]\n[providers.mine]\ntype = \"exec\"\ncommand = [{program:?}]\n",
-            folder.join("state")
-        );
-        let config = file("dynflare.toml", &config).display().to_string();
-        combined_output(&dynflare(&lab, LabHost::HOME, &["update", "--config", &config]))
-    };
-    let change = |source: &str| {
-        file("provider.value", "203.0.113.7\n");
-        let output = update(source);
-        assert!(output.contains("203.0.113.7 -> 203.0.113.5"), "{output}");
-        output
-    };
-    let (service, fixed) = ("url:http://198.51.100.10/", "static:203.0.113.5");
-    let output = change(service);
-    assert!(!output.contains("VPN"), "the interface is an ordinary one: {output}");
+async fn every_command_shows_that_the_address_of_a_vpn_is_not_published() {
+    let Some(world) = with_vpn("vpn-commands") else { return };
+    let config = format!("failing_after = 1\n{}", world.usual_config());
+    world.command(&["update"], &config, 0);
+    world.lab.ip(LabHost::HOME, START);
+    for (command, exit) in [("update", 3), ("plan", 3), ("doctor", 1), ("detect", 0)] {
+        let output = world.command(&[command], &config, exit);
+        assert!(output.contains(&format!("the address {EXIT} {CAUSE}")), "{command}: {output}");
+        assert!(output.contains("set `allow_vpn = true`"), "{command}: {output}");
+    }
+    for command in ["status", "history"] {
+        let output = world.command(&[command], &config, 0);
+        assert!(output.contains(CAUSE), "{command}: {output}");
+    }
+    assert_eq!(world.contents(), [OWN]);
 
-    lab.ip(
+    world.command(&["update", "--source", "static:203.0.113.8", "--panel", "1"], &config, 0);
+    assert_eq!(world.contents(), ["203.0.113.8"], "the user has chosen this address");
+    world.command(&["update"], &format!("allow_vpn = true\n{config}"), 0);
+    assert_eq!(world.contents(), [EXIT]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_daemon_keeps_the_address_until_the_vpn_ends() {
+    let Some(world) = with_vpn("vpn-daemon") else { return };
+    let config = format!("schedule = \"on events only\"\nsentinel = \"off\"\n{}", world.usual_config());
+    let daemon = world.run_with(LabHost::HOME, &config);
+    daemon.wait_for(&format!("-> {OWN}"));
+    // The rule of wg-quick and Tailscale. No address and no route of the main table changes.
+    world.lab.ip(LabHost::HOME, "route add default via 192.0.2.1 table 77\nrule add table 77 priority 100");
+    daemon.wait_for(CAUSE);
+    assert_eq!(world.contents(), [OWN]);
+    let status = world.command(&["status"], &config, 0);
+    assert!(status.contains(CAUSE) && status.contains(&format!("IPv4 unknown (last {OWN})")), "{status}");
+    world.lab.set_wan("203.0.113.6".parse().expect("an address"));
+    world.lab.ip(LabHost::HOME, "rule del priority 100");
+    daemon.wait_for(&format!("{OWN} -> 203.0.113.6"));
+    assert_eq!(world.fake.writes().len(), 2, "{}", daemon.log());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_tunnel_with_an_unusual_name_is_recognized_by_its_driver() {
+    let Some(world) = World::new("vpn-driver") else { return };
+    // No program reads from the tunnel, so the servers are reached without it.
+    world.lab.ip(
         LabHost::HOME,
-        "link set lan0 down\nlink set lan0 name wg0\nlink set wg0 up\nroute add default via 192.168.77.1",
+        "tuntap add office mode tun\naddr add 10.8.0.2/24 dev office\nlink set office up
+         route add 198.51.100.0/24 via 192.168.77.1\nroute replace default dev office",
     );
-    let output = change(service);
-    assert!(output.contains(NOTE), "{output}");
-    let output = update(service);
-    assert!(!output.contains("VPN"), "the address has not changed again: {output}");
-    let output = change(fixed);
-    assert!(!output.contains("VPN"), "the user has chosen this address: {output}");
+    let config = world.usual_config();
+    world.command(&["update"], &config, 0);
+    assert_eq!(world.contents(), [OWN], "there was no saved state");
+    let output = world.command(&["detect"], &config, 0);
+    assert!(
+        output.contains("warning: the IPv4 address is probably") && output.contains("`office`"),
+        "{output}"
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_address_of_a_transparent_proxy_is_not_published() {
+    let Some(world) = World::new("fake-ip") else { return };
+    let names = ["a.example.net", "b.example.org", "c.example.com"];
+    let config = world.config(names, &v4(PROVIDER));
+    let resolve_to = |addresses: [&str; 3]| {
+        world.lab.hosts(LabHost::HOME, &names.into_iter().zip(addresses).collect::<Vec<_>>());
+    };
+    resolve_to(["198.51.100.10", "198.51.100.20", "198.51.100.30"]);
+    world.command(&["update"], &config, 0);
+
+    world.lab.ip(LabHost::INTERNET, "addr add 198.18.0.4/32 dev lo");
+    let _proxy = echo(world.lab.listen(LabHost::INTERNET, "198.18.0.4:80"));
+    resolve_to(["198.18.0.4"; 3]);
+    world.lab.set_wan("203.0.113.109".parse().expect("an address"));
+    for (command, exit) in [("update", 3), ("doctor", 1)] {
+        let output = world.command(&[command], &config, exit);
+        assert!(output.contains("203.0.113.109 is probably that of a transparent proxy"), "{output}");
+        assert!(!output.contains("forward their ports"), "{output}");
+    }
+    assert_eq!(world.contents(), [OWN]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_source_that_was_reached_is_not_said_to_be_blocked() {
+    let Some(world) = World::new("not-blocked") else { return };
+    for (source, hint) in [
+        ("static:104.28.0.7", "hint: turn off Cloudflare WARP"),
+        ("interface:pppoe-wan", "hint: start the connection that creates pppoe-wan"),
+    ] {
+        let output = world.command(&["update", "--source", source, "--panel", "1"], &world.usual_config(), 3);
+        assert!(output.contains(hint) && !output.contains("blocks"), "{output}");
+    }
 }

@@ -3,8 +3,10 @@
 mod absence;
 mod breaking;
 mod conditions;
+mod detours;
 mod keeping;
 mod new_names;
 mod push;
 mod stage;
+mod temporary;
 mod uplinks;

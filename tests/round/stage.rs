@@ -3,8 +3,8 @@
 use dynflare::confirm::Confirmer;
 use dynflare::report::event::RecordOutcome;
 use dynflare::round::{
-    DetectionSetup, Interrupt, LateResultSender, ManagedRecord, Round, RoundMode, RoundOutcome, StateStore,
-    Uplink,
+    DetectionSetup, Interrupt, LateResultSender, ManagedRecord, ReviewSetup, Round, RoundMode, RoundOutcome,
+    StateStore, Uplink,
 };
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::desired::{DesiredRrSet, OwnerMark, RecordTemplate};
@@ -252,6 +252,8 @@ pub(crate) enum Says {
     Late(&'static str),
     /// Two addresses.
     Both(&'static str, &'static str),
+    /// This address, from a server at the second one.
+    FromServer(&'static str, &'static str),
     NoAddress,
     NoRoute,
     Nothing,
@@ -301,6 +303,10 @@ impl Engine for Scripted {
                     question.note_additional_addresses(vec![other.parse().expect("an address")]);
                     Ok(Opinion::Address(text.parse().expect("an address")))
                 }
+                Says::FromServer(text, server) => {
+                    question.network.note_server(server.parse().expect("an address"));
+                    Ok(Opinion::Address(text.parse().expect("an address")))
+                }
                 Says::NoAddress => Ok(Opinion::NoAddress),
                 Says::NoRoute => {
                     let fault = Fault::new(FaultClass::Unavailable, "this machine has no way out");
@@ -336,6 +342,7 @@ pub(crate) struct Play {
     pub(crate) by_uplink: Option<RecordType>,
     /// Asks the name servers of the records.
     pub(crate) name_servers: Option<Confirmer>,
+    pub(crate) review: ReviewSetup,
 }
 
 impl Play {
@@ -356,6 +363,7 @@ impl Play {
             settled: Vec::new(),
             by_uplink: None,
             name_servers: None,
+            review: ReviewSetup::default(),
         }
     }
 
@@ -406,6 +414,7 @@ impl Play {
             network: Network::new(NetworkSettings::default()),
             uplinks: (0..).zip(&self.uplinks).map(uplink).collect(),
             seed: 1,
+            review: self.review.clone(),
         }
     }
 

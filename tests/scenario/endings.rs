@@ -104,7 +104,7 @@ fn heard(agreed: IpAddr) -> Arc<DetectionReport> {
     let duration = Duration::from_millis(1);
     let detection = Detection { family: Family::V4, verdict, answers: Vec::new(), duration };
     let sources: Vec<Source> = Vec::new();
-    Arc::new(DetectionReport { detection, sources: sources.into(), uplink: None })
+    Arc::new(DetectionReport::new(detection, sources.into(), None))
 }
 
 pub(crate) fn finished(

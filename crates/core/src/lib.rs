@@ -8,6 +8,7 @@
 //!   function that counts votes.
 //! * [`breaker`]: which sources are asked last because of earlier failures.
 //! * [`uplink`]: which uplink is used if there are several.
+//! * `detour`: whether an address from behind a VPN or a transparent proxy is published.
 //! * [`desired`]: the values that a name should have, derived from the accepted addresses.
 //! * [`record_policy`]: optional behaviour, such as deleting records without an address.
 //! * [`plan`]: the changes from the current to the desired records, for each of the three kinds of provider
@@ -40,6 +41,8 @@ pub mod address;
 pub mod breaker;
 pub mod decision;
 pub mod desired;
+#[doc(hidden)]
+pub mod detour;
 pub mod encoding;
 pub mod fault;
 pub mod incident;

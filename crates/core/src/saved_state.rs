@@ -6,6 +6,7 @@
 //! which format it is saved.
 
 use crate::breaker::SourceBreakers;
+use crate::detour::RouteHistory;
 use crate::incident::Incidents;
 use crate::known_zones::KnownZones;
 use crate::name::DomainName;
@@ -112,6 +113,8 @@ pub struct SavedState {
     /// The results of earlier rounds for each uplink.
     #[cfg_attr(feature = "serde", serde(flatten))]
     pub uplinks: UplinkHistory,
+    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
+    routes: RouteHistory,
     /// The history of each source.
     #[cfg_attr(feature = "serde", serde(rename = "sources", default, skip_serializing_if = "is_default"))]
     pub tracks: SourceBreakers,
@@ -341,6 +344,18 @@ impl SavedState {
         }
     }
 
+    /// The ways on which addresses are usually detected.
+    #[doc(hidden)]
+    pub fn routes(&self) -> &RouteHistory {
+        &self.routes
+    }
+
+    /// The same, for changes.
+    #[doc(hidden)]
+    pub fn routes_mut(&mut self) -> &mut RouteHistory {
+        &mut self.routes
+    }
+
     /// Allows updates that wait for the user: those that a provider has refused, and those that were repeated without an
     /// effect.
     pub fn lift_suspensions(&mut self) {
@@ -398,6 +413,7 @@ impl SavedState {
     pub fn is_equivalent_to(&self, other: &Self) -> bool {
         self.places == other.places
             && self.uplinks == other.uplinks
+            && self.routes == other.routes
             && self.stops == other.stops
             && self.notices == other.notices
             && self.services == other.services

@@ -8,7 +8,7 @@ use super::client_stream::{ByteStream, ClientStream};
 use super::error::{ProxyError, RequestPhase};
 use super::header_spelling::{HeaderSpelling, SpellingStream};
 use super::proxy::Proxy;
-use super::{BaseUrl, BoxFuture, ConnectionRoute, NetError, Network, dial, tls};
+use super::{BaseUrl, BoxFuture, ConnectionRoute, NetError, Network, tls};
 use crate::base_url::UrlScheme;
 use http_body_util::Full;
 use hyper::body::{Bytes, Incoming};
@@ -249,7 +249,7 @@ async fn connect(target: &ConnectionTarget<'_>, progress: &ExchangeProgress) -> 
         if let Some(proxy) = proxy {
             return proxy.connect(network, (base.host(), base.port()), *route).await;
         }
-        let tcp = dial::dial_with_progress(base.host(), base.port(), *route, begin).await?;
+        let tcp = network.dial((base.host(), base.port()), *route, begin).await?;
         Ok(ClientStream::Tcp(tcp))
     };
     match base.scheme() {

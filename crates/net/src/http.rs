@@ -48,7 +48,7 @@ pub struct HttpRequest {
     pub headers: Vec<(HeaderName, HeaderValue)>,
     /// The request body.
     pub body: Option<Vec<u8>>,
-    /// The time limit for the whole exchange.
+    /// The time limit for the whole exchange. [`Network::timeout`] may extend it.
     pub timeout: Duration,
     /// The maximum size of the response body, in bytes.
     pub limit: usize,
@@ -99,7 +99,7 @@ impl Client {
     pub async fn preconnect(&self) {
         let progress = ExchangeProgress::default();
         if let Ok(Ok(connection)) =
-            tokio::time::timeout(PRECONNECT_TIMEOUT, self.pool.take_or_open(&self.target(), &progress)).await
+            self.network.timeout(PRECONNECT_TIMEOUT, self.pool.take_or_open(&self.target(), &progress)).await
         {
             self.pool.release(connection);
         }
@@ -111,9 +111,8 @@ impl Client {
     pub fn send(&self, request: HttpRequest) -> BoxFuture<'_, Result<HttpResponse, NetError>> {
         Box::pin(async move {
             let progress = ExchangeProgress::default();
-            let after = request.timeout;
-            let response = tokio::time::timeout(after, self.exchange(request, &progress)).await;
-            let response = response.unwrap_or_else(|_| {
+            let response = self.network.timeout(request.timeout, self.exchange(request, &progress)).await;
+            let response = response.unwrap_or_else(|after| {
                 // The connection may be dead, so the next request opens a new one.
                 self.pool.forget_shared();
                 Err(match (&self.proxy, progress.phase()) {

@@ -10,6 +10,7 @@ pub mod accept;
 pub mod atomic_file;
 pub mod base_url;
 pub mod client_stream;
+mod connection_log;
 mod connection_pool;
 #[cfg(target_os = "linux")]
 pub mod descriptor;
@@ -46,6 +47,7 @@ pub mod xml;
 
 pub use base_url::BaseUrl;
 pub use client_stream::{ByteStream, ClientStream};
+pub use connection_log::ConnectionLog;
 pub use endpoint::{Endpoint, EndpointError, TransportSecurity};
 pub use error::{NAME_SERVER_HINT, NetError, RequestEffect, RequestPhase};
 pub use proxy::ProxyRules;
@@ -73,6 +75,8 @@ pub struct Network {
     proxies: Arc<ProxyRules>,
     unused_proxy: Option<&'static str>,
     server_clocks: server_clocks::ServerClocks,
+    connection_log: Option<ConnectionLog>,
+    extra_time: Duration,
 }
 
 #[derive(Debug)]
@@ -103,6 +107,8 @@ impl Network {
             proxies: Arc::default(),
             unused_proxy: None,
             server_clocks: server_clocks::ServerClocks::default(),
+            connection_log: None,
+            extra_time: Duration::ZERO,
         }
     }
 
@@ -141,6 +147,23 @@ impl Network {
     #[must_use]
     pub fn with_server_clocks(&self, server_clocks: server_clocks::ServerClocks) -> Self {
         Self { server_clocks, ..self.clone() }
+    }
+
+    /// Notes the connections in this log. The network must then only be used for one request.
+    #[must_use]
+    pub fn with_connection_log(&self, log: ConnectionLog) -> Self {
+        Self { connection_log: Some(log), ..self.clone() }
+    }
+
+    /// Adds this time to the limit of every request, for slow networks.
+    #[must_use]
+    pub fn with_extra_time(&self, extra_time: Duration) -> Self {
+        Self { extra_time, ..self.clone() }
+    }
+
+    /// The time limit on this network for a request that usually has this one.
+    pub fn time_limit(&self, usual: Duration) -> Duration {
+        usual.saturating_add(self.extra_time)
     }
 
     /// The request counter. [`http::Client`] uses it. Code that opens connections directly must count its own

@@ -32,6 +32,11 @@ pub fn for_internet(family: Family, binding: SocketBinding) -> Option<IpAddr> {
     (!from.is_unspecified()).then_some(from)
 }
 
+/// The source address of each family without a binding, IPv4 first. A VPN changes it even if it leaves the default route alone.
+pub fn for_both_families() -> [Option<IpAddr>; 2] {
+    Family::BOTH.map(|family| for_internet(family, SocketBinding::default()))
+}
+
 /// Whether this machine has a route to the Internet, with an address that can be used there. An IPv4 address can be
 /// private, because routers translate it.
 pub fn is_available(family: Family, binding: SocketBinding) -> bool {

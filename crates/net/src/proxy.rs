@@ -6,7 +6,6 @@
 use super::client_stream::ClientStream;
 use super::encoding;
 use super::error::ProxyError;
-use super::resolve::resolve;
 use super::secret::Secret;
 use super::{BaseUrl, ConnectionRoute, NetError, Network, RequestPhase, dial};
 use hyper::header::HeaderValue;
@@ -166,7 +165,7 @@ impl Proxy {
         if self.protocol != ProxyProtocol::Socks5 {
             return self.connect_to(network, (host, port), route).await;
         }
-        let addresses = dial::interleave(resolve(host, port, route.family).await?);
+        let addresses = dial::interleave(network.resolve(host, port, route.family).await?);
         self.connect_to_first(network, addresses, route).await
     }
 
@@ -221,7 +220,8 @@ impl Proxy {
         let unreachable = |error| self.error(ProxyError::Unreachable(Box::new(error)));
         let host = self.server.host();
         // The forced family applies to the request, not to the connection to the proxy.
-        let tcp = dial::dial(host, self.server.port(), ConnectionRoute { family: None, ..route }).await;
+        let tcp =
+            network.dial((host, self.server.port()), ConnectionRoute { family: None, ..route }, |_| {}).await;
         let tcp = ClientStream::Tcp(tcp.map_err(unreachable)?);
         if self.protocol != ProxyProtocol::Https {
             return Ok(tcp);
@@ -263,7 +263,7 @@ impl Network {
     ) -> Result<ClientStream, NetError> {
         match self.proxies().for_other(host) {
             Some(proxy) => proxy.connect(self, (host, port), route).await,
-            None => dial::dial_with_progress(host, port, route, begin).await.map(ClientStream::Tcp),
+            None => self.dial((host, port), route, begin).await.map(ClientStream::Tcp),
         }
     }
 }

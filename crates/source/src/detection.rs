@@ -4,15 +4,19 @@
 //! that source only. [`QuorumVote`] decides which source to ask next, and [`check_address`] which addresses
 //! are accepted.
 
-use super::{AnswerDetails, SharedRiskGroup, Source, SourceError, SourceQuestion};
-use dynflare_core::address::{Family, Prefix, SpecialPurposeBlock};
+use super::refusal::refusal_fault;
+use super::{AnswerDetails, SharedRiskGroup, Source, SourceError, SourceQuestion, time_limits};
+use dynflare_core::address::{Family, Prefix};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::{
     AddressPart, AddressRefusal, Ballot, OperatorGroups, Opinion, Pool, PoolError, QuorumAction, QuorumEvent,
     QuorumOutcome, QuorumRules, QuorumVote, SourceCandidate, Verdict, VotingRight, check_address,
     count_votes_for_part,
 };
-use dynflare_net::{ConnectionRoute, Network, SocketBinding, local_address};
+use dynflare_net::{
+    ConnectionLog, ConnectionRoute, NetError, Network, RequestEffect, RequestPhase, SocketBinding,
+    local_address,
+};
 use std::collections::VecDeque;
 use std::net::IpAddr;
 use std::sync::{Mutex, PoisonError};
@@ -82,6 +86,21 @@ impl Detection {
             |answer: &SourceAnswer| answer.result.as_ref().is_err_and(|failure| failure.no_route);
         !self.answers.is_empty() && self.answers.iter().all(has_no_route)
     }
+
+    /// Replaces an address by another one of the same machine, in the result and in all answers.
+    pub fn replace_address(&mut self, old: IpAddr, new: IpAddr) {
+        let answers = self.answers.iter_mut().filter_map(|answer| answer.result.as_mut().ok());
+        let ballots = self.verdict.ballots.iter_mut().map(|ballot| &mut ballot.opinion);
+        let outcome = match &mut self.verdict.outcome {
+            QuorumOutcome::Agreed(opinion) => Some(opinion),
+            QuorumOutcome::Split | QuorumOutcome::TooFew | QuorumOutcome::Unknown => None,
+        };
+        for opinion in
+            answers.chain(ballots).chain(outcome).filter(|opinion| **opinion == Opinion::Address(old))
+        {
+            *opinion = Opinion::Address(new);
+        }
+    }
 }
 
 impl DetectionContext<'_> {
@@ -108,6 +127,9 @@ impl DetectionContext<'_> {
         let mut wake = Duration::ZERO;
         let mut event = QuorumEvent::Start;
         loop {
+            for question in &run.running {
+                vote.set_extra_time(question.candidate, question.log.extra_time());
+            }
             for action in vote.handle_event(run.start.elapsed(), event) {
                 match action {
                     QuorumAction::Ask(candidate) => run.ask(candidate),
@@ -133,8 +155,10 @@ impl DetectionContext<'_> {
             run.ask(candidate);
         }
         let limit = self.rules.times().source_timeout.saturating_add(GRACE);
-        while !run.running.is_empty() && run.start.elapsed() < limit {
-            run.next(limit).await;
+        while let Some(end) = run.running.iter().map(|question| limit + question.log.extra_time()).max()
+            && run.start.elapsed() < end
+        {
+            run.next(end).await;
         }
         let late: Vec<usize> = run.running.iter().map(|running| running.candidate).collect();
         for candidate in &late {
@@ -182,8 +206,8 @@ struct DetectionRun<'a> {
     running: Vec<PendingQuestion>,
     /// Candidates that are not asked because this machine has no route for the family.
     unreachable: VecDeque<usize>,
-    /// Candidates that are no longer waited for, and how long they ran.
-    dropped: Vec<(usize, Duration)>,
+    /// Candidates that are no longer waited for, how long they ran, and the name that they were still resolving.
+    dropped: Vec<(usize, Duration, Option<String>)>,
     answers: Vec<SourceAnswer>,
 }
 
@@ -191,6 +215,7 @@ struct PendingQuestion {
     candidate: usize,
     task: AbortHandle,
     since: Instant,
+    log: ConnectionLog,
 }
 
 impl<'a> DetectionRun<'a> {
@@ -219,7 +244,9 @@ impl<'a> DetectionRun<'a> {
             self.unreachable.push_back(candidate);
             return;
         }
-        let (family, route, network) = (self.family, self.route, self.context.network.clone());
+        let log = time_limits::connection_log(self.context.rules.times());
+        let network = self.context.network.with_connection_log(log.clone());
+        let (family, route) = (self.family, self.route);
         let timeout = self.context.rules.times().source_timeout;
         let filters = self.context.filters.clone();
         let question = async move {
@@ -236,7 +263,7 @@ impl<'a> DetectionRun<'a> {
             (result, details.into_inner().unwrap_or_else(PoisonError::into_inner))
         };
         let task = self.tasks.spawn(question);
-        self.running.push(PendingQuestion { candidate, task, since: Instant::now() });
+        self.running.push(PendingQuestion { candidate, task, since: Instant::now(), log });
     }
 
     /// Whether enough sources for a quorum have answered and all of them found no route. The remaining
@@ -252,9 +279,9 @@ impl<'a> DetectionRun<'a> {
         let Some(index) = self.running.iter().position(|running| running.candidate == candidate) else {
             return;
         };
-        let PendingQuestion { task, since, .. } = self.running.swap_remove(index);
+        let PendingQuestion { task, since, log, .. } = self.running.swap_remove(index);
         task.abort();
-        self.dropped.push((candidate, since.elapsed()));
+        self.dropped.push((candidate, since.elapsed(), log.unresolved_name()));
     }
 
     /// Waits for the next answer, at most until `wake`.
@@ -277,7 +304,8 @@ impl<'a> DetectionRun<'a> {
                     };
                     // Tasks of dropped candidates end here too. Their results are ignored.
                     if let Some(index) = self.running.iter().position(|running| running.task.id() == id) {
-                        let PendingQuestion { candidate, since, .. } = self.running.swap_remove(index);
+                        let PendingQuestion { candidate, since, log, .. } = self.running.swap_remove(index);
+                        let details = AnswerDetails { server: log.server(), ..details };
                         return self.note_answer((candidate, since), result, details);
                     }
                 }
@@ -302,13 +330,16 @@ impl<'a> DetectionRun<'a> {
         &mut self,
         (candidate, since): (usize, Instant),
         result: Result<Opinion, SourceError>,
-        details: AnswerDetails,
+        mut details: AnswerDetails,
     ) -> QuorumEvent {
         let AddressFilters { allow, deny } = self.context.filters;
         let result = match result {
             Ok(Opinion::Address(address)) => match check_address(address, allow, deny) {
                 Ok(()) => result,
-                Err(refusal) => Err(self.refusal_fault(candidate, address, refusal).into()),
+                Err(refusal) => {
+                    details.is_refused = true;
+                    Err(self.refusal_fault(candidate, address, refusal).into())
+                }
             },
             Ok(Opinion::NoAddress) | Err(_) => result,
         };
@@ -370,10 +401,10 @@ impl<'a> DetectionRun<'a> {
     /// Adds a failure for each source that timed out, and converts candidate numbers to indexes among all
     /// sources.
     fn finish(mut self, mut verdict: Verdict) -> Detection {
-        for (candidate, duration) in
-            self.dropped.drain(..).filter(|(candidate, _)| verdict.late.contains(candidate))
+        for (candidate, duration, unresolved_name) in
+            self.dropped.drain(..).filter(|(candidate, ..)| verdict.late.contains(candidate))
         {
-            let fault = Fault::new(FaultClass::Unavailable, "did not answer in time");
+            let fault = late_fault(duration, unresolved_name);
             self.answers.push(SourceAnswer {
                 source: self.source_indexes[candidate],
                 result: Err(fault.into()),
@@ -414,6 +445,18 @@ pub fn route(family: Family, binding: SocketBinding) -> ConnectionRoute {
     ConnectionRoute { source_address, binding, ..ConnectionRoute::for_family(family) }
 }
 
+/// The failure of a source that has not answered in this time.
+fn late_fault(duration: Duration, unresolved_name: Option<String>) -> Fault {
+    // A source that was asked just before the deadline says nothing about the name servers.
+    let after = Duration::from_secs((duration + GRACE).as_secs());
+    match unresolved_name.filter(|_| !after.is_zero()) {
+        Some(to) => {
+            NetError::TimedOut { to, phase: RequestPhase::Resolve, after }.into_fault(RequestEffect::Read)
+        }
+        None => Fault::new(FaultClass::Unavailable, "did not answer in time"),
+    }
+}
+
 fn panic_fault(error: JoinError) -> Fault {
     let fault = Fault::new(FaultClass::Unexpected, "internal error while querying this source");
     let Ok(panic) = error.try_into_panic() else { return fault };
@@ -421,30 +464,6 @@ fn panic_fault(error: JoinError) -> Fault {
     match message.or_else(|| panic.downcast_ref::<String>().cloned()) {
         Some(message) => fault.with_reply(message),
         None => fault,
-    }
-}
-
-/// The hint that explains how to publish an address that is not public. Names for use within a network often
-/// need one.
-pub(super) fn allow_hint(address: IpAddr, special: SpecialPurposeBlock) -> String {
-    let block = match special.block.length() {
-        // Unassigned space has no block of its own.
-        0 => format!("{address}/128"),
-        _ => special.block.to_string(),
-    };
-    format!("use `--allow {block}`, or set `allow = [\"{block}\"]` in the configuration file")
-}
-
-fn refusal_fault(address: IpAddr, refusal: AddressRefusal) -> Fault {
-    let fault = Fault::new(
-        FaultClass::Unexpected,
-        format!("answered with {address}, which is not accepted: {refusal}"),
-    );
-    match refusal {
-        AddressRefusal::Special(special) if !special.purpose.starts_with("Cloudflare") => {
-            fault.with_hint(format!("to publish this address anyway, {}", allow_hint(address, special)))
-        }
-        AddressRefusal::Special(_) | AddressRefusal::Denied(_) => fault,
     }
 }
 

@@ -4,6 +4,7 @@
 //! that one. An answer is accepted only with status 200 and a body in exactly the expected format. Redirects
 //! are not followed, and headers are not searched for an address. Each question uses a new connection.
 
+use super::refusal::WARP_HINT;
 use super::text::with_extraction_hint;
 use super::{Engine, LIMIT, LinePattern, SourceError, SourceQuestion, excerpt, not_an_address, one_address};
 use dynflare_core::address::Family;
@@ -286,7 +287,8 @@ fn trace(text: &str, base: &BaseUrl, family: Family) -> Result<IpAddr, Fault> {
         return fault("the answer comes from a different host");
     }
     if matches!(value("warp"), Some("on" | "plus")) {
-        return fault("the request came through WARP, so the answer is the tunnel's address");
+        let result = fault("the request came through WARP, so the answer is the tunnel's address");
+        return result.map_err(|fault| fault.with_hint(WARP_HINT));
     }
     value("ip").map_or_else(|| fault("the answer contains no address"), |ip| one_address(ip, family))
 }

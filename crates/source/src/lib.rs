@@ -21,6 +21,7 @@ pub mod interface;
 mod pattern;
 mod priority;
 pub mod privacy;
+mod refusal;
 mod retry_timer;
 pub mod router;
 pub mod settings;
@@ -28,6 +29,7 @@ mod spec;
 mod stun;
 pub mod table;
 mod text;
+pub mod time_limits;
 mod tunnel;
 
 pub use detection::{AddressFilters, Detection, DetectionContext, SourceAnswer};
@@ -84,6 +86,12 @@ pub struct AnswerDetails {
     pub additional_addresses: Vec<IpAddr>,
     /// Messages, for example why other addresses were skipped.
     pub notes: Vec<String>,
+    /// The address at which the service was reached.
+    pub server: Option<IpAddr>,
+    /// The interface whose addresses were read, if it belongs to a VPN and the user has not named it.
+    pub vpn_interface: Option<String>,
+    /// Whether the source has answered with an address that is not accepted.
+    pub is_refused: bool,
 }
 
 impl SourceQuestion<'_> {
@@ -95,6 +103,11 @@ impl SourceQuestion<'_> {
     /// Sets the other addresses of this machine.
     pub fn note_additional_addresses(&self, addresses: Vec<IpAddr>) {
         self.details.lock().unwrap_or_else(PoisonError::into_inner).additional_addresses = addresses;
+    }
+
+    /// Notes that the default route has led to the interface of a VPN.
+    fn note_vpn_interface(&self, name: String) {
+        self.details.lock().unwrap_or_else(PoisonError::into_inner).vpn_interface = Some(name);
     }
 
     /// Sets the network that contains the address.

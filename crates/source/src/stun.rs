@@ -15,7 +15,6 @@ use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::Opinion;
 use dynflare_net::BoxFuture;
-use dynflare_net::resolve::resolve;
 use dynflare_net::udp::{connect_udp, udp_error};
 use dynflare_net::{Endpoint, EndpointError, NetError, RequestPhase, TransportSecurity};
 use message::{HEADER, StunRequest, StunResponseMatch, body_length};
@@ -109,7 +108,6 @@ impl StunEngine {
     async fn address(&self, question: SourceQuestion<'_>) -> Result<IpAddr, SourceError> {
         let request = StunRequest::new(question.family);
         let mut phase = RequestPhase::Resolve;
-        let end = Instant::now() + question.timeout;
         let exchange = async {
             match self.transport {
                 Transport::Udp => self.over_udp(&request, question, &mut phase).await,
@@ -121,9 +119,9 @@ impl StunEngine {
                 }
             }
         };
-        match timeout_at(end, exchange).await {
+        match question.network.timeout(question.timeout, exchange).await {
             Ok(result) => result,
-            Err(_) => Err(self.timeout_error(question, phase)),
+            Err(after) => Err(self.timeout_error(question, phase, after)),
         }
     }
 
@@ -133,7 +131,8 @@ impl StunEngine {
         question: SourceQuestion<'_>,
         phase: &mut RequestPhase,
     ) -> Result<IpAddr, SourceError> {
-        let addresses = resolve(&self.server.host, self.server.port, question.route.family).await?;
+        let addresses =
+            question.network.resolve(&self.server.host, self.server.port, question.route.family).await?;
         *phase = RequestPhase::Exchange;
         let end = Instant::now() + question.timeout;
         let mut failure = None;
@@ -141,13 +140,14 @@ impl StunEngine {
             // Divide the remaining time among the remaining addresses.
             let remaining = u32::try_from(addresses.len() - done).unwrap_or(u32::MAX);
             let attempt_end = end.saturating_duration_since(Instant::now()) / remaining;
+            question.network.note_server(address.ip());
             match transaction(*address, request, question, Instant::now() + attempt_end).await {
                 Ok(Some(result)) => return Ok(result?),
                 Ok(None) => {}
                 Err(error) => failure = Some(error),
             }
         }
-        Err(failure.map_or_else(|| self.timeout_error(question, *phase), SourceError::from))
+        Err(failure.map_or_else(|| self.timeout_error(question, *phase, question.timeout), SourceError::from))
     }
 
     /// Sends one request over a connection, without retransmissions (§6.2.2).
@@ -182,8 +182,13 @@ impl StunEngine {
         }
     }
 
-    fn timeout_error(&self, question: SourceQuestion<'_>, phase: RequestPhase) -> SourceError {
-        question.route.timeout_error(self.server.to_string(), phase, question.timeout).into()
+    fn timeout_error(
+        &self,
+        question: SourceQuestion<'_>,
+        phase: RequestPhase,
+        after: Duration,
+    ) -> SourceError {
+        question.route.timeout_error(self.server.to_string(), phase, after).into()
     }
 }
 

@@ -234,7 +234,13 @@ impl Lab {
     /// when they started.
     #[track_caller]
     pub fn resolver(&self, host: LabHost, address: &str) {
-        self.etc(host, "resolv.conf", &format!("nameserver {address}\noptions timeout:1 attempts:2\n"));
+        self.resolv_conf(host, &format!("nameserver {address}\noptions timeout:1 attempts:2\n"));
+    }
+
+    /// Like [`Lab::resolver`], with the complete text of `/etc/resolv.conf`.
+    #[track_caller]
+    pub fn resolv_conf(&self, host: LabHost, text: &str) {
+        self.etc(host, "resolv.conf", text);
     }
 
     #[track_caller]

@@ -19,7 +19,7 @@ use crate::report::detection::DetectionReport;
 use crate::round::{DetectionPath, DetectionSetup};
 use crate::setup;
 use dynflare_core::address::Family;
-use dynflare_core::quorum::{AddressPart, Opinion};
+use dynflare_core::quorum::AddressPart;
 use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::UplinkSelection;
@@ -133,11 +133,13 @@ async fn check_detection(
             .push(Finding::new(FindingLevel::Note, FindingSubject::Sources, message).hint("add a record"));
         return (findings, false);
     }
-    let need_of = |report: &DetectionReport| {
-        let path = DetectionPath { family: report.family(), uplink: report.uplink.clone() };
-        needs.get(&path).copied()
-    };
+    let need_of = |report: &DetectionReport| needs.get(&report.path()).copied();
     for report in &reports {
+        if let Some(finding) = connection::judge_detour(report, cleaner) {
+            // The answers describe the detour, not the connection.
+            findings.push(finding);
+            continue;
+        }
         findings.extend(sources::judge(report, cleaner));
         let need = need_of(report);
         // A round makes the same check before it queries the sources.
@@ -158,12 +160,13 @@ async fn check_detection(
     let default_report =
         |family: Family| reports.iter().find(|report| report.uplink.is_none() && report.family() == family);
     for report in &connection {
-        let need = default_report(report.observation.family).and_then(need_of);
+        let direct = default_report(report.observation.family).filter(|report| report.detour.is_none());
+        let need = direct.and_then(need_of);
         findings.extend(connection::judge_reachability(report, need, was_asked));
     }
-    let address = |family: Family| default_report(family).and_then(agreed_address);
+    let address = |family: Family| default_report(family).and_then(DetectionReport::address);
     let (chosen, plain) = tokio::join!(
-        check_ipv6_address(settings, address(Family::V6)),
+        check_ipv6_address(settings, default_report(Family::V6)),
         check_plain_dns(settings, network, Family::BOTH.map(|family| (family, address(family)))),
     );
     findings.extend(chosen);
@@ -171,13 +174,6 @@ async fn check_detection(
     findings.extend(settings.proxies.default_proxy().map(connection::describe_proxy));
     // If a proxy is configured, the findings explain that the sources do not use it.
     (findings, settings.proxies.name().is_none() && offline::is_offline(&reports))
-}
-
-fn agreed_address(report: &DetectionReport) -> Option<IpAddr> {
-    match report.verdict().outcome.agreed()? {
-        Opinion::Address(address) => Some(address),
-        Opinion::NoAddress => None,
-    }
 }
 
 /// The address families that records use on each uplink, and whether they need them.
@@ -216,7 +212,8 @@ fn run_detections(
 ) -> impl Future<Output = Vec<DetectionReport>> + Send + use<> {
     let needs: Vec<(Family, AddressPart)> =
         settings.records.iter().flat_map(|record| record.template.needs()).collect();
-    async move { detect::detect_all(&setup, paths, &needs).await }
+    let history = setup::detection_history(settings);
+    async move { detect::detect_all(&setup, paths, &needs, &history).await }
 }
 
 /// Checks the trusted certificate authorities.
@@ -231,7 +228,7 @@ async fn check_trust(settings: &Settings, network: &Network, cleaner: &Cleaner) 
 }
 
 /// Checks which of this machine's IPv6 addresses the sources see, if a record contains the whole address.
-async fn check_ipv6_address(settings: &Settings, agreed: Option<IpAddr>) -> Option<Finding> {
+async fn check_ipv6_address(settings: &Settings, report: Option<&DetectionReport>) -> Option<Finding> {
     let is_published = |record: &RecordSettings| {
         record.uplink_selection == UplinkSelection::Default
             && record.template.needs().contains(&(Family::V6, AddressPart::Whole))
@@ -239,12 +236,15 @@ async fn check_ipv6_address(settings: &Settings, agreed: Option<IpAddr>) -> Opti
     if !settings.records.iter().any(is_published) {
         return None;
     }
+    if let Some(finding) = report.and_then(ipv6::judge_temporary_address) {
+        return Some(finding);
+    }
     let filters = AddressFilters {
         allow: settings.general.allow.value.clone(),
         deny: settings.general.deny.value.clone(),
     };
     let addresses = interface::judge_default_interface(Family::V6, &filters).await?;
-    Some(ipv6::judge_address_selection(&addresses, agreed))
+    Some(ipv6::judge_address_selection(&addresses, report.and_then(DetectionReport::address)))
 }
 
 /// Checks whether DNS queries are answered by the intended servers. It only queries operators that are

@@ -165,7 +165,8 @@ impl LookupContext<'_> {
         let network = setup::network(self.settings);
         let setup = setup::detection_setup(self.settings, &network, &SavedState::default());
         let paths = Family::BOTH.map(|family| DetectionPath { family, uplink: None });
-        let reports = detect::detect_all(&setup, paths.into(), &[]).await;
+        let reports =
+            detect::detect_all(&setup, paths.into(), &[], &setup::detection_history(self.settings)).await;
         let summary = |report: &crate::report::detection::DetectionReport| {
             let presence = match report.verdict().outcome {
                 QuorumOutcome::Agreed(Opinion::Address(_)) => AddressPresence::Present,

@@ -6,17 +6,21 @@
 //! is sent. Each question uses a new socket, because an existing entry in the router's translation table may
 //! keep an outdated address. Sources that read this machine or its router are not asked, because they have
 //! triggers of their own. Tunnels are too expensive.
+//!
+//! Some networks block UDP. If a question over UDP has no answer after a second, another operator is asked over TCP, and
+//! so are all operators for the next hour.
 
 use super::{SentinelAnswer, WatcherState};
 use crate::config::{AddressDisclosure, Origin, Setting};
 use crate::round::{DetectionPath, DetectionSetup, Uplink};
 use dynflare_core::address::Family;
-use dynflare_core::quorum::{Opinion, check_address};
+use dynflare_core::quorum::{Opinion, QuorumTimeouts, check_address};
 use dynflare_net::Network;
 use dynflare_source::table::SOURCES;
-use dynflare_source::{AddressFilters, BuiltInSource, Source, SourceQuestion, detection};
+use dynflare_source::{AddressFilters, BuiltInSource, Source, SourceQuestion, detection, time_limits};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
+use std::pin::pin;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -25,8 +29,11 @@ use tokio::time::Instant;
 /// interval of rounds.
 const MIN_INTERVAL: Duration = Duration::from_secs(5 * 60);
 
-/// The time limit for an answer.
-const TIMEOUT: Duration = Duration::from_secs(2);
+/// How long to wait for an answer over UDP before a source is asked over TCP as well.
+const UDP_WAIT: Duration = Duration::from_secs(1);
+
+/// How long UDP is avoided after it has failed.
+const UDP_PAUSE: Duration = Duration::from_secs(60 * 60);
 
 /// Selects and asks the sources.
 #[derive(Debug)]
@@ -37,7 +44,17 @@ pub struct Sentinel {
     uplinks: BTreeMap<Arc<str>, Uplink>,
     /// When each operator was last asked for each detection path.
     last_asked: Mutex<BTreeMap<(DetectionPath, usize), Instant>>,
+    /// When a question over UDP last had no answer, for each detection path.
+    udp_failures: Mutex<BTreeMap<DetectionPath, Instant>>,
     min_interval: Duration,
+    times: QuorumTimeouts,
+}
+
+/// Which sources may be selected.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Transports {
+    All,
+    WithoutUdp,
 }
 
 /// An operator with its sources, the cheapest first.
@@ -75,21 +92,26 @@ impl Sentinel {
             filters: setup.filters.clone(),
             uplinks: setup.uplinks.clone(),
             last_asked: Mutex::default(),
+            udp_failures: Mutex::default(),
             min_interval: MIN_INTERVAL,
+            times: setup.rules.times(),
         }
     }
 
     /// Whether a source can be asked for this family.
     pub fn check_family(&self, family: Family) -> WatcherState {
-        let has_source = |operator: &OperatorSources| operator.source(family).is_some();
+        let has_source = |operator: &OperatorSources| operator.source(family, Transports::All).is_some();
         let no_source = || format!("no source in the pool can be asked over {family} between checks");
         if self.operators.iter().any(has_source) { Ok(()) } else { Err(no_source()) }
     }
 
-    /// Asks one source for this detection path, for at most 2 s. The address is `None` if there is no
+    /// Asks one source for this detection path, with the time limit of a detection. The address is `None` if there is no
     /// acceptable answer, or if no source may be asked now.
     pub async fn ask(&self, path: &DetectionPath) -> SentinelAnswer {
         let address = match (self.network(path), self.choose(path)) {
+            (Some(network), Some(source)) if uses_udp(source) => {
+                self.ask_over_udp(source, path, &network).await
+            }
             (Some(network), Some(source)) => self.ask_source(source, path.family, &network).await,
             (Some(_) | None, _) => None,
         };
@@ -104,8 +126,16 @@ impl Sentinel {
         }
     }
 
-    /// Selects the operator that was asked least recently, with its cheapest source, and marks it as asked.
+    /// Selects the next source, and avoids UDP if it has failed recently.
     fn choose(&self, path: &DetectionPath) -> Option<&Source> {
+        let failed_at = self.udp_failures.lock().unwrap_or_else(PoisonError::into_inner).get(path).copied();
+        let is_paused = failed_at.is_some_and(|failed_at| failed_at.elapsed() < UDP_PAUSE);
+        let without_udp = is_paused.then(|| self.choose_among(path, Transports::WithoutUdp)).flatten();
+        without_udp.or_else(|| self.choose_among(path, Transports::All))
+    }
+
+    /// Selects the operator that was asked least recently, with its cheapest source, and marks it as asked.
+    fn choose_among(&self, path: &DetectionPath, transports: Transports) -> Option<&Source> {
         let mut last_asked = self.last_asked.lock().unwrap_or_else(PoisonError::into_inner);
         let now = Instant::now();
         let last = |index: usize| last_asked.get(&(path.clone(), index)).copied();
@@ -113,8 +143,9 @@ impl Sentinel {
             !operator.built_in || last(index).is_none_or(|last| now.duration_since(last) >= self.min_interval)
         };
         let candidates = self.operators.iter().enumerate();
-        let candidates =
-            candidates.filter_map(|(index, operator)| Some((index, operator, operator.source(path.family)?)));
+        let candidates = candidates.filter_map(|(index, operator)| {
+            Some((index, operator, operator.source(path.family, transports)?))
+        });
         let (index, _, source) = candidates
             .filter(|(index, operator, _)| is_available(*index, operator))
             .min_by_key(|(index, _, source)| (last(*index), cost(source)))?;
@@ -122,14 +153,34 @@ impl Sentinel {
         Some(source)
     }
 
+    /// Asks a source over UDP, and another one over TCP if it fails or is late. Returns the first address.
+    async fn ask_over_udp(&self, source: &Source, path: &DetectionPath, network: &Network) -> Option<IpAddr> {
+        let mut over_udp = pin!(self.ask_source(source, path.family, network));
+        let is_pending = match tokio::time::timeout(UDP_WAIT, &mut over_udp).await {
+            Ok(Some(address)) => return Some(address),
+            Ok(None) => false,
+            Err(_) => true,
+        };
+        self.udp_failures.lock().unwrap_or_else(PoisonError::into_inner).insert(path.clone(), Instant::now());
+        let over_tcp = async {
+            self.ask_source(self.choose_among(path, Transports::WithoutUdp)?, path.family, network).await
+        };
+        tokio::select! {
+            Some(address) = over_udp, if is_pending => Some(address),
+            Some(address) = over_tcp => Some(address),
+            else => None,
+        }
+    }
+
     async fn ask_source(&self, source: &Source, family: Family, network: &Network) -> Option<IpAddr> {
         let details = Mutex::default();
         let route = detection::route(family, network.socket_binding());
         let filters = &self.filters;
-        let question =
-            SourceQuestion { family, route, network, timeout: TIMEOUT, filters, details: &details };
+        let network = &network.with_connection_log(time_limits::connection_log(self.times));
+        let timeout = self.times.source_timeout;
+        let question = SourceQuestion { family, route, network, timeout, filters, details: &details };
         // Enforces the time limit even if the source does not.
-        let result = tokio::time::timeout(TIMEOUT, source.ask(question)).await;
+        let result = network.timeout(timeout, source.ask(question)).await;
         match result {
             Ok(Ok(Opinion::Address(address))) => {
                 let has_family = Family::of(address) == family;
@@ -143,9 +194,14 @@ impl Sentinel {
 
 impl OperatorSources {
     /// The cheapest source for the family.
-    fn source(&self, family: Family) -> Option<&Source> {
-        self.sources.iter().find(|source| source.supports_family(family))
+    fn source(&self, family: Family, transports: Transports) -> Option<&Source> {
+        let is_allowed = |source: &Source| transports == Transports::All || !uses_udp(source);
+        self.sources.iter().find(|source| source.supports_family(family) && is_allowed(source))
     }
+}
+
+fn uses_udp(source: &Source) -> bool {
+    cost(source) == 0
 }
 
 /// The relative cost of a question: lowest for UDP, highest for TLS handshakes.
@@ -165,7 +221,7 @@ pub fn sources(pool: &Setting<Vec<Source>>, privacy: AddressDisclosure) -> Vec<S
     let mut found = pool.value.clone();
     if (&pool.origin, privacy) == (&Origin::Default, AddressDisclosure::Open) {
         let additional = SOURCES.iter().filter(|row| !row.in_default_pool).map(BuiltInSource::source);
-        found.extend(additional.filter(|source| cost(source) == 0));
+        found.extend(additional.filter(uses_udp));
     }
     found
 }
@@ -173,8 +229,10 @@ pub fn sources(pool: &Setting<Vec<Source>>, privacy: AddressDisclosure) -> Vec<S
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::round::ReviewSetup;
     use dynflare_core::quorum::QuorumRules;
-    use dynflare_net::NetworkSettings;
+    use dynflare_net::{BoxFuture, NetworkSettings};
+    use dynflare_source::{Engine, SourceError};
     use std::collections::{BTreeSet, HashMap};
 
     fn sentinel(sources: Vec<Source>) -> Sentinel {
@@ -185,6 +243,7 @@ mod tests {
             network: Network::new(NetworkSettings::default()),
             uplinks: BTreeMap::new(),
             seed: 7,
+            review: ReviewSetup::default(),
         })
     }
 
@@ -257,6 +316,68 @@ mod tests {
             .collect();
         assert_eq!(seen, all);
         assert!(costs.is_sorted() && costs.contains(&0));
+    }
+
+    const ADDRESS: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(203, 0, 113, 7));
+
+    /// A service that answers after these seconds of name resolution. Over UDP, it never answers.
+    #[derive(Debug)]
+    struct BehindFirewall(&'static str, u64);
+
+    impl Engine for BehindFirewall {
+        fn kind(&self) -> &'static str {
+            self.0
+        }
+
+        fn supports_family(&self, _: Family) -> bool {
+            true
+        }
+
+        fn is_remote(&self) -> bool {
+            true
+        }
+
+        fn ask<'a>(&'a self, question: SourceQuestion<'a>) -> BoxFuture<'a, Result<Opinion, SourceError>> {
+            Box::pin(async move {
+                question.network.note_lookup("ip.example.net");
+                tokio::time::sleep(Duration::from_secs(self.1)).await;
+                question.network.note_lookup_end();
+                if matches!(self.0, "stun" | "dns-udp") {
+                    std::future::pending::<()>().await;
+                }
+                Ok(Opinion::Address(ADDRESS))
+            })
+        }
+    }
+
+    /// The usual operators behind a firewall that blocks UDP.
+    fn behind_firewall(lookup_seconds: u64) -> Sentinel {
+        let fake = |source: Source| {
+            Source::new(&source.id, BehindFirewall(source.kind(), lookup_seconds))
+                .with_operator(source.operator)
+        };
+        let mut sentinel = sentinel(usual().into_iter().map(fake).collect());
+        sentinel.filters.allow.push("203.0.113.0/24".parse().expect("a prefix"));
+        sentinel
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn every_question_has_an_answer_if_udp_is_blocked() {
+        let sentinel = behind_firewall(0);
+        let mut delayed = Vec::new();
+        // Questions for more than two hours.
+        for question in 0..260 {
+            let start = Instant::now();
+            assert_eq!(sentinel.ask(&line(Family::V4)).await.address, Some(ADDRESS), "question {question}");
+            delayed.extend(Some(start.elapsed()).filter(|delay| !delay.is_zero()));
+            tokio::time::sleep_until(start + Duration::from_secs(30)).await;
+        }
+        assert_eq!(delayed, [UDP_WAIT; 3], "UDP is tried once an hour");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn waits_for_a_second_name_server() {
+        assert_eq!(behind_firewall(6).ask(&line(Family::V4)).await.address, Some(ADDRESS));
     }
 
     #[tokio::test]

@@ -83,7 +83,7 @@ fn detection() -> Arc<DetectionReport> {
         answers: (0..4).map(answer).collect(),
         duration: Duration::ZERO,
     };
-    Arc::new(DetectionReport { detection, sources: sources.into(), uplink: None })
+    Arc::new(DetectionReport::new(detection, sources.into(), None))
 }
 
 type WriteBlocks = fn(&RoundResults<'_>, DetailLevel, &Cleaner) -> Vec<Block>;

@@ -46,6 +46,27 @@ fn each_change_of_an_address_or_default_route_causes_one_event() {
 }
 
 #[test]
+fn a_vpn_that_only_changes_other_routes_or_rules_causes_an_event() {
+    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let through_vpn = "via 192.168.77.1 src 192.168.77.51";
+    lab.ip(
+        LabHost::HOME,
+        &format!("addr add 192.168.77.51/24 dev lan0\nroute add default {through_vpn} table 77"),
+    );
+    at(&lab, LabHost::HOME, async || {
+        let mut watched = Watched::start(RouterEventMode::Off);
+        watched.watches(TriggerKind::Interfaces).await;
+        let route = format!("route add 128.0.0.0/1 {through_vpn}");
+        for change in [&route, "route del 128.0.0.0/1", "rule add table 77 priority 9", "rule del priority 9"]
+        {
+            lab.ip(LabHost::HOME, change);
+            assert_eq!(watched.next().await, Trigger::Interfaces, "{change}");
+        }
+        watched.quiet().await;
+    });
+}
+
+#[test]
 fn ignores_irrelevant_changes() {
     let Some(lab) = Lab::new(LabTopology::Plain) else { return };
     at(&lab, LabHost::HOME, async || {

@@ -66,6 +66,8 @@ pub struct QuorumVote {
     order: Vec<usize>,
     /// The state of each candidate, by its index in the pool.
     states: Vec<CandidateState>,
+    /// How much longer than the rules allow each candidate may take.
+    extra_times: Vec<Duration>,
     group_counts: GroupCounts,
     /// Whether the limits for groups no longer apply, because all other sources have failed.
     ignores_groups: bool,
@@ -81,6 +83,7 @@ impl QuorumVote {
             parts: alloc::vec![AddressPart::Whole],
             order: pool.order(&rules, seed),
             states: alloc::vec![CandidateState::Untried; pool.candidates().len()],
+            extra_times: alloc::vec![Duration::ZERO; pool.candidates().len()],
             group_counts: GroupCounts::new(&pool),
             ignores_groups: false,
             ballots: Vec::new(),
@@ -98,6 +101,15 @@ impl QuorumVote {
             self.parts.dedup();
         }
         self
+    }
+
+    /// Gives a candidate this much time in addition to the limit for sources, because it had to wait for something else.
+    /// Replaces an earlier value. The deadline stays the same.
+    #[doc(hidden)]
+    pub fn set_extra_time(&mut self, candidate: usize, time: Duration) {
+        if let Some(extra_time) = self.extra_times.get_mut(candidate) {
+            *extra_time = time;
+        }
     }
 
     /// Processes an event and returns the resulting actions. `now` is the time since the start and must not
@@ -163,11 +175,15 @@ impl QuorumVote {
         }
     }
 
+    /// When a candidate that was asked at this time counts as failed.
+    fn expiry(&self, candidate: usize, since: Duration) -> Duration {
+        since.saturating_add(self.rules.times().source_timeout).saturating_add(self.extra_times[candidate])
+    }
+
     fn expire(&mut self, now: Duration, actions: &mut Vec<QuorumAction>) {
-        let limit = self.rules.times().source_timeout;
         let expired: Vec<usize> = self
             .pending()
-            .filter(|(_, since)| now >= since.saturating_add(limit))
+            .filter(|(candidate, since)| now >= self.expiry(*candidate, *since))
             .map(|(candidate, _)| candidate)
             .collect();
         for candidate in expired {
@@ -254,12 +270,11 @@ impl QuorumVote {
     /// The time of the next step without an event. `None` if no answer is pending.
     fn next_wake(&self, now: Duration) -> Option<Duration> {
         let times = self.rules.times();
-        let due = |since: Duration| {
-            let (hedge, limit) =
-                (since.saturating_add(times.hedge), since.saturating_add(times.source_timeout));
+        let due = |(candidate, since): (usize, Duration)| {
+            let (hedge, limit) = (since.saturating_add(times.hedge), self.expiry(candidate, since));
             if hedge > now { hedge.min(limit) } else { limit }
         };
-        self.pending().map(|(_, since)| due(since)).min().map(|earliest| earliest.min(times.deadline))
+        self.pending().map(due).min().map(|earliest| earliest.min(times.deadline))
     }
 
     fn decide(&mut self, now: Duration, actions: &mut Vec<QuorumAction>) {

@@ -1,4 +1,4 @@
-//! Receives the kernel's notifications about changes of interfaces, addresses and routes.
+//! Receives the kernel's notifications about changes of interfaces, addresses, routes and routing rules.
 
 use super::wire::{NetworkChange, parse_network_changes};
 use crate::descriptor::Descriptor;
@@ -8,9 +8,9 @@ use rustix::net::{AddressFamily, RecvFlags, SocketFlags, SocketType, bind, recvf
 use std::io;
 use std::os::fd::OwnedFd;
 
-/// `RTMGRP_LINK`, `RTMGRP_IPV4_IFADDR`, `RTMGRP_IPV4_ROUTE`, `RTMGRP_IPV6_IFADDR`, `RTMGRP_IPV6_ROUTE`
-/// (rtnetlink(7), linux/rtnetlink.h).
-const GROUPS: u32 = 0x1 | 0x10 | 0x40 | 0x100 | 0x400;
+/// `RTMGRP_LINK`, `RTMGRP_IPV4_IFADDR`, `RTMGRP_IPV4_ROUTE`, `RTMGRP_IPV6_IFADDR`, `RTMGRP_IPV6_ROUTE`,
+/// `RTMGRP_IPV4_RULE` and the bit of `RTNLGRP_IPV6_RULE` (rtnetlink(7), linux/rtnetlink.h).
+const GROUPS: u32 = 0x1 | 0x10 | 0x40 | 0x100 | 0x400 | 0x80 | 0x4_0000;
 
 /// The largest datagram, as for the answers to requests.
 const MAX_DATAGRAM_SIZE: usize = 32 * 1024;

@@ -10,6 +10,7 @@ mod events;
 mod portable;
 #[cfg(target_os = "linux")]
 mod socket;
+mod vpn;
 pub mod wire;
 
 #[cfg(target_os = "linux")]
@@ -49,6 +50,7 @@ pub struct NetworkLink {
     pub name: String,
     /// `IFF_…` (netdevice(7)).
     flags: u32,
+    is_vpn: bool,
 }
 
 impl NetworkLink {
@@ -60,6 +62,11 @@ impl NetworkLink {
     /// Whether it is a loopback interface (`IFF_LOOPBACK`).
     pub fn is_loopback(&self) -> bool {
         self.flags & 0x8 != 0
+    }
+
+    /// Whether it belongs to a VPN.
+    pub fn is_vpn(&self) -> bool {
+        self.is_vpn
     }
 }
 
@@ -213,6 +220,12 @@ impl NetworkSnapshot {
     /// The interface with this name.
     pub fn link(&self, name: &str) -> Option<&NetworkLink> {
         self.links.iter().find(|link| link.name == name)
+    }
+
+    /// The interface that has this address, with the properties of the address.
+    pub fn find_address(&self, address: IpAddr) -> Option<(&NetworkLink, &InterfaceAddress)> {
+        let entry = self.addresses.iter().find(|entry| entry.address == address)?;
+        Some((self.links.iter().find(|link| link.index == entry.index)?, entry))
     }
 
     /// The default route that the kernel uses: the one with the lowest metric, then with the highest router

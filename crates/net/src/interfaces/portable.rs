@@ -6,7 +6,7 @@
 
 use super::{
     AddressFlags, AddressLifetime, DefaultRoute, InterfaceAddress, NetworkLink, NetworkSnapshot,
-    RouterPreference,
+    RouterPreference, vpn,
 };
 use dynflare_core::address::Family;
 use std::net::IpAddr;
@@ -83,7 +83,8 @@ pub(super) fn build_snapshot(found: &[RawInterface], source_addresses: &[IpAddr]
             InterfaceState::Up => UP,
             InterfaceState::Loopback => UP | LOOPBACK,
         };
-        snapshot.links.push(NetworkLink { index: interface.index, name: interface.name.clone(), flags });
+        let (name, is_vpn) = (interface.name.clone(), vpn::is_vpn(&interface.name, None));
+        snapshot.links.push(NetworkLink { index: interface.index, name, flags, is_vpn });
         snapshot
             .addresses
             .extend(interface.addresses.iter().map(|address| interface_address(interface.index, address)));

@@ -28,9 +28,9 @@ impl NetworkSnapshot {
         let route = |family| DefaultRoute { family, index: 2, gateway: None, metric: 100, preference };
         Self {
             links: vec![
-                NetworkLink { index: 1, name: "lo".to_owned(), flags: 0x49 },
-                NetworkLink { index: 2, name: "lan0".to_owned(), flags: 0x1043 },
-                NetworkLink { index: 3, name: "off0".to_owned(), flags: 0x1002 },
+                NetworkLink { index: 1, name: "lo".to_owned(), flags: 0x49, is_vpn: false },
+                NetworkLink { index: 2, name: "lan0".to_owned(), flags: 0x1043, is_vpn: false },
+                NetworkLink { index: 3, name: "off0".to_owned(), flags: 0x1002, is_vpn: false },
             ],
             addresses: addresses.iter().map(interface_address).collect(),
             routes: Family::BOTH.map(route).to_vec(),

@@ -4,7 +4,7 @@
 
 use super::{
     AddressFlags, AddressLifetime, AddressTimes, DefaultRoute, InterfaceAddress, KernelTime, NetworkLink,
-    NetworkSnapshot, RouterPreference,
+    NetworkSnapshot, RouterPreference, vpn,
 };
 use dynflare_core::address::Family;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -183,13 +183,23 @@ fn family(number: u8) -> Option<Family> {
     }
 }
 
-/// Parses `RTM_NEWLINK`: `struct ifinfomsg`, `IFLA_IFNAME` (3).
+/// Parses `RTM_NEWLINK`: `struct ifinfomsg`, `IFLA_IFNAME` (3), and `IFLA_INFO_KIND` (1) in `IFLA_LINKINFO` (18).
 fn link(body: &[u8]) -> Option<NetworkLink> {
     let index = number(body, 4)?;
     let flags = number(body, 8)?;
-    let name = attributes(body.get(LINK_HEADER..)?).find(|(kind, _)| *kind == 3)?.1;
-    let name = name.strip_suffix(b"\0").unwrap_or(name);
-    Some(NetworkLink { index, name: String::from_utf8_lossy(name).into_owned(), flags })
+    let link_attributes = body.get(LINK_HEADER..)?;
+    let name = text(find_attribute(link_attributes, 3)?);
+    let driver = find_attribute(link_attributes, 18).and_then(|info| find_attribute(info, 1)).map(text);
+    let is_vpn = vpn::is_vpn(&name, driver.as_deref().zip(short(body, 2)));
+    Some(NetworkLink { index, name, flags, is_vpn })
+}
+
+fn find_attribute(bytes: &[u8], kind: u16) -> Option<&[u8]> {
+    attributes(bytes).find(|(other, _)| *other == kind).map(|(_, value)| value)
+}
+
+fn text(value: &[u8]) -> String {
+    String::from_utf8_lossy(value.strip_suffix(b"\0").unwrap_or(value)).into_owned()
 }
 
 /// Parses `RTM_NEWADDR`: `struct ifaddrmsg`, `IFA_ADDRESS` (1), `IFA_LOCAL` (2), `IFA_CACHEINFO` (6),

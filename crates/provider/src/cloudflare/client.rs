@@ -27,9 +27,8 @@ const MAX_PAGES: u64 = 1_000;
 /// purpose:
 /// <https://developers.cloudflare.com/fundamentals/api/reference/limits/>.
 const MAX_REQUESTS: usize = 1_200;
-/// The five minutes, plus the time limit of a request: the API counts requests when they arrive, not when
-/// they are sent.
-const WINDOW: Duration = Duration::from_secs(5 * 60).saturating_add(TIMEOUT);
+/// The period of that limit.
+const WINDOW: Duration = Duration::from_secs(5 * 60);
 /// Requests that are reserved for writes, so that an update can be completed after its reads.
 const RESERVED_FOR_WRITES: usize = 100;
 
@@ -73,7 +72,7 @@ struct Page<T> {
 
 impl CloudflareClient {
     pub(super) fn new(settings: CloudflareSettings, network: &Network, budgets: &RequestBudgets) -> Self {
-        let budget = budget(&settings, budgets);
+        let budget = budget(&settings, network, budgets);
         let client = Client::new(network, settings.base, ConnectionRoute::default());
         Self { client, credential: settings.credential, budget }
     }
@@ -220,9 +219,15 @@ impl CloudflareClient {
 }
 
 /// The request budget of the credential. Several accounts in the configuration may share it.
-fn budget(settings: &CloudflareSettings, budgets: &RequestBudgets) -> CredentialRequestBudget {
+fn budget(
+    settings: &CloudflareSettings,
+    network: &Network,
+    budgets: &RequestBudgets,
+) -> CredentialRequestBudget {
     let base = settings.base.to_string();
-    let fresh = || RequestBudget::new(MAX_REQUESTS, WINDOW).with_reserve(RESERVED_FOR_WRITES);
+    // The API counts requests when they arrive, not when they are sent.
+    let window = WINDOW + network.time_limit(TIMEOUT);
+    let fresh = || RequestBudget::new(MAX_REQUESTS, window).with_reserve(RESERVED_FOR_WRITES);
     match &settings.credential {
         CloudflareCredential::Token(token) => {
             budgets.for_credential(&["cloudflare", &base, token.expose()], fresh)

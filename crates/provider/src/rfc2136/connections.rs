@@ -11,7 +11,7 @@ use dynflare_net::{
 use std::io;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 
 /// The time limit for opening a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);
@@ -48,7 +48,7 @@ impl IdleConnections {
         let mut is_repeated = false;
         while let Some(mut stream) = self.take() {
             network.request_counter().increment();
-            match exchange(&mut stream, &to, request).await {
+            match exchange(network, &mut stream, &to, request).await {
                 // The connection may have ended while it was idle. If the server has processed an update nevertheless,
                 // the repeated one fails its prerequisites.
                 Err(AttemptError::Net(_)) => is_repeated = true,
@@ -61,7 +61,7 @@ impl IdleConnections {
         network.request_counter().increment();
         let result = match connect((server, transport), (network, route)).await {
             Ok(mut stream) => {
-                let result = exchange(&mut stream, &to, request).await;
+                let result = exchange(network, &mut stream, &to, request).await;
                 if result.is_ok() {
                     self.put(stream);
                 }
@@ -93,12 +93,14 @@ async fn connect(
         Rfc2136Transport::Auto | Rfc2136Transport::Tcp | Rfc2136Transport::Udp => TransportSecurity::Plain,
     };
     let mut phase = RequestPhase::Connect;
-    let connected = timeout(CONNECT_TIMEOUT, endpoint.connect(network, route, security, &mut phase)).await;
-    connected.unwrap_or_else(|_| Err(endpoint.timeout_error(network, phase, CONNECT_TIMEOUT)))
+    let connected =
+        network.timeout(CONNECT_TIMEOUT, endpoint.connect(network, route, security, &mut phase)).await;
+    connected.unwrap_or_else(|after| Err(endpoint.timeout_error(network, phase, after)))
 }
 
 /// Sends a request on an open connection, and waits for the response.
 pub(super) async fn exchange(
+    network: &Network,
     stream: &mut impl ByteStream,
     to: &str,
     request: &Rfc2136Request,
@@ -124,9 +126,9 @@ pub(super) async fn exchange(
             }
         }
     };
-    timeout(RESPONSE_TIMEOUT, exchange).await.unwrap_or_else(|_| {
+    network.timeout(RESPONSE_TIMEOUT, exchange).await.unwrap_or_else(|after| {
         let to = to.to_owned();
-        let error = NetError::TimedOut { to, phase: RequestPhase::Exchange, after: RESPONSE_TIMEOUT };
+        let error = NetError::TimedOut { to, phase: RequestPhase::Exchange, after };
         Err(AttemptError::Net(error))
     })
 }

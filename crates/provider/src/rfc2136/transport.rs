@@ -18,7 +18,7 @@ use dynflare_net::{ConnectionRoute, NetError, Network, RequestEffect, RequestPha
 use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::time::{Instant, timeout_at};
 
 /// Time to wait for a response before the datagram is sent again.
 const RESEND_AFTER: Duration = Duration::from_secs(1);
@@ -94,7 +94,7 @@ impl Rfc2136Client<'_> {
                 Err(AttemptError::Net(NetError::TimedOut { .. })) => {
                     // The server may have received the request over UDP, so a TCP error must not hide that.
                     self.tcp(address, request).await.map_err(|error| match error {
-                        AttemptError::Net(_) => silent(address),
+                        AttemptError::Net(_) => self.silent(address),
                         AttemptError::Unverified(_) | AttemptError::Truncated => error,
                     })?
                 }
@@ -116,10 +116,10 @@ impl Rfc2136Client<'_> {
         for copy in 0..MAX_SENDS {
             // After a copy without response, a later error does not show whether the server processed the
             // first one.
-            let failed = |error| if copy == 0 { failed(error) } else { silent(address) };
+            let failed = |error| if copy == 0 { failed(error) } else { self.silent(address) };
             self.network.request_counter().increment();
             socket.send(request.octets()).await.map_err(failed)?;
-            let end = Instant::now() + RESEND_AFTER;
+            let end = Instant::now() + self.udp_time_limit() / MAX_SENDS;
             while let Ok(received) = timeout_at(end, socket.recv(&mut buffer)).await {
                 let length = received.map_err(failed)?;
                 match request.match_response(&buffer[..length]) {
@@ -129,7 +129,7 @@ impl Rfc2136Client<'_> {
                 }
             }
         }
-        Err(doubt.map_or_else(|| silent(address), AttemptError::Unverified))
+        Err(doubt.map_or_else(|| self.silent(address), AttemptError::Unverified))
     }
 
     async fn tcp(
@@ -137,21 +137,33 @@ impl Rfc2136Client<'_> {
         address: SocketAddr,
         request: &Rfc2136Request,
     ) -> Result<Rfc2136Response, AttemptError> {
-        let late = |_| {
+        let late = |after| {
             let to = address.to_string();
-            AttemptError::Net(NetError::TimedOut { to, phase: RequestPhase::Connect, after: CONNECT_TIMEOUT })
+            AttemptError::Net(NetError::TimedOut { to, phase: RequestPhase::Connect, after })
         };
         self.network.request_counter().increment();
-        let connected =
-            timeout(CONNECT_TIMEOUT, dial::dial_address(address, self.route)).await.map_err(late)?;
+        let connected = self
+            .network
+            .timeout(CONNECT_TIMEOUT, dial::dial_address(address, self.route))
+            .await
+            .map_err(late)?;
         let mut stream = connected.map_err(AttemptError::Net)?;
-        connections::exchange(&mut stream, &address.to_string(), request).await
+        connections::exchange(self.network, &mut stream, &address.to_string(), request).await
     }
-}
 
-fn silent(address: SocketAddr) -> AttemptError {
-    let after = RESEND_AFTER * MAX_SENDS;
-    AttemptError::Net(NetError::TimedOut { to: address.to_string(), phase: RequestPhase::Exchange, after })
+    /// The time for all copies of a datagram.
+    fn udp_time_limit(&self) -> Duration {
+        self.network.time_limit(RESEND_AFTER * MAX_SENDS)
+    }
+
+    fn silent(&self, address: SocketAddr) -> AttemptError {
+        let after = self.udp_time_limit();
+        AttemptError::Net(NetError::TimedOut {
+            to: address.to_string(),
+            phase: RequestPhase::Exchange,
+            after,
+        })
+    }
 }
 
 /// Converts an operating system error that occurs before a response. If the port is closed, no server

@@ -11,12 +11,11 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::dns::exchange::{RetransmitTiming, datagrams, read_message, write_message};
 use dynflare_net::http::header::{self, HeaderValue};
 use dynflare_net::http::{Client, HttpRequest, Method};
-use dynflare_net::resolve::resolve;
 use dynflare_net::{BaseUrl, Endpoint, NetError, RequestPhase, TransportSecurity};
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::Instant;
 
 /// The wait before the first retransmission over UDP. It doubles each time.
 const FIRST_WAIT: Duration = Duration::from_secs(1);
@@ -34,10 +33,9 @@ pub(super) async fn udp(
     question: SourceQuestion<'_>,
 ) -> AddressResult {
     let mut phase = RequestPhase::Resolve;
-    let end = Instant::now() + question.timeout;
-    match timeout_at(end, over_udp(server, query, question, &mut phase)).await {
+    match question.network.timeout(question.timeout, over_udp(server, query, question, &mut phase)).await {
         Ok(result) => result,
-        Err(_) => Err(timed_out(server, question, phase)),
+        Err(after) => Err(timed_out(server, question, phase, after)),
     }
 }
 
@@ -47,7 +45,7 @@ async fn over_udp(
     question: SourceQuestion<'_>,
     phase: &mut RequestPhase,
 ) -> AddressResult {
-    let addresses = resolve(&server.host, server.port, question.route.family).await?;
+    let addresses = question.network.resolve(&server.host, server.port, question.route.family).await?;
     *phase = RequestPhase::Exchange;
     let end = Instant::now() + question.timeout;
     let mut failure = None;
@@ -55,6 +53,7 @@ async fn over_udp(
         // Divide the remaining time among the remaining addresses.
         let remaining = u32::try_from(addresses.len() - done).unwrap_or(u32::MAX);
         let attempt_end = end.saturating_duration_since(Instant::now()) / remaining;
+        question.network.note_server(address.ip());
         match query_address(*address, query, question, Instant::now() + attempt_end).await {
             Ok(Some(WhoamiResponseMatch::Answer(result))) => return Ok(result?),
             Ok(Some(WhoamiResponseMatch::Truncated)) => {
@@ -64,7 +63,7 @@ async fn over_udp(
             Err(error) => failure = Some(error),
         }
     }
-    Err(failure.map_or_else(|| timed_out(server, question, *phase), SourceError::from))
+    Err(failure.map_or_else(|| timed_out(server, question, *phase, question.timeout), SourceError::from))
 }
 
 /// Queries one address with retransmissions. `None` if no answer arrives in time.
@@ -98,10 +97,10 @@ pub(super) async fn stream(
     question: SourceQuestion<'_>,
 ) -> AddressResult {
     let mut phase = RequestPhase::Connect;
-    let end = Instant::now() + question.timeout;
-    match timeout_at(end, over_stream(server, security, query, question, &mut phase)).await {
+    let exchange = over_stream(server, security, query, question, &mut phase);
+    match question.network.timeout(question.timeout, exchange).await {
         Ok(result) => result,
-        Err(_) => Err(timed_out(server, question, phase)),
+        Err(after) => Err(timed_out(server, question, phase, after)),
     }
 }
 
@@ -166,6 +165,11 @@ fn expect_answer(response_match: WhoamiResponseMatch) -> Result<IpAddr, Fault> {
     }
 }
 
-fn timed_out(server: &Endpoint, question: SourceQuestion<'_>, phase: RequestPhase) -> SourceError {
-    question.route.timeout_error(server.to_string(), phase, question.timeout).into()
+fn timed_out(
+    server: &Endpoint,
+    question: SourceQuestion<'_>,
+    phase: RequestPhase,
+    after: Duration,
+) -> SourceError {
+    question.route.timeout_error(server.to_string(), phase, after).into()
 }

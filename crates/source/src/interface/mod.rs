@@ -3,16 +3,17 @@
 //! [`selection`] evaluates the addresses. This module reads them and turns the result into an opinion. It
 //! reports "no address" only if no existing address can ever qualify.
 
+pub mod local_network;
 pub mod selection;
 pub mod stale_prefix;
 
-use super::detection::allow_hint;
+use super::refusal::allow_hint;
 use super::{Engine, SourceError, SourceQuestion};
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::{AddressRefusal, Opinion};
 use dynflare_net::BoxFuture;
-use dynflare_net::interfaces::{InterfaceAddress, NetworkSnapshot};
+use dynflare_net::interfaces::{InterfaceAddress, NetworkLink, NetworkSnapshot};
 use dynflare_net::socket_binding::InterfaceName;
 use selection::{
     AddressCriteria, AddressSelection, NoInterface, SelectionMode, TemporaryAddresses, UnselectedReason,
@@ -111,6 +112,9 @@ impl Engine for InterfaceEngine {
             let device = question.route.binding.device;
             criteria.name = criteria.name.or_else(|| device.map(|device| device.name().to_owned()));
             let selection = criteria.judge(&snapshot, question.family, question.filters)?;
+            if criteria.name.is_none() && snapshot.link(&selection.link).is_some_and(NetworkLink::is_vpn) {
+                question.note_vpn_interface(selection.link.clone());
+            }
             for note in notes(&selection) {
                 question.add_note(note);
             }
@@ -142,15 +146,16 @@ impl From<NoInterface> for SourceError {
             },
             NoInterface::NotFound(name, existing) => {
                 let fault = Fault::new(FaultClass::Unavailable, format!("interface {name} does not exist"));
-                if existing.is_empty() {
-                    fault
+                let others = if existing.is_empty() {
+                    String::new()
                 } else {
-                    fault.with_hint(format!("use one of these interfaces: {}", existing.join(", ")))
-                }
-                .into()
+                    format!(", or use one of these interfaces: {}", existing.join(", "))
+                };
+                fault.with_hint(format!("start the connection that creates {name}{others}")).into()
             }
             NoInterface::Down(name) => SourceError {
-                fault: Fault::new(FaultClass::Unavailable, format!("{name} is down")),
+                fault: Fault::new(FaultClass::Unavailable, format!("{name} is down"))
+                    .with_hint(format!("start the connection of {name}, and check its cable")),
                 no_route: true,
             },
         }

@@ -193,7 +193,7 @@ impl Engine for TunnelEngine {
 
     fn ask<'a>(&'a self, question: SourceQuestion<'a>) -> BoxFuture<'a, Result<Opinion, SourceError>> {
         Box::pin(async move {
-            let result = tokio::time::timeout(question.timeout, self.detect(&question)).await;
+            let result = question.network.timeout(question.timeout, self.detect(&question)).await;
             let Ok(result) = result else {
                 let description = format!("the tunnel was not open within {:?}", question.timeout);
                 return Err(Fault::new(FaultClass::Unavailable, description).into());

@@ -4,6 +4,7 @@ use super::super::Trigger;
 use super::super::watcher::{WatcherExit, WatcherReporter};
 use super::read_interfaces;
 use dynflare_net::interfaces::{NetworkChangeReport, NetworkWatcher};
+use dynflare_net::local_address;
 use std::convert::Infallible;
 use std::io;
 
@@ -18,24 +19,24 @@ pub(in super::super) async fn watch(reporter: WatcherReporter) -> WatcherExit {
 async fn watch_interfaces(reporter: &WatcherReporter) -> io::Result<Infallible> {
     // Subscribe before reading the state, so that no change is missed in between.
     let events = NetworkWatcher::subscribe()?;
+    let mut last_sources = local_address::for_both_families();
     let mut last = read_interfaces().await?;
     if reporter.report_watching() {
         reporter.fire(Trigger::Interfaces).await;
     }
     loop {
         let report = events.next().await?;
-        let missed = match &report {
+        let is_relevant = match &report {
             NetworkChangeReport::Missed => true,
-            NetworkChangeReport::Changes(changes)
-                if changes.iter().any(|change| last.is_affected_by(change)) =>
-            {
-                false
-            }
-            NetworkChangeReport::Changes(_) => continue,
+            NetworkChangeReport::Changes(changes) => changes.iter().any(|change| last.is_affected_by(change)),
         };
+        if !is_relevant && local_address::for_both_families() == last_sources {
+            continue;
+        }
         let current = read_interfaces().await?;
-        if missed || current != last {
-            last = current;
+        let sources = local_address::for_both_families();
+        if report == NetworkChangeReport::Missed || current != last || sources != last_sources {
+            (last, last_sources) = (current, sources);
             reporter.fire(Trigger::Interfaces).await;
         }
     }

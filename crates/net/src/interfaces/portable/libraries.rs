@@ -2,8 +2,7 @@
 
 use super::{InterfaceState, RawAddressFlag, RawInterface, RawInterfaceAddress, build_snapshot};
 use crate::interfaces::NetworkSnapshot;
-use crate::{SocketBinding, local_address};
-use dynflare_core::address::Family;
+use crate::local_address;
 use netdev::Interface;
 use std::fmt;
 use std::io;
@@ -19,8 +18,7 @@ pub fn network_snapshot() -> io::Result<NetworkSnapshot> {
         // Every machine has a loopback interface, so an empty list is the only sign of an error.
         return Err(io::Error::other("the system reports no network interfaces"));
     }
-    let source_address = |family| local_address::for_internet(family, SocketBinding::default());
-    let source_addresses: Vec<IpAddr> = Family::BOTH.into_iter().filter_map(source_address).collect();
+    let source_addresses: Vec<IpAddr> = local_address::for_both_families().into_iter().flatten().collect();
     Ok(build_snapshot(&interfaces, &source_addresses))
 }
 

@@ -105,7 +105,10 @@ fn parses_interfaces_addresses_and_default_routes() {
         message(DONE, 2, 7, &[0; 4]),
     ]);
     assert_eq!(progress, DumpProgress::Done);
-    assert_eq!(snapshot.links, [NetworkLink { index: 2, name: "lan0".to_owned(), flags: 0x1043 }]);
+    assert_eq!(
+        snapshot.links,
+        [NetworkLink { index: 2, name: "lan0".to_owned(), flags: 0x1043, is_vpn: false }]
+    );
     let first = InterfaceAddress {
         preferred: AddressLifetime(300),
         valid: AddressLifetime(600),
@@ -332,7 +335,12 @@ fn parses_notifications_in_their_order() {
     assert_eq!(
         parse_network_changes(&datagram),
         Some(vec![
-            NetworkChange::Link(NetworkLink { index: 2, name: "lan0".to_owned(), flags: 0x1043 }),
+            NetworkChange::Link(NetworkLink {
+                index: 2,
+                name: "lan0".to_owned(),
+                flags: 0x1043,
+                is_vpn: false
+            }),
             NetworkChange::Address(own),
             NetworkChange::Route(default_route),
             NetworkChange::RouteGone(default_route),
@@ -341,4 +349,14 @@ fn parses_notifications_in_their_order() {
         ])
     );
     assert_eq!(parse_network_changes(&datagram[..datagram.len() - 1]), None);
+}
+
+#[test]
+fn reads_the_driver_of_an_interface() {
+    let is_vpn = |name: &str, driver: &[u8]| {
+        let body = [link_body(7, 0x91, name), attribute(18, &attribute(1, driver))].concat();
+        link(&body).expect("a valid message").is_vpn()
+    };
+    assert!(is_vpn("office", b"wireguard\0"));
+    assert!(!is_vpn("tunnel", b"sit\0"));
 }

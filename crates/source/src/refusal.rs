@@ -1,0 +1,38 @@
+//! Explains why the address in an answer is not accepted, and what the user can do.
+
+use dynflare_core::address::SpecialPurposeBlock;
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::quorum::AddressRefusal;
+use std::net::IpAddr;
+
+/// The hint if services see the address of Cloudflare's VPN.
+pub(super) const WARP_HINT: &str =
+    "turn off Cloudflare WARP, or exclude Dynflare from it; its addresses do not lead to you";
+
+/// The hint that explains how to publish an address that is not public. Names for use within a network often
+/// need one.
+pub(super) fn allow_hint(address: IpAddr, special: SpecialPurposeBlock) -> String {
+    let block = match special.block.length() {
+        // Unassigned space has no block of its own.
+        0 => format!("{address}/128"),
+        _ => special.block.to_string(),
+    };
+    format!("use `--allow {block}`, or set `allow = [\"{block}\"]` in the configuration file")
+}
+
+/// The failure of a source that has answered with this address.
+pub(super) fn refusal_fault(address: IpAddr, refusal: AddressRefusal) -> Fault {
+    let hint = match refusal {
+        AddressRefusal::Special(special) if special.purpose == "Cloudflare WARP" => WARP_HINT.to_owned(),
+        AddressRefusal::Special(special) if special.purpose == "Cloudflare" => {
+            "the service sees a proxy of Cloudflare instead of this machine: turn off that proxy, or use other services"
+                .to_owned()
+        }
+        AddressRefusal::Special(special) => {
+            format!("to publish this address anyway, {}", allow_hint(address, special))
+        }
+        AddressRefusal::Denied(block) => format!("to publish this address anyway, remove {block} from `deny`"),
+    };
+    let description = format!("answered with {address}, which is not accepted: {refusal}");
+    Fault::new(FaultClass::Unexpected, description).with_hint(hint)
+}

@@ -1,0 +1,235 @@
+//! Addresses that were detected through a VPN or a transparent proxy.
+
+use crate::round::stage::{Account, Play, Says, VOICES, key, outcomes};
+use dynflare::report::cause::explain;
+use dynflare::report::clean::Cleaner;
+use dynflare::round::{ReviewSetup, RoundMode, RoundOutcome};
+use dynflare_core::address::Family;
+use dynflare_core::detour::RouteHistory;
+use dynflare_core::record::RecordType;
+use dynflare_core::record_policy::{CleanupPolicy, FamilyRequirement, RecordPolicy};
+use dynflare_core::saved_state::SavedState;
+use dynflare_source::interface::local_network::LocalNetwork;
+use std::future::ready;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+const HOME: &str = "home.example.org";
+const OWN: [&str; 2] = ["2001:db8::7", "203.0.113.7"];
+const EXIT: &str = "198.51.100.9";
+const EXIT_V6: &str = "2001:db8:9::9";
+
+/// A machine on which these families use `wg0`, for each time that it is asked. The last entry repeats.
+fn vpn(states: &'static [&'static [Family]]) -> ReviewSetup {
+    let calls = AtomicUsize::new(0);
+    let local_network = Arc::new(move || {
+        let families = states[calls.fetch_add(1, Ordering::Relaxed).min(states.len() - 1)];
+        let vpn_interfaces = families.iter().map(|family| (*family, "wg0".to_owned())).collect();
+        Box::pin(ready(LocalNetwork { vpn_interfaces, ..LocalNetwork::default() })) as _
+    });
+    ReviewSetup { local_network: Some(local_network), ..ReviewSetup::default() }
+}
+
+/// A round in which both families use the VPN.
+fn through_vpn(account: &Account, memory: SavedState) -> Play {
+    let (v4, v6) = (Says::Address(EXIT), Says::Address(EXIT_V6));
+    Play { v4, v6, memory, review: vpn(&[&Family::BOTH]), ..Play::new(account) }
+}
+
+async fn both(play: Play) -> RoundOutcome {
+    play.records(&[key(HOME, RecordType::A), key(HOME, RecordType::Aaaa)]).await
+}
+
+async fn only(rtype: RecordType, play: Play) -> RoundOutcome {
+    play.records(&[key(HOME, rtype)]).await
+}
+
+/// An account with both addresses of the normal connection.
+async fn at_home() -> (Account, SavedState) {
+    let account = Account::default();
+    let first = both(Play::new(&account)).await;
+    assert_eq!(account.contents(HOME), OWN);
+    (account, first.saved_state)
+}
+
+/// The cause and the hint of a failing record.
+fn problem(finished: &RoundOutcome, record: usize) -> String {
+    let explanation = explain(&finished.records[record], &Cleaner::default()).expect("the record fails");
+    format!("{}; {}", explanation.cause, explanation.hint.expect("a hint"))
+}
+
+fn warnings(finished: &RoundOutcome) -> Vec<String> {
+    finished.detections.iter().filter_map(|report| report.warning()).map(|warning| warning.cause).collect()
+}
+
+/// The state as a version without the history of routes has saved it.
+fn from_earlier_version(mut state: SavedState) -> SavedState {
+    *state.routes_mut() = RouteHistory::default();
+    state
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_records_keep_their_addresses_while_a_vpn_is_on() {
+    let (account, state) = at_home().await;
+    for state in [state.clone(), from_earlier_version(state)] {
+        let planned = both(Play { mode: RoundMode::Plan, ..through_vpn(&account, state.clone()) }).await;
+        let first = both(through_vpn(&account, state)).await;
+        let second = both(through_vpn(&account, first.saved_state.clone())).await;
+        for finished in [&planned, &first, &second] {
+            assert_eq!(outcomes(finished), ["not-agreed", "not-agreed"]);
+            assert_eq!(
+                problem(finished, 0),
+                "the address 198.51.100.9 is probably that of your VPN, because the connection goes through the interface \
+                 `wg0`; turn off the VPN, or define an uplink for the normal interface; to publish this address, set \
+                 `allow_vpn = true`"
+            );
+            assert!(warnings(finished).is_empty());
+        }
+        assert_eq!(account.contents(HOME), OWN);
+        let ended = both(Play { memory: second.saved_state, ..Play::new(&account) }).await;
+        assert_eq!(outcomes(&ended), ["unchanged", "unchanged"]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_allowed_vpn_is_published_without_a_warning() {
+    let (account, state) = at_home().await;
+    let mut play = through_vpn(&account, state);
+    play.review.allow_vpn = true;
+    let finished = both(play).await;
+    assert_eq!(account.contents(HOME), [EXIT, EXIT_V6]);
+    assert!(warnings(&finished).is_empty());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_user_of_a_tunnel_keeps_publishing_it_with_a_warning() {
+    let account = Account::default();
+    let warning = "the IPv4 address is probably that of your VPN, because the connection goes through the interface `wg0`";
+    let first = only(RecordType::A, through_vpn(&account, SavedState::default())).await;
+    assert_eq!((outcomes(&first), warnings(&first)), (vec!["changed"], vec![warning.to_owned()]));
+    let upgraded = only(RecordType::A, through_vpn(&account, from_earlier_version(first.saved_state))).await;
+    assert_eq!((outcomes(&upgraded), warnings(&upgraded)), (vec!["unchanged"], vec![warning.to_owned()]));
+    // The machine restarts, and the first check comes before the tunnel.
+    let direct = only(RecordType::A, Play { memory: upgraded.saved_state, ..Play::new(&account) }).await;
+    let play = Play { v4: Says::Address("198.51.100.10"), ..through_vpn(&account, direct.saved_state) };
+    let moved = only(RecordType::A, play).await;
+    assert_eq!(
+        (account.contents(HOME), warnings(&moved)),
+        (vec!["198.51.100.10".to_owned()], vec![warning.to_owned()])
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_family_outside_of_the_vpn_is_still_updated() {
+    let (account, state) = at_home().await;
+    let play = Play {
+        v6: Says::Address("2001:db8:1::7"),
+        review: vpn(&[&[Family::V4]]),
+        ..through_vpn(&account, state)
+    };
+    assert_eq!(outcomes(&both(play).await), ["not-agreed", "changed"]);
+    assert_eq!(account.contents(HOME), ["2001:db8:1::7", "203.0.113.7"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_family_that_only_the_vpn_has_gets_no_record() {
+    let account = Account::default();
+    let first =
+        both(Play { v6: Says::NoRoute, need: FamilyRequirement::IfPresent, ..Play::new(&account) }).await;
+    for state in [first.saved_state.clone(), from_earlier_version(first.saved_state)] {
+        let play = Play { need: FamilyRequirement::IfPresent, ..through_vpn(&account, state.clone()) };
+        assert_eq!(outcomes(&both(play).await), ["not-agreed", "not-agreed"]);
+        assert_eq!(account.contents(HOME), ["203.0.113.7"]);
+        let play =
+            Play { v6: Says::NoRoute, need: FamilyRequirement::IfPresent, ..through_vpn(&account, state) };
+        assert_eq!(
+            outcomes(&both(play).await),
+            ["not-agreed", "absent"],
+            "there is nothing that the VPN could block"
+        );
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_vpn_that_blocks_ipv6_does_not_delete_the_record() {
+    let (account, state) = at_home().await;
+    let blocked = |v6, review| Play {
+        v6,
+        review,
+        need: FamilyRequirement::IfPresent,
+        conditions: RecordPolicy {
+            on_no_address: CleanupPolicy::Delete,
+            grace: 0,
+            ..RecordPolicy::default()
+        },
+        ..through_vpn(&account, state.clone())
+    };
+    for v6 in [Says::NoAddress, Says::NoRoute] {
+        let finished = only(RecordType::Aaaa, blocked(v6, vpn(&[&[Family::V4]]))).await;
+        assert_eq!(outcomes(&finished), ["not-agreed"], "{v6:?}");
+        let problem = problem(&finished, 0);
+        assert!(
+            problem.starts_with("IPv6 is missing, probably because the VPN on the interface `wg0` blocks it"),
+            "{problem}"
+        );
+        assert_eq!(account.contents(HOME), OWN);
+    }
+    let uplinks = vec![("normal", [Says::NoAddress; VOICES])];
+    let over_uplink = Play { uplinks, ..blocked(Says::NoAddress, vpn(&[&[Family::V4]])) };
+    assert_eq!(outcomes(&only(RecordType::Aaaa, over_uplink).await), ["not-agreed"]);
+    only(RecordType::Aaaa, blocked(Says::NoAddress, ReviewSetup::default())).await;
+    assert_eq!(account.contents(HOME), ["203.0.113.7"], "without the VPN, the record is deleted");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_vpn_that_starts_or_ends_during_a_check_is_not_published() {
+    let (account, state) = at_home().await;
+    for review in [vpn(&[&[], &[Family::V4]]), vpn(&[&[Family::V4], &[]])] {
+        let finished = only(RecordType::A, Play { review, ..through_vpn(&account, state.clone()) }).await;
+        assert_eq!(outcomes(&finished), ["not-agreed"]);
+    }
+    // The services have answered just before the VPN started. That does not make it the usual way.
+    let early = Play {
+        memory: from_earlier_version(state),
+        review: vpn(&[&[], &[Family::V4]]),
+        ..Play::new(&account)
+    };
+    let early = only(RecordType::A, early).await;
+    assert_eq!(outcomes(&early), ["unchanged"]);
+    assert_eq!(
+        outcomes(&only(RecordType::A, through_vpn(&account, early.saved_state)).await),
+        ["not-agreed"]
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_uplink_and_a_server_in_the_local_network_are_not_affected_by_a_vpn() {
+    let (account, state) = at_home().await;
+    let router = Play { v4: Says::FromServer("203.0.113.8", "192.168.1.1"), ..through_vpn(&account, state) };
+    let router = only(RecordType::A, router).await;
+    assert_eq!((outcomes(&router), warnings(&router)), (vec!["changed"], Vec::new()));
+    let uplinks = vec![("fibre", [Says::NoRoute; VOICES]), ("lte", [Says::Address("203.0.113.9"); VOICES])];
+    let uplink = only(RecordType::A, Play { uplinks, ..through_vpn(&account, router.saved_state) }).await;
+    assert_eq!((outcomes(&uplink), warnings(&uplink)), (vec!["changed"], Vec::new()));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_transparent_proxy_is_not_published_and_does_not_cause_a_change_of_the_uplink() {
+    let account = Account::default();
+    let play = |fibre, memory| {
+        let uplinks = vec![("fibre", fibre), ("lte", [Says::Address("198.51.100.7"); VOICES])];
+        Play { uplinks, memory, ..Play::new(&account) }
+    };
+    let first =
+        only(RecordType::A, play([Says::Address("203.0.113.7"); VOICES], SavedState::default())).await;
+    // A service without a name is reached at its real address.
+    let proxied = ["198.18.0.4", "198.19.0.5", "192.0.2.53"].map(|server| Says::FromServer(EXIT, server));
+    let finished = only(RecordType::A, play(proxied, first.saved_state)).await;
+    assert_eq!(
+        problem(&finished, 0),
+        "fibre: the address 198.51.100.9 is probably that of a transparent proxy, because services are reached at addresses \
+         in 198.18.0.0/15; exclude this machine from the proxy and from its name server; to publish this address, set \
+         `allow_vpn = true`"
+    );
+    assert_eq!(account.contents(HOME), ["203.0.113.7"]);
+}
