@@ -3,7 +3,7 @@
 use crate::cli::lab::{Lab, Ran, TOKEN};
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::echo::EchoAnswer;
-use dynflare_testkit::skipped::skip;
+use dynflare_testkit::skipped::{MachineLimit, skip};
 
 /// Runs a command with five services: Cloudflare and ipify, which belong to the same group, and three others.
 async fn run(lab: &Lab, arguments: &[&str]) -> Ran {
@@ -52,10 +52,10 @@ fn has_ipv6() -> bool {
 #[tokio::test]
 async fn a_missing_aaaa_record_is_no_failure_on_a_machine_without_ipv6() {
     if has_ipv6() {
-        return skip("this machine has an IPv6 address");
+        return skip(MachineLimit::HasIpv6);
     }
     if !rustix::process::geteuid().is_root() {
-        return skip("replacing /etc/hosts for a process needs root");
+        return skip(MachineLimit::NotRoot);
     }
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));

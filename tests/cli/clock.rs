@@ -5,20 +5,20 @@ use crate::cli::lab::Lab;
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::http_server::TestHttpServer;
-use dynflare_testkit::skipped::skip;
+use dynflare_testkit::requirements::installed;
 use dynflare_testkit::tls::CertificateAuthority;
 use std::fs;
 use std::path::PathBuf;
 
 /// The variant of libfaketime for multi-threaded programs (Debian package faketime).
 fn library() -> Option<PathBuf> {
+    if !installed(&["faketime"]) {
+        return None;
+    }
     let folders = fs::read_dir("/usr/lib").into_iter().flatten().flatten();
     let found =
         folders.map(|folder| folder.path().join("faketime/libfaketimeMT.so.1")).find(|file| file.is_file());
-    if found.is_none() {
-        skip("libfaketime is not installed (apt-get install faketime)");
-    }
-    found
+    Some(found.expect("the package contains the library"))
 }
 
 #[tokio::test]

@@ -8,7 +8,7 @@ mod pages;
 mod tables;
 
 use dynflare::cli::args;
-use dynflare_testkit::skipped::skip;
+use dynflare_testkit::requirements::installed;
 use home::Home;
 use pages::{Block, commands, pages, spans};
 use std::ffi::OsString;
@@ -234,14 +234,15 @@ async fn every_code_block_is_valid_in_its_language() {
 }
 
 fn is_yaml(block: &Block) {
-    let Ok(mut python) = Command::new("/usr/bin/python3")
+    if !installed(&["/usr/bin/python3", "/usr/lib/python3/dist-packages/yaml/__init__.py"]) {
+        return;
+    }
+    let mut python = Command::new("/usr/bin/python3")
         .args(["-c", "import sys, yaml; list(yaml.safe_load_all(sys.stdin))"])
         .stdin(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
-    else {
-        return skip("python3 is not installed");
-    };
+        .expect("Python is installed");
     std::io::Write::write_all(&mut python.stdin.take().expect("a pipe"), block.text.as_bytes())
         .expect("the other side reads");
     let output = python.wait_with_output().expect("the process ends");

@@ -3,7 +3,7 @@
 use crate::cli::daemon::{Daemon, Start};
 use crate::cli::lab::Lab;
 use dynflare_testkit::cloudflare::FakeZone;
-use dynflare_testkit::skipped::skip;
+use dynflare_testkit::skipped::{MachineLimit, skip};
 use rustix::process::Signal;
 use std::process::{Command, Output};
 
@@ -24,7 +24,7 @@ fn contents(lab: &Lab) -> Vec<String> {
 #[tokio::test]
 async fn ur_52_warns_about_a_full_disk_and_saves_the_state_once_there_is_room() {
     if !rustix::process::geteuid().is_root() {
-        return skip("mounting a file system needs root");
+        return skip(MachineLimit::NotRoot);
     }
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));

@@ -3,7 +3,7 @@
 
 use crate::cli::lab::{Folder, Lab, Ran, TOKEN, program};
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
-use dynflare_testkit::skipped::skip;
+use dynflare_testkit::requirements::installed;
 use serde_json::{Value, json};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -332,8 +332,7 @@ async fn conversation_at(
     steps: &[(&str, &str)],
     more: &[&str],
 ) -> Option<(String, i64, bool)> {
-    if !Path::new(PYTHON).exists() {
-        skip("no terminal can be created (apt-get install python3)");
+    if !installed(&[PYTHON]) {
         return None;
     }
     let steps: Vec<[&str; 2]> = steps.iter().map(|(text, answer)| [*text, *answer]).collect();

@@ -1,7 +1,7 @@
 //! The metrics of a running daemon, checked by promtool and collected by a real Prometheus.
 
 use crate::cli::daemon::Daemon;
-use dynflare_testkit::skipped::skip;
+use dynflare_testkit::requirements::installed;
 use std::io::Write as _;
 use std::path::Path;
 use std::process::Stdio;
@@ -44,17 +44,9 @@ async fn daemon(name: &str) -> (Daemon, String) {
     (daemon, at)
 }
 
-fn there(program: &str) -> bool {
-    let there = Path::new(program).exists();
-    if !there {
-        skip(&format!("{program} is not installed (apt-get install prometheus)"));
-    }
-    there
-}
-
 #[tokio::test]
 async fn metrics_count_the_requests_of_each_account_and_pass_promtool() {
-    if !there(PROMTOOL) {
+    if !installed(&[PROMTOOL]) {
         return;
     }
     let (daemon, at) = daemon("counted").await;
@@ -136,7 +128,7 @@ impl Prometheus {
 
 #[tokio::test]
 async fn a_real_prometheus_collects_the_metrics() {
-    if !there(PROMETHEUS) {
+    if !installed(&[PROMETHEUS]) {
         return;
     }
     let (daemon, at) = daemon("scraped").await;

@@ -3,7 +3,7 @@
 use crate::cli::lab::{Lab, Ran, TOKEN, program};
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::echo::EchoAnswer;
-use dynflare_testkit::skipped::skip;
+use dynflare_testkit::requirements::installed;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -17,8 +17,7 @@ pub(crate) async fn at_terminal(
     arguments: &[&str],
     variables: &[(&str, &str)],
 ) -> Option<(String, i32)> {
-    if !Path::new(PYTHON).exists() {
-        skip("no terminal can be created (apt-get install python3)");
+    if !installed(&[PYTHON]) {
         return None;
     }
     let mut command = Command::new(PYTHON);

@@ -18,7 +18,7 @@ use dynflare_server::update::counters::UpdateCounters;
 use dynflare_server::update::endpoint::{UpdateEndpoint, UpdateEndpointSettings};
 use dynflare_server::update::handler::{DesiredAddress, HostnameUpdate, UpdateHandler, UpdateOutcome};
 use dynflare_server::update::password::{HashedPassword, HashedToken};
-use dynflare_testkit::skipped::skip;
+use dynflare_testkit::requirements::{downloaded, installed};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::os::unix::fs::PermissionsExt;
@@ -144,14 +144,6 @@ async fn run(mut command: Command) -> String {
     String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
 }
 
-fn there(program: &str) -> bool {
-    let found = Path::new(program).exists();
-    if !found {
-        skip(&format!("{program} is not installed"));
-    }
-    found
-}
-
 /// Tests a client that sets the address of a name with a password. Each call uses a client without saved state.
 async fn walk(stage: &Stage, set: impl AsyncFn(&str, &str) -> String) {
     let first = set("home.example.org", "right").await;
@@ -177,7 +169,7 @@ async fn walk(stage: &Stage, set: impl AsyncFn(&str, &str) -> String) {
 
 #[tokio::test]
 async fn ddclient_updates_a_name_and_reports_errors() {
-    if !there("/usr/bin/ddclient") {
+    if !installed(&["/usr/bin/ddclient"]) {
         return;
     }
     let stage = Stage::new("ddclient").await;
@@ -204,7 +196,7 @@ async fn ddclient_updates_a_name_and_reports_errors() {
 
 #[tokio::test]
 async fn inadyn_updates_a_name_and_reports_errors() {
-    if !there("/usr/sbin/inadyn") {
+    if !installed(&["/usr/sbin/inadyn"]) {
         return;
     }
     let stage = Stage::new("inadyn").await;
@@ -228,22 +220,8 @@ async fn inadyn_updates_a_name_and_reports_errors() {
 
 #[tokio::test]
 async fn the_pypi_client_ddns_updates_a_name_and_reports_errors() {
-    let home = Path::new(env!("CARGO_TARGET_TMPDIR")).join("../testkit/ddns");
+    let Some(home) = downloaded("ddns") else { return };
     let program = home.join("bin/ddns");
-    if !program.exists() {
-        let mut venv = Command::new("/usr/bin/python3");
-        venv.args(["-m", "venv"]).arg(&home);
-        run(venv).await;
-        let mut install = Command::new(home.join("bin/pip"));
-        install.args(["install", "--quiet", "ddns==4.2.0"]);
-        if home.join("bin/pip").exists() {
-            run(install).await;
-        }
-    }
-    if !program.exists() {
-        skip("the `PyPI` program ddns cannot be installed");
-        return;
-    }
     let stage = Stage::new("ddns").await;
     let at = stage.at();
     walk(&stage, async |name, password| {

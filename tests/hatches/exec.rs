@@ -6,8 +6,7 @@ use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::RecordType::{A, Txt};
 use dynflare_provider::exec::{ExecAdapter, ExecProviderSettings, TIMEOUT};
 use dynflare_provider::{ProviderZone, RrSetAdapter};
-use dynflare_testkit::skipped::skip;
-use std::path::Path;
+use dynflare_testkit::requirements::installed;
 use std::time::Duration;
 
 /// The documentation page about such programs.
@@ -239,8 +238,8 @@ async fn a_configured_program_manages_a_record() {
 
 #[tokio::test]
 async fn the_example_program_in_the_documentation_manages_a_record() {
-    if !Path::new(PYTHON).exists() {
-        return skip("python3 is not installed (apt-get install python3)");
+    if !installed(&[PYTHON]) {
+        return;
     }
     let shown = PAGE.split("```python\n").nth(1).and_then(|rest| rest.split("```").next());
     let folder = Folder::new("exec-page");

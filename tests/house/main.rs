@@ -5,6 +5,7 @@ mod examples;
 mod guides;
 mod imports;
 mod packages;
+mod requirements;
 mod shape;
 mod workflows;
 

@@ -1,15 +1,14 @@
 //! Checks that the other clients accept their sample files. They run without a network, so nothing is sent.
 
 use super::{folder, samples, text};
-use dynflare_testkit::skipped::skip;
+use dynflare_testkit::requirements::installed;
 use std::fs;
 use std::path::Path;
 use std::process::{Command, Output};
 
 /// Runs a program without a network. Returns `None` if it is not installed or a network namespace cannot be created.
 fn without_network(program: &str, arguments: &[&str]) -> Option<Output> {
-    if !Path::new(program).exists() {
-        skip(&format!("{program} is not installed"));
+    if !installed(&[program]) {
         return None;
     }
     let try_with = |flags: &str| Command::new("unshare").args([flags, program]).args(arguments).output().ok();

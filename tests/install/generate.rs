@@ -2,6 +2,7 @@
 
 use crate::install::{dynflare, folder, root, text};
 use dynflare_testkit::compose;
+use dynflare_testkit::requirements::installed;
 use std::fs;
 
 fn file(path: &str) -> String {
@@ -214,9 +215,14 @@ fn the_init_scripts_have_valid_syntax_with_every_path() {
 fn the_launchd_plist_and_the_windows_task_are_valid() {
     let program = "import plistlib,sys;d=plistlib.load(open(sys.argv[1],'rb'));print(d['ProgramArguments'],d['KeepAlive'])";
     let path = root().join("etc/launchd/io.github.dynflare.plist");
-    let Ok(ran) = std::process::Command::new("python3").args(["-c", program]).arg(path).output() else {
-        return dynflare_testkit::skipped::skip("python3 is not installed");
-    };
+    if !installed(&["python3"]) {
+        return;
+    }
+    let ran = std::process::Command::new("python3")
+        .args(["-c", program])
+        .arg(path)
+        .output()
+        .expect("Python is installed");
     assert_eq!(text(&ran.stdout).trim(), "['/usr/bin/dynflare', 'run'] {'SuccessfulExit': False}");
     let task = fs::read(root().join("etc/windows/dynflare.xml")).expect("the file is part of the repository");
     let task = dynflare_net::xml::Element::read(&task).expect("one document");

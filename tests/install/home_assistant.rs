@@ -1,7 +1,7 @@
 //! Runs the start script of the app for Home Assistant, which passes the user's options on.
 
 use crate::install::{folder, root, text};
-use dynflare_testkit::lab::installed;
+use dynflare_testkit::requirements::installed;
 use std::fs;
 use std::process::Command;
 
@@ -21,7 +21,7 @@ fn start(name: &str, options: &str, program: &str) -> String {
 
 #[test]
 fn the_app_for_home_assistant_passes_all_values_on_unchanged() {
-    if !installed(&["jq"], "jq") {
+    if !installed(&["jq"]) {
         return;
     }
     let options = r#"{

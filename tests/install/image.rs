@@ -6,7 +6,7 @@ use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
 use dynflare_testkit::container::Image;
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::http_server::TestHttpServer;
-use dynflare_testkit::lab::installed;
+use dynflare_testkit::requirements::installed;
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, chown};
 use std::path::{Path, PathBuf};
@@ -51,7 +51,7 @@ fn image() -> Option<Image> {
 
 #[expect(clippy::print_stderr, reason = "the size of the image is useful in the test's output")]
 fn packed() -> Option<PathBuf> {
-    if !installed(&["buildah", "podman", "readelf", "strip"], "buildah podman binutils") {
+    if !installed(&["buildah", "podman", "readelf", "strip"]) {
         return None;
     }
     let ran = cargo(root())

@@ -1,12 +1,12 @@
 //! Parses the files for Nix and NixOS.
 
 use crate::install::{root, text};
-use dynflare_testkit::lab::installed;
+use dynflare_testkit::requirements::installed;
 use std::process::Command;
 
 #[test]
 fn nix_can_read_the_flake_and_the_module_for_nixos() {
-    if !installed(&["nix-instantiate"], "nix-bin") {
+    if !installed(&["nix-instantiate"]) {
         return;
     }
     for file in ["flake.nix", "etc/nixos/module.nix"] {

@@ -2,7 +2,8 @@
 
 use crate::install::{folder, image, root, text};
 use dynflare_testkit::cargo::cargo;
-use dynflare_testkit::lab::installed;
+use dynflare_testkit::requirements::installed;
+use dynflare_testkit::skipped::{MachineLimit, skip};
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::process::Command;
@@ -14,9 +15,9 @@ const ENTER: &str = "mount -t proc proc \"$1/proc\" && mount --bind /dev \"$1/de
 #[test]
 fn the_package_for_openwrt_passes_all_values_on_and_leaves_nothing_behind() {
     if !rustix::process::geteuid().is_root() {
-        return dynflare_testkit::skipped::skip("a separate root directory needs root");
+        return skip(MachineLimit::NotRoot);
     }
-    if !installed(&["busybox", "readelf", "strip", "unshare"], "busybox-static binutils util-linux") {
+    if !installed(&["busybox", "/usr/share/doc/busybox-static/copyright", "readelf", "strip", "unshare"]) {
         return;
     }
     let applets = Command::new("busybox").arg("--list").output().expect("busybox is installed").stdout;

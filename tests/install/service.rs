@@ -2,7 +2,8 @@
 //! `tests/machine/installation.rs` uses a real systemd.
 
 use crate::install::{folder, text};
-use dynflare_testkit::lab::installed;
+use dynflare_testkit::requirements::installed;
+use dynflare_testkit::skipped::{MachineLimit, skip};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;
@@ -45,10 +46,10 @@ impl FakeSystem {
     /// Creates a system with this directory in `/run`, by which the init system is recognized.
     fn new(name: &str, manager: &str) -> Option<Self> {
         if !rustix::process::geteuid().is_root() {
-            dynflare_testkit::skipped::skip("a separate root directory needs root");
+            skip(MachineLimit::NotRoot);
             return None;
         }
-        if !installed(&["unshare", "chroot", "setpriv"], "util-linux coreutils") {
+        if !installed(&["unshare", "chroot", "setpriv"]) {
             return None;
         }
         let system = Self { root: folder(&format!("service-{name}")) };
@@ -431,8 +432,8 @@ fn a_followed_log_ends_with_the_program() {
 #[test]
 fn the_last_question_of_init_installs_the_service() {
     let Some(system) = FakeSystem::new("init", "systemd/system") else { return };
-    if !Path::new("/usr/bin/python3").exists() {
-        return dynflare_testkit::skipped::skip("no terminal can be created (apt-get install python3)");
+    if !installed(&["/usr/bin/python3"]) {
+        return;
     }
     system.write("opt/conversation.py", include_str!("../cli/conversation.py"));
     system.write("root/token", TOKEN);
@@ -463,8 +464,8 @@ fn the_last_question_of_init_installs_the_service() {
 #[test]
 fn a_second_setup_replaces_the_configuration_of_the_service_only_if_it_can_start() {
     let Some(system) = FakeSystem::new("again", "systemd/system") else { return };
-    if !Path::new("/usr/bin/python3").exists() {
-        return dynflare_testkit::skipped::skip("no terminal can be created (apt-get install python3)");
+    if !installed(&["/usr/bin/python3"]) {
+        return;
     }
     let config = "etc/dynflare/dynflare.toml";
     system.write("opt/conversation.py", include_str!("../cli/conversation.py"));
@@ -513,8 +514,8 @@ fn a_second_setup_replaces_the_configuration_of_the_service_only_if_it_can_start
 #[test]
 fn init_mentions_the_configuration_of_the_service_that_it_extends() {
     let Some(system) = FakeSystem::new("init-again", "systemd/system") else { return };
-    if !Path::new("/usr/bin/python3").exists() {
-        return dynflare_testkit::skipped::skip("no terminal can be created (apt-get install python3)");
+    if !installed(&["/usr/bin/python3"]) {
+        return;
     }
     system.write("opt/conversation.py", include_str!("../cli/conversation.py"));
     system.write("etc/dynflare/dynflare.toml", "version = 1\n");
@@ -545,7 +546,7 @@ sys.exit(setup.returncode)
 #[test]
 fn the_last_page_of_the_setup_in_the_browser_installs_the_service_or_shows_the_command() {
     let Some(system) = FakeSystem::new("browser", "systemd/system") else { return };
-    if !installed(&["ip", "python3"], "iproute2 python3") {
+    if !installed(&["ip", "python3"]) {
         return;
     }
     system.write("opt/accept.py", ACCEPT_LAST_PAGE);

@@ -4,7 +4,8 @@
 
 use crate::lab::running::{PATIENCE, PROVIDER, SOURCES, TOKEN, World, v4, v6};
 use crate::lab::{combined_output, dynflare};
-use dynflare_testkit::lab::{LabHost, LabProcess, echo, installed};
+use dynflare_testkit::lab::{LabHost, LabProcess, echo};
+use dynflare_testkit::requirements::installed;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
@@ -34,7 +35,7 @@ static STARTS: AtomicU32 = AtomicU32::new(0);
 
 impl Home {
     fn new(name: &str) -> Option<Self> {
-        if !installed(&["radvd"], "radvd") {
+        if !installed(&["radvd"]) {
             return None;
         }
         let world = World::new(name)?;
@@ -240,7 +241,7 @@ esac
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_dhcpv6_address_stays_published_until_its_prefix_is_no_longer_advertised() {
-    if !installed(&["dhclient", "dnsmasq"], "isc-dhcp-client dnsmasq-base") {
+    if !installed(&["dhclient", "dnsmasq"]) {
         return;
     }
     let Some(home) = Home::new("dhcpv6") else { return };

@@ -1,7 +1,8 @@
 //! The `interface` source with addresses of a real kernel, set manually or by the advertisements of a real router.
 
 use crate::lab::{combined_output, dynflare};
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology, installed};
+use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
+use dynflare_testkit::requirements::installed;
 use serde_json::Value;
 use std::time::{Duration, Instant};
 
@@ -88,7 +89,7 @@ const ADVERTISING: &str = "interface lan0 {
 #[test]
 fn ur_14_selects_the_stable_address_in_the_advertised_preferred_prefix() {
     let Some(lab) = Lab::new(LabTopology::Plain) else { return };
-    if !installed(&["radvd"], "radvd") {
+    if !installed(&["radvd"]) {
         return;
     }
     let folder = std::env::temp_dir().join(format!("dynflare-radvd-{}", std::process::id()));

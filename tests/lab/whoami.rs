@@ -6,7 +6,8 @@ use dynflare_core::address::Family;
 use dynflare_net::{ConnectionRoute, Network, NetworkSettings};
 use dynflare_source::interception::{InterceptionFinding, InterceptionProbes, ProbeAnswer, judge, observe};
 use dynflare_source::{AddressFilters, SourceQuestion};
-use dynflare_testkit::lab::{Lab, LabHost, LabProcess, LabTopology, installed};
+use dynflare_testkit::lab::{Lab, LabHost, LabProcess, LabTopology};
+use dynflare_testkit::requirements::installed;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
@@ -88,7 +89,7 @@ fn seen(lab: &Lab, source: &str) -> String {
 
 #[test]
 fn dns_and_stun_servers_return_the_routers_address_and_follow_a_change() {
-    if !installed(&["knotd"], "knot") || !installed(&["turnserver"], "coturn") {
+    if !installed(&["knotd"]) || !installed(&["turnserver"]) {
         return;
     }
     let Some(lab) = Lab::new(LabTopology::Plain) else { return };
@@ -113,7 +114,7 @@ fn dns_and_stun_servers_return_the_routers_address_and_follow_a_change() {
 
 #[test]
 fn detects_a_router_that_intercepts_dns_queries() {
-    if !installed(&["knotd"], "knot") {
+    if !installed(&["knotd"]) {
         return;
     }
     let Some(lab) = Lab::new(LabTopology::Plain) else { return };

@@ -2,8 +2,8 @@
 
 use crate::machine::world::World;
 use dynflare_testkit::cargo::cargo;
-use dynflare_testkit::lab::installed;
 use dynflare_testkit::machine::SystemdMachine;
+use dynflare_testkit::requirements::installed;
 use std::path::{Path, PathBuf};
 
 const UNIT: &str = "dynflare.service";
@@ -70,7 +70,7 @@ fn lives(world: &World, machine: &SystemdMachine, remove: &[&str]) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_debian_package_installs_a_working_service() {
-    if !installed(&["dpkg", "dpkg-deb", "strip"], "dpkg binutils") {
+    if !installed(&["dpkg", "dpkg-deb", "strip"]) {
         return;
     }
     let Some(world) = World::new() else { return };
@@ -85,7 +85,7 @@ async fn the_debian_package_installs_a_working_service() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_rpm_package_installs_a_working_service() {
-    if !installed(&["rpm", "rpmbuild", "strip"], "rpm binutils") {
+    if !installed(&["rpm", "rpmbuild", "strip"]) {
         return;
     }
     let Some(world) = World::new() else { return };

@@ -2,8 +2,9 @@
 //! restart and a crash.
 
 use crate::machine::vps::{ADDRESSES, SERVICE, VPS, Vps, after};
-use dynflare_testkit::lab::{DnsHierarchy, Lab, LabHost, LabTopology, installed};
+use dynflare_testkit::lab::{DnsHierarchy, Lab, LabHost, LabTopology};
 use dynflare_testkit::machine::SystemdMachine;
+use dynflare_testkit::requirements::installed;
 use std::path::Path;
 use std::process::Output;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -73,7 +74,7 @@ fn nobody_is_turned_away(lab: &Lab, vps: &Vps, what: impl FnOnce()) {
 
 #[test]
 fn the_service_of_serve_init_runs_without_root_and_survives_reload_restart_and_a_crash() {
-    if !installed(&["curl"], "curl") {
+    if !installed(&["curl"]) {
         return;
     }
     let Some(mut lab) = Lab::new(LabTopology::Plain) else { return };

@@ -4,8 +4,9 @@
 //! a table in `vps`.
 
 use crate::machine::vps::{ADDRESSES, GUIDE, VPS, Vps, after, between, commands};
-use dynflare_testkit::lab::{DnsHierarchy, Lab, LabHost, LabTopology, installed};
+use dynflare_testkit::lab::{DnsHierarchy, Lab, LabHost, LabTopology};
 use dynflare_testkit::machine::PATIENCE;
+use dynflare_testkit::requirements::installed;
 use std::path::PathBuf;
 use std::process::Output;
 use std::time::Instant;
@@ -132,7 +133,7 @@ fn row<'t>(text: &'t str, source: &str) -> &'t str {
 
 #[test]
 fn following_the_guide_creates_a_server_whose_names_follow_the_home_address() {
-    if !installed(&CLIENTS, "curl ddclient inadyn coturn") {
+    if !installed(&CLIENTS) {
         return;
     }
     let Some(mut lab) = Lab::new(LabTopology::Plain) else { return };

@@ -8,7 +8,7 @@ use dynflare::report::status::{
 use dynflare::status_server::{metrics, status_pages};
 use dynflare_net::http_server::listen::HttpServer;
 use dynflare_testkit::proxy::ReverseProxy;
-use dynflare_testkit::skipped::skip;
+use dynflare_testkit::requirements::installed;
 use std::io::Write;
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -208,8 +208,7 @@ async fn metrics_have_the_format_that_the_client_accepts() {
 
 #[test]
 fn promtool_accepts_the_metrics() {
-    if !Path::new(PROMTOOL).exists() {
-        skip(&format!("{PROMTOOL} is not installed (apt-get install prometheus)"));
+    if !installed(&[PROMTOOL]) {
         return;
     }
     for status in [snapshot(1_800_000_000), DaemonStatus::default()] {

@@ -1,14 +1,13 @@
 //! The STUN responder and the classic STUN client (RFC 3489).
 
 use dynflare_server::stun::StunResponder;
-use dynflare_testkit::skipped::skip;
-use std::path::Path;
+use dynflare_testkit::requirements::installed;
 use tokio::process::Command;
 
 #[tokio::test]
 async fn the_classic_stun_client_gets_its_address() {
-    if !Path::new("/usr/bin/stun").exists() {
-        return skip("the classic STUN client is not installed (apt-get install stun-client)");
+    if !installed(&["/usr/bin/stun"]) {
+        return;
     }
     let address = "127.0.0.1:0".parse().expect("an address");
     let responder = StunResponder::bind(&[address]).expect("loopback has free ports");

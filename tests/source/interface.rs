@@ -1,7 +1,8 @@
 //! Addresses of a network interface with a real kernel: several addresses, and several routers.
 
-use dynflare_testkit::lab::{Lab, LabHost, LabProcess, LabTopology, installed};
-use dynflare_testkit::skipped::skip;
+use dynflare_testkit::lab::{Lab, LabHost, LabProcess, LabTopology};
+use dynflare_testkit::requirements::installed;
+use dynflare_testkit::skipped::{MachineLimit, skip};
 use std::path::{Path, PathBuf};
 use std::process::Output;
 use std::time::{Duration, Instant};
@@ -105,11 +106,11 @@ fn advertise(lab: &Lab, folder: &Folder, host: LabHost, device: &str, preference
 #[test]
 fn uses_the_interface_of_the_router_with_the_highest_preference() {
     let Some(mut lab) = Lab::new(LabTopology::Plain) else { return };
-    if !installed(&["radvd"], "radvd") {
+    if !installed(&["radvd"]) {
         return;
     }
     if !Path::new("/proc/sys/net/ipv6/conf/all/accept_ra_rtr_pref").exists() {
-        return skip("the kernel ignores the preference of routers");
+        return skip(MachineLimit::NoRouterPreference);
     }
     let (folder, second) = (Folder::new("routers"), LabHost("second"));
     lab.add(second);

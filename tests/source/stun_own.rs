@@ -4,6 +4,7 @@ use crate::source::dns::ask_over;
 use dynflare_core::address::Family;
 use dynflare_net::{Network, NetworkSettings};
 use dynflare_server::stun::StunResponder;
+use dynflare_testkit::requirements::installed;
 use std::net::SocketAddr;
 use tokio::process::Command;
 
@@ -28,8 +29,8 @@ async fn stun_sources_get_their_address_from_the_responder() {
 
 #[tokio::test]
 async fn coturns_client_gets_its_address_from_the_responder() {
-    if !std::path::Path::new("/usr/bin/turnutils_stunclient").exists() {
-        return dynflare_testkit::skipped::skip("coturn is not installed (apt-get install coturn)");
+    if !installed(&["/usr/bin/turnutils_stunclient"]) {
+        return;
     }
     let (_stun, v4, v6) = responder();
     for (server, me) in [(v4, "127.0.0.1:"), (v6, "::1:")] {

@@ -192,7 +192,7 @@ mod tests {
     fn root_creates_files_that_the_owner_of_the_directory_can_read() {
         use std::os::unix::fs::{MetadataExt, chown, symlink};
         if !rustix::process::geteuid().is_root() {
-            return dynflare_testkit::skipped::skip("changing the owner of a file needs root");
+            return dynflare_testkit::skipped::skip(dynflare_testkit::skipped::MachineLimit::NotRoot);
         }
         let directory = std::env::temp_dir().join(format!("dynflare-owner-{}", std::process::id()));
         fs::create_dir_all(&directory).expect("the temporary directory can be written");

@@ -4,8 +4,9 @@
 
 use crate::downloads;
 use crate::port;
-use crate::process::{TemporaryDirectory, capture_output, installed, start_with_retries};
-use crate::skipped::skip;
+use crate::process::{TemporaryDirectory, capture_output, start_with_retries};
+use crate::requirements::installed;
+use crate::skipped::note_skipped;
 use crate::tls::CertificateAuthority;
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
@@ -62,11 +63,11 @@ impl TestCluster {
         let (programs, kubectl) = match folders {
             Ok(folders) => folders,
             Err(reason) => {
-                skip(&format!("cannot start a Kubernetes API server: {reason}"));
+                note_skipped(&format!("cannot start a Kubernetes API server: {reason}"));
                 return None;
             }
         };
-        if !installed(&["unshare"], "util-linux") {
+        if !installed(&["unshare"]) {
             return None;
         }
         Some(start_with_retries(|| Self::try_start(&programs, &kubectl)))

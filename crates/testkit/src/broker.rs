@@ -1,7 +1,8 @@
 //! Starts a real MQTT broker, mosquitto, with or without a password and TLS.
 
 use crate::port;
-use crate::process::{TemporaryDirectory, capture_output, command, installed, run};
+use crate::process::{TemporaryDirectory, capture_output, command, run};
+use crate::requirements::installed;
 use crate::tls::TestCertificate;
 use std::net::SocketAddr;
 use std::path::Path;
@@ -41,9 +42,7 @@ pub enum BrokerAccess {
 impl Broker {
     /// Starts a broker and waits until it listens. Returns `None` if it is not installed.
     pub fn start(access: BrokerAccess, identity: Option<&TestCertificate>) -> Option<Self> {
-        if !installed(&["mosquitto", "mosquitto_passwd"], "mosquitto")
-            || !installed(&["mosquitto_sub"], "mosquitto-clients")
-        {
+        if !installed(&["mosquitto", "mosquitto_passwd"]) || !installed(&["mosquitto_sub"]) {
             return None;
         }
         let started = Self::try_start(access, identity);

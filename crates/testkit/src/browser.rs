@@ -4,7 +4,8 @@
 //! xtask test` installs all dependencies.
 
 use crate::downloads;
-use crate::skipped::skip;
+use crate::requirements::installed;
+use crate::skipped::note_skipped;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -27,14 +28,13 @@ impl Browser {
     /// Starts a browser. Returns `None` if that is not possible, which is an error under `CI=true`. Needs a tokio
     /// runtime.
     pub fn start() -> Option<Self> {
-        if !Path::new(CHROMIUM).exists() {
-            skip(&format!("{CHROMIUM} is not installed (apt-get install chromium)"));
+        if !installed(&[CHROMIUM]) {
             return None;
         }
         match downloads::folder("browser") {
             Ok(folder) => Some(Self::with(&folder.join("node_modules"))),
             Err(reason) => {
-                skip(&format!("cannot control a browser: {reason}"));
+                note_skipped(&format!("cannot control a browser: {reason}"));
                 None
             }
         }

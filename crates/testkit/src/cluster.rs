@@ -7,17 +7,15 @@
 use crate::nameserver::clients_installed;
 use crate::port;
 use crate::postgres::{PASSWORD, PostgresServer};
-use crate::process::{RunningServer, TemporaryDirectory, command, installed};
-use crate::skipped::skip;
+use crate::process::{RunningServer, TemporaryDirectory, command};
+use crate::requirements::installed;
 use std::fs::{self, Permissions};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// The zone of the guide.
 pub const ZONE: &str = "dyn.example.org";
-
-const PACKAGES: &str = "postgresql haproxy pdns-server pdns-backend-pgsql";
 
 /// The servers. They end when the value is dropped.
 #[derive(Debug)]
@@ -47,11 +45,10 @@ impl ServerCluster {
     /// Starts all servers. `guide` is the text of the page.
     pub fn start(guide: &str) -> Option<Self> {
         let schema = "/usr/share/pdns-backend-pgsql/schema/schema.pgsql.sql";
-        if !Path::new(schema).is_file() {
-            skip(&format!("{schema} is missing (apt-get install {PACKAGES})"));
+        if !installed(&[schema]) {
             return None;
         }
-        if !clients_installed() || !installed(&["haproxy", "pdns_server", "pdnsutil", "setsid"], PACKAGES) {
+        if !clients_installed() || !installed(&["haproxy", "pdns_server", "pdnsutil", "setsid"]) {
             return None;
         }
         let directory = TemporaryDirectory::new().expect("the temporary directory can be written");

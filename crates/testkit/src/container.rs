@@ -3,8 +3,8 @@
 //! Needs root and `podman`. Control groups are disabled and appear as unified ones, because the environment of a test
 //! may not allow them.
 
-use crate::lab::installed;
 use crate::process::{TemporaryDirectory, command};
+use crate::requirements::installed;
 use std::fs;
 use std::path::Path;
 use std::process::{Output, Stdio};
@@ -34,7 +34,7 @@ pub struct Image {
 impl Image {
     /// Loads an archive in the format of `docker save`. Returns `None` if podman is not installed.
     pub fn load(archive: &Path, name: &str) -> Option<Self> {
-        if !installed(&["podman", "unshare"], "podman util-linux") {
+        if !installed(&["podman", "unshare"]) {
             return None;
         }
         let store = TemporaryDirectory::new().expect("the directory for temporary files can be written");

@@ -3,7 +3,8 @@
 //! Needs root, `podman` and `unshare`, like [`container`](crate::container).
 
 use crate::container::{BEGIN, FIXED};
-use crate::process::{TemporaryDirectory, command, installed};
+use crate::process::{TemporaryDirectory, command};
+use crate::requirements::installed;
 use std::io::Read;
 use std::process::{Child, Command, Stdio};
 use std::thread::sleep;
@@ -27,7 +28,7 @@ impl ContainerHost {
     /// # Panics
     /// If podman does not work.
     pub fn start() -> Option<Self> {
-        if !installed(&["podman", "unshare", "ldd"], "podman util-linux libc-bin") {
+        if !installed(&["podman", "unshare", "ldd"]) {
             return None;
         }
         let store = TemporaryDirectory::new().expect("the directory for temporary files can be written");

@@ -1,7 +1,7 @@
 //! Validates JSON with Ajv, which is a dependency of Prism.
 
 use crate::prism;
-use crate::skipped::skip;
+use crate::skipped::note_skipped;
 use serde_json::{Value, json};
 use std::io::Write;
 use std::process::{Command, Stdio};
@@ -21,7 +21,7 @@ pub fn judge(schema: &Value, instances: &[Value]) -> Option<Vec<Option<String>>>
     match try_judge(schema, instances) {
         Ok(errors) => Some(errors),
         Err(reason) => {
-            skip(&format!("cannot check JSON Schemas with Ajv: {reason}"));
+            note_skipped(&format!("cannot check JSON Schemas with Ajv: {reason}"));
             None
         }
     }

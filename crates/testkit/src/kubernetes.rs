@@ -3,7 +3,7 @@
 //! `cargo xtask test` downloads them.
 
 use crate::downloads;
-use crate::skipped::skip;
+use crate::skipped::note_skipped;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
@@ -20,7 +20,7 @@ impl KubernetesTools {
         match Self::try_find() {
             Ok(tools) => Some(tools),
             Err(reason) => {
-                skip(&format!("cannot check Kubernetes manifests: {reason}"));
+                note_skipped(&format!("cannot check Kubernetes manifests: {reason}"));
                 None
             }
         }

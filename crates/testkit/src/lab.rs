@@ -29,7 +29,8 @@ pub use process::LabProcess;
 pub use server::{LabServer, PemFiles};
 pub use tunnel::{LabLocaltunnelServer, LabSshServer};
 
-use crate::skipped::skip;
+use crate::requirements::installed;
+use crate::skipped::{MachineLimit, skip};
 use namespace::Namespace;
 use std::io::{self, ErrorKind};
 use std::net::{SocketAddr, TcpListener, UdpSocket};
@@ -270,24 +271,19 @@ fn bind<T>(socket: impl Fn() -> io::Result<T>) -> T {
     }
 }
 
-/// Whether these programs are installed. Otherwise the test is reported as skipped, with the packages to install.
-pub fn installed(programs: &[&str], packages: &str) -> bool {
-    crate::process::installed(programs, packages)
-}
-
 fn possible() -> bool {
     // Checked only once, because tests run in parallel and the check uses a fixed name.
     static IS_AVAILABLE: OnceLock<bool> = OnceLock::new();
     if !rustix::process::geteuid().is_root() {
-        skip("network namespaces need root");
+        skip(MachineLimit::NotRoot);
         return false;
     }
-    if !installed(&["ip", "nft"], "iproute2 nftables") {
+    if !installed(&["ip", "nft"]) {
         return false;
     }
     let is_available = *IS_AVAILABLE.get_or_init(namespace::can_be_made);
     if !is_available {
-        skip("this machine does not allow network namespaces");
+        skip(MachineLimit::NoNamespaces);
     }
     is_available
 }

@@ -29,6 +29,7 @@ pub mod postgres;
 pub mod prism;
 mod process;
 pub mod proxy;
+pub mod requirements;
 pub mod skipped;
 pub mod slow;
 pub mod stun;

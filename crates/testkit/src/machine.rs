@@ -5,9 +5,10 @@
 //! root, `systemd-nspawn`, and a kernel with unified control groups. Without them, a test is skipped, or fails under
 //! `CI=true`.
 
-use crate::lab::{Lab, LabHost, installed};
+use crate::lab::{Lab, LabHost};
 use crate::process::{TemporaryDirectory, command};
-use crate::skipped::skip;
+use crate::requirements::installed;
+use crate::skipped::note_skipped;
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -54,11 +55,11 @@ pub struct MachineBuilder {
 impl MachineBuilder {
     /// Creates a machine with an empty configuration. Returns `None` if the test must be skipped.
     pub fn new() -> Option<Self> {
-        if !installed(&["systemd-nspawn", "nsenter", "unshare"], "systemd-container util-linux") {
+        if !installed(&["systemd-nspawn", "nsenter", "unshare"]) {
             return None;
         }
         if !Path::new("/usr/lib/systemd/systemd").exists() || !Path::new("/bin").is_symlink() {
-            skip("/usr does not contain systemd and all other programs, which a test machine needs");
+            note_skipped("/usr does not contain systemd and all other programs, which a test machine needs");
             return None;
         }
         let machine = Self {
@@ -130,7 +131,7 @@ impl MachineBuilder {
         let container = begin.spawn().expect("unshare is installed");
         let mut machine = SystemdMachine { container, first: 0, group, directory: self.directory };
         if let Err(reason) = machine.wait_until_up() {
-            skip(&format!("cannot start a machine in a container: {reason}"));
+            note_skipped(&format!("cannot start a machine in a container: {reason}"));
             return None;
         }
         Some(machine)
@@ -260,7 +261,7 @@ fn text(output: &Output) -> String {
 
 /// Runs `systemd-analyze`, for checks of units without a machine. Returns `None` if it is not installed.
 pub fn analyze(arguments: &[&str]) -> Option<Output> {
-    if !installed(&["systemd-analyze"], "systemd") {
+    if !installed(&["systemd-analyze"]) {
         return None;
     }
     let mut analyze: Command = command("systemd-analyze");

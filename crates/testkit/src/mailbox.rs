@@ -2,11 +2,10 @@
 //! with a login.
 
 use crate::process::{TemporaryDirectory, capture_output};
-use crate::skipped::skip;
+use crate::requirements::installed;
 use crate::tls::TestCertificate;
 use std::fs;
 use std::net::SocketAddr;
-use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
@@ -43,8 +42,7 @@ pub struct Mailbox {
 impl Mailbox {
     /// Starts a server and waits until it listens. Returns `None` if it is not installed.
     pub fn start(security: MailboxSecurity, identity: &TestCertificate) -> Option<Self> {
-        if !Path::new(PACKAGE).exists() || !Path::new(PYTHON).exists() {
-            skip("aiosmtpd is not installed (apt-get install python3-aiosmtpd)");
+        if !installed(&[PACKAGE, PYTHON]) {
             return None;
         }
         let directory = TemporaryDirectory::new().expect("the temporary directory can be written");

@@ -5,7 +5,7 @@
 use crate::downloads;
 use crate::port;
 use crate::process::{TemporaryDirectory, capture_output};
-use crate::skipped::skip;
+use crate::skipped::note_skipped;
 use serde_json::Value;
 use std::io;
 use std::path::Path;
@@ -57,7 +57,7 @@ impl Moto {
         match Self::try_start() {
             Ok(moto) => Some(moto),
             Err(reason) => {
-                skip(&format!("cannot run moto: {reason}"));
+                note_skipped(&format!("cannot run moto: {reason}"));
                 None
             }
         }

@@ -7,7 +7,7 @@
 use crate::downloads;
 use crate::nameserver::{KEYS, TestNameServer};
 use crate::process::{TemporaryDirectory, capture_output};
-use crate::skipped::skip;
+use crate::skipped::note_skipped;
 use std::io;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -28,7 +28,7 @@ impl NsupdateInfo {
         match Self::try_start(name, password, server) {
             Ok(service) => Some(service),
             Err(reason) => {
-                skip(&format!("cannot run the service of nsupdate.info: {reason}"));
+                note_skipped(&format!("cannot run the service of nsupdate.info: {reason}"));
                 None
             }
         }

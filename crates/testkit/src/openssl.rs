@@ -4,7 +4,7 @@
 
 use crate::downloads;
 use crate::process::{TemporaryDirectory, capture_output};
-use crate::skipped::skip;
+use crate::skipped::note_skipped;
 use crate::tls::TestCertificate;
 use std::io;
 use std::net::SocketAddr;
@@ -57,7 +57,7 @@ impl OpenSsl {
         match Self::try_start(identity, groups, version) {
             Ok(server) => Some(server),
             Err(reason) => {
-                skip(&format!("OpenSSL cannot run: {reason}"));
+                note_skipped(&format!("OpenSSL cannot run: {reason}"));
                 None
             }
         }

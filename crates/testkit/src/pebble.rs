@@ -4,7 +4,8 @@
 
 use crate::lab::{Lab, LabHost};
 use crate::port;
-use crate::process::{TemporaryDirectory, capture_output, command, find, installed};
+use crate::process::{TemporaryDirectory, capture_output, command};
+use crate::requirements::{find, installed};
 use crate::tls::{CertificateAuthority, CertificateValidity};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpStream};
@@ -106,7 +107,7 @@ impl Site<'_> {
 impl Pebble {
     /// Starts an authority whose own server has a certificate from `tls`. Returns `None` if it is not installed.
     pub fn start(options: &PebbleOptions, tls: &CertificateAuthority) -> Option<Self> {
-        if !installed(&["pebble", "pebble-challtestsrv"], "pebble") {
+        if !installed(&["pebble", "pebble-challtestsrv"]) {
             return None;
         }
         let started = port::free().and_then(|port| Self::try_start(options, tls, port, Site::Loopback));
@@ -121,7 +122,7 @@ impl Pebble {
         options: &PebbleOptions,
         tls: &CertificateAuthority,
     ) -> Option<Self> {
-        if !installed(&["pebble", "pebble-challtestsrv"], "pebble") {
+        if !installed(&["pebble", "pebble-challtestsrv"]) {
             return None;
         }
         let started =

@@ -3,8 +3,9 @@
 //! If it is not installed, the test is skipped, or fails under `CI=true`.
 
 use crate::port;
-use crate::process::{RunningServer, TemporaryDirectory, command, find};
-use crate::skipped::skip;
+use crate::process::{RunningServer, TemporaryDirectory, command};
+use crate::requirements::find;
+use crate::skipped::note_skipped;
 use crate::tls::{PemPair, TestCertificate};
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
@@ -35,7 +36,7 @@ impl PostgresServer {
     /// Starts a server without databases.
     pub fn start() -> Option<Self> {
         let Some(programs) = find_programs() else {
-            skip("PostgreSQL is not installed (apt-get install postgresql)");
+            note_skipped("PostgreSQL is not installed (apt-get install postgresql)");
             return None;
         };
         let directory = TemporaryDirectory::new().expect("the temporary directory can be written");

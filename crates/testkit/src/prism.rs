@@ -14,7 +14,7 @@ pub use tap::{ExtraRoute, Tap, forward};
 use crate::downloads;
 use crate::port;
 use crate::process::{TemporaryDirectory, capture_output};
-use crate::skipped::skip;
+use crate::skipped::note_skipped;
 use serde_json::Value;
 use std::fs;
 use std::io;
@@ -50,7 +50,7 @@ impl Prism {
         match Self::try_start(document, upstream) {
             Ok(prism) => Some(prism),
             Err(reason) => {
-                skip(&format!("cannot run Prism: {reason}"));
+                note_skipped(&format!("cannot run Prism: {reason}"));
                 None
             }
         }
@@ -112,7 +112,7 @@ pub fn document(name: &str) -> Option<Value> {
     match fs::read(&file) {
         Ok(text) => Some(serde_json::from_slice(&text).expect("the document is JSON")),
         Err(error) => {
-            skip(&format!("cannot read {}: {error}", file.display()));
+            note_skipped(&format!("cannot read {}: {error}", file.display()));
             None
         }
     }

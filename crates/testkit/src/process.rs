@@ -1,6 +1,6 @@
-//! Finds programs, starts them in a temporary directory and captures their output.
+//! Starts programs in a temporary directory and captures their output.
 
-use crate::skipped::skip;
+use crate::requirements::{find, required_package};
 use std::io::{self, BufRead, BufReader};
 use std::net::{Ipv4Addr, TcpStream};
 use std::path::PathBuf;
@@ -14,25 +14,12 @@ use std::{fs, thread};
 /// How long a server may take to start.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Whether all these programs are installed. Otherwise the test is reported as skipped, with the packages to install.
-pub(crate) fn installed(programs: &[&str], packages: &str) -> bool {
-    let missing = programs.iter().find(|program| find(program).is_none());
-    if let Some(program) = missing {
-        skip(&format!("{program} is not installed (apt-get install {packages})"));
-    }
-    missing.is_none()
-}
-
-/// The full path of a program. Also searches the directories for system daemons.
-#[expect(clippy::disallowed_methods, reason = "`PATH` is not a setting of Dynflare")]
-pub(crate) fn find(program: &str) -> Option<PathBuf> {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let directories = std::env::split_paths(&path).chain(["/usr/sbin".into(), "/usr/local/sbin".into()]);
-    directories.map(|place| place.join(program)).find(|file| file.is_file())
-}
-
-/// A command with the full path of a program.
+/// A command with the full path of a program. A name must be one of those that are installed for the tests.
+#[track_caller]
 pub(crate) fn command(program: &str) -> Command {
+    if !program.contains('/') {
+        required_package(program);
+    }
     Command::new(find(program).unwrap_or_else(|| program.into()))
 }
 

@@ -6,10 +6,34 @@ use std::fs::{self, OpenOptions};
 use std::io::Write;
 use std::path::PathBuf;
 
-/// Reports that the running test is skipped, and why. With `CI=true` the test fails instead.
+/// What a machine can lack for a test, although everything is installed. For programs and files, see
+/// [`crate::requirements`].
+#[derive(Clone, Copy, Debug)]
+pub enum MachineLimit {
+    /// The test needs root.
+    NotRoot,
+    /// The test needs a machine without IPv6.
+    HasIpv6,
+    /// The test needs network namespaces.
+    NoNamespaces,
+    /// The test needs a kernel that supports the preference of routers (RFC 4191).
+    NoRouterPreference,
+}
+
+/// Reports that the running test is skipped. With `CI=true` the test fails instead.
+pub fn skip(limit: MachineLimit) {
+    note_skipped(match limit {
+        MachineLimit::NotRoot => "the test needs root",
+        MachineLimit::HasIpv6 => "this machine has an IPv6 address",
+        MachineLimit::NoNamespaces => "this machine does not allow network namespaces",
+        MachineLimit::NoRouterPreference => "the kernel ignores the preference of routers",
+    });
+}
+
+/// The same with any reason, for what is not installed or does not start.
 #[expect(clippy::print_stderr, reason = "shown together with the output of the test")]
 #[expect(clippy::disallowed_methods, reason = "whether this is CI is not a setting of the program")]
-pub fn skip(reason: &str) {
+pub(crate) fn note_skipped(reason: &str) {
     let in_ci = std::env::var("CI").is_ok_and(|value| value == "true");
     assert!(!in_ci, "no test may be skipped with CI=true: {reason}");
     eprintln!("skipped: {reason}");

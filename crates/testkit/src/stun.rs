@@ -1,7 +1,8 @@
 //! Runs coturn, a real STUN server, on loopback over UDP, TCP and TLS.
 
 use crate::port;
-use crate::process::{TemporaryDirectory, capture_output, command, installed};
+use crate::process::{TemporaryDirectory, capture_output, command};
+use crate::requirements::installed;
 use crate::tls::TestCertificate;
 use std::fs;
 use std::net::TcpStream;
@@ -27,7 +28,7 @@ impl Coturn {
     ///
     /// Returns `None` if it is not installed, which is an error under `CI=true`.
     pub fn start(identity: &TestCertificate) -> Option<Self> {
-        if !installed(&["turnserver"], "coturn") {
+        if !installed(&["turnserver"]) {
             return None;
         }
         // Several attempts, because another process may use the port before the server starts.

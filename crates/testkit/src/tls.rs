@@ -1,6 +1,7 @@
 //! Creates certificate authorities and certificates for tests.
 
-use crate::process::{TemporaryDirectory, command, installed, run};
+use crate::process::{TemporaryDirectory, command, run};
+use crate::requirements::installed;
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose, date_time_ymd,
 };
@@ -120,7 +121,7 @@ impl TestCertificate {
     /// Creates a self-signed certificate with `openssl req -x509` and these additional arguments. Returns `None` if
     /// OpenSSL is not installed, which is an error under `CI=true`.
     pub fn from_openssl(arguments: &[&str]) -> Option<Self> {
-        if !installed(&["openssl"], "openssl") {
+        if !installed(&["openssl"]) {
             return None;
         }
         let directory = TemporaryDirectory::new().expect("the temporary directory can be written");

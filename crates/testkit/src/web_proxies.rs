@@ -1,7 +1,7 @@
 //! Real reverse proxies, Traefik and Caddy, whose APIs report the hosts of their sites. `cargo xtask test` downloads them.
 
 use crate::process::{TemporaryDirectory, capture_output};
-use crate::skipped::skip;
+use crate::skipped::note_skipped;
 use crate::{downloads, port};
 use std::net::TcpStream;
 use std::path::PathBuf;
@@ -43,7 +43,7 @@ impl WebProxy {
                 folder.join("bin").join(if kind == WebProxyKind::Caddy { "caddy" } else { "traefik" })
             }
             Err(reason) => {
-                skip(&format!("cannot start {kind:?}: {reason}"));
+                note_skipped(&format!("cannot start {kind:?}: {reason}"));
                 return None;
             }
         };

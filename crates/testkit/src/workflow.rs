@@ -1,7 +1,7 @@
 //! Checks GitHub Actions workflows with the published schema, and with zizmor for security problems.
 
 use crate::downloads;
-use crate::skipped::skip;
+use crate::skipped::note_skipped;
 use std::path::Path;
 use std::process::Command;
 
@@ -18,7 +18,7 @@ pub(crate) fn complaints(linters: &[(&str, &[&str])], file: &Path) -> Option<Str
     match try_judge(linters, file) {
         Ok(complaints) => Some(complaints),
         Err(reason) => {
-            skip(&format!("cannot check {}: {reason}", file.display()));
+            note_skipped(&format!("cannot check {}: {reason}", file.display()));
             None
         }
     }

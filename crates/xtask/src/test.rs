@@ -4,74 +4,16 @@
 //! If something cannot be installed (no root, no apt), the tests that need it are listed and skipped. With
 //! `CI=true`, this is a failure.
 
+#[path = "../../testkit/src/requirements/debian.rs"]
+#[expect(unreachable_pub, reason = "the testkit exports the same file")]
+mod debian;
 mod downloads;
 
+use debian::{FILES, PROGRAMS};
 use std::ffi::OsStr;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
-
-/// Programs that the tests need, and the Debian packages that contain them.
-const PROGRAMS: &[(&str, &str)] = &[
-    ("/usr/bin/buildah", "buildah"),
-    ("/usr/bin/c++", "g++"),
-    ("/usr/bin/chromium", "chromium"),
-    ("/usr/bin/curl", "curl"),
-    ("/usr/bin/ddclient", "ddclient"),
-    ("/usr/bin/dig", "bind9-dnsutils"),
-    ("/usr/bin/dnsdist", "dnsdist"),
-    ("/usr/bin/dnsperf", "dnsperf"),
-    ("/usr/bin/faketime", "faketime"),
-    ("/usr/bin/kdig", "knot-dnsutils"),
-    ("/usr/bin/microsocks", "microsocks"),
-    ("/usr/bin/mosquitto_sub", "mosquitto-clients"),
-    ("/usr/bin/node", "nodejs"),
-    ("/usr/bin/npm", "npm"),
-    ("/usr/bin/nsupdate", "bind9-dnsutils"),
-    ("/usr/bin/pebble", "pebble"),
-    ("/usr/bin/pg_lsclusters", "postgresql"),
-    ("/usr/bin/podman", "podman"),
-    ("/usr/bin/promtool", "prometheus"),
-    ("/usr/bin/python3", "python3"),
-    ("/usr/bin/rpmbuild", "rpm"),
-    ("/usr/bin/ssh", "openssh-client"),
-    ("/usr/bin/sqlite3", "sqlite3"),
-    ("/usr/bin/strip", "binutils"),
-    ("/usr/bin/stun", "stun-client"),
-    ("/usr/bin/systemd-nspawn", "systemd-container"),
-    ("/usr/bin/tinyproxy", "tinyproxy"),
-    ("/usr/bin/turnserver", "coturn"),
-    ("/usr/lib/systemd/systemd", "systemd"),
-    ("/usr/sbin/dhclient", "isc-dhcp-client"),
-    ("/usr/sbin/dnsmasq", "dnsmasq-base"),
-    ("/usr/sbin/haproxy", "haproxy"),
-    ("/usr/sbin/inadyn", "inadyn"),
-    ("/usr/sbin/ip", "iproute2"),
-    ("/usr/sbin/knotd", "knot"),
-    ("/usr/sbin/miniupnpd", "miniupnpd-nftables"),
-    ("/usr/sbin/mosquitto", "mosquitto"),
-    ("/usr/sbin/named", "bind9"),
-    ("/usr/sbin/nft", "nftables"),
-    ("/usr/sbin/nginx", "nginx"),
-    ("/usr/sbin/pdns_server", "pdns-server"),
-    ("/usr/sbin/radvd", "radvd"),
-    ("/usr/sbin/squid", "squid"),
-    ("/usr/sbin/sshd", "openssh-server"),
-];
-
-/// Other files that the tests need, and the Debian packages that contain them.
-const FILES: &[(&str, &str)] = &[
-    ("/usr/share/pdns-backend-pgsql/schema/schema.pgsql.sql", "pdns-backend-pgsql"),
-    ("/usr/share/pdns-backend-sqlite3/schema/schema.sqlite3.sql", "pdns-backend-sqlite3"),
-    ("/etc/ssl/certs/ca-certificates.crt", "ca-certificates"),
-    ("/usr/lib/python3/dist-packages/aiosmtpd/smtp.py", "python3-aiosmtpd"),
-    // For ddclient over HTTPS.
-    ("/usr/share/perl5/IO/Socket/SSL.pm", "libio-socket-ssl-perl"),
-    // For nsupdate.info and moto, which are installed from PyPI.
-    ("/usr/share/doc/python3-venv/copyright", "python3-venv"),
-    // To read the YAML examples in the documentation.
-    ("/usr/lib/python3/dist-packages/yaml/__init__.py", "python3-yaml"),
-];
 
 /// One step of the tests: its name and the arguments of cargo.
 type Step = (&'static str, &'static [&'static str]);

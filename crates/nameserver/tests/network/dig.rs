@@ -3,7 +3,7 @@
 
 use crate::{WHOAMI, ZONE, serve};
 use dynflare_testkit::nameserver::{clients_installed, dig};
-use dynflare_testkit::skipped::skip;
+use dynflare_testkit::requirements::installed;
 use std::net::SocketAddr;
 use std::process::Command;
 
@@ -88,8 +88,8 @@ fn whoami_names_return_the_client_address_uncached() {
 
 #[test]
 fn answers_many_queries_on_one_connection() {
-    if Command::new("kdig").arg("--version").output().is_err() {
-        return skip("kdig is not installed (apt-get install knot-dnsutils)");
+    if !installed(&["kdig"]) {
+        return;
     }
     let served = serve(None, Vec::new());
     let mut kdig = Command::new("kdig");

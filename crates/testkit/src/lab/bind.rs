@@ -1,8 +1,9 @@
 //! Runs BIND 9 on the Internet of a lab with the zones of [`crate::nameserver`].
 
-use super::{Lab, LabHost, LabProcess, installed};
+use super::{Lab, LabHost, LabProcess};
 use crate::nameserver::{KEYS, ZONE, bind, client};
 use crate::process::TemporaryDirectory;
+use crate::requirements::installed;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 /// A running name server at [`LabBind::V4`] and [`LabBind::V6`], on port 53 over UDP and TCP. It has the zones and
@@ -22,7 +23,7 @@ impl LabBind {
 
     /// Starts the server and waits until it answers. Returns `None` if BIND is not installed.
     pub fn start(lab: &Lab) -> Option<Self> {
-        if !client::installed() || !installed(bind::PROGRAMS, "bind9") {
+        if !client::installed() || !installed(bind::PROGRAMS) {
             return None;
         }
         let directory = TemporaryDirectory::new().expect("the directory for temporary files can be written");

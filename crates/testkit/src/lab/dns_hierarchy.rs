@@ -1,9 +1,10 @@
 //! The DNS hierarchy of a lab: a root zone, the zone `example.org` with additional records, and a resolver that
 //! starts at this root. Both servers are BIND 9.
 
-use super::{Lab, LabHost, LabProcess, installed};
+use super::{Lab, LabHost, LabProcess};
 use crate::nameserver::{ZONE, bind, client};
 use crate::process::TemporaryDirectory;
+use crate::requirements::installed;
 
 /// Two name servers on the Internet. They end when the value is dropped.
 pub struct DnsHierarchy {
@@ -21,7 +22,7 @@ impl DnsHierarchy {
 
     /// Starts both servers and adds these lines to the zone `example.org`. Returns `None` if BIND is not installed.
     pub fn start(lab: &Lab, lines: &[String]) -> Option<Self> {
-        if !client::installed() || !installed(bind::PROGRAMS, "bind9") {
+        if !client::installed() || !installed(bind::PROGRAMS) {
             return None;
         }
         let directory = TemporaryDirectory::new().expect("the directory for temporary files can be written");

@@ -1,7 +1,8 @@
 //! Runs miniupnpd on the router of a lab: UPnP IGD, NAT-PMP and PCP.
 
-use super::{Lab, LabHost, LabProcess, installed};
+use super::{Lab, LabHost, LabProcess};
 use crate::process::TemporaryDirectory;
+use crate::requirements::installed;
 
 /// The firewall chains that miniupnpd requires.
 const CHAINS: &str = "table inet upnp {
@@ -27,7 +28,7 @@ impl Miniupnpd {
     /// It considers documentation addresses as "not connected", like those of carrier-grade NAT. So it reports an
     /// address only if `wan0` has a different one.
     pub fn start(lab: &Lab) -> Option<Self> {
-        if !installed(&["miniupnpd"], "miniupnpd-nftables") {
+        if !installed(&["miniupnpd"]) {
             return None;
         }
         let directory = TemporaryDirectory::new().expect("the directory for temporary files can be written");

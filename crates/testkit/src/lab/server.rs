@@ -1,7 +1,8 @@
 //! Runs real servers on hosts of a lab: nginx, haproxy, dnsdist and coturn, each with its own files.
 
-use super::{Lab, LabHost, LabProcess, installed};
+use super::{Lab, LabHost, LabProcess};
 use crate::process::TemporaryDirectory;
+use crate::requirements::installed;
 use crate::tls::TestCertificate;
 use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
@@ -50,7 +51,7 @@ impl LabServer {
     /// not installed.
     #[track_caller]
     pub fn nginx(lab: &Lab, host: LabHost, servers: &str, ready: &str) -> Option<Self> {
-        if !installed(&["nginx"], "nginx") {
+        if !installed(&["nginx"]) {
             return None;
         }
         let directory = TemporaryDirectory::new().expect("the directory for temporary files can be written");
@@ -69,7 +70,7 @@ impl LabServer {
     /// Starts haproxy with these sections after its `defaults`. Returns `None` if it is not installed.
     #[track_caller]
     pub fn haproxy(lab: &Lab, host: LabHost, sections: &str, ready: &str) -> Option<Self> {
-        if !installed(&["haproxy"], "haproxy") {
+        if !installed(&["haproxy"]) {
             return None;
         }
         let directory = TemporaryDirectory::new().expect("the directory for temporary files can be written");
@@ -85,7 +86,7 @@ impl LabServer {
     /// and HTTPS (`/dns-query`), and refuses all others. Returns `None` if it is not installed.
     #[track_caller]
     pub fn dnsdist(lab: &Lab, [v4, v6]: [&str; 2], pem: &PemFiles) -> Option<Self> {
-        if !installed(&["dnsdist"], "dnsdist") {
+        if !installed(&["dnsdist"]) {
             return None;
         }
         let directory = TemporaryDirectory::new().expect("the directory for temporary files can be written");
@@ -115,7 +116,7 @@ impl LabServer {
     /// Returns `None` if it is not installed.
     #[track_caller]
     pub fn coturn(lab: &Lab, [v4, v6]: [&str; 2], pem: &PemFiles) -> Option<Self> {
-        if !installed(&["turnserver"], "coturn") {
+        if !installed(&["turnserver"]) {
             return None;
         }
         let directory = TemporaryDirectory::new().expect("the directory for temporary files can be written");

@@ -1,7 +1,8 @@
 //! Runs tunnel servers on the Internet of a lab: OpenSSH for `ssh -R`, and localtunnel.
 
-use super::{Lab, LabHost, LabProcess, installed};
+use super::{Lab, LabHost, LabProcess};
 use crate::proxy::{localtunnel, ssh};
+use crate::requirements::installed;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
@@ -15,7 +16,7 @@ impl LabSshServer {
     /// Starts the server at an address and port. Returns `None` if it is not installed.
     #[track_caller]
     pub fn start(lab: &Lab, listen: &str) -> Option<Self> {
-        if !installed(&["sshd", "ssh", "ssh-keygen"], "openssh-server openssh-client") {
+        if !installed(&["sshd", "ssh", "ssh-keygen"]) {
             return None;
         }
         let address: SocketAddr = listen.parse().expect("a socket address");

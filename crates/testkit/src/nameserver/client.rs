@@ -1,14 +1,13 @@
 //! Runs `dig` and `nsupdate` to read and change zones independently of Dynflare.
 
 use super::TestTsigKey;
-use crate::process;
 use std::io::Write;
 use std::net::SocketAddr;
 use std::process::{Command, Stdio};
 
 /// Whether `dig` and `nsupdate` are installed. Otherwise the test is reported as skipped (see `skip`).
 pub fn installed() -> bool {
-    process::installed(&["dig", "nsupdate"], "bind9-dnsutils")
+    crate::requirements::installed(&["dig", "nsupdate"])
 }
 
 /// Queries `server` with `dig` over TCP. Returns TTL and data of each record with that type, sorted by data.

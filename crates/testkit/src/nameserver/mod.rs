@@ -9,7 +9,8 @@
 //! contain the configuration of each server.
 
 use crate::port;
-use crate::process::{TemporaryDirectory, capture_output, command, installed, run, start_with_retries};
+use crate::process::{TemporaryDirectory, capture_output, command, run, start_with_retries};
+use crate::requirements::installed;
 use crate::tls::TestCertificate;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream};
@@ -101,15 +102,6 @@ impl NameServerKind {
             Self::PowerDns => pdns::PROGRAMS,
         }
     }
-
-    /// The Debian packages of the programs.
-    fn packages(self) -> &'static str {
-        match self {
-            Self::Bind => "bind9",
-            Self::Knot => "knot",
-            Self::PowerDns => "pdns-server pdns-backend-sqlite3 sqlite3",
-        }
-    }
 }
 
 /// How a server is started after its files were written.
@@ -135,7 +127,7 @@ impl TestNameServer {
     ///
     /// Returns `None` if it is not installed, which is an error under `CI=true`.
     pub fn start(kind: NameServerKind) -> Option<Self> {
-        if !client::installed() || !installed(kind.programs(), kind.packages()) {
+        if !client::installed() || !installed(kind.programs()) {
             return None;
         }
         Some(start_with_retries(|| Self::try_start(kind)))
@@ -143,7 +135,7 @@ impl TestNameServer {
 
     /// Starts BIND with DNS over TLS and HTTPS on additional ports. See [`SecurePorts`].
     pub fn start_secured(identity: &TestCertificate) -> Option<(Self, SecurePorts)> {
-        if !client::installed() || !installed(bind::PROGRAMS, NameServerKind::Bind.packages()) {
+        if !client::installed() || !installed(bind::PROGRAMS) {
             return None;
         }
         let prepare = |path: &Path, port| bind::prepare_secured(path, port, identity);

@@ -4,10 +4,9 @@
 //! about every update and replaces the other settings (manual, "Dynamic DNS Update Policy").
 
 use super::zone::write_zones;
-use super::{
-    HOME_ONLY, KEYS, Launch, NameServerKind, SUBZONE, TestNameServer, ZONE, client, command, installed, run,
-};
+use super::{HOME_ONLY, KEYS, Launch, NameServerKind, SUBZONE, TestNameServer, ZONE, client, command, run};
 use crate::port;
+use crate::requirements::installed;
 use std::io::Write as _;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
@@ -67,7 +66,7 @@ impl TestNameServer {
     ///
     /// Returns `None` if it is not installed, which is an error under `CI=true`.
     pub fn start_with_api() -> Option<(Self, PdnsHttpApi)> {
-        if !client::installed() || !installed(PROGRAMS, NameServerKind::PowerDns.packages()) {
+        if !client::installed() || !installed(PROGRAMS) {
             return None;
         }
         let mut last = String::new();

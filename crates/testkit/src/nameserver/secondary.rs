@@ -1,7 +1,8 @@
 //! Starts secondary name servers, which receive a change only after a notification.
 
 use super::{NameServerKind, TestNameServer, TestTsigKey, bind, client, knot, pdns};
-use crate::process::{TemporaryDirectory, installed, start_with_retries};
+use crate::process::{TemporaryDirectory, start_with_retries};
+use crate::requirements::installed;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
 
@@ -10,7 +11,7 @@ impl TestNameServer {
     /// and only over IPv4. It transfers the zone when it starts and when it is notified from 127.0.0.1. Other
     /// transfers do not happen during a test.
     pub fn start_secondary(kind: NameServerKind, primary: &Self, address: Ipv4Addr) -> Option<Self> {
-        if !installed(kind.programs(), kind.packages()) {
+        if !installed(kind.programs()) {
             return None;
         }
         let (directory, port) = (TemporaryDirectory::new().expect("a directory for it"), primary.port);
@@ -39,7 +40,7 @@ impl TestNameServer {
     /// Starts BIND or Knot as a secondary of any server on 127.0.0.1, at the same address and another port. It
     /// transfers the zone when it starts and when it is notified from 127.0.0.1.
     pub fn start_secondary_of(kind: NameServerKind, primary: PrimaryZone<'_>) -> Option<Self> {
-        if !client::installed() || !installed(kind.programs(), kind.packages()) {
+        if !client::installed() || !installed(kind.programs()) {
             return None;
         }
         let prepare = |path: &Path, port| {

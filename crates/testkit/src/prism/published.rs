@@ -4,7 +4,7 @@
 //! MIT) and are not part of this repository.
 
 use crate::downloads;
-use crate::skipped::skip;
+use crate::skipped::note_skipped;
 use serde_json::{Map, Value, json};
 use std::fs;
 use std::path::Path;
@@ -33,7 +33,7 @@ impl PublishedSpec {
         match downloads::folder("openapi-directory").and_then(|folder| self.read(&folder)) {
             Ok(document) => Some(document),
             Err(reason) => {
-                skip(&format!("cannot read an OpenAPI document: {reason}"));
+                note_skipped(&format!("cannot read an OpenAPI document: {reason}"));
                 None
             }
         }

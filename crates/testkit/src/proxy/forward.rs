@@ -3,7 +3,8 @@
 
 use super::{PROXY, wait};
 use crate::port;
-use crate::process::{TemporaryDirectory, capture_output, command, installed};
+use crate::process::{TemporaryDirectory, capture_output, command};
+use crate::requirements::installed;
 use crate::tls::TestCertificate;
 use std::fmt::Write as _;
 use std::process::{Child, Command, Stdio};
@@ -40,7 +41,7 @@ pub struct ForwardProxy {
 impl ForwardProxy {
     /// Starts squid. With a certificate, it also accepts encrypted connections. Returns `None` if it is not installed.
     pub fn squid(tunnel_ports: TunnelPorts, certificate: Option<&TestCertificate>) -> Option<Self> {
-        if !installed(&["squid"], "squid") {
+        if !installed(&["squid"]) {
             return None;
         }
         let directory = TemporaryDirectory::new().expect("the temporary directory can be written");
@@ -77,7 +78,7 @@ impl ForwardProxy {
 
     /// Starts tinyproxy. Returns `None` if it is not installed.
     pub fn tinyproxy(tunnel_ports: TunnelPorts) -> Option<Self> {
-        if !installed(&["tinyproxy"], "tinyproxy") {
+        if !installed(&["tinyproxy"]) {
             return None;
         }
         let directory = TemporaryDirectory::new().expect("the temporary directory can be written");
@@ -97,7 +98,7 @@ impl ForwardProxy {
 
     /// Starts microsocks, a SOCKS 5 server. Returns `None` if it is not installed.
     pub fn microsocks() -> Option<Self> {
-        if !installed(&["microsocks"], "microsocks") {
+        if !installed(&["microsocks"]) {
             return None;
         }
         let directory = TemporaryDirectory::new().expect("the temporary directory can be written");

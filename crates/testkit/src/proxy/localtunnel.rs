@@ -4,10 +4,9 @@
 //! records, because a proxy in front sets the `Host` header.
 
 use super::wait;
-use crate::downloads;
 use crate::port;
-use crate::process::{capture_output, command, installed};
-use crate::skipped::skip;
+use crate::process::{capture_output, command};
+use crate::requirements::{downloaded, installed};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Stdio};
 
@@ -68,8 +67,8 @@ impl Drop for LocaltunnelServer {
 
 /// The directory of server and client, or `None` if they are not installed.
 pub(crate) fn folder() -> Option<PathBuf> {
-    if !installed(&["node"], "nodejs") {
+    if !installed(&["node"]) {
         return None;
     }
-    downloads::folder("localtunnel").inspect_err(|error| skip(error)).ok()
+    downloaded("localtunnel")
 }

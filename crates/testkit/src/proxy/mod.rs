@@ -6,7 +6,8 @@
 //! installed, the test is skipped, or fails under `CI=true`.
 
 use crate::port;
-use crate::process::{TemporaryDirectory, capture_output, command, installed};
+use crate::process::{TemporaryDirectory, capture_output, command};
+use crate::requirements::installed;
 use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex};
@@ -39,7 +40,7 @@ impl ReverseProxy {
     /// Starts nginx in front of a port, with these lines in its `location` block. Returns `None` if it is not
     /// installed.
     pub fn nginx(to: u16, lines: &str) -> Option<Self> {
-        if !installed(&["nginx"], "nginx") {
+        if !installed(&["nginx"]) {
             return None;
         }
         let directory = TemporaryDirectory::new().expect("the temporary directory can be written");
@@ -61,7 +62,7 @@ impl ReverseProxy {
 
     /// Starts haproxy in front of a port, with these options for its server. Returns `None` if it is not installed.
     pub fn haproxy(to: u16, mode: &str, options: &str) -> Option<Self> {
-        if !installed(&["haproxy"], "haproxy") {
+        if !installed(&["haproxy"]) {
             return None;
         }
         let directory = TemporaryDirectory::new().expect("the temporary directory can be written");

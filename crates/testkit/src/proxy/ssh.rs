@@ -2,7 +2,8 @@
 
 use super::wait;
 use crate::port;
-use crate::process::{TemporaryDirectory, capture_output, command, installed, run};
+use crate::process::{TemporaryDirectory, capture_output, command, run};
+use crate::requirements::installed;
 use std::net::SocketAddr;
 use std::process::{Child, Command, Stdio};
 
@@ -23,7 +24,7 @@ pub(crate) struct SshServerFiles {
 impl SshServer {
     /// Starts the server. Returns `None` if it is not installed.
     pub fn start() -> Option<Self> {
-        if !installed(&["sshd", "ssh", "ssh-keygen"], "openssh-server openssh-client") {
+        if !installed(&["sshd", "ssh", "ssh-keygen"]) {
             return None;
         }
         let port = port::free().expect("loopback has free ports");

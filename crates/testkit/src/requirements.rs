@@ -1,0 +1,70 @@
+//! Checks that the programs and files that a test needs are installed, and skips the test otherwise.
+//!
+//! A test can only ask for what `cargo xtask install` installs. Anything else is a failure, even on a machine that has
+//! it.
+
+mod debian;
+
+use crate::downloads;
+use crate::skipped::note_skipped;
+use std::path::{Path, PathBuf};
+
+pub use debian::{FILES, PROGRAMS};
+
+/// Whether all of these are installed: programs by their name, or programs and files by their path. Otherwise the test
+/// is reported as skipped.
+#[track_caller]
+pub fn installed(required: &[&str]) -> bool {
+    let packages: Vec<&str> = required.iter().map(|name| required_package(name)).collect();
+    let missing = required.iter().zip(packages).find(|(name, _)| find(name).is_none());
+    if let Some((name, package)) = missing {
+        note_skipped(&format!("{name} is not installed (apt-get install {package})"));
+    }
+    missing.is_none()
+}
+
+/// The directory of a package from npm, `PyPI` or conda-forge. If it is missing, the test is reported as skipped.
+pub fn downloaded(name: &str) -> Option<PathBuf> {
+    downloads::folder(name).inspect_err(|reason| note_skipped(reason)).ok()
+}
+
+/// The Debian package with this path, or with a program of this name. `None` if it is not installed for the tests.
+pub fn package(name: &str) -> Option<&'static str> {
+    // In Debian, `/bin` is a link to `/usr/bin`.
+    let is_match = |path: &str| path.strip_prefix("/usr") == Some(name) || Path::new(path).ends_with(name);
+    PROGRAMS.iter().chain(FILES).find(|(path, _)| is_match(path)).map(|(_, package)| *package)
+}
+
+/// The same, but an unknown name fails the test.
+#[track_caller]
+pub(crate) fn required_package(name: &str) -> &'static str {
+    package(name).unwrap_or_else(|| panic!("add {name} to crates/testkit/src/requirements/debian.rs"))
+}
+
+/// The full path of a program or file. Also searches the directories for system daemons.
+#[expect(clippy::disallowed_methods, reason = "`PATH` is not a setting of Dynflare")]
+pub(crate) fn find(name: &str) -> Option<PathBuf> {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let directories = std::env::split_paths(&path).chain(["/usr/sbin".into(), "/usr/local/sbin".into()]);
+    directories.map(|directory| directory.join(name)).find(|file| file.is_file())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{installed, package};
+
+    #[test]
+    fn finds_the_package_by_name_or_path() {
+        assert_eq!(package("busybox"), Some("busybox-static"));
+        assert_eq!(package("/usr/sbin/named"), Some("bind9"));
+        assert_eq!(package("/bin/sh"), Some("dash"));
+        assert_eq!(package("box"), None);
+        assert_eq!(package("/opt/busybox"), None);
+    }
+
+    #[test]
+    #[should_panic(expected = "add cargo to crates/testkit/src/requirements/debian.rs")]
+    fn a_program_outside_of_the_list_fails_although_this_machine_has_it() {
+        installed(&["sh", "cargo"]);
+    }
+}
