@@ -2,7 +2,8 @@
 //!
 //! This module defines the format of the lines, and [`rotating_file`] writes them safely. The history is not
 //! essential, so an error does not fail a run: lines that could not be written are kept for the next attempt,
-//! and there is only one [`HistoryWarning`] until writing works again.
+//! and there is only one [`HistoryWarning`] until writing works again. For the same reason, a run does not wait for
+//! the disk: a power failure can lose the events of the last seconds.
 
 use crate::report::history_event::HistoryEvent;
 use dynflare_net::program::error_text;
@@ -67,13 +68,13 @@ impl History {
         Self { path: folder.join(FILE_NAME), policy, pending: VecDeque::new(), has_warned: false }
     }
 
-    /// Writes an event, and returns when it is on disk. Only the first error returns a warning, until writing
+    /// Writes an event. Only the first error returns a warning, until writing
     /// works again.
     pub fn append(&mut self, event: &HistoryEvent) -> Option<HistoryWarning> {
         self.extend([event])
     }
 
-    /// Writes several events, and waits for the disk only once.
+    /// Writes several events at once.
     pub fn extend<N: Borrow<HistoryEvent>>(
         &mut self,
         events: impl IntoIterator<Item = N>,
@@ -87,7 +88,7 @@ impl History {
         }
         let text: String = self.pending.iter().flat_map(|line| [line.as_str(), "\n"]).collect();
         match rotating_file::append(&self.path, &self.policy, text.as_bytes()) {
-            Ok(()) => {
+            Ok(_) => {
                 self.pending.clear();
                 self.has_warned = false;
                 None

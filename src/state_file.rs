@@ -15,9 +15,12 @@ use std::io::{self, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 use thiserror::Error;
 
+mod idle;
 mod merge;
 #[cfg(test)]
 mod tests;
+
+pub(crate) use idle::last_run;
 
 /// The name of the file in the state directory.
 const FILE_NAME: &str = "memory.json";
@@ -175,6 +178,26 @@ impl StateFile {
     /// content of the file. Creates the directory if it is missing. Only the first error returns a warning, until
     /// writing works again.
     pub fn save(&mut self, saved_state: &SavedState) -> Option<StateFileWarning> {
+        self.write(saved_state, atomic_file::replace)
+    }
+
+    /// Writes the state at the end of a single run, unless the run was idle. It need not be durable: no request depends
+    /// on it, and the next run can continue with the previous state.
+    pub fn save_after_run(&mut self, saved_state: &SavedState, now: u64) -> Option<StateFileWarning> {
+        match (&self.base, self.path.parent()) {
+            (Some(base), Some(directory)) if idle::is_idle(base, saved_state, now) => {
+                idle::note_run(directory, now);
+                None
+            }
+            _ => self.write(saved_state, atomic_file::replace_eventually),
+        }
+    }
+
+    fn write(
+        &mut self,
+        saved_state: &SavedState,
+        replace: fn(&Path, &[u8]) -> io::Result<()>,
+    ) -> Option<StateFileWarning> {
         let unread = SavedState::default();
         let base = self.base.as_ref().unwrap_or(&unread);
         if base == saved_state {
@@ -193,7 +216,7 @@ impl StateFile {
             let reason = format!("it would be larger than {}", format_size(MAX_SIZE));
             Err(io::Error::new(ErrorKind::FileTooLarge, reason))
         } else {
-            atomic_file::replace(&self.path, &bytes)
+            replace(&self.path, &bytes)
         };
         match written {
             Ok(()) => {
@@ -234,7 +257,7 @@ impl StateFile {
 
     /// Whether a later process would act and report in the same way with the file as with `saved_state`.
     pub fn decides_as(&self, saved_state: &SavedState) -> bool {
-        self.base.as_ref().is_some_and(|base| base.is_equivalent_to(saved_state))
+        self.base.as_ref().is_some_and(|base| idle::is_equivalent(base, saved_state))
     }
 }
 

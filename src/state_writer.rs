@@ -8,6 +8,10 @@ use crate::state_file::{StateFile, StateFileWarning};
 use dynflare_core::saved_state::SavedState;
 use dynflare_net::BoxFuture;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+/// How long a single run waits for its end before it saves the results that it has so far.
+const RESULT_DELAY: Duration = Duration::from_millis(500);
 
 /// Writes the saved state to its file.
 #[derive(Clone, Debug)]
@@ -18,11 +22,13 @@ struct Inner {
     file: StateFile,
     /// The last error, if it was not reported yet.
     warning: Option<StateFileWarning>,
+    /// Whether a single run has saved its final state. A write that was started earlier must not replace it.
+    has_ended: bool,
 }
 
 impl StateWriter {
     pub(crate) fn new(file: StateFile) -> Self {
-        Self(Arc::new(Mutex::new(Inner { file, warning: None })))
+        Self(Arc::new(Mutex::new(Inner { file, warning: None, has_ended: false })))
     }
 
     /// Writes the state at the end of a round, and returns the last error since the previous call.
@@ -62,7 +68,9 @@ impl StateWriter {
         let state = Arc::clone(&self.0);
         let write = move || {
             let mut state = state.lock().unwrap_or_else(PoisonError::into_inner);
-            if let Some(warning) = save(&mut state.file) {
+            if !state.has_ended
+                && let Some(warning) = save(&mut state.file)
+            {
                 state.warning = Some(warning);
             }
         };
@@ -76,5 +84,34 @@ impl StateWriter {
 impl StateStore for StateWriter {
     fn save(&self, saved_state: SavedState) -> BoxFuture<'_, ()> {
         self.write(move |store| store.save(&saved_state))
+    }
+}
+
+/// Writes the saved state of a single run. Most runs end right after their last request, and then one write is enough
+/// for all results.
+#[derive(Debug)]
+pub(crate) struct SingleRunWriter(StateWriter);
+
+impl SingleRunWriter {
+    pub(crate) fn new(file: StateFile) -> Self {
+        Self(StateWriter::new(file))
+    }
+
+    /// Writes the state at the end of the run, and returns the last error.
+    pub(crate) fn finish(&self, saved_state: &SavedState, now: u64) -> Option<StateFileWarning> {
+        let mut state = self.0.0.lock().unwrap_or_else(PoisonError::into_inner);
+        state.has_ended = true;
+        let before = state.warning.take();
+        state.file.save_after_run(saved_state, now).or(before)
+    }
+}
+
+impl StateStore for SingleRunWriter {
+    fn save(&self, saved_state: SavedState) -> BoxFuture<'_, ()> {
+        self.0.save(saved_state)
+    }
+
+    fn result_delay(&self) -> Option<Duration> {
+        Some(RESULT_DELAY)
     }
 }

@@ -277,11 +277,7 @@ impl LastRun {
             }
             entry.last = Some(event);
         }
-        let last_requests = saved_state.tracks.all().filter_map(|(_, _, breaker)| breaker.asked);
-        let times = last_requests.chain(saved_state.troubles.all().map(|(_, incident)| incident.last));
-        // While the clock was ahead, later times were saved.
-        let now = setup::now();
-        let at = times.max_by_key(|at| (*at <= now, *at));
+        let at = state_file::last_run(folder, &saved_state, setup::now());
         // An empty list proves nothing: the records may be arguments in a crontab.
         let configured = configured.filter(|configured| at.is_some() && !configured.is_empty());
         for record in configured.iter().flatten() {

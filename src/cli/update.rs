@@ -17,7 +17,7 @@ use crate::report::{breakers, json};
 use crate::round::{RoundMode, RoundOutcome, StateStore};
 use crate::setup::{self, RoundSetup};
 use crate::state_file::LoadedState;
-use crate::state_writer::StateWriter;
+use crate::state_writer::SingleRunWriter;
 use dynflare_provider::RequestBudgets;
 use serde_json::{Value, json};
 use std::fmt::Display;
@@ -72,7 +72,7 @@ pub(super) async fn run(
         RoundCommand::Update => RoundMode::Apply,
         RoundCommand::DryRun | RoundCommand::Plan => RoundMode::Plan,
     };
-    let state_writer = file.map(StateWriter::new);
+    let state_writer = file.map(SingleRunWriter::new).map(Arc::new);
     let (network, mut settings) = (setup::network(settings), settings.clone());
     let problems = discovery::find_services(&mut settings, &network, &mut saved_state, setup::now());
     let problems = progress::show_while("asking for services", output, problems).await;
@@ -83,8 +83,7 @@ pub(super) async fn run(
     if arguments.force {
         round.skip_waiting_times();
     }
-    round.state_store =
-        state_writer.clone().map(|state_writer| Arc::new(state_writer) as Arc<dyn StateStore>);
+    round.state_store = state_writer.clone().map(|state_writer| state_writer as Arc<dyn StateStore>);
     let notifications =
         (command == RoundCommand::Update).then(|| Notifications::new(settings, setup.network()));
     notifications.iter().for_each(Notifications::round_began);
@@ -103,7 +102,7 @@ pub(super) async fn run(
         // The state contains which changes are in the history, so the history is written first.
         let history_warning = append_to_history(settings, &events);
         let warning =
-            state_writer.and_then(|state_writer| state_writer.save_final_state(&outcome.saved_state));
+            state_writer.and_then(|state_writer| state_writer.finish(&outcome.saved_state, setup::now()));
         notes.extend(warning.iter().map(|warning| note(warning)));
         notes.extend(history_warning.iter().map(|warning| note(warning)));
         notifications.notify(&events);

@@ -6,7 +6,7 @@ use dynflare_core::quantity::format_size;
 use dynflare_net::atomic_file::open_regular;
 use dynflare_net::rotating_file::rotated_path;
 use serde::Deserialize;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, ErrorKind, Read};
 use std::path::Path;
@@ -47,7 +47,7 @@ pub fn ends_with_invalid_config(folder: &Path) -> bool {
 pub fn read(folder: &Path) -> io::Result<HistoryContents> {
     let files = open_files(folder)?;
     let mut history = HistoryContents::default();
-    let mut changes = BTreeSet::new();
+    let (mut changes, mut last_written) = (BTreeSet::new(), BTreeMap::new());
     for file in files.into_iter().rev() {
         let mut text = Vec::new();
         file.take(MAX_READ_SIZE).read_to_end(&mut text)?;
@@ -57,12 +57,15 @@ pub fn read(folder: &Path) -> io::Result<HistoryContents> {
                 continue;
             };
             // A process that was killed after saving a change does not know that, so the next one saves it again,
-            // without the answers of the sources.
-            if let HistoryEventDetails::Changed { to, .. } = &event.details
-                && !changes.insert((event.at, event.record.clone(), to.clone()))
-                && event.ballots.is_empty()
-            {
-                continue;
+            // without the answers of the sources. If it has found the change at the provider, the time differs, too.
+            if let HistoryEventDetails::Changed { to, .. } = &event.details {
+                let is_known = !changes.insert((event.at, event.record.clone(), to.clone()));
+                let previous = last_written.remove(&event.record);
+                if !event.ballots.is_empty() {
+                    last_written.insert(event.record.clone(), to.clone());
+                } else if is_known || previous.as_ref() == Some(to) {
+                    continue;
+                }
             }
             history.events.push(event);
         }

@@ -42,6 +42,17 @@ fn event(at: u64) -> HistoryEvent {
 }
 
 #[test]
+fn a_change_that_the_next_run_finds_at_the_provider_is_read_once() {
+    let folder = Folder::new();
+    let (source, said) = ("ipify".to_owned(), "203.0.113.7".to_owned());
+    let ballot = StoredBallot { operator: source.clone(), source, family: 4, said, took_ms: None };
+    let written = |at| HistoryEvent { ballots: vec![ballot.clone()], ..event(at) };
+    let found = event;
+    assert!(History::open(&folder.0).extend([written(1), found(300), written(600), written(900)]).is_none());
+    assert_eq!(folder.times(), [1, 600, 900], "a record can be corrected several times");
+}
+
+#[test]
 fn events_are_read_in_the_order_in_which_they_were_written() {
     let folder = Folder::new();
     let mut history = History::open(&folder.0);
@@ -201,7 +212,7 @@ fn many_changes_at_once_are_read_completely() {
     let changed = |at| HistoryEvent { ballots: (0..5).map(ballot).collect(), ..event(at) };
     assert!(history.extend((0..20_000).map(changed)).is_none());
     assert!(fs::metadata(folder.0.join(FILE_NAME)).expect("the file").len() > MAX_SIZE * 8);
-    assert!(history.append(&event(20_000)).is_none());
+    assert!(history.append(&changed(20_000)).is_none());
     assert!(folder.times().into_iter().eq(0..=20_000), "the history is complete");
 }
 

@@ -234,7 +234,7 @@ impl ZoneReconciler<'_> {
             }
         }
         if any_done {
-            self.context.save_state().await;
+            self.context.save_results().await;
         }
         open
     }

@@ -18,6 +18,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU32, Ordering};
 
 mod format;
+mod idle;
 
 /// An empty directory that is deleted when the test ends.
 struct Directory(PathBuf);

@@ -16,7 +16,7 @@ pub const MAX_TEMPORARY_AGE: Duration = Duration::from_secs(60);
 const LOCK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The name of the file that is locked for its directory.
-pub(crate) const LOCK_FILE: &str = "lock";
+pub const LOCK_FILE: &str = "lock";
 
 /// Locks a directory until the result is dropped. Other processes that lock it have to wait. Creates the
 /// directory if it is missing. If the file system has no locks, nothing is locked.
@@ -80,8 +80,17 @@ pub(crate) fn open_or_create(path: &Path, options: &mut OpenOptions) -> io::Resu
 }
 
 /// Replaces the content of `path`, so that a reader sees either the old or the new content, even after a
-/// crash. Creates the directory if it is missing.
+/// crash. Returns when the new content is durable. Creates the directory if it is missing.
 pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    replace_eventually(path, bytes)?;
+    // The new name is durable after the directory is synchronized, which not every file system supports.
+    File::open(path.parent().unwrap_or(Path::new("."))).and_then(|directory| directory.sync_all()).ok();
+    Ok(())
+}
+
+/// The same, but a power failure in the next seconds can bring back the old content. This waits for the disk only once.
+/// Without that wait, a power failure could leave an empty file.
+pub fn replace_eventually(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let directory = path.parent().unwrap_or(Path::new("."));
     make_directory(directory)?;
     let name = path.file_name().and_then(|name| name.to_str()).ok_or(ErrorKind::InvalidFilename)?;
@@ -101,8 +110,6 @@ pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
         return result;
     }
     remove_abandoned(directory, &prefix);
-    // The new name is durable after the directory is synchronized, which not every file system supports.
-    File::open(directory).and_then(|directory| directory.sync_all()).ok();
     Ok(())
 }
 

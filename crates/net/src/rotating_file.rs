@@ -1,4 +1,4 @@
-//! Files that grow line by line: lines are appended durably, the end is repaired after a crash, and large
+//! Files that grow line by line: lines are appended, the end is repaired after a crash, and large
 //! files are rotated.
 //!
 //! `name` is the current file, and `name.1` the latest rotated one. The caller determines the content of the
@@ -20,8 +20,8 @@ pub struct FileRotationPolicy {
     pub is_complete: fn(&[u8]) -> bool,
 }
 
-/// Appends complete lines, and returns when they are on disk.
-pub fn append(path: &Path, policy: &FileRotationPolicy, text: &[u8]) -> io::Result<()> {
+/// Appends complete lines, and returns the locked file. The caller synchronizes it if they must survive a power failure.
+pub fn append(path: &Path, policy: &FileRotationPolicy, text: &[u8]) -> io::Result<File> {
     make_directory(path.parent().unwrap_or(Path::new(".")))?;
     let (mut file, mut has_lock) = open_and_lock(path)?;
     if has_lock {
@@ -31,7 +31,8 @@ pub fn append(path: &Path, policy: &FileRotationPolicy, text: &[u8]) -> io::Resu
             (file, has_lock) = open_and_lock(path)?;
         }
     }
-    write_lines(&mut file, text, has_lock)
+    write_lines(&mut file, text, has_lock)?;
+    Ok(file)
 }
 
 /// Opens the current file and locks it. Without the lock, because another process keeps it for too long or the file
@@ -51,10 +52,10 @@ fn write_lines(file: &mut File, text: &[u8], has_lock: bool) -> io::Result<()> {
     let length = file.metadata()?.len();
     if !has_lock && !ends_with_line_break(file, length)? {
         // The last line may be incomplete, and must not continue with this text.
-        return file.write_all(&[b"\n", text].concat()).and_then(|()| file.sync_data());
+        return file.write_all(&[b"\n", text].concat());
     }
     // A single write, so that the lines of two processes do not mix (O_APPEND).
-    let result = file.write_all(text).and_then(|()| file.sync_data());
+    let result = file.write_all(text);
     if result.is_err() && has_lock {
         // The incomplete line is useless. If it cannot be removed, the next call repairs the file.
         file.set_len(length).ok();

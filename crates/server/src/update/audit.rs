@@ -199,7 +199,7 @@ fn write(path: &Path, entries: &Receiver<AuditEntry>, warn: &dyn Fn(String)) {
                 .expect("invariant: strings and numbers can always be serialized");
             text.push(b'\n');
         }
-        match rotating_file::append(path, &policy, &text) {
+        match rotating_file::append(path, &policy, &text).and_then(|file| file.sync_data()) {
             Ok(()) => warned = false,
             Err(error) => {
                 if !std::mem::replace(&mut warned, true) {

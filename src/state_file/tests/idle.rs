@@ -1,0 +1,91 @@
+//! Tests of which single runs replace the state file.
+
+use super::*;
+use crate::state_file::{last_run, load_read_only};
+use dynflare_core::incident::SentNotification;
+
+const START: u64 = 1_800_000_000;
+
+/// Runs `change` like a single run this many seconds after [`START`], and returns whether the file was replaced.
+fn is_saved(directory: &Directory, seconds: u64, change: impl FnOnce(&mut SavedState, u64)) -> bool {
+    let before = fs::read(directory.file()).ok();
+    let LoadedState { file, mut saved_state, .. } = StateFile::open(&directory.0);
+    saved_state.tracks.note("ipify", Family::V4, SourceRequestOutcome::Answered, START + seconds);
+    change(&mut saved_state, START + seconds);
+    assert!(file.expect("a file").save_after_run(&saved_state, START + seconds).is_none());
+    fs::read(directory.file()).ok() != before
+}
+
+/// The minutes at which runs every five minutes replace the file, during two hours.
+fn saved_minutes(change: impl Fn(&mut SavedState, u64)) -> Vec<u64> {
+    let directory = Directory::new();
+    (0..=120).step_by(5).filter(|minute| is_saved(&directory, minute * 60, &change)).collect()
+}
+
+fn home() -> AccountRrSetKey {
+    let name = DomainName::parse("home.example.org").expect("a name");
+    AccountRrSetKey { account: "cloudflare".to_owned(), key: RrSetKey { name, rtype: RecordType::A } }
+}
+
+/// Notes a failure. The user is notified of the third one.
+fn fail(state: &mut SavedState, cause: &str, now: u64) {
+    let times = state.troubles.of(&home()).map_or(1, |entry| entry.incident.times + 1);
+    let known = if times < 3 { SentNotification::Nothing } else { SentNotification::Failing };
+    state.troubles.note(&home(), Incident { since: START, times, known }, cause, now);
+}
+
+#[test]
+fn idle_runs_replace_the_file_once_an_hour() {
+    assert_eq!(saved_minutes(|_, _| {}), [0, 60, 120]);
+    let address = "203.0.113.7".parse().ok();
+    assert_eq!(
+        saved_minutes(|state, now| state.uplinks.note("fibre", Family::V4, address, now)),
+        [0, 60, 120]
+    );
+}
+
+#[test]
+fn a_repeated_failure_is_saved_until_the_user_is_notified() {
+    let failures =
+        saved_minutes(|state, now| fail(state, &format!("no answer for {now} s (ID {now:x})"), now));
+    assert_eq!(failures, [0, 5, 10, 70]);
+}
+
+#[test]
+fn another_cause_and_a_recovery_are_saved_at_once() {
+    let minutes = saved_minutes(|state, now| match (now - START) / 60 {
+        0..30 => fail(state, "the API is unavailable", now),
+        30..45 => fail(state, "the token was rejected", now),
+        _ => state.troubles.end(&home()),
+    });
+    assert_eq!(minutes, [0, 5, 10, 30, 45, 105]);
+}
+
+#[test]
+fn a_source_that_always_fails_is_saved_when_its_breaker_opens() {
+    let failures = saved_minutes(|state, now| {
+        state.tracks.note("amazon", Family::V4, SourceRequestOutcome::Failed, now)
+    });
+    assert_eq!(failures, [0, 5, 10, 15, 25, 45, 85]);
+}
+
+#[test]
+fn a_run_after_the_clock_was_set_back_is_saved() {
+    let directory = Directory::new();
+    assert!(is_saved(&directory, 600, |_, _| {}));
+    assert!(is_saved(&directory, 0, |_, _| {}));
+}
+
+#[test]
+fn the_time_of_an_idle_run_is_known() {
+    let directory = Directory::new();
+    let last = || last_run(&directory.0, &load_read_only(&directory.0).saved_state, START + 100_000);
+    assert_eq!(last(), None);
+    for seconds in [0, 300, 3_599, 3_600, 3_900] {
+        is_saved(&directory, seconds, |_, _| {});
+        assert!(last() >= Some(START + seconds), "{seconds}");
+    }
+    assert_eq!(last(), Some(START + 3_900));
+    crate::state_file::idle::note_run(&directory.0, START + 90_000);
+    assert_eq!(last(), Some(START + 3_600), "a run at this time would have replaced the file");
+}
