@@ -10,6 +10,7 @@ mod actions;
 mod clock;
 mod confirmation;
 mod dependencies;
+mod last_attempts;
 mod lease;
 mod record_details;
 mod run;

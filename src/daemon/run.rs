@@ -12,6 +12,7 @@ mod triggers;
 use super::clock::DaemonClock;
 use super::confirmation;
 use super::dependencies::{ConfigLoadResult, DaemonDependencies, RoundEvent};
+use super::last_attempts::LastAttempts;
 use super::lease::Replica;
 use super::record_details::note_details;
 use super::shared_state::SharedState;
@@ -99,6 +100,7 @@ pub(super) struct Daemon {
     clock: DaemonClock,
     tracker: StatusTracker,
     state: SharedState,
+    last_attempts: LastAttempts,
     lift_suspensions: bool,
     reload: ReloadState,
     service_reports: ServiceReports,
@@ -162,6 +164,7 @@ impl Daemon {
             clock,
             tracker,
             state,
+            last_attempts: LastAttempts::default(),
             lift_suspensions: false,
             reload: ReloadState::default(),
             service_reports: ServiceReports::default(),
@@ -311,7 +314,9 @@ impl Daemon {
             let mut managed = self.setup.records[*record].clone();
             // Another process may have found in the meantime that the record is not up to date.
             let is_known = *policy == ReadPolicy::IfChanged && self.scheduler.incident(*record).is_none();
-            managed.up_to_date_rrset = if is_known { self.tracker.up_to_date_values(*record) } else { None };
+            let values = self.tracker.up_to_date_values(*record);
+            let values = values.or_else(|| self.last_attempts.values_without_address(&managed));
+            managed.up_to_date_rrset = values.filter(|_| is_known);
             managed
         });
         let managed = managed.collect();
@@ -389,7 +394,7 @@ impl Daemon {
     fn note_record(&mut self, record: usize, mut event: RecordEvent, stopped_asking: bool) -> AttemptOutcome {
         self.check_writer(&mut event);
         event.service = self.settings.records.get(record).and_then(|record| record.service.clone());
-        let outcome = translate::attempt_outcome(&event);
+        let outcome = self.last_attempts.note(&event);
         if stopped_asking && outcome == AttemptOutcome::NotAgreed {
             return outcome;
         }

@@ -2,8 +2,9 @@
 //! provider's responses show when to stop.
 //!
 //! An update with an unclear response is sent again in a later round, because repeating it is harmless. An
-//! update that was permanently refused is only repeated after a change of the settings, and the provider's
-//! minimum interval is respected.
+//! update that was refused is suspended, and the provider's minimum interval is respected.
+
+mod suspensions;
 
 use super::existing_records::ExistingRecords;
 use super::isolated_tasks;
@@ -14,16 +15,13 @@ use crate::report::event::{ApplyProgress, KnowledgeOrigin, RecordEvent, RecordOu
 use dynflare_core::address::Family;
 use dynflare_core::decision::UpdateDecision;
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::name::DomainName;
 use dynflare_core::plan::{PlanNote, PlannedChange, PushReason, PushStep, RefreshState, Steps};
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_core::record_policy::RecordPolicy;
 use dynflare_core::saved_state::{LastPush, PushCertainty, SavedState, SettingsFingerprint};
-use dynflare_core::suspension::{Suspension, SuspensionPeriod, SuspensionScope};
-use dynflare_net::http_date;
 use dynflare_provider::Adapter;
 use dynflare_provider::push::{
-    PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError, ReplyScope,
+    PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError,
 };
 use std::collections::BTreeSet;
 use std::sync::{Arc, PoisonError};
@@ -36,6 +34,8 @@ struct PendingPush {
     step: PushStep,
     /// The previous update.
     previous: Option<LastPush>,
+    /// Since when the provider has refused the update, if this is a retry.
+    refused_since: Option<u64>,
 }
 
 impl ZoneReconciler<'_> {
@@ -81,6 +81,7 @@ impl ZoneReconciler<'_> {
         if pushes.is_empty() {
             return events;
         }
+        self.begin_retries(&mut pushes);
         for push in &mut pushes {
             let record_key = self.account_rrset_key(&push.step.key);
             push.previous = self.state().last_push(&record_key);
@@ -91,7 +92,7 @@ impl ZoneReconciler<'_> {
         for (push, result) in pushes.into_iter().zip(results) {
             events.push((push.index, self.pushed(push, result)));
         }
-        self.context.save_state().await;
+        self.context.save_results().await;
         events
     }
 
@@ -139,7 +140,7 @@ impl ZoneReconciler<'_> {
                 Err(event)
             }
             Some(fault) => Err(failed(fault)),
-            None => Ok(PendingPush { index, planned, step, previous: None }),
+            None => Ok(PendingPush { index, planned, step, previous: None, refused_since: None }),
         }
     }
 
@@ -209,7 +210,7 @@ impl ZoneReconciler<'_> {
 
     /// Processes the response to an update.
     fn pushed(&self, push: PendingPush, result: Result<PushOutcome, PushUpdateError>) -> RecordEvent {
-        let PendingPush { index, planned, step, previous: earlier } = push;
+        let PendingPush { index, planned, step, previous: earlier, refused_since } = push;
         let (record_key, now) = (self.account_rrset_key(&step.key), self.context.round.now);
         let salt = self.context.round.detection.seed;
         let seal = SettingsFingerprint { salt, mark: self.settings_digest(salt, None) };
@@ -239,7 +240,7 @@ impl ZoneReconciler<'_> {
                 } else if !open {
                     self.state().note_push_refused(&record_key, earlier);
                 }
-                let fault = self.note_refusal(index, &step.key.name, error);
+                let fault = self.note_refusal(index, &step.key.name, error, refused_since);
                 if open {
                     let mut event = self.event(index, RecordOutcome::Unconfirmed(fault));
                     event.knowledge_origin = KnowledgeOrigin::EarlierRound;
@@ -251,78 +252,6 @@ impl ZoneReconciler<'_> {
         };
         event.notes = planned.notes;
         event
-    }
-
-    /// Saves how long a refusal applies, and returns a fault that explains it.
-    fn note_refusal(&self, index: usize, name: &DomainName, error: PushUpdateError) -> Fault {
-        let PushUpdateError { fault, scope: about, suspension: stands, may_have_been_sent } = error;
-        let Some(stands) = stands else { return *fault };
-        let scope = SuspensionScope {
-            account: self.account.to_owned(),
-            name: (about == ReplyScope::Name).then(|| name.clone()),
-        };
-        let now = self.context.round.now;
-        let until = match stands {
-            SuspensionPeriod::UntilChanged => None,
-            SuspensionPeriod::For(wait) => Some(now.saturating_add(wait.as_secs())),
-        };
-        let hint = hint(&scope, until);
-        if may_have_been_sent {
-            let salt = self.context.round.detection.seed;
-            let mark = self.settings_digest(salt, scope.name.is_some().then_some(index));
-            let (class, what, reply) = (fault.class, fault.what.clone(), fault.said.clone());
-            let reply =
-                reply.map(|reply| reply.chars().filter(|c| !c.is_control()).take(MAX_REPLY_LENGTH).collect());
-            self.state()
-                .stops
-                .put(scope, Suspension { class, what, said: reply, since: now, until, salt, mark });
-        }
-        match (hint, &fault.hint) {
-            (Some(hint), None) => (*fault).with_hint(hint),
-            (Some(_) | None, _) => *fault,
-        }
-    }
-
-    /// Why no update may be sent for this name.
-    fn suspension_fault(&self, name: &DomainName) -> Option<Fault> {
-        let now = self.context.round.now;
-        let state = self.state();
-        let (scope, suspension) = state.stops.of(self.account, name, now)?;
-        let (fault, since) = (suspension.fault(), http_date::format_utc_minutes(suspension.since));
-        Some(match suspension.remaining(now)? {
-            SuspensionPeriod::UntilChanged => {
-                let what = format!("{} ({since}); no update has been sent since", fault.what);
-                let hint = hint(scope, None).unwrap_or_default();
-                Fault { what, ..fault }.with_hint(hint)
-            }
-            SuspensionPeriod::For(remaining) => {
-                let what = format!("{} ({since}); no update has been sent since", fault.what);
-                Fault { what, ..fault }.with_retry_after(Some(remaining))
-            }
-        })
-    }
-
-    /// Removes the suspensions of this account whose settings or record have changed.
-    fn lift_suspensions(&self) {
-        if !self.context.round.mode.writes() {
-            return;
-        }
-        let at = |name: &DomainName| {
-            self.context.first_records.get(&(self.account.to_owned(), name.clone())).copied()
-        };
-        let stands = |scope: &SuspensionScope, suspension: &Suspension| {
-            if scope.account != self.account {
-                return true;
-            }
-            match &scope.name {
-                None => self.settings_digest(suspension.salt, None) == suspension.mark,
-                // A record that is not in this round is checked later.
-                Some(name) => at(name).is_none_or(|index| {
-                    self.settings_digest(suspension.salt, Some(index)) == suspension.mark
-                }),
-            }
-        };
-        self.state().stops.retain(stands);
     }
 
     /// A fingerprint of the account's settings. For a single name, it includes the zone of the record.
@@ -356,26 +285,6 @@ impl ZoneReconciler<'_> {
     }
 }
 
-/// The maximum length of a saved provider message, in characters.
-const MAX_REPLY_LENGTH: usize = 200;
-
-/// How to end a suspension.
-fn hint(scope: &SuspensionScope, until: Option<u64>) -> Option<String> {
-    match (until, &scope.name) {
-(Some(_), _) => None,
-(None, None) => Some(
-"correct the settings of this account: updates are paused until they change; \
-             if you fixed the cause at the provider, run `dynflare update --retry-stopped` or reload the daemon"
-.to_owned(),
-),
-(None, Some(_)) => Some(
-"correct the record or the settings of the account: updates for this name are paused until they change; \
-             if you fixed the cause at the provider, run `dynflare update --retry-stopped` or reload the daemon"
-.to_owned(),
-),
-}
-}
-
 /// The same name in the other address family.
 fn other_family(key: &RrSetKey) -> Option<(Family, RrSetKey)> {
     let other = match key.rtype.family()? {
@@ -400,7 +309,8 @@ impl super::RoundContext {
 
     /// Whether unchanged values must be written again, as configured by the user or required by the provider.
     pub(super) fn refresh_state(&self, managed: &super::ManagedRecord, state: &SavedState) -> RefreshState {
-        let after = self.policy(managed).refresh_after;
+        let has_values = managed.up_to_date_rrset.as_ref().is_none_or(|rrset| !rrset.values.is_empty());
+        let after = self.policy(managed).refresh_after.filter(|_| has_values);
         RefreshState::of(after, state.last_written(&managed.account_rrset_key()), self.round.now)
     }
 

@@ -63,14 +63,15 @@ async fn update_if_changed(
             match (managed.template.derive_for_uplinks(&evidence.addresses), &managed.up_to_date_rrset) {
                 (DesiredRrSetOutcome::Desired(desired), Some(settled)) if desired == *settled => {
                     context.note_present(index);
-                    let mut event =
-                        context.event(index, None, RecordOutcome::Unchanged(desired.values.clone()));
-                    event.detections = evidence.reports;
-                    event.desired = Some(desired);
-                    event.knowledge_origin = KnowledgeOrigin::EarlierRound;
-                    events.push((index, event));
+                    events.push((index, unread_event(&context, index, desired, evidence.reports)));
                 }
                 (DesiredRrSetOutcome::Desired(_), _) => changed.push(index),
+                (DesiredRrSetOutcome::Absent(_), Some(settled))
+                    if managed.policy.on_no_address == CleanupPolicy::Delete && settled.values.is_empty() =>
+                {
+                    context.note_absent(index);
+                    events.push((index, unread_event(&context, index, settled.clone(), evidence.reports)));
+                }
                 (DesiredRrSetOutcome::Absent(_), _)
                     if managed.policy.on_no_address == CleanupPolicy::Delete =>
                 {
@@ -93,6 +94,22 @@ async fn update_if_changed(
         }
     }
     events
+}
+
+/// The event of a record that had these values when it was last read.
+fn unread_event(
+    context: &RoundContext,
+    index: usize,
+    desired: DesiredRrSet,
+    detections: Vec<Arc<DetectionReport>>,
+) -> RecordEvent {
+    let event = context.event(index, None, RecordOutcome::Unchanged(desired.values.clone()));
+    RecordEvent {
+        detections,
+        desired: Some(desired),
+        knowledge_origin: KnowledgeOrigin::EarlierRound,
+        ..event
+    }
 }
 
 /// Processes records whose provider must be asked.

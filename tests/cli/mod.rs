@@ -28,6 +28,8 @@ mod endurance;
 #[cfg(target_os = "linux")]
 mod full;
 mod history;
+#[cfg(target_os = "linux")]
+mod idle;
 #[cfg(unix)]
 mod init;
 mod killed;
@@ -51,6 +53,8 @@ mod providers;
 mod proxies;
 mod push;
 mod records;
+#[cfg(unix)]
+mod refusals;
 mod released;
 mod resilience;
 #[cfg(unix)]

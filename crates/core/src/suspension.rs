@@ -34,7 +34,7 @@ pub struct Suspension {
     /// The reply of the provider, without secrets.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub said: Option<String>,
-    /// The time of the answer, in seconds since 1970-01-01 UTC.
+    /// The time of the answer, in seconds since 1970-01-01 UTC. If retries got the same answer, the time of the first.
     pub since: u64,
     /// When it ends; `None` if it does not end by itself.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]

@@ -22,6 +22,12 @@ pub trait PushAdapter: Send + Sync {
     /// digest.
     fn settings_digest(&self, salt: u64) -> ShortDigest;
 
+    /// What a refusal that suspends updates until the settings change says about retries. The fault may be from the saved
+    /// state of an earlier version, so only its class and the start of its reply are reliable.
+    fn refusal_kind(&self, _refusal: &Fault) -> RefusalKind {
+        RefusalKind::Final
+    }
+
     /// Sends updates of one account, several names per call if the provider supports it. Returns one result
     /// per update, in order. After a refusal of the whole account, it sends nothing more, and the remaining
     /// updates get the same refusal.
@@ -97,6 +103,17 @@ pub struct PushUpdateError {
     /// Whether a request for this update was sent, or may have been. If not, the provider cannot have applied
     /// it.
     pub may_have_been_sent: bool,
+}
+
+/// What a refusal says about retries.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RefusalKind {
+    /// The provider's rules forbid retries until the user has acted.
+    Final,
+    /// The provider gives a reason, and allows retries.
+    Explained,
+    /// The provider sends the same reply for every problem, including temporary ones.
+    Unexplained,
 }
 
 /// Whether a reply is about the account or one name.

@@ -62,6 +62,7 @@ impl Daemon {
                 self.settings = settings;
                 let now = self.clock.now().wall;
                 self.tracker.set_records(&self.setup.records, now);
+                self.last_attempts.retain(&self.setup.records);
                 self.tracker.services = services::statuses(&self.settings);
                 self.tracker.interval = interval(&self.settings);
                 self.report(&LogEvent::Lifecycle("the configuration was reloaded".to_owned()));

@@ -159,6 +159,7 @@ impl Daemon {
         self.background.spawn(async move { previous.close().await });
         let now = self.clock.now();
         self.tracker.set_records(&self.setup.records, now.wall);
+        self.last_attempts.retain(&self.setup.records);
         self.tracker.services = statuses(&self.settings);
         self.scheduler.replace_records(translate::scheduler_settings(&self.settings, &self.setup), now);
     }

@@ -92,6 +92,9 @@ impl Scheduler {
         }
         if !records.is_empty() {
             let cause = cause.unwrap_or(RoundCause::Retry);
+            for (record, policy) in &records {
+                self.jobs[*record].note_started(*policy);
+            }
             self.phase = Phase::Round(ActiveRound {
                 records: records.iter().map(|(record, _)| *record).collect(),
                 cause,

@@ -105,6 +105,22 @@ fn the_first_event_starts_a_round_and_the_next_follows_after_an_interval() {
 }
 
 #[test]
+fn a_record_without_an_address_is_only_read_once_per_audit_interval() {
+    for outcome in [AttemptOutcome::Absent, AttemptOutcome::LeftOver] {
+        let mut scheduler = Scheduler::new(wants(SchedulerTiming { sentinel: None, ..timing() }), now(0), 1);
+        let mut reads = Vec::new();
+        for at in (0..8_400).step_by(400) {
+            let actions = scheduler.handle_event(now(at), DaemonEvent::Tick);
+            if actions != [round(ReadPolicy::IfChanged, RoundCause::Schedule)] {
+                reads.push(at);
+            }
+            scheduler.handle_event(now(at), report(&[outcome; 2], "203.0.113.7"));
+        }
+        assert_eq!(reads, [0, 3_600, 7_200], "{outcome:?}");
+    }
+}
+
+#[test]
 fn only_a_different_reported_address_starts_a_round() {
     let mut scheduler = settled();
     assert_eq!(scheduler.handle_event(now(30), DaemonEvent::Tick), [SchedulerAction::Ask(line())]);

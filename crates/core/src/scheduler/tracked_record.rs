@@ -57,6 +57,8 @@ pub(super) struct TrackedRecord {
     /// When its provider was last read and the record was up to date. Cleared by later results that cast
     /// doubt on this.
     settled: Option<MonotonicTime>,
+    /// When its provider was last read, if the machine has no address for it.
+    read_without_address: Option<MonotonicTime>,
     /// Whether the record was up to date after the last round that included it; `None` before the first one.
     pub(super) up_to_date: Option<bool>,
     /// Whether another process has found it up to date since the last success here.
@@ -73,6 +75,7 @@ impl TrackedRecord {
             incident: None,
             fault: None,
             settled: None,
+            read_without_address: None,
             up_to_date: None,
             corrected: false,
             is_known_as_temporary: false,
@@ -121,6 +124,7 @@ impl TrackedRecord {
             self.schedule = RecordSchedule::Usual;
         }
         self.settled = None;
+        self.read_without_address = None;
         self.corrected = false;
         self
     }
@@ -132,9 +136,16 @@ impl TrackedRecord {
 
     /// How its provider is read in a regular round.
     pub(super) fn read_policy(&self, now: MonotonicTime, audit: Duration) -> ReadPolicy {
-        match self.settled {
+        match self.settled.or(self.read_without_address) {
             Some(settled) if now.since(settled) < audit => ReadPolicy::IfChanged,
             Some(_) | None => ReadPolicy::Always,
+        }
+    }
+
+    /// Notes that a round includes the record.
+    pub(super) fn note_started(&mut self, policy: ReadPolicy) {
+        if policy == ReadPolicy::Always {
+            self.read_without_address = None;
         }
     }
 
@@ -176,6 +187,9 @@ impl TrackedRecord {
             AttemptOutcome::Unanswered => {}
             _ => self.fault = None,
         }
+        // Without an address, the outcome does not show whether the provider was read. It was if the round required it.
+        self.read_without_address = matches!(outcome, AttemptOutcome::Absent | AttemptOutcome::LeftOver)
+            .then(|| self.settled.or(self.read_without_address).unwrap_or(now.at));
         match outcome {
             AttemptOutcome::Right | AttemptOutcome::Changed => {
                 self.settled = Some(now.at);

@@ -47,6 +47,8 @@ const fn row(
 }
 
 const GIVE_EDIT: &str = "{give} Zone.DNS:Edit on {zone} (https://dash.cloudflare.com/profile/api-tokens)";
+const COPY_OR_GIVE_EDIT: &str = "copy the {who} again, or create a new one; if it is correct, {give} Zone.DNS:Edit on {zone} \
+                                 (https://dash.cloudflare.com/profile/api-tokens)";
 const PAIR: &str = "set either a token alone, or a global API key and the e-mail address of its user";
 
 /// The known error codes, sorted. If a code has several rows, the first match applies.
@@ -94,7 +96,7 @@ const CODES: &[Row] = &[
     row(9300, "", FaultClass::Invalid, "the plan of {zone} does not allow this many tags", "remove `tags` from {record}"),
     row(9313, "", FaultClass::Invalid, "the comment is longer than the plan of {zone} allows",
         "shorten the comment to 100 characters"),
-    row(10000, "", FaultClass::Denied, "the {who} is invalid or lacks a permission", GIVE_EDIT),
+    row(10000, "", FaultClass::Denied, "the {who} is invalid or lacks a permission", COPY_OR_GIVE_EDIT),
     row(81044, "", FaultClass::Unconfirmed, "the record no longer exists", ""),
     row(81045, "", FaultClass::Invalid, "{zone} has reached the record limit of its plan",
         "delete records that are not needed"),
@@ -105,6 +107,10 @@ const CODES: &[Row] = &[
     row(81057, "", FaultClass::Unconfirmed, "the record already exists", ""),
     row(81058, "", FaultClass::Unconfirmed, "an identical record already exists", ""),
 ];
+
+/// The API has the same code for an invalid token and for one without a permission. A change is only sent after the token
+/// has read the records, so it is valid then.
+const READ_ONLY: Row = row(10000, "", FaultClass::Denied, "the {who} lacks a permission", GIVE_EDIT);
 
 /// What an error response means for its request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -163,6 +169,9 @@ pub(super) fn refused(
     let (fault, kind) = match (response.status, by_table) {
         (429, _) => (limited(response), CloudflareErrorKind::Other),
         (500.., _) => (outage(effect), CloudflareErrorKind::Other),
+        (403, Some(row)) if row.code == READ_ONLY.code && effect == RequestEffect::Write => {
+            (by_row(&READ_ONLY, response, context), verdict(row))
+        }
         (_, Some(row)) => (by_row(row, response, context), verdict(row)),
         (status, None) => by_status(status, effect, context),
     };
@@ -258,7 +267,8 @@ fn by_status(
             CloudflareErrorKind::Other,
         ),
         401 | 403 => (
-            fault(FaultClass::Denied, "the API rejected the {who}").with_hint(fill(GIVE_EDIT, context)),
+            fault(FaultClass::Denied, "the API rejected the {who}")
+                .with_hint(fill(COPY_OR_GIVE_EDIT, context)),
             CloudflareErrorKind::Other,
         ),
         404 | 405 => (

@@ -10,8 +10,8 @@ use super::settings_text;
 use super::template::{TemplateTarget, UpdateUrlPlaceholder, UpdateUrlTemplate, UpdateUrlValues};
 use crate::ProviderAccount;
 use crate::push::{
-    PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError, ReplyScope,
-    ShortDigest,
+    PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError, RefusalKind,
+    ReplyScope, ShortDigest,
 };
 use domain::utils::base64;
 use dynflare_core::address::Family;
@@ -23,7 +23,7 @@ use dynflare_net::http::header::{AUTHORIZATION, CONTENT_TYPE, HeaderName, Header
 use dynflare_net::http::{BaseUrl, Client, HttpRequest, HttpResponse, Method};
 use dynflare_net::secret::{Secret, SecretMasker};
 use dynflare_net::{ConnectionRoute, Network, RequestEffect, http_date};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::net::IpAddr;
 use std::time::{Duration, SystemTime};
 
@@ -145,6 +145,17 @@ impl UpdateUrlAdapter {
         let results = call.names.iter().map(|(name, _)| of_name(name));
         let results = results.map(|one| one.map_err(|error| self.explained(&error, sent.len()))).collect();
         (results, self.definition.replies.ignored(&body, &sent))
+    }
+
+    /// A call for each name, if a call with several names was refused without a reason. One of them may be the cause.
+    fn split_refused(&self, call: &UpdateUrlCall, results: &NameResults) -> Option<Vec<UpdateUrlCall>> {
+        let error = results.first()?.as_ref().err()?;
+        let is_unexplained = error.suspension.is_some()
+            && error.scope == ReplyScope::Name
+            && self.refusal_kind(&error.fault) == RefusalKind::Unexplained;
+        let names = call.names.chunk_by(|(one, _), (next, _)| self.sent_name(one) == self.sent_name(next));
+        let calls = names.map(|names| UpdateUrlCall { names: names.to_vec(), ..call.clone() });
+        (is_unexplained && self.sent_names(call).len() > 1).then(|| calls.collect())
     }
 
     /// Adds a hint to the refusal of a request with two addresses, if the server may accept only one.
@@ -308,6 +319,10 @@ impl PushAdapter for UpdateUrlAdapter {
         [a, b, c]
     }
 
+    fn refusal_kind(&self, refusal: &Fault) -> RefusalKind {
+        self.definition.replies.refusal_kind(refusal)
+    }
+
     fn push<'a>(
         &'a self,
         steps: &'a [PushUpdate],
@@ -317,11 +332,16 @@ impl PushAdapter for UpdateUrlAdapter {
             let mut results: BTreeMap<usize, Result<PushOutcome, PushUpdateError>> =
                 refusals.into_iter().map(|(index, error)| (index, Err(error))).collect();
             let mut ended: Option<PushUpdateError> = None;
-            for call in &calls {
+            let mut calls = VecDeque::from(calls);
+            while let Some(call) = calls.pop_front() {
                 let (outcomes, ignored) = match &ended {
                     Some(error) => (vec![Err(error.clone()); call.names.len()], Vec::new()),
-                    None => self.send_call(call).await,
+                    None => self.send_call(&call).await,
                 };
+                if let Some(single_calls) = self.split_refused(&call, &outcomes) {
+                    calls = single_calls.into_iter().chain(calls).collect();
+                    continue;
+                }
                 let is_ignored = |index: &usize| {
                     let value = steps[*index].values.first().and_then(|value| value.parse().ok());
                     value.is_some_and(|address| ignored.contains(&address))

@@ -329,7 +329,8 @@ impl UpdateUrlDefinition {
         if let Some(main) = variant(main, method, "", errors) {
             variants.insert(0, main);
         }
-        let replies = ReplyRules::of(&form.reply, form.like, form.echo, errors);
+        let replies = ReplyRules::of(&form.reply, form.like, form.echo, errors)
+            .with_unexplained_refusals(form.unexplained_refusals);
         let expect = ReplyExample::all(&form.expect, form.like, errors);
         let limits = form.limits;
         let public_zones = domain_names("limits.public_zones", &limits.public_zones, errors);

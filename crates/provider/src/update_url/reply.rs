@@ -4,7 +4,7 @@
 use super::definition::{DefinitionErrors, duration};
 use super::dyndns2;
 use super::stored_definition::{self, BaseProtocol, HttpStatuses, ReplyMeaning, StoredEcho, TextOrList};
-use crate::push::{PushOutcome, PushUpdateError, ReplyScope};
+use crate::push::{PushOutcome, PushUpdateError, RefusalKind, ReplyScope};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::suspension::SuspensionPeriod;
 use std::net::IpAddr;
@@ -19,6 +19,8 @@ pub(super) struct ReplyRules {
     rules: Vec<Rule>,
     base_protocol: Option<BaseProtocol>,
     requires_echo: StoredEcho,
+    /// Whether the reply that means `denied` is also sent for every other problem.
+    has_unexplained_refusals: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -90,7 +92,27 @@ impl ReplyRules {
                 wait: wait.flatten(),
             });
         }
-        Self { rules: read, base_protocol: like, requires_echo: echo }
+        Self { rules: read, base_protocol: like, requires_echo: echo, has_unexplained_refusals: false }
+    }
+
+    /// Sets whether the reply that means `denied` is also sent for every other problem.
+    pub(super) fn with_unexplained_refusals(self, has_unexplained_refusals: bool) -> Self {
+        Self { has_unexplained_refusals, ..self }
+    }
+
+    /// What a refusal says about retries. The dyndns2 protocol forbids them after each of its errors except `911` and
+    /// `dnserr`. Providers with other protocols also use its code `badauth`.
+    pub(super) fn refusal_kind(&self, refusal: &Fault) -> RefusalKind {
+        let reply = refusal.said.as_deref().unwrap_or_default().to_ascii_lowercase();
+        let is_dyndns2 =
+            self.base_protocol == Some(BaseProtocol::Dyndns2) && dyndns2::read(&reply, 1, &[]).is_some();
+        if refusal.class == FaultClass::Barred || is_dyndns2 || reply.contains("badauth") {
+            RefusalKind::Final
+        } else if refusal.class == FaultClass::Denied && self.has_unexplained_refusals {
+            RefusalKind::Unexplained
+        } else {
+            RefusalKind::Explained
+        }
     }
 
     /// Which rules match every reply, because they have no condition.
@@ -119,6 +141,9 @@ impl ReplyRules {
                 description: words(rule.meaning).to_owned(),
                 message: body.to_owned(),
             };
+            if rule.meaning == ReplyMeaning::Denied && self.has_unexplained_refusals {
+                return vec![parsed.unexplained(); names];
+            }
             return vec![self.echoed(parsed, sent); names];
         }
         let protocol = match self.base_protocol {
@@ -238,6 +263,15 @@ impl ParsedReply {
             description: text,
             message: output.to_owned(),
         }
+    }
+
+    /// Makes this a refusal without a reason. It may be about one name, so it does not stop the others.
+    fn unexplained(self) -> Self {
+        // A longer reply may contain a message whose meaning is not documented.
+        let limitation =
+            if self.message.chars().all(char::is_alphabetic) { "" } else { " that Dynflare knows" };
+        let description = format!("the update was rejected, and the provider gives no reason{limitation}");
+        Self { scope: ReplyScope::Name, description, ..self }
     }
 
     /// Converts the reply into the result of the update. The caller masks secrets in the text.

@@ -40,6 +40,8 @@ pub(super) struct StoredDefinition {
     #[serde(default)]
     pub(super) reply: Vec<StoredReplyRule>,
     #[serde(default)]
+    pub(super) unexplained_refusals: bool,
+    #[serde(default)]
     pub(super) echo: StoredEcho,
     #[serde(default)]
     pub(super) limits: StoredLimits,

@@ -126,7 +126,7 @@ const SENTENCES: &[Sentence] = &[
         "shorten the comment to 100 characters"),
     (10000, "Authentication error",
         "the token is invalid or lacks a permission",
-        "give the token Zone.DNS:Edit on example.org (https://dash.cloudflare.com/profile/api-tokens)"),
+        "copy the token again, or create a new one; if it is correct, give the token Zone.DNS:Edit on example.org (https://dash.cloudflare.com/profile/api-tokens)"),
     (81044, "Record does not exist.",
         "the record no longer exists",
         ""),
@@ -192,6 +192,16 @@ fn ur_43_five_kinds_of_rejected_credentials_have_different_messages() {
 }
 
 #[test]
+fn only_a_token_that_cannot_read_may_be_invalid() {
+    let judged = |effect| judge(&answer(403, &[], ""), &[error(10000, "Authentication error")], effect).fault;
+    let (read, write) = (judged(READ), judged(WRITE));
+    assert_eq!(read.what, "the token is invalid or lacks a permission");
+    assert!(read.hint.is_some_and(|hint| hint.starts_with("copy the token again, or create a new one; ")));
+    assert_eq!(write.what, "the token lacks a permission");
+    assert!(write.hint.is_some_and(|hint| hint.starts_with("give the token Zone.DNS:Edit on example.org")));
+}
+
+#[test]
 fn the_most_specific_code_with_a_message_determines_the_fault() {
     let chain = |inner| EnvelopeError { error_chain: vec![inner], ..error(1004, "DNS Validation Error") };
     let judged = |inner| judge(&answer(400, &[], ""), &[chain(inner)], WRITE).fault.to_string();
@@ -223,8 +233,8 @@ fn the_hint_for_a_rejected_global_key_suggests_a_token() {
     let context = CloudflareErrorContext { credential: &credential, zone: Some("example.org"), key: None };
     let fault = refused(&answer(401, &[], ""), &[error(10000, "Authentication error")], READ, context).fault;
     assert_eq!(fault.what, "the global API key is invalid or lacks a permission");
-    let hint =
-        "use a token with Zone.DNS:Edit on example.org (https://dash.cloudflare.com/profile/api-tokens)";
+    let hint = "copy the global API key again, or create a new one; if it is correct, use a token with Zone.DNS:Edit on \
+         example.org (https://dash.cloudflare.com/profile/api-tokens)";
     assert_eq!(fault.hint.as_deref(), Some(hint));
 }
 
