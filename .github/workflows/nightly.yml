@@ -1,4 +1,4 @@
-# What takes too long for every change: fuzzing, long runs, builds with one feature only, and other processors.
+# The checks that are too slow for every change: fuzzing, long runs, builds with one feature only, and other processors.
 name: nightly
 on:
   schedule:
@@ -19,11 +19,11 @@ jobs:
           sudo apt-get update -qq
           sudo apt-get install -y --no-install-recommends bind9 bind9-dnsutils
           DYNFLARE_TEST_KILLS=1000 cargo test --locked --test integration cli::killed
-      - name: the container image, built from the clone
+      - name: build and run the container image
         run: |
           docker build --tag dynflare --file etc/container/Containerfile .
           docker run --rm dynflare --version
-      - name: builds with one feature
+      - name: check the builds with one feature
         run: |
           cargo clippy --locked --no-default-features --features serve -- -D warnings
           cargo clippy --locked --no-default-features --features setup -- -D warnings
@@ -45,7 +45,7 @@ jobs:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
           persist-credentials: false
-      - name: compiler and emulator
+      - name: install the compiler and the emulator
         run: |
           sudo apt-get update -qq
           sudo apt-get install -y "$COMPILER" qemu-user

@@ -1,5 +1,5 @@
-# A tag makes a release: the program for every platform, packages and the image, with checksums, a list of what they are made
-# of (SBOM) and a statement of where and from what they were built (provenance).
+# Publishes a release for a tag: the program for every platform, packages and the image, with checksums, a software bill of
+# materials (SBOM) and a provenance attestation.
 name: release
 on:
   push:
@@ -26,11 +26,11 @@ jobs:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
           persist-credentials: false
-      - name: compiler and emulator
+      - name: install the compiler and the emulator
         run: |
           sudo apt-get update -qq
           sudo apt-get install -y "$COMPILER" qemu-user
-      - name: build twice, the same
+      - name: build twice and compare
         run: |
           cargo xtask reproducible "$PLATFORM"
           install -m 755 "target/reproducible/$PLATFORM/dynflare" "dynflare-$PLATFORM"
@@ -123,13 +123,13 @@ jobs:
       id-token: write
       attestations: write
     env:
-      # The packages have no time of their own either.
+      # A fixed timestamp makes the packages reproducible.
       SOURCE_DATE_EPOCH: "0"
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
           persist-credentials: false
-      - name: tools
+      - name: install the packaging tools
         run: |
           sudo apt-get update -qq
           sudo apt-get install -y --no-install-recommends buildah rpm
@@ -138,7 +138,7 @@ jobs:
         with:
           path: out
           merge-multiple: true
-      - name: pack
+      - name: build the packages
         run: |
           chmod +x out/*
           cargo xtask reproducible
@@ -157,7 +157,7 @@ jobs:
         run: |
           version="${GITHUB_REF_NAME#v}"
           images=("ghcr.io/$GITHUB_REPOSITORY:$version")
-          # Manifests name the newest release of their line, MAJOR.MINOR; a version with a hyphen comes before one.
+          # The manifests use the tag MAJOR.MINOR, which points to the latest release. A pre-release has a hyphen and does not move it.
           case "$version" in
             *-*) ;;
             *) images+=("ghcr.io/$GITHUB_REPOSITORY:${version%.*}") ;;

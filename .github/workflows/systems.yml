@@ -1,4 +1,4 @@
-# Other systems and processors than Linux on x86-64: the program is built and the tests that need no special tools run there.
+# Builds the program on macOS, Windows, FreeBSD and ARM, and runs the tests that need no other programs.
 name: systems
 on:
   push:
@@ -19,10 +19,10 @@ jobs:
           persist-credentials: false
       - run: cargo build --locked --bin dynflare
       - run: cargo test --locked -p dynflare-core -p dynflare-presentation -p dynflare-datagram -p dynflare-tls
-      # The library's own tests use files and sockets as Unix has them.
+      # The unit tests need Unix file permissions and sockets.
       - run: cargo test --locked --lib -p dynflare -p dynflare-net -p dynflare-provider -p dynflare-source -p dynflare-server
         if: runner.os != 'Windows'
-      # An own name server and five sources, all on this machine: a whole round, and the exit code says how it ended.
+      # Runs a complete update with a name server and five sources on this machine. It fails if the update does.
       - run: cargo run --locked --bin dynflare -- demo --once
 
   freebsd:
