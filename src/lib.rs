@@ -11,6 +11,9 @@
 //! services on loopback.
 //!
 //! ARCHITECTURE.md shows where each part is, and how a round passes through them.
+//!
+//! Only [`cli::run`] and [`config::Environment`] are for other programs. Everything else is internal, and can change in any
+//! version.
 
 pub mod cli;
 pub mod config;

@@ -32,6 +32,9 @@
 //! The crate only needs `alloc`: it has no I/O, no clock, no source of randomness and no required dependencies. The
 //! caller passes the time and a random seed, so every decision can be reproduced. The feature `serde` makes
 //! [`saved_state`] serializable.
+//!
+//! Programs that use this crate keep compiling with later versions: names stay valid, and enums and structs get no new
+//! variants or public fields. Items that this documentation does not show are internal.
 #![no_std]
 
 extern crate alloc;

@@ -1,8 +1,7 @@
 //! The names of version 0.1.0 that have changed since, as deprecated aliases.
 //!
-//! Every path of version 0.1.0 still works, with one exception: Rust cannot import the variants of an alias.
-//! `use dynflare_core::quorum::Outcome::Split` has to name [`QuorumOutcome`](crate::quorum::QuorumOutcome),
-//! while `Outcome::Split` works as before.
+//! Every path of version 0.1.0 still works. Enums are re-exported instead, because Rust cannot import the variants of an
+//! alias. Their old names therefore cause no warning.
 #![expect(missing_docs, reason = "the deprecation notes name the items that have the documentation")]
 
 use crate::address::{DetectedAddress, Family, HostId, HostIdError, Prefix};
@@ -36,7 +35,7 @@ use alloc::vec::Vec;
 use core::net::{IpAddr, Ipv6Addr};
 use core::time::Duration;
 
-/// Declares aliases for the types of a module.
+/// Declares aliases for the structs of a module.
 macro_rules! types {
     ($module:ident: $($old:ident = $new:ident,)+) => {
         $(
@@ -46,13 +45,23 @@ macro_rules! types {
     };
 }
 
+/// Re-exports the enums of a module.
+macro_rules! enums {
+    ($module:ident: $($old:ident = $new:ident,)+) => {
+        $(pub use crate::$module::$new as $old;)+
+    };
+}
+
 pub(crate) mod address {
     use crate::address::SpecialPurposeBlock;
     use core::net::IpAddr;
 
     types! { address:
-        Observation = DetectedAddress,
         Special = SpecialPurposeBlock,
+    }
+
+    enums! { address:
+        Observation = DetectedAddress,
     }
 
     #[deprecated = "renamed to `address::check_publishable`"]
@@ -63,10 +72,13 @@ pub(crate) mod address {
 
 pub(crate) mod breaker {
     types! { breaker:
-        Deed = SourceRequestOutcome,
-        State = BreakerState,
         Track = SourceBreaker,
         Tracks = SourceBreakers,
+    }
+
+    enums! { breaker:
+        Deed = SourceRequestOutcome,
+        State = BreakerState,
         Turn = SourcePriority,
     }
 }
@@ -77,6 +89,9 @@ pub mod condition {
 
     types! { record_policy:
         Conditions = RecordPolicy,
+    }
+
+    enums! { record_policy:
         Lasting = GraceState,
         Leftover = CleanupPolicy,
     }
@@ -85,26 +100,37 @@ pub mod condition {
 pub(crate) mod desired {
     types! { desired:
         Agreed = AgreedAddresses,
-        Derived = DesiredRrSetOutcome,
         Desired = DesiredRrSet,
-        Fill = FillOutcome,
         Hosts = HostIdSet,
+        OwnerError = OwnerNameError,
+        Template = ContentTemplate,
+        Wish = RecordTemplate,
+    }
+
+    enums! { desired:
+        Derived = DesiredRrSetOutcome,
+        Fill = FillOutcome,
         HostsError = HostIdSetError,
         Mark = Ownership,
         OnDrift = DriftPolicy,
-        OwnerError = OwnerNameError,
-        Template = ContentTemplate,
         TemplateError = ContentTemplateError,
-        Wish = RecordTemplate,
         WishError = RecordTemplateError,
     }
+
+    /// The value of the unit struct: a type alias has none.
+    #[deprecated = "renamed to `desired::OwnerNameError`"]
+    #[expect(non_upper_case_globals, reason = "it has the name of the struct")]
+    pub const OwnerError: crate::desired::OwnerNameError = crate::desired::OwnerNameError;
 }
 
 pub(crate) mod fault {
     types! { fault:
+        Policy = FaultPolicy,
+    }
+
+    enums! { fault:
         Again = RetryCondition,
         Class = FaultClass,
-        Policy = FaultPolicy,
     }
 }
 
@@ -114,15 +140,21 @@ pub mod guard {
 
     types! { safety:
         Limits = SafetyLimits,
+    }
+
+    enums! { safety:
         Refusal = SafetyRefusal,
     }
 }
 
 pub(crate) mod incident {
     types! { incident:
-        Known = SentNotification,
         Trouble = IncidentEntry,
         Troubles = Incidents,
+    }
+
+    enums! { incident:
+        Known = SentNotification,
     }
 }
 
@@ -132,26 +164,29 @@ pub mod machine {
     pub use crate::scheduler::*;
 
     types! { scheduler:
+        Line = DetectionPath,
+        Machine = Scheduler,
+        Now = CurrentTime,
+        Report = RoundReport,
+        Timing = SchedulerTiming,
+        Want = ScheduledRecord,
+        Wants = SchedulerSettings,
+    }
+
+    enums! { scheduler:
         Action = SchedulerAction,
         Cause = RoundCause,
         Ending = AttemptOutcome,
         Event = DaemonEvent,
-        Line = DetectionPath,
         Look = ReadPolicy,
-        Machine = Scheduler,
         Notice = RoundTrigger,
-        Now = CurrentTime,
         Regular = RegularSchedule,
-        Report = RoundReport,
-        Timing = SchedulerTiming,
         Told = IncidentNotification,
-        Want = ScheduledRecord,
-        Wants = SchedulerSettings,
     }
-    types! { quorum:
+    enums! { quorum:
         Agreement = Opinion,
     }
-    types! { record_policy:
+    enums! { record_policy:
         OnStop = CleanupPolicy,
     }
 }
@@ -162,10 +197,13 @@ pub mod memory {
 
     types! { saved_state:
         Entry = SavedRrSetState,
-        Known = PushCertainty,
         Memory = SavedState,
         Request = LastPush,
         Seal = SettingsFingerprint,
+    }
+
+    enums! { saved_state:
+        Known = PushCertainty,
     }
 
     types! { record:
@@ -176,6 +214,9 @@ pub mod memory {
 pub(crate) mod name {
     types! { name:
         Name = DomainName,
+    }
+
+    enums! { name:
         NameError = DomainNameError,
     }
 }
@@ -215,15 +256,18 @@ pub(crate) mod plan {
     }
 
     types! { plan:
-        Change = RecordChange,
         Effect = PlanEffect,
+        Replace = RrSetReplacement,
+        Seen = ObservedValue,
+    }
+
+    enums! { plan:
+        Change = RecordChange,
         Foreign = UnmanagedReason,
         Note = PlanNote,
         Reason = PushReason,
         Refresh = RefreshState,
         Refusal = PlanRefusal,
-        Replace = RrSetReplacement,
-        Seen = ObservedValue,
     }
 }
 
@@ -233,19 +277,22 @@ pub(crate) mod quorum {
     use core::net::IpAddr;
 
     types! { quorum:
-        Action = QuorumAction,
         Candidate = SourceCandidate,
-        Event = QuorumEvent,
         Groups = OperatorGroups,
+        Round = QuorumVote,
+        Rules = QuorumRules,
+        Tally = VoteTally,
+        Times = QuorumTimeouts,
+    }
+
+    enums! { quorum:
+        Action = QuorumAction,
+        Event = QuorumEvent,
         Outcome = QuorumOutcome,
         Part = AddressPart,
         Refusal = AddressRefusal,
-        Round = QuorumVote,
         Rule = VotingRule,
-        Rules = QuorumRules,
         RulesError = QuorumRulesError,
-        Tally = VoteTally,
-        Times = QuorumTimeouts,
         Vote = VotingRight,
     }
 
@@ -312,21 +359,27 @@ pub mod stop {
     pub use crate::suspension::*;
 
     types! { suspension:
-        Standing = SuspensionPeriod,
         Stop = Suspension,
         Stops = Suspensions,
         Subject = SuspensionScope,
+    }
+
+    enums! { suspension:
+        Standing = SuspensionPeriod,
     }
 }
 
 pub(crate) mod uplink {
     types! { uplink:
         Candidate = UplinkCandidate,
-        Choice = UplinkChoice,
         Line = DetectionPath,
         Seen = UplinkObservation,
-        Standing = UplinkState,
         Uplinks = UplinkHistory,
+    }
+
+    enums! { uplink:
+        Choice = UplinkChoice,
+        Standing = UplinkState,
         Ways = UplinkSelection,
     }
 }

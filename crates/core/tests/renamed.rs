@@ -203,3 +203,14 @@ fn smaller_types_and_functions_work() {
     assert_eq!(choose(&[], None, 0), Choice::Nowhere);
     assert_eq!(Uplinks::default().seen("dsl", Family::V4), None);
 }
+
+#[test]
+fn variants_and_unit_structs_have_their_old_paths() {
+    use dynflare_core::desired::OwnerError;
+    use dynflare_core::fault::Class::{Barred, Denied};
+    use dynflare_core::machine::Ending::Failed;
+
+    assert_eq!(Denied.as_str(), "denied");
+    assert!(!Failed(Barred, None).is_up_to_date());
+    assert_eq!(OwnerMark::of("not a name").err(), Some(OwnerError));
+}

@@ -6,6 +6,8 @@
 //! [`DatagramServer`] serves them with a [`DatagramHandler`]. A waiting thread uses no CPU time.
 //!
 //! Source addresses can be forged, so that answers hit a victim. [`KeyedRateLimiter`] limits such abuse.
+//!
+//! This crate is internal to Dynflare. Its interface can change in any version.
 
 mod bind;
 mod rate;

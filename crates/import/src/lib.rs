@@ -4,6 +4,8 @@
 //! the names and meanings of its settings, and converts a file to a [`draft`]. Settings that no reader
 //! uses are reported, so that nothing is lost silently. The caller supplies Dynflare's providers as a
 //! [`Catalogue`].
+//!
+//! This crate is internal to Dynflare. Its interface can change in any version.
 
 mod catalogue;
 mod draft;

@@ -16,6 +16,8 @@
 //! * It does not remember signed updates. An attacker who records one can send it again while its time is
 //!   valid, which is five minutes. RFC 8945 §5.2.3 leaves that to the server; prerequisites in the update
 //!   prevent it.
+//!
+//! This crate is internal to Dynflare. Its interface can change in any version.
 
 mod answer;
 mod change;

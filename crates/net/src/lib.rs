@@ -5,6 +5,8 @@
 //! or a write when a [`NetError`] becomes a fault. This crate does not read the environment, follow
 //! redirects, choose a proxy or retry. The only exception is a persistent connection that has closed: it is
 //! opened again if the request cannot be applied twice.
+//!
+//! This crate is internal to Dynflare. Its interface can change in any version.
 
 pub mod accept;
 pub mod atomic_file;

@@ -8,6 +8,8 @@
 //! split it at the spaces, but a user who writes `v=spf1 ip4:192.0.2.1 -all` means one string.
 //!
 //! [`TsigAlgorithm`] is here because the DNS client and the name server both need it as text and on the wire.
+//!
+//! This crate is internal to Dynflare. Its interface can change in any version.
 
 mod service_params;
 mod tsig_algorithm;

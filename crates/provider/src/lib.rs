@@ -7,6 +7,8 @@
 //! A write with an unknown effect fails with [`FaultClass::Unconfirmed`].
 //!
 //! [`FaultClass::Unconfirmed`]: dynflare_core::fault::FaultClass::Unconfirmed
+//!
+//! This crate is internal to Dynflare. Its interface can change in any version.
 
 mod account;
 mod budgets;

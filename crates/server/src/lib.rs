@@ -6,6 +6,8 @@
 //!
 //! The program writes the records: it implements [`update::handler::ZoneWriter`]. Nothing here reads the configuration,
 //! prints, or ends the process.
+//!
+//! This crate is internal to Dynflare. Its interface can change in any version.
 
 pub mod acme;
 pub mod database;

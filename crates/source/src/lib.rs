@@ -6,6 +6,8 @@
 //! exactly one address of the requested family.
 //!
 //! [`table`] contains the built-in sources, [`spec`] parses user-defined ones, and [`detection`] asks them.
+//!
+//! This crate is internal to Dynflare. Its interface can change in any version.
 
 mod command;
 pub mod detection;

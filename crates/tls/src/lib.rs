@@ -1,4 +1,6 @@
 //! The cryptography for all TLS clients and servers of this workspace: ring, with post-quantum key exchange.
+//!
+//! This crate is internal to Dynflare. Its interface can change in any version.
 
 mod key_exchange;
 

@@ -1,0 +1,39 @@
+//! Simulates the daemon's scheduler for many days with random faults, and checks its invariants after each step.
+//!
+//! A simulation only depends on its seed, which is part of the failure message.
+
+mod laws;
+mod walker;
+mod world;
+
+use walker::{Habit, Walker};
+
+/// The number of days that each simulation covers.
+const DAYS: u64 = 100;
+
+fn walk(habit: Habit, seeds: std::ops::Range<u64>) {
+    for seed in seeds {
+        let walked = std::panic::catch_unwind(|| Walker::new(habit, seed).walk(DAYS));
+        assert!(walked.is_ok(), "the simulation with seed {seed} and {habit:?} violates an invariant");
+    }
+}
+
+#[test]
+fn keeps_all_invariants_for_48_500_days() {
+    walk(Habit::Calm, 0..485);
+}
+
+#[test]
+fn keeps_all_invariants_for_another_48_500_days() {
+    walk(Habit::Calm, 485..970);
+}
+
+#[test]
+fn keeps_all_invariants_for_2_500_days_with_the_default_intervals() {
+    walk(Habit::Default, 0..25);
+}
+
+#[test]
+fn keeps_all_invariants_for_500_days_with_faults_every_few_minutes() {
+    walk(Habit::Wild, 0..5);
+}
