@@ -31,7 +31,7 @@ fn texts(arguments: TokenStream, is_array: bool) -> Vec<String> {
     let of_token = |token: TokenTree| match token {
         TokenTree::Group(group) if group.delimiter() == Delimiter::Bracket => texts(group.stream(), true),
         TokenTree::Literal(literal) => {
-            Vec::from_iter(literal.to_string().split('"').nth(1).map(str::to_owned))
+            literal.to_string().split('"').nth(1).map(str::to_owned).into_iter().collect()
         }
         TokenTree::Ident(_) if is_array => vec![String::new()],
         TokenTree::Group(_) | TokenTree::Ident(_) | TokenTree::Punct(_) => Vec::new(),
@@ -107,7 +107,10 @@ fn test() {
     machine.run_checked(&[PROGRAM, "status"]);
     Command::new("/bin/sh");
 }"#;
-    assert_eq!(Vec::from_iter(unknown_programs(code)), ["/usr/bin/emacs", "ed", "nano", "ping", "vi"]);
+    assert_eq!(
+        unknown_programs(code).into_iter().collect::<Vec<_>>(),
+        ["/usr/bin/emacs", "ed", "nano", "ping", "vi"]
+    );
 }
 
 #[test]
