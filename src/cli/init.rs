@@ -426,9 +426,9 @@ impl<'t> InitSession<'t> {
         let has_setup = |info: &&'static ProviderInfo| !info.setup_fields().is_empty();
         let item = |info: &'static ProviderInfo| prompt::ListItem { id: info.id, name: info.name };
         let items = registry::all().into_iter().filter(has_setup).map(item).collect();
-        let guide = registry::find("exec").map_or("", |info| info.docs);
+        let guide = dynflare_provider::exec::INFO.docs;
         let no_match = format!("no match; to use another provider, see {guide}");
-        let preferred = self.dialogue.suggested.unwrap_or("cloudflare");
+        let preferred = self.dialogue.suggested.unwrap_or(dynflare_provider::cloudflare::INFO.id);
         prompt::choice("DNS provider: ", items, preferred, no_match).await.map(str::to_owned)
     }
 

@@ -1,27 +1,111 @@
 //! Provider accounts: the provider, its address and the credentials.
 //!
 //! An account is a table `[providers.NAME]`. Without a table, the name is the identifier of a built-in
-//! provider, and the credentials are in environment variables. Only the accounts that a record uses are
-//! opened, so only their secrets are read.
+//! provider, and the credentials are in environment variables. All tables are checked. Only the accounts that
+//! a record uses are opened, so only their secrets are read.
 
-use super::cloudflare;
 use super::credential_source::CredentialSources;
-use super::custom_api;
 use super::diagnostic::{ConfigNotice, Diagnostic};
 use super::environment::Environment;
-use super::exec;
-use super::fields;
+use super::key::{ConfigKey, key_names};
 use super::layers::{ConfigTable, Credentials, Layers};
-use super::origin::ConfigLocation;
-use super::rfc2136;
 use super::secret::{SecretReference, SecretReferenceFormat};
-use super::update_url::{self, CustomUpdateUrlAccount};
+use super::update_url::CustomUpdateUrlAccount;
 use super::value::{ConfigValue, LocatedValue};
+use super::{cloudflare, custom_api, exec, fields, rfc2136, update_url};
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest;
-use dynflare_provider::{ProviderAccount, registry};
+use dynflare_provider::ProviderAccount;
+use dynflare_provider::registry::{self, ProviderInfo};
 use std::borrow::Cow;
-use std::cell::RefCell;
+
+const PROXY: ConfigKey =
+    ConfigKey::plain("proxy", "proxy for this account, or `none` (default: the setting `proxy`)");
+const REFRESH_AFTER: ConfigKey =
+    ConfigKey::plain("refresh_after", "time after which unchanged records are written again, 1h to 365d");
+const TYPE: ConfigKey =
+    ConfigKey::plain("type", "ID of the provider; required if the table has another name");
+
+/// The keys that accounts at most providers have.
+pub const ACCOUNT_KEYS: &[ConfigKey] = &[fields::KEYS[0], PROXY, REFRESH_AFTER, TYPE];
+
+/// The keys of an account, and the function that reads them.
+struct AccountFormat {
+    keys: &'static [ConfigKey],
+    /// The keys that are read for all accounts alike.
+    common_keys: &'static [ConfigKey],
+    read: fn(&mut AccountReader<'_>) -> Option<AccountSettings>,
+}
+
+/// The format of accounts that consist of the fields in their provider's definition.
+const FIELDS: AccountFormat =
+    AccountFormat { keys: fields::KEYS, common_keys: &[PROXY, REFRESH_AFTER, TYPE], read: fields::read };
+
+/// The providers whose accounts have a format of their own.
+const FORMATS: &[(&ProviderInfo, AccountFormat)] = &[
+    (
+        &dynflare_provider::cloudflare::INFO,
+        AccountFormat { keys: cloudflare::KEYS, common_keys: &[PROXY, TYPE], read: cloudflare::read },
+    ),
+    (
+        &dynflare_provider::exec::INFO,
+        AccountFormat { keys: exec::KEYS, common_keys: &[REFRESH_AFTER, TYPE], read: exec::read },
+    ),
+    (
+        &dynflare_provider::update_url::OWN,
+        AccountFormat { keys: update_url::KEYS, read: update_url::read, ..FIELDS },
+    ),
+    (
+        &dynflare_provider::custom_api::INFO,
+        AccountFormat { keys: custom_api::KEYS, read: custom_api::read, ..FIELDS },
+    ),
+    (
+        &dynflare_provider::rfc2136::INFO,
+        AccountFormat { keys: rfc2136::KEYS, common_keys: &[PROXY, TYPE], read: rfc2136::read },
+    ),
+];
+
+fn format_of(provider: &ProviderInfo) -> &'static AccountFormat {
+    FORMATS.iter().find(|(info, _)| info.id == provider.id).map_or(&FIELDS, |(_, format)| format)
+}
+
+/// The keys of an account at this provider, except for the provider's fields. Sorted.
+pub fn account_keys(provider: &ProviderInfo) -> Vec<ConfigKey> {
+    let format = format_of(provider);
+    let mut keys = [format.keys, format.common_keys].concat();
+    keys.sort_by_key(|key| key.name);
+    keys
+}
+
+/// The names of all keys of an account at this provider. Sorted.
+pub(super) fn account_key_names(provider: &ProviderInfo) -> Vec<&'static str> {
+    let mut names = key_names(&account_keys(provider));
+    for field in provider.fields {
+        names.push(field.key);
+        names.extend(field.aliases);
+    }
+    names.sort_unstable();
+    names
+}
+
+/// The keys of all formats of accounts.
+pub(super) fn all_keys() -> impl Iterator<Item = &'static ConfigKey> {
+    FORMATS.iter().flat_map(|(_, format)| format.keys).chain(ACCOUNT_KEYS)
+}
+
+/// The keys that have environment variables, each with its built-in account. Sorted by variable.
+pub(super) fn variable_keys() -> Vec<(&'static str, &'static ConfigKey)> {
+    let keys = FORMATS.iter().flat_map(|(info, format)| format.keys.iter().map(|key| (info.id, key)));
+    let keys = keys.chain([(dynflare_provider::cloudflare::INFO.id, &cloudflare::SECRET)]);
+    let mut keys: Vec<_> = keys.filter(|(_, key)| !key.variables.is_empty()).collect();
+    keys.sort_by_key(|(_, key)| key.variables);
+    keys
+}
+
+/// The variables of these keys, without the suffix `_FILE`.
+pub(super) fn key_variables() -> impl Iterator<Item = &'static str> {
+    variable_keys().into_iter().flat_map(|(_, key)| key.variables).copied()
+}
 
 /// The identifiers of the built-in providers, sorted.
 pub(super) fn built_in() -> Vec<&'static str> {
@@ -45,22 +129,22 @@ pub enum AccountSettings {
     Fields(ProviderAccount),
 }
 
-/// The sources from which an account is read.
-pub(super) struct AccountContext<'p> {
+/// The sources from which an account is read, and the results.
+pub(super) struct AccountReader<'r> {
     /// The account's name.
-    pub(super) name: &'p str,
-    /// Its table in the file.
-    pub(super) table: Option<&'p ConfigTable>,
-    /// The credentials from variables and arguments.
-    pub(super) credentials: Option<&'p Credentials>,
-    /// The first record that uses the account.
-    pub(super) record_location: &'p ConfigLocation,
+    pub(super) name: &'r str,
+    pub(super) provider: &'static ProviderInfo,
+    /// Its table in the file. Without one, an empty table at the first record that uses the account.
+    pub(super) table: &'r ConfigTable,
+    /// Whether the command needs the account. Otherwise, only its table is checked.
+    pub(super) is_used: bool,
+    pub(super) layers: &'r Layers,
     /// The environment, for references to variables.
-    pub(super) environment: &'p Environment,
+    pub(super) environment: &'r Environment,
     /// Where the credentials of the account are set, as far as they were read.
-    pub(super) credential_sources: &'p RefCell<CredentialSources>,
-    /// Returns the names of all variables that contain credentials.
-    pub(super) secret_variables: &'p dyn Fn() -> Vec<String>,
+    pub(super) credential_sources: CredentialSources,
+    pub(super) errors: &'r mut Vec<Diagnostic>,
+    pub(super) notes: &'r mut Vec<ConfigNotice>,
 }
 
 /// The provider of an account. A table with the name of a built-in provider needs no `type`.
@@ -92,77 +176,65 @@ pub(super) fn provider_of(name: &str, layers: &Layers) -> Result<&'static str, D
     }
 }
 
-/// Checks what can be checked about every account without reading a secret.
-pub(super) fn check(layers: &Layers, errors: &mut Vec<Diagnostic>) {
-    for (name, table) in &layers.providers {
-        match provider_of(name, layers) {
-            Ok("cloudflare") => cloudflare::check(table, errors),
-            Ok("exec") => exec::check(table, errors),
-            Ok("get") => update_url::check(name, table, errors),
-            Ok("http") => custom_api::check(table, errors),
-            Ok("rfc2136") => rfc2136::check(table, errors),
-            Ok(_) => fields::check(table, errors),
-            Err(error) => errors.push(error),
-        }
+impl<'r> AccountReader<'r> {
+    /// Checks the table. If the account is used, also reads its secrets and opens it.
+    pub(super) fn read(&mut self) -> Option<AccountSettings> {
+        (format_of(self.provider).read)(self)
     }
-}
 
-/// Opens an account and reads its secrets. The account must exist.
-pub(super) fn load_account(
-    provider: &str,
-    context: &AccountContext<'_>,
-    errors: &mut Vec<Diagnostic>,
-    notes: &mut Vec<ConfigNotice>,
-) -> Option<AccountSettings> {
-    match provider {
-        "cloudflare" => cloudflare::load_account(context, errors, notes).map(AccountSettings::Cloudflare),
-        "exec" => exec::load_account(context, (context.secret_variables)(), errors, notes)
-            .map(AccountSettings::Exec),
-        "get" => update_url::load_account(context, errors, notes)
-            .map(Box::new)
-            .map(AccountSettings::CustomUpdateUrl),
-        "http" => custom_api::load_account(context, errors, notes)
-            .map(|settings| AccountSettings::Http(Box::new(settings))),
-        "rfc2136" => rfc2136::load_account(context, errors, notes).map(AccountSettings::Rfc2136),
-        _ => fields::load_account(provider, context, errors, notes).map(AccountSettings::Fields),
+    /// Whether the file has a table for the account.
+    pub(super) fn has_table(&self) -> bool {
+        self.layers.providers.contains_key(self.name)
     }
-}
 
-impl AccountContext<'_> {
+    /// Whether variables and arguments apply to the account, because it has its provider's name.
+    pub(super) fn is_built_in(&self) -> bool {
+        self.name == self.provider.id
+    }
+
+    /// Returns a value, or adds the error.
+    pub(super) fn report<T>(&mut self, result: Result<T, Diagnostic>) -> Option<T> {
+        result.map_err(|error| self.errors.push(error)).ok()
+    }
+
+    /// Reads a value that can be a reference.
+    pub(super) fn read_value(&mut self, reference: &SecretReference) -> Option<Secret> {
+        let result = reference.read(self.environment, self.notes);
+        self.report(result)
+    }
+
     /// Reads a credential, and notes where it is set.
-    pub(super) fn read_credential(
-        &self,
-        reference: &SecretReference,
-        notes: &mut Vec<ConfigNotice>,
-    ) -> Result<Secret, Diagnostic> {
+    pub(super) fn read_credential(&mut self, reference: &SecretReference) -> Result<Secret, Diagnostic> {
         self.note_credential(&reference.noun, reference.source(self.environment));
-        reference.read(self.environment, notes)
+        reference.read(self.environment, self.notes)
     }
 
     /// Notes where a credential is set.
-    pub(super) fn note_credential(&self, noun: &str, source: String) {
-        self.credential_sources.borrow_mut().insert(noun.to_owned(), source);
-    }
-
-    /// A credential from the table.
-    pub(super) fn credential_from_table(
-        &self,
-        key: &str,
-        noun: impl Into<Cow<'static, str>>,
-    ) -> Option<Result<SecretReference, Diagnostic>> {
-        let value = self.table?.get(key)?;
-        Some(parse_secret_reference(value, noun))
+    pub(super) fn note_credential(&mut self, noun: &str, source: String) {
+        self.credential_sources.insert(noun.to_owned(), source);
     }
 
     /// A credential from an environment variable.
-    pub(super) fn credential_from_variable(&self, part: &str) -> Option<&SecretReference> {
-        self.credentials?.environment.get(part)
+    pub(super) fn variable(&self, key: &str) -> Option<&'r SecretReference> {
+        self.credentials()?.environment.get(key)
     }
 
     /// A credential from an argument.
-    pub(super) fn credential_from_argument(&self, part: &str) -> Option<&SecretReference> {
-        self.credentials?.arguments.get(part)
+    pub(super) fn argument(&self, key: &str) -> Option<&'r SecretReference> {
+        self.credentials()?.arguments.get(key)
     }
+
+    fn credentials(&self) -> Option<&'r Credentials> {
+        self.layers.credentials.get(self.name).filter(|_| self.is_built_in())
+    }
+}
+
+/// Parses a credential in the table of an account, without reading it. `noun` is its name in later messages.
+pub(super) fn parse_credential(
+    value: &LocatedValue,
+    noun: impl Into<Cow<'static, str>>,
+) -> Result<SecretReference, Diagnostic> {
+    Ok(SecretReference { noun: noun.into(), ..parse_secret_reference(value, "the value")? })
 }
 
 /// Interprets the value of a key as a secret.

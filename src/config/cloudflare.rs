@@ -16,14 +16,55 @@
 //! If there are both a token and a key, the one from the higher layer is used. In the same layer, the token
 //! is used.
 
-use super::accounts::AccountContext;
+use super::accounts::{AccountReader, AccountSettings, parse_credential};
 use super::diagnostic::{ConfigNotice, Diagnostic};
-use super::layers::{ConfigTable, with_key_name};
+use super::key::{ConfigKey, declare_keys};
 use super::origin::ConfigLocation;
 use super::secret::SecretReference;
+use super::value::LocatedValue;
 use dynflare_net::BaseUrl;
 use dynflare_net::secret::Secret;
 use dynflare_provider::cloudflare::{CloudflareCredential, CloudflareSettings};
+
+declare_keys! {
+    pub(super) const KEYS;
+    struct CloudflareTable;
+    fn read(table, errors);
+
+    base_url: BaseUrl {
+        parse: LocatedValue::parse,
+        description: "URL of the API (default: https://api.cloudflare.com/client/v4)",
+    }
+    email: SecretReference {
+        parse: |value| value.text().and(parse_credential(value, EMAIL_NOUN)),
+        variables: ["CLOUDFLARE_EMAIL", "CF_API_EMAIL"],
+        noun: EMAIL_NOUN,
+        description: "e-mail address of the user that `key` belongs to",
+    }
+    key: SecretReference {
+        parse: |value| parse_credential(value, KEY_NOUN),
+        visibility: Secret,
+        variables: ["CLOUDFLARE_API_KEY", "CF_API_KEY"],
+        noun: "the key",
+        description: "global API key (a secret); an API token is safer",
+    }
+    token: SecretReference {
+        parse: |value| parse_credential(value, TOKEN_NOUN),
+        visibility: Secret,
+        variables: [
+            "CLOUDFLARE_API_TOKEN", "CF_API_TOKEN", "CF_DNS_API_TOKEN", "CLOUDFLARE_DNS_API_TOKEN", "CLOUDFLARE_TOKEN",
+        ],
+        noun: TOKEN_NOUN,
+        description: "API token (a secret) with Zone.DNS:Edit, and Zone.Zone:Read unless `zone_id` is set",
+    }
+}
+
+/// The credential that only exists as a variable.
+pub(super) const SECRET: ConfigKey = ConfigKey {
+    variables: &["CLOUDFLARE_API_SECRET"],
+    noun: "the secret",
+    ..ConfigKey::plain("secret", "global API key, if `CLOUDFLARE_API_KEY` contains the e-mail address")
+};
 
 const TOKEN_NOUN: &str = "the token";
 const KEY_NOUN: &str = "the global API key";
@@ -50,90 +91,57 @@ enum Layer {
     Arguments,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct CredentialParts {
     token: Option<Part>,
     email: Option<Part>,
     key: Option<Part>,
 }
 
-/// Checks a table without reading its secrets.
-pub(super) fn check(table: &ConfigTable, errors: &mut Vec<Diagnostic>) {
-    if let Some(value) = table.get("base_url")
-        && let Err(error) = value.parse::<BaseUrl>()
-    {
-        errors.push(with_key_name("base_url", error));
-    }
-    if let Some(value) = table.get("email")
-        && let Err(error) = value.text()
-    {
-        errors.push(with_key_name("email", error));
-    }
-    for key in ["token", "key"] {
-        if let Some(Err(error)) =
-            table.get(key).map(|value| super::accounts::parse_secret_reference(value, "the value"))
-        {
-            errors.push(with_key_name(key, error));
-        }
-    }
-}
-
-/// Reads the secrets and opens the account.
-pub(super) fn load_account(
-    context: &AccountContext<'_>,
-    errors: &mut Vec<Diagnostic>,
-    notes: &mut Vec<ConfigNotice>,
-) -> Option<CloudflareSettings> {
-    let before = errors.len();
-    let mut credentials = CredentialParts::default();
-    let mut read = |reference: Result<SecretReference, Diagnostic>, layer: Layer| {
-        let reference = reference.map_err(|error| errors.push(error)).ok()?;
-        let secret = reference.read(context.environment, notes).map_err(|error| errors.push(error)).ok()?;
-        let source = reference.source(context.environment);
-        Some(Part { secret, location: reference.location, layer, source })
-    };
-    for (field, key, noun) in [
-        (&mut credentials.token, "token", TOKEN_NOUN),
-        (&mut credentials.email, "email", EMAIL_NOUN),
-        (&mut credentials.key, "key", KEY_NOUN),
-    ] {
-        *field = context.credential_from_table(key, noun).and_then(|reference| read(reference, Layer::File));
-    }
-    let mut variable = |part: &str| {
-        context
-            .credential_from_variable(part)
-            .cloned()
-            .and_then(|reference| read(Ok(reference), Layer::Environment))
-    };
-    let [token, email, key, secret] = ["token", "email", "key", "secret"].map(&mut variable);
-    credentials.token = token.or(credentials.token);
-    let mut argument = |part: &str| {
-        context
-            .credential_from_argument(part)
-            .cloned()
-            .and_then(|reference| read(Ok(reference), Layer::Arguments))
-    };
-    let [token, argument_email, argument_key] = ["token", "email", "key"].map(&mut argument);
-    match pair_email_and_key(email, key, secret) {
-        Ok((email, key)) => {
-            credentials.email = email.or(credentials.email);
-            credentials.key = key.or(credentials.key);
-        }
-        Err(error) => errors.push(error),
-    }
-    credentials.token = token.or(credentials.token);
-    credentials.email = argument_email.or(credentials.email);
-    credentials.key = argument_key.or(credentials.key);
-    if errors.len() > before {
+pub(super) fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
+    let values = CloudflareTable::read(account.table, account.errors);
+    if !account.is_used {
         return None;
     }
-    let credential = credential(credentials, context, notes).map_err(|error| errors.push(error)).ok()?;
-    let mut settings = CloudflareSettings::new(credential);
-    if let Some(base) = context.table.and_then(|table| table.get("base_url")) {
-        // `check` has reported an invalid base URL.
-        settings.base = base.parse().ok()?;
+    let before = account.errors.len();
+    let in_table = [("token", values.token), ("email", values.email), ("key", values.key)];
+    let is_invalid = in_table.iter().any(|(key, value)| value.is_none() && account.table.has(key));
+    let [token, email, key] = in_table.map(|(_, value)| read_part(value.as_ref(), Layer::File, account));
+    let [variable_token, variable_email, variable_key, variable_secret] = ["token", "email", "key", "secret"]
+        .map(|key| read_part(account.variable(key), Layer::Environment, account));
+    let [argument_token, argument_email, argument_key] =
+        ["token", "email", "key"].map(|key| read_part(account.argument(key), Layer::Arguments, account));
+    let (variable_email, variable_key) =
+        account.report(pair_email_and_key(variable_email, variable_key, variable_secret))?;
+    if is_invalid || account.errors.len() > before {
+        return None;
     }
-    Some(settings)
+    let parts = CredentialParts {
+        token: argument_token.or(variable_token).or(token),
+        email: argument_email.or(variable_email).or(email),
+        key: argument_key.or(variable_key).or(key),
+    };
+    let credential = credential(parts, account);
+    let mut settings = CloudflareSettings::new(account.report(credential)?);
+    if let Some(base) = values.base_url {
+        settings.base = base;
+    }
+    Some(AccountSettings::Cloudflare(settings))
+}
+
+fn read_part(
+    reference: Option<&SecretReference>,
+    layer: Layer,
+    account: &mut AccountReader<'_>,
+) -> Option<Part> {
+    let reference = reference?;
+    let secret = account.read_value(reference)?;
+    Some(Part {
+        secret,
+        location: reference.location.clone(),
+        layer,
+        source: reference.source(account.environment),
+    })
 }
 
 /// Finds the e-mail address and the key in the three variables, in any order.
@@ -191,8 +199,7 @@ fn pair_email_and_key(
 
 fn credential(
     credentials: CredentialParts,
-    context: &AccountContext<'_>,
-    notes: &mut Vec<ConfigNotice>,
+    account: &mut AccountReader<'_>,
 ) -> Result<CloudflareCredential, Diagnostic> {
     let layer = |part: &Option<Part>| part.as_ref().map(|part| part.layer);
     let key_has_priority = layer(&credentials.key) > layer(&credentials.token) && credentials.email.is_some();
@@ -200,9 +207,9 @@ fn credential(
         CredentialParts { token: Some(token), email, key } if !key_has_priority => {
             if let (Some(_), Some(key)) = (&email, &key) {
                 let message = "both a token and a key are set; the token is used";
-                notes.push(ConfigNotice::new_note(message, Some(&key.location)));
+                account.notes.push(ConfigNotice::new_note(message, Some(&key.location)));
             }
-            context.note_credential(TOKEN_NOUN, token.source.clone());
+            account.note_credential(TOKEN_NOUN, token.source.clone());
             Ok(CloudflareCredential::Token(check_token(token)?))
         }
         CredentialParts { token: _, email: Some(email), key: Some(key) } => {
@@ -212,18 +219,18 @@ fn credential(
             }
             if is_token(key.secret.expose()) {
                 let message = "this is an API token, so the e-mail address is not used";
-                notes.push(ConfigNotice::new_note(message, Some(&key.location)));
-                context.note_credential(TOKEN_NOUN, key.source);
+                account.notes.push(ConfigNotice::new_note(message, Some(&key.location)));
+                account.note_credential(TOKEN_NOUN, key.source);
                 return Ok(CloudflareCredential::Token(key.secret));
             }
-            context.note_credential(EMAIL_NOUN, email.source);
-            context.note_credential(KEY_NOUN, key.source);
+            account.note_credential(EMAIL_NOUN, email.source);
+            account.note_credential(KEY_NOUN, key.source);
             Ok(CloudflareCredential::GlobalKey { email: email.secret.expose().to_owned(), key: key.secret })
         }
         CredentialParts { token: _, email: None, key: Some(key) } => match key.layer {
             // A key without an e-mail address is a token: this variable usually contains one.
             Layer::Environment | Layer::Arguments => {
-                context.note_credential(TOKEN_NOUN, key.source.clone());
+                account.note_credential(TOKEN_NOUN, key.source.clone());
                 Ok(CloudflareCredential::Token(check_token(key)?))
             }
             Layer::File => {
@@ -240,13 +247,13 @@ fn credential(
                 .with_hint("set CLOUDFLARE_API_KEY to the global API key, or set only CLOUDFLARE_API_TOKEN, to an API token"))
         }
         CredentialParts { token: _, email: None, key: None } => {
-            let message = format!("no credentials are set for the account `{}`", context.name);
-            let location = context.table.map_or(context.record_location, |table| &table.location);
-            Err(Diagnostic::error(message, location).with_hint(if context.name == "cloudflare" {
+            let message = format!("no credentials are set for the account `{}`", account.name);
+            let hint = if account.is_built_in() {
                 SETUP_HINT.to_owned()
             } else {
-                format!("add `token = \"file:…\"` to `[providers.{}]`", context.name)
-            }))
+                format!("add `token = \"file:…\"` to `[providers.{}]`", account.name)
+            };
+            Err(account.table.error(message, hint))
         }
     }
 }

@@ -1,9 +1,11 @@
 //! An account at an HTTP API that the user describes.
 
-use super::accounts::{AccountContext, parse_secret_reference};
-use super::diagnostic::{ConfigNotice, Diagnostic};
+use super::accounts::{AccountReader, AccountSettings, parse_secret_reference};
+use super::diagnostic::Diagnostic;
+use super::key::declare_keys;
 use super::layers::{ConfigTable, with_key_name};
-use super::origin::ConfigLocation;
+use super::secret::SecretReference;
+use super::table::read_value;
 use super::value::{ConfigValue, LocatedValue};
 use dynflare_net::BaseUrl;
 use dynflare_net::http::Method;
@@ -14,6 +16,45 @@ use dynflare_provider::custom_api::settings::{
 };
 use dynflare_provider::custom_api::template::{CustomApiTemplate, WORDS};
 use std::collections::BTreeMap;
+
+declare_keys! {
+    /// The keys without a type belong to the request.
+    pub(super) const KEYS;
+    struct CustomApiTable;
+    fn read(table, errors);
+
+    body {
+        visibility: Secret,
+        description: "body of the request, with placeholders; their values are escaped for JSON or forms as needed",
+    }
+    contains: String {
+        parse: parse_contains,
+        description: "text that a successful response must contain",
+    }
+    headers { visibility: Secret, description: "table of HTTP headers, with placeholders" }
+    method { description: "`DELETE`, `GET`, `PATCH`, `POST` (default) or `PUT`" }
+    read: ConfigTable {
+        parse: |value| {
+            let entries = value.entries("read = { url = \"https://…\", pointer = \"/ip\" }")?.to_vec();
+            Ok(ConfigTable { location: value.location.clone(), entries })
+        },
+        description: "request that reads the current value: a table with `url`, `method`, `headers`, `body` and \
+            `pointer`, a JSON Pointer to the value",
+    }
+    secrets: Vec<(String, LocatedValue)> {
+        parse: |value| value.named_values("secrets = { token = \"file:/etc/dynflare/token\" }"),
+        visibility: Secret,
+        description: "table of secrets for placeholders such as `{secret:KEY}`",
+    }
+    status: Vec<u16> {
+        parse: parse_status,
+        description: "HTTP status of a successful response, or a list (default: 200 to 299)",
+    }
+    url {
+        description: "URL of the request that writes an address, with placeholders: \
+            `https://dns.example.org/set?name={name}&ip={ip}`",
+    }
+}
 
 /// The keys of `read`, sorted.
 const READ_KEYS: [&str; 5] = ["body", "headers", "method", "pointer", "url"];
@@ -26,83 +67,42 @@ const METHODS: &[(&str, Method)] = &[
     ("PUT", Method::PUT),
 ];
 
-/// Access to the keys of a request, and their prefix in messages.
-struct Lookup<'t> {
-    get: &'t dyn Fn(&str) -> Option<&'t LocatedValue>,
-    prefix: &'static str,
-    /// The location of the request, for messages about missing keys.
-    location: &'t ConfigLocation,
-}
-
-/// Checks a table without reading its secrets.
-pub(super) fn check(table: &ConfigTable, errors: &mut Vec<Diagnostic>) {
-    let _settings = read_settings(table, "", errors);
-}
-
-/// Reads the secrets and opens the account.
-pub(super) fn load_account(
-    context: &AccountContext<'_>,
-    errors: &mut Vec<Diagnostic>,
-    notes: &mut Vec<ConfigNotice>,
-) -> Option<CustomApiSettings> {
-    let Some(table) = context.table else {
+pub(super) fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
+    let table = account.table;
+    if !account.has_table() {
         let message = "the provider `http` requires a table `[providers.NAME]`";
         let hint =
             "add `[providers.NAME]` with `type = \"http\"`, and use NAME as the provider of the record";
-        errors.push(Diagnostic::error(message, context.record_location).with_hint(hint));
+        account.errors.push(table.error(message, hint));
         return None;
-    };
-    // `check` has reported its errors.
-    let mut settings = read_settings(table, context.name, &mut Vec::new())?;
-    let Some(ConfigValue::Table(entries)) = table.get("secrets").map(|value| &value.value) else {
-        return Some(settings);
-    };
-    for (key, value) in entries {
-        let name = key.text().unwrap_or_default();
-        let result = parse_secret_reference(value, format!("the secret `{name}`"))
-            .and_then(|reference| context.read_credential(&reference, notes));
-        match result {
-            Ok(secret) => settings.secrets.insert(name.to_owned(), secret),
-            Err(error) => {
-                errors.push(with_key_name("secrets", error));
-                return None;
-            }
-        };
     }
-    Some(settings)
-}
-
-fn read_settings(table: &ConfigTable, name: &str, errors: &mut Vec<Diagnostic>) -> Option<CustomApiSettings> {
+    let errors = &mut *account.errors;
     let previous_errors = errors.len();
-    let secret_names = read_secret_names(table, errors);
-    let get = |key: &str| table.get(key);
-    let lookup = Lookup { get: &get, prefix: "", location: &table.location };
-    let write = parse_request(&lookup, &Method::POST, &secret_names, errors);
-    if let (Some(write), Some(value)) = (&write, table.get("url"))
-        && !uses_placeholder(write, &["ip", "value"])
-    {
+    let values = CustomApiTable::read(table, errors);
+    let (secret_names, secret_values): (Vec<_>, Vec<_>) = values.secrets.into_iter().flatten().unzip();
+    let parse = |value| {
+        read_value("secrets", Some(value), |value| parse_secret_reference(value, "the secret"), errors)
+    };
+    let references: Vec<SecretReference> = secret_values.iter().filter_map(parse).collect();
+    let write = parse_request(table, "", Method::POST, &secret_names, errors);
+    if write.as_ref().is_some_and(|write| !uses_placeholder(write, &["ip", "value"])) {
         let message = "`url`: the request does not contain the address";
-        errors.push(
-            Diagnostic::error(message, &value.location)
-                .with_hint("add `{ip}` or `{value}` to `url`, `headers` or `body`"),
-        );
+        let hint = "add `{ip}` or `{value}` to `url`, `headers` or `body`";
+        errors.push(Diagnostic::error(message, table.location_of("url")).with_hint(hint));
     }
-    let success = parse_success_condition(table, errors);
-    let read_request = table.get("read").map(|value| parse_read_request(value, &secret_names, errors));
-    if errors.len() > previous_errors {
+    let read = values.read.and_then(|table| parse_read_request(&table, &secret_names, errors));
+    if errors.len() > previous_errors || !account.is_used {
         return None;
     }
-    let read_request = match read_request {
-        None => None,
-        Some(read_request) => Some(read_request?),
-    };
-    Some(CustomApiSettings {
-        name: name.to_owned(),
-        write: write?,
-        success,
-        read: read_request,
-        secrets: BTreeMap::new(),
-    })
+    let mut secrets = BTreeMap::new();
+    for (name, reference) in secret_names.into_iter().zip(references) {
+        let reference = SecretReference { noun: format!("the secret `{name}`").into(), ..reference };
+        let secret = account.read_credential(&reference).map_err(|error| with_key_name("secrets", error));
+        secrets.insert(name, account.report(secret)?);
+    }
+    let success = SuccessCondition { status: values.status.unwrap_or_default(), contains: values.contains };
+    let settings = CustomApiSettings { name: account.name.to_owned(), write: write?, success, read, secrets };
+    Some(AccountSettings::Http(Box::new(settings)))
 }
 
 fn uses_placeholder(call: &CustomApiRequest, placeholders: &[&str]) -> bool {
@@ -110,129 +110,73 @@ fn uses_placeholder(call: &CustomApiRequest, placeholders: &[&str]) -> bool {
     headers.chain([&call.path]).chain(&call.body).any(|template| template.has(placeholders))
 }
 
-/// The names of the secrets.
-fn read_secret_names(table: &ConfigTable, errors: &mut Vec<Diagnostic>) -> Vec<String> {
-    let Some(value) = table.get("secrets") else { return Vec::new() };
-    let ConfigValue::Table(entries) = &value.value else {
-        let message =
-            "`secrets`: expected a table, such as `secrets = { token = \"file:/etc/dynflare/token\" }`";
-        errors.push(Diagnostic::error(message, &value.location));
-        return Vec::new();
-    };
-    for (_, value) in entries {
-        if let Err(error) = parse_secret_reference(value, "the secret") {
-            errors.push(with_key_name("secrets", error));
-        }
-    }
-    entries.iter().filter_map(|(key, _)| key.text().ok().map(str::to_owned)).collect()
-}
-
 fn parse_read_request(
-    value: &LocatedValue,
+    table: &ConfigTable,
     secret_names: &[String],
     errors: &mut Vec<Diagnostic>,
 ) -> Option<CustomApiReadRequest> {
-    let ConfigValue::Table(entries) = &value.value else {
-        let message = "`read`: expected a table, such as `read = { url = \"https://…\", pointer = \"/ip\" }`";
-        errors.push(Diagnostic::error(message, &value.location));
-        return None;
-    };
-    for (key, _) in entries {
-        let name = key.text().unwrap_or_default();
-        if !READ_KEYS.contains(&name) {
-            errors.push(super::file::unknown("key in `read`:", name, &key.location, &READ_KEYS));
-        }
-    }
-    let get = |wanted_key: &str| {
-        entries.iter().find(|(key, _)| key.text().is_ok_and(|key| key == wanted_key)).map(|(_, value)| value)
-    };
-    let lookup = Lookup { get: &get, prefix: "read.", location: &value.location };
-    let call = parse_request(&lookup, &Method::GET, secret_names, errors);
-    if let Some(call) = &call
-        && uses_placeholder(call, &["ip", "value", "ttl"])
-    {
+    errors.extend(table.unknown_keys("`read`", &READ_KEYS));
+    let request = parse_request(table, "read.", Method::GET, secret_names, errors);
+    if request.as_ref().is_some_and(|request| uses_placeholder(request, &["ip", "value", "ttl"])) {
         let message = "`read`: `{ip}`, `{value}` and `{ttl}` cannot be used to read the current value";
-        errors.push(Diagnostic::error(message, &value.location));
+        errors.push(Diagnostic::error(message, &table.location));
     }
-    let pointer = get("pointer").map(|value| {
-        let text = value.text().map_err(|error| with_key_name("read.pointer", error))?;
-        if text.is_empty() || text.starts_with('/') {
-            return Ok(text.to_owned());
-        }
-        let message = "`read.pointer`: a JSON Pointer starts with `/`";
-        Err(Diagnostic::error(message, &value.location).with_hint("write it like `/records/0/address`"))
-    });
-    let pointer = pointer.transpose().map_err(|error| errors.push(error)).ok()?;
-    Some(CustomApiReadRequest { request: call?, pointer })
+    let pointer = read_value("read.pointer", table.get("pointer"), parse_pointer, errors);
+    Some(CustomApiReadRequest { request: request?, pointer })
 }
 
+fn parse_pointer(value: &LocatedValue) -> Result<String, Diagnostic> {
+    let text = value.text()?;
+    if text.is_empty() || text.starts_with('/') {
+        return Ok(text.to_owned());
+    }
+    Err(Diagnostic::error("a JSON Pointer starts with `/`", &value.location)
+        .with_hint("write it like `/records/0/address`"))
+}
+
+/// Parses the keys of a request. In messages, they have the prefix.
 fn parse_request(
-    lookup: &Lookup<'_>,
-    default_method: &Method,
+    table: &ConfigTable,
+    prefix: &str,
+    default_method: Method,
     secret_names: &[String],
     errors: &mut Vec<Diagnostic>,
 ) -> Option<CustomApiRequest> {
     let previous_errors = errors.len();
-    let full_key = |key: &str| format!("{}{key}", lookup.prefix);
-    let method = (lookup.get)("method").map_or_else(
-        || Ok(default_method.clone()),
-        |value| {
-            let names: Vec<(&str, usize)> =
-                METHODS.iter().enumerate().map(|(index, (word, _))| (*word, index)).collect();
-            value.one_of(&names).map(|index| METHODS[index].1.clone())
-        },
-    );
-    let method = method.map_err(|error| errors.push(with_key_name(&full_key("method"), error))).ok();
-    let target = match (lookup.get)("url") {
-        None => {
-            let message = format!("`{}` is missing", full_key("url"));
-            let hint = "add it, for example `url = \"https://dns.example.org/set?name={name}&ip={ip}\"`";
-            errors.push(Diagnostic::error(message, lookup.location).with_hint(hint));
-            None
-        }
-        Some(value) => parse_url(value, secret_names)
-            .map_err(|error| errors.push(with_key_name(&full_key("url"), error)))
-            .ok(),
-    };
-    let body = (lookup.get)("body")
-        .map(|value| value.text().and_then(|text| parse_template(text, value, secret_names)));
-    let body = body.transpose().map_err(|error| errors.push(with_key_name(&full_key("body"), error))).ok();
-    let headers = parse_headers(lookup, secret_names, errors);
-    if errors.len() > previous_errors {
-        return None;
+    let full_key = |key: &str| format!("{prefix}{key}");
+    let method = read_value(&full_key("method"), table.get("method"), |value| value.one_of(METHODS), errors);
+    if !table.has("url") {
+        let hint = "add it, for example `url = \"https://dns.example.org/set?name={name}&ip={ip}\"`";
+        errors.push(table.error(format!("`{prefix}url` is missing"), hint));
     }
-    let (base, path) = target?;
-    Some(CustomApiRequest { method: method?, base, path, headers, body: body? })
+    let target =
+        read_value(&full_key("url"), table.get("url"), |value| parse_url(value, secret_names), errors);
+    let parse_body = |value: &LocatedValue| parse_template(value.text()?, value, secret_names);
+    let body = read_value(&full_key("body"), table.get("body"), parse_body, errors);
+    let headers = parse_headers(&full_key("headers"), table, secret_names, errors);
+    let (base, path) = target.filter(|_| errors.len() == previous_errors)?;
+    Some(CustomApiRequest { method: method.unwrap_or(default_method), base, path, headers, body })
 }
 
 fn parse_headers(
-    lookup: &Lookup<'_>,
+    key: &str,
+    table: &ConfigTable,
     secret_names: &[String],
     errors: &mut Vec<Diagnostic>,
 ) -> Vec<(HeaderName, CustomApiTemplate)> {
-    let key = format!("{}headers", lookup.prefix);
-    let Some(value) = (lookup.get)("headers") else { return Vec::new() };
-    let ConfigValue::Table(entries) = &value.value else {
-        let message = format!(
-            "`{key}`: expected a table, such as `headers = {{ Authorization = \"Bearer {{secret:token}}\" }}`"
-        );
-        errors.push(Diagnostic::error(message, &value.location));
-        return Vec::new();
+    let example = "headers = { Authorization = \"Bearer {secret:token}\" }";
+    let entries =
+        read_value(key, table.get("headers"), |value| value.entries(example).map(<[_]>::to_vec), errors);
+    let parse = |name: &LocatedValue, value: &LocatedValue| {
+        let parsed =
+            name.text()?.parse().map_err(|_| Diagnostic::error("invalid header name", &name.location))?;
+        let reference = parse_secret_reference(value, "the value of the header")?;
+        Ok((parsed, parse_template(reference.text.expose(), value, secret_names)?))
     };
-    let mut parsed_headers = Vec::new();
-    for (name, value) in entries {
-        let Ok(parsed) = name.text().unwrap_or_default().parse::<HeaderName>() else {
-            errors.push(Diagnostic::error(format!("`{key}`: invalid header name"), &name.location));
-            continue;
-        };
-        let value = parse_secret_reference(value, "the value of the header")
-            .and_then(|reference| parse_template(reference.text.expose(), value, secret_names));
-        match value {
-            Ok(value) => parsed_headers.push((parsed, value)),
-            Err(error) => errors.push(with_key_name(&key, error)),
-        }
-    }
-    parsed_headers
+    let entries = entries.iter().flatten();
+    entries
+        .filter_map(|(name, value)| read_value(key, Some(value), |value| parse(name, value), errors))
+        .collect()
 }
 
 /// Parses a URL that may have placeholders after the server's name.
@@ -288,33 +232,21 @@ fn parse_template(
     Ok(template)
 }
 
-fn parse_success_condition(table: &ConfigTable, errors: &mut Vec<Diagnostic>) -> SuccessCondition {
-    let status = table.get("status").map_or_else(
-        || Ok(Vec::new()),
-        |value| {
-            let items = match &value.value {
-                ConfigValue::Integer(_) => vec![value.clone()],
-                _ => value.items()?,
-            };
-            let parse_status = |item: &LocatedValue| {
-                item.integer(100..=599).map(|status| u16::try_from(status).unwrap_or(0))
-            };
-            items.iter().map(parse_status).collect()
-        },
-    );
-    let contains = table.get("contains").map(|value| match value.text()? {
+fn parse_status(value: &LocatedValue) -> Result<Vec<u16>, Diagnostic> {
+    let items = match &value.value {
+        ConfigValue::Integer(_) => vec![value.clone()],
+        _ => value.items()?,
+    };
+    items
+        .iter()
+        .map(|item| item.integer(100..=599).map(|status| u16::try_from(status).unwrap_or(0)))
+        .collect()
+}
+
+fn parse_contains(value: &LocatedValue) -> Result<String, Diagnostic> {
+    match value.text()? {
         "" => Err(Diagnostic::error("the text is empty", &value.location)
             .with_hint("remove `contains` to accept every response")),
         text => Ok(text.to_owned()),
-    });
-    SuccessCondition {
-        status: status.unwrap_or_else(|error| {
-            errors.push(with_key_name("status", error));
-            Vec::new()
-        }),
-        contains: contains.transpose().unwrap_or_else(|error| {
-            errors.push(with_key_name("contains", error));
-            None
-        }),
     }
 }

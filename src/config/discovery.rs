@@ -7,7 +7,7 @@
 use super::cluster::{ClusterSettings, cluster};
 use super::diagnostic::Diagnostic;
 use super::environment::Environment;
-use super::keys::{self, TableKey};
+use super::key::{self, declare_keys};
 use super::layers::{ConfigTable, Layers};
 use super::names;
 use super::origin::{ConfigInput, ConfigLocation, ConfigText};
@@ -22,55 +22,59 @@ use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_core::service_names::{ServiceNames, ServiceNeed, ServiceRequest};
 use dynflare_net::base_url::BaseUrlError;
 use dynflare_net::streamed_response::ServerAddress;
-use dynflare_provider::registry::FieldVisibility::Plain;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 #[cfg(test)]
 mod tests;
 
-/// The keys of `[discovery]`, sorted. Each is also an environment variable, such as `DYNFLARE_DISCOVERY_DOCKER`.
-pub const DISCOVERY_KEYS: &[TableKey] = &[
-    (
-        "caddy",
-        Plain,
-        "URL of Caddy's admin API, such as `http://127.0.0.1:2019`: the hosts of its sites get records",
-    ),
-    (
-        "docker",
-        Plain,
-        "`true`, or the URL of the API, such as `http://socket-proxy:2375`: containers of Docker or Podman with the \
-         label `dynflare.name` get records",
-    ),
-    (
-        "domains",
-        Plain,
-        "domains in which services may have records, such as `example.org`; if you have several accounts, write \
-         `ACCOUNT:example.org`; required",
-    ),
-    (
-        "grace",
-        Plain,
-        "how long a service must have stopped before its record is deleted, up to 7d (default: `10m`); records that \
-         existed before are kept",
-    ),
-    (
-        "kubernetes",
-        Plain,
-        "`true`: Ingresses, routes of the Gateway API and annotated Services of the cluster in which Dynflare runs get \
-         records",
-    ),
-    (
-        "take_over",
-        Plain,
-        "`true`: also update existing records that Dynflare did not create (default: `false`)",
-    ),
-    (
-        "traefik",
-        Plain,
-        "URL of Traefik's API, such as `http://127.0.0.1:8080`: the hosts of its routers get records",
-    ),
-];
+declare_keys! {
+    /// The keys of `[discovery]`. Each is also an environment variable, such as `DYNFLARE_DISCOVERY_DOCKER`.
+    pub const DISCOVERY_KEYS;
+    pub(super) struct DiscoveryValues;
+    fn read(table, errors, environment: &Environment);
+
+    caddy: Vec<PlatformSettings> {
+        parse: |value| parse_platform(value, PlatformSettings::Caddy),
+        description: "URL of Caddy's admin API, such as `http://127.0.0.1:2019`: the hosts of its sites get \
+            records",
+    }
+    docker: Vec<PlatformSettings> {
+        parse: |value| match value.boolean() {
+            Ok(true) => Ok(vec![PlatformSettings::Docker(docker_server(environment, value)?)]),
+            Ok(false) | Err(_) => parse_platform(value, PlatformSettings::Docker),
+        },
+        description: "`true`, or the URL of the API, such as `http://socket-proxy:2375`: containers of Docker or \
+            Podman with the label `dynflare.name` get records",
+    }
+    domains: Vec<LocatedValue> {
+        parse: LocatedValue::items,
+        description: "domains in which services may have records, such as `example.org`; if you have several \
+            accounts, write `ACCOUNT:example.org`; required",
+    }
+    grace: Duration {
+        parse: |value| value.duration(Duration::ZERO..=Duration::from_secs(7 * 24 * 60 * 60)),
+        default: "10m",
+        description: "how long a service must have stopped before its record is deleted, up to 7d (default: \
+            `{default}`); records that existed before are kept",
+    }
+    kubernetes: bool {
+        parse: LocatedValue::boolean,
+        default: "false",
+        description: "`true`: Ingresses, routes of the Gateway API and annotated Services of the cluster in which \
+            Dynflare runs get records",
+    }
+    take_over: bool {
+        parse: LocatedValue::boolean,
+        default: "false",
+        description: "`true`: also update existing records that Dynflare did not create (default: `{default}`)",
+    }
+    traefik: Vec<PlatformSettings> {
+        parse: |value| parse_platform(value, PlatformSettings::Traefik),
+        description: "URL of Traefik's API, such as `http://127.0.0.1:8080`: the hosts of its routers get records",
+    }
+}
 
 /// The table `[discovery]`.
 #[derive(Clone, Debug)]
@@ -275,17 +279,17 @@ impl DiscoveryDomain {
 
 /// The environment variable of a key.
 fn variable(key: &str) -> String {
-    keys::variable(&format!("discovery_{key}"))
+    key::variable(&format!("discovery_{key}"))
 }
 
 /// The environment variables.
 pub(super) fn variables() -> impl Iterator<Item = String> {
-    DISCOVERY_KEYS.iter().map(|(key, ..)| variable(key))
+    DISCOVERY_KEYS.iter().map(|key| variable(key.name))
 }
 
 /// Adds the environment variables to the table. They replace the values of the file.
 pub(super) fn read_variables(environment: &Environment, layers: &mut Layers) {
-    for (key, ..) in DISCOVERY_KEYS {
+    for key in DISCOVERY_KEYS.iter().map(|key| key.name) {
         let variable = variable(key);
         let Some(value) = environment.get(&variable) else { continue };
         let text = ConfigText::new(ConfigInput::Variable(variable.into()), value);
@@ -293,39 +297,26 @@ pub(super) fn read_variables(environment: &Environment, layers: &mut Layers) {
         let new_table = || ConfigTable { location: location.clone(), entries: Vec::new() };
         let table = layers.discovery.get_or_insert_with(new_table);
         table.entries.retain(|(name, _)| name.text().ok() != Some(key));
-        let name = LocatedValue::new_untyped(*key, location.clone());
+        let name = LocatedValue::new_untyped(key, location.clone());
         table.entries.push((name, LocatedValue::new_untyped(value, location)));
     }
 }
 
-/// Reads the platforms of the table.
-pub(super) fn read_platforms(
-    table: &ConfigTable,
-    environment: &Environment,
-    errors: &mut Vec<Diagnostic>,
-) -> Vec<PlatformSettings> {
-    let mut platforms = Vec::new();
-    let mut read = |key: &str, create: fn(ServerAddress) -> PlatformSettings| {
-        let Some(value) = table.get(key) else { return };
-        let address = match value.boolean() {
-            Ok(false) => Ok(None),
-            Ok(true) if key == "docker" => docker_server(environment, value).map(Some),
-            Ok(true) | Err(_) => parse_address(value).map(Some),
-        };
-        match address {
-            Ok(address) => platforms.extend(address.map(create)),
-            Err(error) => errors.push(super::layers::with_key_name(key, error)),
-        }
-    };
-    read("caddy", PlatformSettings::Caddy);
-    read("docker", PlatformSettings::Docker);
-    read("traefik", PlatformSettings::Traefik);
-    match table.get("kubernetes").map(LocatedValue::boolean).transpose() {
-        Ok(Some(true)) => platforms.push(PlatformSettings::Kubernetes(cluster(environment))),
-        Ok(Some(false) | None) => {}
-        Err(error) => errors.push(super::layers::with_key_name("kubernetes", error)),
+impl DiscoveryValues {
+    /// The platforms that are turned on.
+    pub(super) fn platforms(&self, environment: &Environment) -> Vec<PlatformSettings> {
+        let servers = [&self.caddy, &self.docker, &self.traefik].into_iter().flatten().flatten().cloned();
+        let cluster = self.kubernetes.value.then(|| PlatformSettings::Kubernetes(cluster(environment)));
+        servers.chain(cluster).collect()
     }
-    platforms
+}
+
+/// Parses the address of a platform. `false` results in no platform.
+fn parse_platform(
+    value: &LocatedValue,
+    create: fn(ServerAddress) -> PlatformSettings,
+) -> Result<Vec<PlatformSettings>, Diagnostic> {
+    if value.boolean() == Ok(false) { Ok(Vec::new()) } else { Ok(vec![create(parse_address(value)?)]) }
 }
 
 fn parse_address(value: &LocatedValue) -> Result<ServerAddress, Diagnostic> {

@@ -3,10 +3,12 @@
 //! Dynflare's own variables are named `DYNFLARE_<KEY>`. An unknown one is an error, because it would have no
 //! effect. The others have the usual names of the providers, of the original program and of the system.
 
+use super::accounts;
 use super::diagnostic::{ConfigNotice, Diagnostic};
 use super::discovery;
-use super::keys::{self, KEYS};
-use super::layers::{Credentials, Layers};
+use super::general::KEYS;
+use super::key;
+use super::layers::Layers;
 use super::mask;
 use super::origin::{ConfigInput, ConfigLocation, ConfigText};
 use super::secret::{SecretReference, SecretReferenceFormat};
@@ -72,7 +74,7 @@ impl Environment {
         let credentials = credential_variables();
         let is_setting = |name: &&str| {
             is_credential(name, &credentials)
-                || name.starts_with(keys::PREFIX)
+                || name.starts_with(key::PREFIX)
                 || KEYS.iter().any(|row| row.variable == Some(*name))
         };
         self.values.keys().map(String::as_str).filter(is_setting).collect()
@@ -137,12 +139,10 @@ impl Environment {
 
 /// The names of all variables for credentials, without the suffix `_FILE`.
 fn credential_variables() -> BTreeSet<String> {
-    let built_in =
-        CREDENTIALS.iter().flat_map(|row| [row.variable].into_iter().chain(row.aliases.iter().copied()));
     let of_providers = registry::all()
         .into_iter()
         .flat_map(|info| info.fields.iter().flat_map(|field| field.variables(info.id)).collect::<Vec<_>>());
-    built_in.map(str::to_owned).chain(of_providers).collect()
+    accounts::key_variables().map(str::to_owned).chain(of_providers).collect()
 }
 
 fn is_credential(name: &str, credentials: &BTreeSet<String>) -> bool {
@@ -155,74 +155,6 @@ impl<const N: usize> From<[(&str, &str); N]> for Environment {
         Self { values: values.collect(), ..Self::default() }
     }
 }
-
-/// An environment variable for a credential.
-#[derive(Clone, Copy, Debug)]
-pub struct CredentialVariable {
-    /// The name. With the suffix `_FILE`, the variable contains the path of a file with the value.
-    pub variable: &'static str,
-    /// Alternative names.
-    pub aliases: &'static [&'static str],
-    /// The built-in account that uses it.
-    pub account: &'static str,
-    /// The key of the credential in the account.
-    pub field: &'static str,
-    /// The name of the credential in messages.
-    pub noun: &'static str,
-}
-
-/// All variables for credentials, sorted.
-pub const CREDENTIALS: &[CredentialVariable] = &[
-    CredentialVariable {
-        variable: "CLOUDFLARE_API_KEY",
-        aliases: &["CF_API_KEY"],
-        account: "cloudflare",
-        field: "key",
-        noun: "the key",
-    },
-    CredentialVariable {
-        variable: "CLOUDFLARE_API_SECRET",
-        aliases: &[],
-        account: "cloudflare",
-        field: "secret",
-        noun: "the secret",
-    },
-    CredentialVariable {
-        variable: "CLOUDFLARE_API_TOKEN",
-        aliases: &["CF_API_TOKEN", "CF_DNS_API_TOKEN", "CLOUDFLARE_DNS_API_TOKEN", "CLOUDFLARE_TOKEN"],
-        account: "cloudflare",
-        field: "token",
-        noun: "the token",
-    },
-    CredentialVariable {
-        variable: "CLOUDFLARE_EMAIL",
-        aliases: &["CF_API_EMAIL"],
-        account: "cloudflare",
-        field: "email",
-        noun: "the e-mail address",
-    },
-    CredentialVariable {
-        variable: "EXEC_COMMAND",
-        aliases: &[],
-        account: "exec",
-        field: "command",
-        noun: "the command",
-    },
-    CredentialVariable {
-        variable: "RFC2136_KEY",
-        aliases: &[],
-        account: "rfc2136",
-        field: "key",
-        noun: "the TSIG key",
-    },
-    CredentialVariable {
-        variable: "RFC2136_SERVER",
-        aliases: &[],
-        account: "rfc2136",
-        field: "server",
-        noun: "the server",
-    },
-];
 
 /// The variable with the URLs of notification targets.
 pub(super) const NOTIFICATION_URLS: &str = "DYNFLARE_NOTIFY";
@@ -238,7 +170,7 @@ pub(super) fn read(
     notes: &mut Vec<ConfigNotice>,
 ) {
     for row in KEYS {
-        let variable = keys::variable(row.key);
+        let variable = key::variable(row.key);
         let names = row.variable.into_iter().chain([variable.as_str()]);
         let mut previous: Option<&str> = None;
         for (name, value) in names.filter_map(|name| Some((name, environment.get(name)?))) {
@@ -257,11 +189,11 @@ pub(super) fn read(
         }
     }
     discovery::read_variables(environment, layers);
-    for row in CREDENTIALS {
-        let names = [row.variable].into_iter().chain(row.aliases.iter().copied());
-        if let Some(reference) = credential(names, row.noun, environment, errors, notes) {
-            let credentials: &mut Credentials = layers.credentials.entry(row.account).or_default();
-            credentials.environment.insert(row.field, reference);
+    for (account, key) in accounts::variable_keys() {
+        if let Some(reference) =
+            credential(key.variables.iter().copied(), key.noun, environment, errors, notes)
+        {
+            layers.credentials.entry(account).or_default().environment.insert(key.name, reference);
         }
     }
     layers.notification_urls =
@@ -321,16 +253,16 @@ fn unknown(environment: &Environment, errors: &mut Vec<Diagnostic>) {
         NOTIFICATION_URLS,
         &format!("{NOTIFICATION_URLS}_FILE"),
         SETUP_LISTEN,
-        &format!("{}CONFIG", keys::PREFIX),
+        &format!("{}CONFIG", key::PREFIX),
     ];
     let known_names: Vec<String> = KEYS
         .iter()
-        .map(|row| keys::variable(row.key))
+        .map(|row| key::variable(row.key))
         .chain(others.map(str::to_owned))
         .chain(discovery::variables())
         .collect();
     let is_known = |name: &str| known_names.iter().any(|variable| variable == name);
-    for name in environment.values.keys().filter(|name| name.starts_with(keys::PREFIX)) {
+    for name in environment.values.keys().filter(|name| name.starts_with(key::PREFIX)) {
         if is_known(name) || is_service_link(name, environment) {
             continue;
         }
@@ -358,18 +290,16 @@ fn is_service_link(name: &str, environment: &Environment) -> bool {
 
 fn unreadable(environment: &Environment, errors: &mut Vec<Diagnostic>) {
     let is_relevant = |name: &&String| {
-        let credential = |row: &CredentialVariable| {
-            [row.variable]
-                .iter()
-                .chain(row.aliases)
-                .any(|variable| name.strip_suffix("_FILE").unwrap_or(name) == *variable)
-        };
-        name.starts_with(keys::PREFIX)
+        name.starts_with(key::PREFIX)
             || KEYS.iter().any(|row| row.variable == Some(name.as_str()))
-            || CREDENTIALS.iter().any(credential)
+            || accounts::key_variables()
+                .any(|variable| variable == name.strip_suffix("_FILE").unwrap_or(name))
     };
-    for name in environment.unreadable.iter().filter(is_relevant) {
-        let location = ConfigText::secret_location(ConfigInput::Variable(name.as_str().into()));
-        errors.push(Diagnostic::error(format!("the value of ${name} is not valid UTF-8"), &location));
-    }
+    errors.extend(environment.unreadable.iter().filter(is_relevant).map(|name| unreadable_error(name)));
+}
+
+/// The error for a variable whose value is not UTF-8.
+pub(super) fn unreadable_error(name: &str) -> Diagnostic {
+    let location = ConfigText::secret_location(ConfigInput::Variable(name.into()));
+    Diagnostic::error(format!("the value of ${name} is not valid UTF-8"), &location)
 }

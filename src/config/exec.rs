@@ -1,72 +1,64 @@
 //! An account that runs a program of the user.
 
-use super::accounts::AccountContext;
-use super::diagnostic::{ConfigNotice, Diagnostic};
-use super::layers::{ConfigTable, with_key_name};
+use super::accounts::{AccountReader, AccountSettings};
+use super::diagnostic::Diagnostic;
+use super::key::declare_keys;
 use super::origin::ConfigLocation;
 use super::relative_path::relative_path_notice;
+use super::sources::all_credential_variables;
 use super::value::LocatedValue;
-use dynflare_provider::exec::{ExecProviderSettings, TIMEOUT};
+use dynflare_provider::exec::ExecProviderSettings;
 use std::path::Path;
 use std::time::Duration;
+
+declare_keys! {
+    pub(super) const KEYS;
+    struct ExecTable;
+    fn read(table, errors);
+
+    command: Vec<String> {
+        parse: parse_command,
+        visibility: Secret,
+        variables: ["EXEC_COMMAND"],
+        noun: "the command",
+        description: "program and its arguments, as a list of strings; runs without a shell",
+    }
+    timeout: Duration {
+        parse: |value| value.duration(Duration::from_secs(1)..=Duration::from_secs(300)),
+        default: "30s",
+        description: "maximum run time, 1s to 5m (default: {default})",
+    }
+}
 
 /// An example for hints.
 const COMMAND_EXAMPLE: &str = "`command = [\"/usr/local/bin/my-dns\", \"--zone-file\", \"/etc/zone\"]`";
 
-pub(super) fn check(table: &ConfigTable, errors: &mut Vec<Diagnostic>) {
-    if let Some(Err(error)) = table.get("command").map(parse_command) {
-        errors.push(with_key_name("command", error));
+pub(super) fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
+    let ExecTable { command, timeout } = ExecTable::read(account.table, account.errors);
+    if !account.is_used {
+        return None;
     }
-    if let Some(Err(error)) = table.get("timeout").map(parse_timeout) {
-        errors.push(with_key_name("timeout", error));
-    }
-}
-
-/// Opens the account. `excluded_variables` are the variables with credentials, which the program does not get.
-pub(super) fn load_account(
-    context: &AccountContext<'_>,
-    excluded_variables: Vec<String>,
-    errors: &mut Vec<Diagnostic>,
-    notes: &mut Vec<ConfigNotice>,
-) -> Option<ExecProviderSettings> {
-    // `check` has reported invalid values.
-    let configured = |key: &str| context.table.and_then(|table| table.get(key));
-    let timeout = match configured("timeout") {
-        None => TIMEOUT,
-        Some(value) => parse_timeout(value).ok()?,
+    let command = if let Some(reference) = account.variable("command") {
+        let text = account.read_value(reference)?;
+        account.report(parse_command_text(text.expose(), &reference.location))?
+    } else if let Some(value) = account.table.get("command") {
+        let command = command?;
+        // A name without a slash is searched in `PATH`.
+        let program = command.first().map(Path::new).filter(|program| program.components().count() > 1);
+        account.notes.extend(program.and_then(|path| relative_path_notice("command", path, &value.location)));
+        command
+    } else {
+        let name = account.name;
+        let hint = if account.is_built_in() {
+            format!("set EXEC_COMMAND, or `command` in `[providers.exec]`, for example {COMMAND_EXAMPLE}")
+        } else {
+            format!("add `command` to `[providers.{name}]`, for example {COMMAND_EXAMPLE}")
+        };
+        account.errors.push(account.table.error(format!("the account `{name}` has no `command`"), hint));
+        return None;
     };
-    let command = match (context.credential_from_variable("command"), configured("command")) {
-        (Some(reference), _) => {
-            let text = reference.read(context.environment, notes).map_err(|error| errors.push(error)).ok()?;
-            parse_command_text(text.expose(), &reference.location).map_err(|error| errors.push(error)).ok()?
-        }
-        (None, Some(value)) => {
-            let command = parse_command(value).ok()?;
-            // A name without a slash is searched in `PATH`.
-            let program = command.first().map(Path::new).filter(|program| program.components().count() > 1);
-            notes.extend(program.and_then(|path| relative_path_notice("command", path, &value.location)));
-            command
-        }
-        (None, None) => {
-            let location = context.table.map_or(context.record_location, |table| &table.location);
-            let message = format!("the account `{}` has no `command`", context.name);
-            let hint = match context.name {
-                "exec" => {
-                    format!(
-                        "set EXEC_COMMAND, or `command` in `[providers.exec]`, for example {COMMAND_EXAMPLE}"
-                    )
-                }
-                name => format!("add `command` to `[providers.{name}]`, for example {COMMAND_EXAMPLE}"),
-            };
-            errors.push(Diagnostic::error(message, location).with_hint(hint));
-            return None;
-        }
-    };
-    Some(ExecProviderSettings { command, timeout, excluded_variables })
-}
-
-fn parse_timeout(value: &LocatedValue) -> Result<Duration, Diagnostic> {
-    value.duration(Duration::from_secs(1)..=Duration::from_secs(300))
+    let excluded_variables = all_credential_variables(account.layers);
+    Some(AccountSettings::Exec(ExecProviderSettings { command, timeout: timeout.value, excluded_variables }))
 }
 
 /// Parses a list of strings. A single string is a program without arguments.

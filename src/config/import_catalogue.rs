@@ -1,12 +1,11 @@
 //! The providers, in the form in which the import of other clients' configurations needs them.
 
-use super::keys::{CLOUDFLARE_KEYS, RFC2136_KEYS, TableKey};
+use super::accounts::account_keys;
 use dynflare_core::address::Family;
 use dynflare_import::{Ability, AccountReach, Catalogue, CatalogueField, CatalogueProvider, ZoneRequirement};
-use dynflare_provider::registry::{
-    self, AdapterKind, AttributeKind, FieldRequirement, FieldVisibility, ProviderInfo,
-};
+use dynflare_provider::registry::{self, AdapterKind, AttributeKind, FieldRequirement, ProviderInfo};
 use dynflare_provider::update_url::CredentialReach;
+use dynflare_provider::{cloudflare, rfc2136};
 
 /// The available providers for the importer.
 pub fn provider_catalogue() -> Catalogue {
@@ -20,37 +19,18 @@ fn provider(info: &ProviderInfo) -> CatalogueProvider {
         visibility,
         requirement,
     };
-    let description_of = |keys: &[TableKey], key: &str| {
-        keys.iter().find(|row| row.0 == key).map_or("", |row| row.2).replace('`', "")
+    // The keys that other clients have as well.
+    let (names, requirement) = match info.id {
+        id if id == cloudflare::INFO.id => (["email", "key", "token"].as_slice(), FieldRequirement::Optional),
+        id if id == rfc2136::INFO.id => (["server", "key"].as_slice(), FieldRequirement::Required),
+        _ => ([].as_slice(), FieldRequirement::Optional),
     };
-    let fields = match info.id {
-        "cloudflare" => ["email", "key", "token"]
-            .map(|key| {
-                let visibility =
-                    if key == "email" { FieldVisibility::Plain } else { FieldVisibility::Secret };
-                field(key, &description_of(CLOUDFLARE_KEYS, key), visibility, FieldRequirement::Optional)
-            })
-            .into(),
-        "rfc2136" => vec![
-            field(
-                "server",
-                &description_of(RFC2136_KEYS, "server"),
-                FieldVisibility::Plain,
-                FieldRequirement::Required,
-            ),
-            field(
-                "key",
-                &description_of(RFC2136_KEYS, "key"),
-                FieldVisibility::Secret,
-                FieldRequirement::Required,
-            ),
-        ],
-        _ => info
-            .fields
-            .iter()
-            .map(|row| field(row.key, row.description, row.visibility, row.requirement))
-            .collect(),
-    };
+    let keys = names.iter().filter_map(|name| account_keys(info).into_iter().find(|key| key.name == *name));
+    let keys =
+        keys.map(|key| field(key.name, &key.description().replace('`', ""), key.visibility, requirement));
+    let fields =
+        info.fields.iter().map(|row| field(row.key, row.description, row.visibility, row.requirement));
+    let fields = keys.chain(fields).collect();
     let abilities = [
         (Ability::Ipv4, info.families().any(|family| family == Family::V4)),
         (Ability::Ipv6, info.families().any(|family| family == Family::V6)),

@@ -4,12 +4,13 @@
 //! it. Otherwise, an error in the file would only show up when the variable is removed.
 
 use super::diagnostic::{ConfigNotice, Diagnostic};
-use super::keys;
+use super::general::find_setting;
 use super::mask;
 use super::origin::{ConfigInput, ConfigLocation, ConfigText, Origin, Setting};
 use super::secret::{SecretReference, SecretReferenceFormat};
 use super::value::{ConfigValue, LocatedValue};
 use dynflare_net::secret::Secret;
+use dynflare_provider::cloudflare;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -178,7 +179,7 @@ impl ConfigArguments {
     /// Adds the arguments to the layers.
     pub(super) fn add_to_layers(&self, layers: &mut Layers, notes: &mut Vec<ConfigNotice>) {
         for (key, argument, values) in &self.values {
-            let Some(row) = keys::find_setting(key) else { continue };
+            let Some(row) = find_setting(key) else { continue };
             let to_located = |value: &String| {
                 let text = ConfigText::hiding(
                     ConfigInput::Argument((*argument).into()),
@@ -214,7 +215,7 @@ impl ConfigArguments {
                 let hint = "set CLOUDFLARE_API_TOKEN, or use a configuration file";
                 notes.push(ConfigNotice::new_note(message, Some(&reference.location)).with_hint(hint));
             }
-            layers.credentials.entry("cloudflare").or_default().arguments.insert(field, reference);
+            layers.credentials.entry(cloudflare::INFO.id).or_default().arguments.insert(field, reference);
         }
     }
 }

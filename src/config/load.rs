@@ -1,6 +1,6 @@
 //! Converts the layers to settings: reads and checks all values, and collects all errors.
 
-use super::accounts::{self, AccountContext, AccountSettings};
+use super::accounts::{self, AccountReader, AccountSettings};
 use super::cluster;
 use super::credential_source;
 use super::default_paths;
@@ -9,7 +9,7 @@ use super::effective;
 use super::environment::{self, Environment};
 use super::file::{self, ConfigFilePath};
 use super::general::GeneralSettings;
-use super::layers::{ConfigArguments, Layers, variable_origin, with_key_name};
+use super::layers::{ConfigArguments, ConfigTable, Layers, variable_origin, with_key_name};
 use super::notify::UnreadableSecretPolicy;
 use super::origin::{ConfigLocation, Origin, Setting};
 use super::privacy::AllowedOperators;
@@ -25,9 +25,9 @@ use super::uplinks;
 use super::value::{ConfigValue, LocatedValue};
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::quorum::QuorumRules;
+use dynflare_provider::registry;
 use dynflare_source::router::events::RouterEventMode;
 use dynflare_source::{Source, time_limits};
-use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -217,7 +217,6 @@ impl SettingsLoader {
         let environment_of_sources = secrets.includes_sources().then_some(environment);
         let mut secrets_reader =
             SecretReader { environment: environment_of_sources, ..SecretReader::default() };
-        accounts::check(&self.layers, &mut self.errors);
         let mut records = self.records(&owner.value, environment, secrets);
         let mut discovery = self.discovery(&owner.value, environment, secrets);
         // The examples are checked and completed with the other records.
@@ -423,39 +422,39 @@ impl SettingsLoader {
         })
     }
 
+    /// Opens the accounts that are used, and checks the tables of all others.
     fn accounts(
         &mut self,
         used: &[(&str, &ConfigLocation)],
         environment: &Environment,
     ) -> (BTreeMap<String, AccountSettings>, BTreeMap<String, String>) {
         let (mut accounts, mut credential_sources) = (BTreeMap::new(), BTreeMap::new());
-        if self.layers.has_misplaced_credentials {
-            // Missing credentials would be reported as a second error with the same cause.
-            return (accounts, credential_sources);
-        }
+        // Missing credentials would be reported as a second error with the same cause.
+        let used = if self.layers.has_misplaced_credentials { &[] } else { used };
+        let used = used.iter().map(|&(name, location)| (name, location, true));
+        let tables =
+            self.layers.providers.iter().map(|(name, table)| (name.as_str(), &table.location, false));
         let mut seen = BTreeSet::new();
-        for &(name, location) in used {
-            let Ok(provider) = accounts::provider_of(name, &self.layers) else { continue };
-            if !seen.insert(name) {
-                continue;
-            }
-            let sources_of_account = RefCell::default();
-            let context = AccountContext {
+        for (name, location, is_used) in used.chain(tables).filter(|(name, ..)| seen.insert(*name)) {
+            let table = self.layers.providers.get(name);
+            // An unknown account without a table is reported with its record.
+            let provider = accounts::provider_of(name, &self.layers)
+                .map_err(|error| self.errors.extend(table.map(|_| error)));
+            let Some(provider) = provider.ok().and_then(registry::find) else { continue };
+            let empty = ConfigTable { location: location.clone(), entries: Vec::new() };
+            let mut reader = AccountReader {
                 name,
-                table: self.layers.providers.get(name),
-                // Variables and arguments only apply to the account with its provider's name.
-                credentials: self.layers.credentials.get(name).filter(|_| provider == name),
-                record_location: location,
+                provider,
+                table: table.unwrap_or(&empty),
+                is_used,
+                layers: &self.layers,
                 environment,
-                credential_sources: &sources_of_account,
-                secret_variables: &|| sources::all_credential_variables(&self.layers),
+                credential_sources: BTreeMap::new(),
+                errors: &mut self.errors,
+                notes: &mut self.notes,
             };
-            if let Some(account) =
-                accounts::load_account(provider, &context, &mut self.errors, &mut self.notes)
-            {
-                accounts.insert(name.to_owned(), account);
-            }
-            let description = credential_source::describe(&sources_of_account.into_inner());
+            accounts.extend(reader.read().map(|account| (name.to_owned(), account)));
+            let description = credential_source::describe(&reader.credential_sources);
             credential_sources.extend(description.map(|description| (name.to_owned(), description)));
         }
         (accounts, credential_sources)

@@ -10,9 +10,12 @@ mod secret_detection;
 
 pub(super) use secret_detection::{mask_message, mask_value, secret_like_words, secret_ranges};
 
-use super::keys::{self, KEYS};
+use super::discovery::DISCOVERY_KEYS;
+use super::general::KEYS;
 use super::options::OPTIONS;
-use super::serve;
+use super::source_keys::SOURCE_KEYS;
+use super::uplinks::UPLINK_KEYS;
+use super::{accounts, serve};
 use crate::notify::kinds::KINDS;
 use dynflare_provider::registry::FieldVisibility;
 use std::collections::BTreeMap;
@@ -26,8 +29,8 @@ static KEY_VISIBILITY: LazyLock<BTreeMap<&'static str, FieldVisibility>> = LazyL
     let keys = KEYS.iter().map(|row| row.key).chain(OPTIONS.iter().map(|option| option.key));
     let others = ["on", "pointer", "record", "version"];
     let settings = keys.chain(others).map(|key| (key, FieldVisibility::Plain));
-    let tables = keys::TABLES.iter().chain(serve::TABLES).copied().flatten();
-    let tables = tables.map(|(key, visibility, _)| (*key, *visibility));
+    let tables = [DISCOVERY_KEYS, SOURCE_KEYS, UPLINK_KEYS].iter().chain(serve::TABLES).copied().flatten();
+    let tables = tables.chain(accounts::all_keys()).map(|key| (key.name, key.visibility));
     let targets = KINDS.iter().flat_map(|kind| kind.fields).map(|field| (field.key, field.kind.visibility()));
     let (secret, plain): (Vec<_>, Vec<_>) = settings
         .chain(tables)

@@ -28,7 +28,7 @@ mod general;
 #[cfg(feature = "setup")]
 mod import_catalogue;
 mod inherited;
-mod keys;
+mod key;
 mod layers;
 mod load;
 mod mask;
@@ -50,20 +50,22 @@ mod separate_secrets;
 #[cfg_attr(not(feature = "serve"), path = "without_serve.rs")]
 pub mod serve;
 mod settings;
+mod source_keys;
 mod source_settings;
 mod sources;
 mod systemd_credentials;
+mod table;
 pub mod update_url;
 mod uplinks;
 mod value;
 
-pub use accounts::AccountSettings;
+pub use accounts::{ACCOUNT_KEYS, AccountSettings, account_keys};
 pub use cluster::{ClusterSettings, cluster};
 pub use default_paths::{SECRETS_WATCHER, SERVICE_CREDENTIALS, SERVICE_STATE_DIR};
 pub use diagnostic::{ColourMode, ConfigNotice, Diagnostic, Severity};
 pub use discovery::{DISCOVERY_KEYS, DiscoverySettings, PlatformSettings};
 pub use effective::EffectiveSetting;
-pub use environment::{CREDENTIALS, CredentialVariable, Environment, SETUP_LISTEN};
+pub use environment::{Environment, SETUP_LISTEN};
 #[cfg(feature = "setup")]
 pub use file::belongs_to_other_client;
 pub use file::default_config_paths;
@@ -71,9 +73,7 @@ pub use general::{GeneralSettings, KEYS, SettingDefinition};
 #[cfg(feature = "setup")]
 pub use import_catalogue::provider_catalogue;
 pub use inherited::{InheritedSocket, inherited};
-pub use keys::{
-    CLOUDFLARE_KEYS, EXEC_KEYS, GET_KEYS, HTTP_KEYS, RFC2136_KEYS, SOURCE_KEYS, TableKey, UPLINK_KEYS,
-};
+pub use key::ConfigKey;
 pub use layers::ConfigArguments;
 pub use load::{FuzzInputKind, fuzz};
 pub use load::{SecretsToRead, load, load_text, state_dir};
@@ -87,8 +87,9 @@ pub use secret::{NEW_SECRET_HINT, secret_from_argument, secret_from_prompt_answe
 pub use separate_secrets::{SeparatedConfig, UnfiledCredential, separate_secrets, unfiled_credentials};
 pub use serve::ServeSettings;
 pub use settings::Settings;
+pub use source_keys::SOURCE_KEYS;
 pub use systemd_credentials::{secret_file_names, systemd_credentials};
-pub use uplinks::{ProviderCallRoute, UplinkSettings};
+pub use uplinks::{ProviderCallRoute, UPLINK_KEYS, UplinkSettings};
 
 #[cfg(test)]
 mod tests;

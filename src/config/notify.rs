@@ -5,11 +5,8 @@
 
 use super::accounts::parse_secret_reference;
 use super::diagnostic::{ConfigNotice, Diagnostic, Severity};
-use super::file::unknown;
 use super::layers::{ConfigTable, Layers, with_key_name};
 use super::proxies::parse_override;
-use super::secret::SecretReference;
-use super::secret::SecretReferenceFormat;
 use super::source_settings::SecretReader;
 use super::sources::all_credential_variables;
 use super::value::{ConfigValue, LocatedValue};
@@ -44,7 +41,7 @@ pub(super) fn read(
     let mut targets = BTreeMap::new();
     for (name, table) in &layers.notify {
         let (mut errors_found, unreadable_before) = (Vec::new(), secrets.unreadable);
-        if let Some(kind) = read_kind(name, table).map_err(|error| errors_found.push(error)).ok().flatten() {
+        if let Ok(kind) = read_kind(name, table).map_err(|error| errors_found.push(error)) {
             let settings = read_target(kind, name, table, secrets, &mut errors_found);
             if errors_found.is_empty() {
                 let is_program = matches!(settings.kind.transport, ChannelTransport::Program);
@@ -68,11 +65,11 @@ pub(super) fn read(
 }
 
 /// The kind of a target: its `type`, or its name if that is a kind.
-fn read_kind(name: &str, table: &ConfigTable) -> Result<Option<&'static ChannelKind>, Diagnostic> {
+fn read_kind(name: &str, table: &ConfigTable) -> Result<&'static ChannelKind, Diagnostic> {
     let names = || KINDS.iter().map(|kind| kind.name);
     let Some(value) = table.get("type") else {
         if let Some(kind) = kinds::find(name) {
-            return Ok(Some(kind));
+            return Ok(kind);
         }
         let message = format!("the notification target `{name}` has no `type`");
         let instruction = format!("set `type` to {}", suggest::quoted_alternatives(names()));
@@ -80,10 +77,10 @@ fn read_kind(name: &str, table: &ConfigTable) -> Result<Option<&'static ChannelK
             Some(suggestion) => format!("did you mean `[notify.{suggestion}]`? if not, {instruction}"),
             None => instruction,
         };
-        return Err(Diagnostic::error(message, &table.location).with_hint(hint));
+        return Err(table.error(message, hint));
     };
     let words: Vec<(&str, &'static ChannelKind)> = KINDS.iter().map(|kind| (kind.name, kind)).collect();
-    value.one_of(&words).map(Some).map_err(|error| with_key_name("type", error))
+    value.one_of(&words).map_err(|error| with_key_name("type", error))
 }
 
 fn read_target(
@@ -94,63 +91,39 @@ fn read_target(
     errors: &mut Vec<Diagnostic>,
 ) -> NotificationSettings {
     let mut settings = NotificationSettings::new(kind);
-    let field_names = || kind.fields.iter().map(|field| field.key);
     let is_program = matches!(kind.transport, ChannelTransport::Program);
-    let common_keys = || COMMON_KEYS.into_iter().filter(|key| !is_program || *key != "proxy");
+    let common_keys = COMMON_KEYS.into_iter().filter(|key| !is_program || *key != "proxy");
+    let known_keys: Vec<&str> = kind.fields.iter().map(|field| field.key).chain(common_keys).collect();
+    errors.extend(table.unknown_keys(&format!("`[notify.{name}]` (type {})", kind.name), &known_keys));
     for (key, value) in &table.entries {
-        let text = key.text().unwrap_or_default();
-        if let Some(field) = kind.fields.iter().find(|field| field.key == text) {
-            match read_value(field, value, table, secrets, errors) {
-                Ok(value) => settings = settings.with_value(field.key, value),
-                Err(error) => errors.push(with_key_name(text, error)),
-            }
-        } else if !common_keys().any(|key| key == text) {
-            let known_keys: Vec<&'static str> = field_names().chain(common_keys()).collect();
-            let description = format!("key in `[notify.{name}]` (type {}):", kind.name);
-            errors.push(unknown(&description, text, &key.location, &known_keys));
+        let Some(field) = kind.fields.iter().find(|field| key.text() == Ok(field.key)) else { continue };
+        match read_value(field, value, table, secrets, errors) {
+            Ok(value) => settings = settings.with_value(field.key, value),
+            Err(error) => errors.push(with_key_name(field.key, error)),
         }
     }
-    match (kind.purpose, table.get("on")) {
-        (_, None) => {}
-        (ChannelPurpose::Pings, Some(value)) => {
-            let message = "`on`: this target is pinged after every check and cannot select events";
-            errors.push(Diagnostic::error(message, &value.location));
+    let parse_on = |value: &LocatedValue| match kind.purpose {
+        ChannelPurpose::Events => parse_events(value),
+        ChannelPurpose::Pings => {
+            let message = "this target is pinged after every check and cannot select events";
+            Err(Diagnostic::error(message, &value.location))
         }
-        (ChannelPurpose::Events, Some(value)) => match parse_events(value) {
-            Ok(kinds) => settings.event_kinds = kinds,
-            Err(error) => errors.push(with_key_name("on", error)),
-        },
+    };
+    if let Some(kinds) = table.read("on", parse_on, errors) {
+        settings.event_kinds = kinds;
     }
-    match table.get("proxy").filter(|_| !is_program).map(parse_override) {
-        None => {}
-        Some(Ok(proxies)) => settings.proxies = Some(proxies),
-        Some(Err(error)) => errors.push(with_key_name("proxy", error)),
+    if !is_program {
+        settings.proxies = table.read("proxy", parse_override, errors);
     }
-    check_required(kind, name, table, errors);
-    settings
-}
-
-/// Reports missing keys and combinations that are not possible.
-fn check_required(kind: &ChannelKind, name: &str, table: &ConfigTable, errors: &mut Vec<Diagnostic>) {
     for field in kind.fields {
-        if field.requirement == ChannelFieldRequirement::Required && table.get(field.key).is_none() {
+        if field.requirement == ChannelFieldRequirement::Required && !table.has(field.key) {
             let message = format!("the notification target `{name}` has no `{}`", field.key);
-            let hint = format!("add `{}`: {}", field.key, field.description);
-            errors.push(Diagnostic::error(message, &table.location).with_hint(hint));
+            errors.push(table.error(message, format!("add `{}`: {}", field.key, field.description)));
         }
     }
-    for (present, absent) in kind.dependent {
-        if let (Some(value), None) = (table.get(present), table.get(absent)) {
-            let message = format!("`{present}` requires `{absent}`");
-            errors.push(Diagnostic::error(message, &value.location));
-        }
-    }
-    for (first, second) in kind.exclusive {
-        if let (Some(_), Some(value)) = (table.get(first), table.get(second)) {
-            let message = format!("`{second}` and `{first}` cannot be used together");
-            errors.push(Diagnostic::error(message, &value.location));
-        }
-    }
+    errors.extend(kind.dependent.iter().filter_map(|(key, other)| table.require(key, other)));
+    errors.extend(kind.exclusive.iter().filter_map(|(other, key)| table.exclude(key, other)));
+    settings
 }
 
 /// The kinds of events that a target receives.
@@ -183,25 +156,16 @@ fn read_value(
             _ => parse_text(located.text()?.trim(), check, located)?,
         }),
         ChannelFieldKind::Secret(check) => {
-            let reference = SecretReference {
-                kind: SecretReferenceFormat::Value,
-                ..parse_secret_reference(located, "the value")?
-            };
-            let secret = reader.secret(&reference)?;
+            let secret = reader.secret(&parse_secret_reference(located, "the value")?)?;
             if reader.environment.is_some() {
                 check(secret.expose()).map_err(|reason| Diagnostic::error(reason, &located.location))?;
                 reader.secrets.extend(secret_parts(secret.expose()));
             }
             settings::ChannelFieldValue::Secret(secret)
         }
-        ChannelFieldKind::List(check) => {
-            let items = located.items()?;
-            if items.is_empty() {
-                return Err(Diagnostic::error("the list is empty", &located.location));
-            }
-            let texts = items.iter().map(|item| parse_text(item.text()?, check, item));
-            settings::ChannelFieldValue::List(texts.collect::<Result<_, _>>()?)
-        }
+        ChannelFieldKind::List(check) => settings::ChannelFieldValue::List(
+            located.non_empty_list(|item| parse_text(item.text()?, check, item))?,
+        ),
         ChannelFieldKind::Number(min, max) => match located.value {
             ConfigValue::Integer(number) if (min..=max).contains(&number) => {
                 settings::ChannelFieldValue::Number(number)

@@ -64,7 +64,7 @@ pub(super) fn check_provider_support(record: &RecordSettings, provider: &str) ->
     for (option, location) in &record.options {
         let is_missing = match option.as_str() {
             "comment" | "proxied" | "tags" | "ttl" => !has_attribute(option),
-            "zone_id" => provider != "cloudflare",
+            "zone_id" => !info.supports_zone_id(),
             "refresh_after" => info.adapter == registry::AdapterKind::Records,
             _ => false,
         };
@@ -75,23 +75,11 @@ pub(super) fn check_provider_support(record: &RecordSettings, provider: &str) ->
             errors.push(Diagnostic::error(message, location).with_optional_hint(reason.map(str::to_owned)));
         }
         if option == "ttl"
-            && provider != "cloudflare"
             && has_attribute(option)
             && let Some(ttl) = record.attributes.ttl
-            && ttl < info.min_ttl
-            && !info.has_variable_min_ttl()
+            && let Err(accepted) = info.check_ttl(ttl)
         {
-            let message = format!("`ttl`: {} accepts {} seconds or more, not {ttl}", info.name, info.min_ttl);
-            errors.push(Diagnostic::error(message, location));
-        }
-        if option == "ttl"
-            && provider == "cloudflare"
-            && let Some(ttl) = record.attributes.ttl
-            && ttl != 1
-            && !(30..=86_400).contains(&ttl)
-        {
-            let message =
-                format!("`ttl`: Cloudflare accepts 1 (automatic) or 30 to 86400 seconds, not {ttl}");
+            let message = format!("`ttl`: {} accepts {accepted}, not {ttl}", info.name);
             errors.push(Diagnostic::error(message, location));
         }
     }

@@ -6,7 +6,7 @@
 use super::diagnostic::{ConfigNotice, Diagnostic};
 use super::effective::EffectiveSetting;
 use super::environment::Environment;
-use super::layers::{Layers, variable_origin, with_key_name};
+use super::layers::{Layers, variable_origin};
 use super::origin::{ConfigInput, ConfigText, Origin};
 use super::value::LocatedValue;
 use dynflare_net::ProxyRules;
@@ -52,12 +52,10 @@ impl ProxySettings {
         errors: &mut Vec<Diagnostic>,
         notes: &mut Vec<ConfigNotice>,
     ) -> Self {
-        let tables = layers.providers.iter().filter_map(|(name, table)| Some((name, table.get("proxy")?)));
-        let accounts = tables.filter_map(|(name, value)| {
-            let rules = parse_override(value).map_err(|error| errors.push(with_key_name("proxy", error)));
-            Some((name.clone(), rules.ok()?))
-        });
-        let accounts = accounts.collect();
+        let tables = layers.providers.iter();
+        let accounts = tables
+            .filter_map(|(name, table)| Some((name.clone(), table.read("proxy", parse_override, errors)?)))
+            .collect();
         let exceptions = ["NO_PROXY", "no_proxy"].into_iter().find_map(|name| environment.get(name));
         let exceptions = ProxyExceptions::parse(exceptions.unwrap_or_default());
         let configured = layers.setting("proxy", None, |value| parse_proxy(value).map(Some), errors);

@@ -6,13 +6,14 @@
 use super::accounts;
 use super::diagnostic::{ConfigNotice, Diagnostic};
 use super::general::GeneralSettings;
-use super::layers::{Layers, with_key_name};
+use super::layers::Layers;
 use super::origin::Setting;
 use super::record::RecordSettings;
 use super::value::LocatedValue;
 use dynflare_core::record_policy::{CleanupPolicy, RecordPolicy};
 use dynflare_provider::update_url;
 use dynflare_source::Source;
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
@@ -50,16 +51,15 @@ pub(super) fn apply_to_records(
     layers: &Layers,
     errors: &mut Vec<Diagnostic>,
 ) {
-    for table in layers.providers.values() {
-        if let Some(Err(error)) = table.get("refresh_after").map(parse_refresh_interval) {
-            errors.push(with_key_name("refresh_after", error));
-        }
-    }
+    let of_accounts: BTreeMap<&String, u64> = layers
+        .providers
+        .iter()
+        .filter_map(|(name, table)| {
+            Some((name, table.read("refresh_after", parse_refresh_interval, errors)?))
+        })
+        .collect();
     for record in records {
-        let table = layers.providers.get(&record.account);
-        let account_default = table.and_then(|table| table.get("refresh_after"));
-        // An invalid value, or one for a provider without expiry, is reported with its table.
-        let account_default = account_default.and_then(|value| parse_refresh_interval(value).ok());
+        let account_default = of_accounts.get(&record.account).copied();
         record.policy = RecordPolicy {
             on_no_address: record.overrides.on_no_address.unwrap_or(general.on_no_address.value),
             grace: general.no_address_grace.value.as_secs(),
@@ -73,7 +73,9 @@ pub(super) fn apply_to_records(
 pub(super) fn can_delete(record: &RecordSettings, layers: &Layers) -> bool {
     let account = &record.account;
     match accounts::provider_of(account, layers) {
-        Ok("get") => layers.providers.get(account).is_some_and(|table| table.get("offline").is_some()),
+        Ok(provider) if provider == update_url::OWN.id => {
+            layers.providers.get(account).is_some_and(|table| table.has("offline"))
+        }
         Ok(provider) => update_url::find(provider).is_none_or(|definition| {
             record.key().rtype.family().is_none_or(|family| definition.can_remove(family))
         }),

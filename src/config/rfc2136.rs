@@ -3,17 +3,64 @@
 //! The key is a single text, in the format of `tsig-keygen` or `nsupdate -y`, or it consists of three
 //! settings. No message contains any part of it: if the order is wrong, each part may be the secret.
 
-use super::accounts::{AccountContext, parse_secret_reference};
+use super::accounts::{AccountReader, AccountSettings, parse_credential};
 use super::diagnostic::{ConfigNotice, Diagnostic};
-use super::layers::{ConfigTable, with_key_name};
+use super::key::declare_keys;
+use super::layers::ConfigTable;
 use super::origin::ConfigLocation;
+use super::secret::SecretReference;
 use super::value::LocatedValue;
 use dynflare_net::secret::Secret;
 use dynflare_presentation::TsigAlgorithm;
 use dynflare_provider::rfc2136::settings::{Rfc2136Server, Rfc2136Settings, Rfc2136Transport, TsigKey};
 
+declare_keys! {
+    pub(super) const KEYS;
+    struct Rfc2136Table;
+    fn read(table, errors);
+
+    key: SecretReference {
+        parse: |value| parse_credential(value, KEY_NOUN),
+        visibility: Secret,
+        variables: ["RFC2136_KEY"],
+        noun: KEY_NOUN,
+        description: "TSIG key (a secret): the output of `tsig-keygen`, or ALGORITHM:NAME:SECRET as for `nsupdate \
+            -y`",
+    }
+    key_algorithm: TsigAlgorithm {
+        parse: parse_algorithm,
+        default: "hmac-sha256",
+        description: "`hmac-sha256` (default), `hmac-sha384`, `hmac-sha512`, or `hmac-sha1` for old servers",
+    }
+    key_name: String {
+        parse: parse_key_name,
+        description: "name of the TSIG key, with `key_secret`",
+    }
+    key_secret: SecretReference {
+        parse: |value| parse_credential(value, "the secret of the TSIG key"),
+        visibility: Secret,
+        description: "secret of the TSIG key, in base64",
+    }
+    refresh_after {
+        description: "time after which unchanged records are written again, 1h to 365d, for servers that delete old \
+            records (scavenging)",
+    }
+    server: String {
+        parse: |value| value.parse::<Rfc2136Server>().and(value.text()).map(str::to_owned),
+        variables: ["RFC2136_SERVER"],
+        noun: "the server",
+        description: "primary name server of the zone: NAME, ADDRESS, NAME:PORT, IPV4:PORT or [IPV6]:PORT; with TLS, \
+            ADDRESS#NAME verifies another name in the certificate",
+    }
+    transport: Rfc2136Transport {
+        parse: |value| value.one_of(TRANSPORTS),
+        default: "auto",
+        description: "`auto` (default), `udp`, `tcp`, or `tls` (port 853); the certificate must be valid for the \
+            server's name (see `ca_file`)",
+    }
+}
+
 const KEY_NOUN: &str = "the TSIG key";
-const SECRET_NOUN: &str = "the secret of the TSIG key";
 
 /// The values of `transport`.
 const TRANSPORTS: &[(&str, Rfc2136Transport)] = &[
@@ -30,126 +77,83 @@ const ALGORITHMS: &[(&str, TsigAlgorithm)] = &[
     ("hmac-sha512", TsigAlgorithm::Sha512),
 ];
 
-/// Checks a table without reading its secrets.
-pub(super) fn check(table: &ConfigTable, errors: &mut Vec<Diagnostic>) {
-    let mut check = |key: &str, result: Result<(), Diagnostic>| {
-        if let Err(error) = result {
-            errors.push(with_key_name(key, error));
-        }
-    };
-    if let Some(value) = table.get("server") {
-        check("server", value.parse::<Rfc2136Server>().map(|_| ()));
+pub(super) fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
+    let values = Rfc2136Table::read(account.table, account.errors);
+    account.errors.extend(check_key_parts(account.table));
+    if !account.is_used {
+        return None;
     }
-    if let Some(value) = table.get("transport") {
-        check("transport", value.one_of(TRANSPORTS).map(|_| ()));
-    }
-    if let Some(value) = table.get("key_algorithm") {
-        check("key_algorithm", parse_algorithm(value).map(|_| ()));
-    }
-    if let Some(value) = table.get("key_name") {
-        check("key_name", key_name(value).map(|_| ()));
-    }
-    for key in ["key", "key_secret"] {
-        if let Some(value) = table.get(key) {
-            check(key, parse_secret_reference(value, "the value").map(|_| ()));
-        }
-    }
-    let fields = ["key_algorithm", "key_name", "key_secret"];
-    if let Some(complete) = table.get("key") {
-        if let Some(part) = fields.iter().find(|part| table.get(part).is_some()) {
-            let message = format!("`key` and `{part}` cannot be used together");
-            errors.push(Diagnostic::error(message, &complete.location));
-        }
-        return;
-    }
-    match (table.get("key_name"), table.get("key_secret"), table.get("key_algorithm")) {
-        (Some(name), None, _) => {
-            let message = "`key_name` requires `key_secret`";
-            errors.push(Diagnostic::error(message, &name.location));
-        }
-        (None, Some(secret), _) => {
-            let message = "`key_secret` requires `key_name`";
-            errors.push(Diagnostic::error(message, &secret.location));
-        }
-        (None, None, Some(algorithm)) => {
-            let message = "`key_algorithm` requires `key_name` and `key_secret`";
-            errors.push(Diagnostic::error(message, &algorithm.location));
-        }
-        (Some(_), Some(_), _) | (None, None, None) => {}
-    }
-}
-
-/// Reads the secrets and opens the account.
-pub(super) fn load_account(
-    context: &AccountContext<'_>,
-    errors: &mut Vec<Diagnostic>,
-    notes: &mut Vec<ConfigNotice>,
-) -> Option<Rfc2136Settings> {
-    // `check` has reported an invalid transport.
-    let transport = context.table.and_then(|table| table.get("transport"));
-    let transport = transport.and_then(|value| value.one_of(TRANSPORTS).ok()).unwrap_or_default();
-    let server = server(context, transport, notes).map_err(|error| errors.push(error)).ok();
-    let key = key(context, notes).map_err(|error| errors.push(error)).ok();
-    Some(Rfc2136Settings { server: server?, key: key?, transport })
-}
-
-fn server(
-    context: &AccountContext<'_>,
-    transport: Rfc2136Transport,
-    notes: &mut Vec<ConfigNotice>,
-) -> Result<String, Diagnostic> {
-    let check = |text: &str, location: &ConfigLocation| {
-        let parsed = text.parse::<Rfc2136Server>();
-        let server = parsed.map_err(|error| Diagnostic::error(error.to_string(), location))?;
-        match server.certificate_name {
-            // Without TLS, nothing would verify the name.
-            Some(name) if transport != Rfc2136Transport::Tls => {
-                let message = format!("`server`: the certificate name `{name}` requires TLS");
-                Err(Diagnostic::error(message, location)
-                    .with_hint("set `transport = \"tls\"`, or remove the name after `#`"))
-            }
-            Some(_) | None => Ok(text.trim().to_owned()),
-        }
-    };
-    if let Some(reference) = context.credential_from_variable("server") {
-        let text = reference.read(context.environment, notes)?;
-        return check(text.expose(), &reference.location);
-    }
-    if let Some(value) = context.table.and_then(|table| table.get("server")) {
-        return check(value.text()?, &value.location);
-    }
-    let location = context.table.map_or(context.record_location, |table| &table.location);
-    let message = format!("the account `{}` has no `server`", context.name);
-    Err(Diagnostic::error(message, location).with_hint(if context.name == "rfc2136" {
-        "set RFC2136_SERVER, or `server` in `[providers.rfc2136]`, to the zone's primary server".to_owned()
-    } else {
-        format!("add `server = \"ns1.example.org\"` to `[providers.{}]`", context.name)
+    let server = read_server(&values, account);
+    let key = read_key(&values, account);
+    let key = account.report(key)?;
+    Some(AccountSettings::Rfc2136(Rfc2136Settings {
+        server: server?,
+        key,
+        transport: values.transport.value,
     }))
 }
 
-fn key(context: &AccountContext<'_>, notes: &mut Vec<ConfigNotice>) -> Result<Option<TsigKey>, Diagnostic> {
-    let complete = match context.credential_from_variable("key") {
-        Some(reference) => Some(reference.clone()),
-        None => context.credential_from_table("key", KEY_NOUN).transpose()?,
-    };
-    if let Some(reference) = complete {
-        let text = context.read_credential(&reference, notes)?;
-        let key = parse_key(text.expose(), &reference.location)?;
-        notes.extend(weak_algorithm_notice(&key, &reference.location));
-        return Ok(Some(key));
+/// The error if the table has parts of a key in addition to a complete one, or not all of them.
+fn check_key_parts(table: &ConfigTable) -> Option<Diagnostic> {
+    if table.has("key") {
+        return ["key_algorithm", "key_name", "key_secret"]
+            .iter()
+            .find_map(|part| table.exclude("key", part));
     }
-    let (Some(table), Some(reference)) =
-        (context.table, context.credential_from_table("key_secret", SECRET_NOUN).transpose()?)
-    else {
+    if table.has("key_name") || table.has("key_secret") {
+        return table.require("key_name", "key_secret").or_else(|| table.require("key_secret", "key_name"));
+    }
+    table.forbid("key_algorithm", "requires `key_name` and `key_secret`")
+}
+
+fn read_server(values: &Rfc2136Table, account: &mut AccountReader<'_>) -> Option<String> {
+    let transport = values.transport.value;
+    let server = if let Some(reference) = account.variable("server") {
+        check_server(account.read_value(reference)?.expose(), transport, &reference.location)
+    } else if let Some(value) = account.table.get("server") {
+        check_server(values.server.as_ref()?, transport, &value.location)
+    } else {
+        let hint = if account.is_built_in() {
+            "set RFC2136_SERVER, or `server` in `[providers.rfc2136]`, to the zone's primary server"
+                .to_owned()
+        } else {
+            format!("add `server = \"ns1.example.org\"` to `[providers.{}]`", account.name)
+        };
+        Err(account.table.error(format!("the account `{}` has no `server`", account.name), hint))
+    };
+    account.report(server)
+}
+
+fn check_server(
+    text: &str,
+    transport: Rfc2136Transport,
+    location: &ConfigLocation,
+) -> Result<String, Diagnostic> {
+    let server =
+        text.parse::<Rfc2136Server>().map_err(|error| Diagnostic::error(error.to_string(), location))?;
+    match server.certificate_name {
+        // Without TLS, nothing would verify the name.
+        Some(name) if transport != Rfc2136Transport::Tls => {
+            let message = format!("`server`: the certificate name `{name}` requires TLS");
+            Err(Diagnostic::error(message, location)
+                .with_hint("set `transport = \"tls\"`, or remove the name after `#`"))
+        }
+        Some(_) | None => Ok(text.trim().to_owned()),
+    }
+}
+
+fn read_key(values: &Rfc2136Table, account: &mut AccountReader<'_>) -> Result<Option<TsigKey>, Diagnostic> {
+    let (key, location) = if let Some(reference) = account.variable("key").or(values.key.as_ref()) {
+        let text = account.read_credential(reference)?;
+        (parse_key(text.expose(), &reference.location)?, &reference.location)
+    } else if let (Some(name), Some(reference)) = (values.key_name.clone(), &values.key_secret) {
+        let secret = account.read_credential(reference)?;
+        let key = TsigKey { name, algorithm: values.key_algorithm.value, secret };
+        (check_key(key, &reference.location)?, &reference.location)
+    } else {
         return Ok(None);
     };
-    // `check` has reported what is missing or invalid.
-    let Some(name) = table.get("key_name").and_then(|value| key_name(value).ok()) else { return Ok(None) };
-    let algorithm = table.get("key_algorithm").and_then(|value| parse_algorithm(value).ok());
-    let secret = context.read_credential(&reference, notes)?;
-    let key =
-        check_key(TsigKey { name, algorithm: algorithm.unwrap_or_default(), secret }, &reference.location)?;
-    notes.extend(weak_algorithm_notice(&key, &reference.location));
+    account.notes.extend(weak_algorithm_notice(&key, location));
     Ok(Some(key))
 }
 
@@ -172,7 +176,7 @@ fn weak_algorithm_notice(key: &TsigKey, location: &ConfigLocation) -> Option<Con
     (key.algorithm == TsigAlgorithm::Sha1).then(notice)
 }
 
-fn key_name(value: &LocatedValue) -> Result<String, Diagnostic> {
+fn parse_key_name(value: &LocatedValue) -> Result<String, Diagnostic> {
     let name = super::names::parse_absolute(value.text()?.trim());
     name.map(|name| name.to_string())
         .map_err(|error| Diagnostic::error(format!("invalid key name: {error}"), &value.location))

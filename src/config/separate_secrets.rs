@@ -1,16 +1,18 @@
 //! Moves the secrets of a configuration to files of their own, so that every user may read the rest. The system service
 //! needs this: systemd passes the secrets to it, and it reads the configuration again whenever that changes.
 
-use super::accounts::AccountSettings;
+use super::accounts::{self, AccountSettings};
 use super::diagnostic::{ConfigNotice, Diagnostic};
-use super::environment::{CREDENTIALS, Environment};
+use super::environment::Environment;
 use super::file;
+use super::key::ConfigKey;
 use super::mask;
 use super::origin::{ConfigInput, ConfigLocation, ConfigText};
 use super::secret::{SecretReference, SecretReferenceFormat, secret_from_variables};
 use dynflare_net::secret::Secret;
 use dynflare_provider::cloudflare::CloudflareCredential;
 use dynflare_provider::registry::FieldVisibility;
+use dynflare_provider::{custom_api, exec, update_url};
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::Path;
@@ -199,9 +201,9 @@ fn is_secret((section, kind): (&str, &str), path: &[&str], text: &str) -> bool {
         return false;
     }
     match (section, kind) {
-        ("providers", "exec") => false,
-        ("providers", "get") => is_in("credentials"),
-        ("providers", "http") => is_in("secrets"),
+        ("providers", _) if kind == exec::INFO.id => false,
+        ("providers", _) if kind == update_url::OWN.id => is_in("credentials"),
+        ("providers", _) if kind == custom_api::INFO.id => is_in("secrets"),
         // Passwords and tokens of its accounts are hashes.
         ("serve", _) => matches!(key, "eab_key" | "echo_key" | "key"),
         ("notify" | "providers" | "sources", _) => {
@@ -245,16 +247,15 @@ pub fn unfiled_credentials(
         | AccountSettings::Http(_)
         | AccountSettings::Rfc2136(_)
         | AccountSettings::CustomUpdateUrl(_) => {
-            let rows = CREDENTIALS.iter().filter(|row| row.account == name);
-            let value = |row: &super::CredentialVariable| {
-                let names: Vec<String> =
-                    [row.variable].iter().chain(row.aliases).map(|name| (*name).to_owned()).collect();
-                let (secret, _) = secret_from_variables(&names, row.noun, environment)?.ok()?;
-                let is_secret = mask::is_secret(row.field) && row.field != "command";
-                let visibility = if is_secret { FieldVisibility::Secret } else { FieldVisibility::Plain };
-                Some((row.field, secret, visibility))
+            let keys = accounts::variable_keys().into_iter().filter(|(account, _)| *account == name);
+            let value = |(_, key): (&str, &ConfigKey)| {
+                let names: Vec<String> = key.variables.iter().map(|name| (*name).to_owned()).collect();
+                let (secret, _) = secret_from_variables(&names, key.noun, environment)?.ok()?;
+                let visibility =
+                    if mask::is_text_key(key.name) { FieldVisibility::Plain } else { key.visibility };
+                Some((key.name, secret, visibility))
             };
-            rows.filter_map(value).collect()
+            keys.filter_map(value).collect()
         }
     }
 }

@@ -1,7 +1,8 @@
 //! The sources that users choose: the pool, their own sources, and other URLs for built-in sources.
 
+use super::accounts;
 use super::diagnostic::{ConfigNotice, Diagnostic};
-use super::environment::{CREDENTIALS, CredentialVariable, NOTIFICATION_URLS};
+use super::environment::NOTIFICATION_URLS;
 use super::layers::{ConfigTable, Layers, with_key_name};
 use super::origin::{ConfigLocation, Setting};
 use super::privacy::AllowedOperators;
@@ -78,10 +79,6 @@ pub(super) fn configured_pool(
 /// because a program can run `dynflare`. This function needs the definitions of all providers, so it is only called
 /// if a program is run.
 pub(super) fn all_credential_variables(layers: &Layers) -> Vec<String> {
-    let variables_of = |row: &CredentialVariable| {
-        let names = [row.variable].into_iter().chain(row.aliases.iter().copied());
-        names.flat_map(|name| [name.to_owned(), format!("{name}_FILE")]).collect::<Vec<_>>()
-    };
     let tables = layers.providers.values().chain(layers.notify.values()).chain(layers.sources.values());
     let entries = tables.chain(&layers.serve).flat_map(|table| &table.entries);
     // An argument of a program is not a reference.
@@ -98,8 +95,8 @@ pub(super) fn all_credential_variables(layers: &Layers) -> Vec<String> {
     };
     let fields = registry::all().into_iter().flat_map(field_variables);
     let others = ["CREDENTIALS_DIRECTORY", NOTIFICATION_URLS, &format!("{NOTIFICATION_URLS}_FILE")];
-    let built_in = CREDENTIALS.iter().flat_map(variables_of).chain(others.map(str::to_owned));
-    built_in.chain(fields).chain(referenced).collect()
+    let built_in = accounts::key_variables().flat_map(|name| [name.to_owned(), format!("{name}_FILE")]);
+    built_in.chain(others.map(str::to_owned)).chain(fields).chain(referenced).collect()
 }
 
 /// All texts in a value, also inside lists and tables.

@@ -4,11 +4,12 @@
 //! built-in table needs. `credentials` contains the values instead of descriptions. This module converts the
 //! table to a definition.
 
-use super::accounts::{AccountContext, parse_secret_reference};
-use super::diagnostic::{ConfigNotice, Diagnostic};
-use super::keys::GET_KEYS;
-use super::layers::{ConfigTable, with_key_name};
+use super::accounts::{AccountReader, AccountSettings, parse_credential};
+use super::diagnostic::Diagnostic;
+use super::key::declare_keys;
+use super::layers::ConfigTable;
 use super::mask;
+use super::table::read_value;
 use super::value::{ConfigValue, LocatedValue};
 use dynflare_net::BaseUrl;
 use dynflare_net::secret::Secret;
@@ -18,8 +19,60 @@ use dynflare_provider::update_url::{self, DefinitionError, UpdateUrlDefinition};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
 
-/// The keys that belong to the account and not to the definition.
-const ACCOUNT_KEYS: &[&str] = &["base_url", "credentials", "proxy", "refresh_after", "type"];
+declare_keys! {
+    /// The keys without a type belong to the definition.
+    pub(super) const KEYS;
+    struct UpdateUrlTable;
+    fn read(table, errors);
+
+    alternatives { visibility: Secret, description: "other requests, for other sets of credentials" }
+    apex { visibility: Secret, description: "value of `{host}` for the zone itself (default: `@`)" }
+    base_url: BaseUrl {
+        parse: LocatedValue::parse,
+        description: "replaces scheme, host and port of `url`",
+    }
+    basic {
+        visibility: Secret,
+        description: "user name and password for HTTP Basic authentication, as a template such as \
+            `{username}:{password}`",
+    }
+    credentials: Vec<(String, LocatedValue)> {
+        parse: parse_credentials,
+        visibility: Secret,
+        description: "table of secrets; templates use them as placeholders, such as `{key}`",
+    }
+    echo { visibility: Secret, description: "`true`: a successful response must repeat the address" }
+    expect {
+        visibility: Secret,
+        description: "examples of responses and their meaning, checked when the configuration is loaded",
+    }
+    families { visibility: Secret, description: "supported address families: `ipv4`, `ipv6` (default: both)" }
+    headers { visibility: Secret, description: "HTTP headers, as a list of [name, template]" }
+    insecure { visibility: Secret, description: "reason why the URL does not use https" }
+    like { visibility: Secret, description: "`dyndns2`: use query, credentials and responses of this protocol" }
+    limits { description: "table with `cooldown`, `refresh` and `hosts`" }
+    method { description: "`GET` (default), or `POST` to send `query` as a form" }
+    offline { visibility: Secret, description: "request that removes the addresses of a name" }
+    per_call {
+        visibility: Secret,
+        description: "which addresses of a name one request updates: `one-family`, `both-families` or `whole-name`",
+    }
+    query { visibility: Secret, description: "query parameters, as a list of [key, template]" }
+    reply { visibility: Secret, description: "rules that determine the meaning of a response" }
+    scope {
+        description: "what the credentials can update: `account` (default), `zone`, `name` or `record` (one address \
+            family of a name)",
+    }
+    url { description: "URL of the request, as a template, or a table with separate URLs for `ipv4` and `ipv6`" }
+    wildcard {
+        visibility: Secret,
+        description: "how to update names that begin with `*`: `as-is`, or additional query parameters",
+    }
+    zones {
+        visibility: Secret,
+        description: "the provider's own zones, if it supports no others; records can then use the zone `auto`",
+    }
+}
 
 /// An account with the definition of its provider.
 #[derive(Clone, Debug)]
@@ -39,83 +92,55 @@ impl CustomUpdateUrlAccount {
     }
 }
 
-/// Checks a table without reading its secrets.
-pub(super) fn check(name: &str, table: &ConfigTable, errors: &mut Vec<Diagnostic>) {
-    if let Some(value) = table.get("base_url")
-        && let Err(error) = value.parse::<BaseUrl>()
-    {
-        errors.push(with_key_name("base_url", error));
-    }
-    match credentials(table) {
-        Ok(credentials) => {
-            for (key, value) in credentials {
-                if let Err(error) = parse_secret_reference(value, "the value") {
-                    errors.push(with_key_name(key, error));
-                }
-            }
-        }
-        Err(error) => errors.push(error),
-    }
-    if let Err(errors_found) = parse_definition(name, table) {
-        errors.extend(errors_found);
-    }
-}
-
-/// Reads the credentials and opens the account.
-pub(super) fn load_account(
-    context: &AccountContext<'_>,
-    errors: &mut Vec<Diagnostic>,
-    notes: &mut Vec<ConfigNotice>,
-) -> Option<CustomUpdateUrlAccount> {
-    let Some(table) = context.table else {
-        let message = format!("the provider `{}` requires a table that describes its requests", context.name);
+pub(super) fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
+    let (name, table) = (account.name, account.table);
+    if !account.has_table() {
+        let message = format!("the provider `{name}` requires a table that describes its requests");
         let hint = "add `[providers.NAME]` with `type = \"get\"` (https://github.com/dynflare/dynflare/blob/main/docs/guide/own-provider.md)";
-        errors.push(Diagnostic::error(message, context.record_location).with_hint(hint));
+        account.errors.push(table.error(message, hint));
         return None;
-    };
-    // `check` has reported the errors of the definition.
-    let definition = parse_definition(context.name, table).ok()?;
-    let before = errors.len();
+    }
+    let values = UpdateUrlTable::read(table, account.errors);
+    let has_invalid_credentials = values.credentials.is_none() && table.has("credentials");
+    let credentials = values.credentials.unwrap_or_default();
+    let mut references = Vec::new();
+    for (key, value) in &credentials {
+        let reference =
+            read_value(key, Some(value), |value| parse_credential(value, key.clone()), account.errors);
+        references.extend(reference.map(|reference| (key, reference)));
+    }
+    let definition =
+        parse_definition(name, table, &credentials).map_err(|errors| account.errors.extend(errors));
+    let definition = definition.ok().filter(|_| account.is_used)?;
     let mut fields = BTreeMap::new();
-    for (key, value) in credentials(table).ok()? {
-        let secret = parse_secret_reference(value, key.to_owned())
-            .and_then(|reference| context.read_credential(&reference, notes));
-        match secret {
-            Ok(secret) => drop(fields.insert(intern(key), secret)),
-            Err(error) => errors.push(error),
-        }
+    for (key, reference) in references {
+        let secret = account.read_credential(&reference);
+        fields.extend(account.report(secret).map(|secret| (intern(key), secret)));
     }
-    if errors.len() > before {
+    if has_invalid_credentials || fields.len() < credentials.len() {
         return None;
     }
-    let base = table.get("base_url").and_then(|value| value.parse().ok());
-    let account = ProviderAccount { provider: &update_url::OWN, base, fields };
-    if let Err(error) = update_url::check_account(&definition, &account) {
-        errors.push(Diagnostic::error(format!("the account `{}`: {error}", context.name), &table.location));
+    let settings = ProviderAccount { provider: &update_url::OWN, base: values.base_url, fields };
+    if let Err(error) = update_url::check_account(&definition, &settings) {
+        account.errors.push(Diagnostic::error(format!("the account `{name}`: {error}"), &table.location));
         return None;
     }
-    Some(CustomUpdateUrlAccount { definition, account })
+    Some(AccountSettings::CustomUpdateUrl(Box::new(CustomUpdateUrlAccount { definition, account: settings })))
 }
 
-fn credentials(table: &ConfigTable) -> Result<Vec<(&str, &LocatedValue)>, Diagnostic> {
-    let Some(value) = table.get("credentials") else { return Ok(Vec::new()) };
-    let ConfigValue::Table(entries) = &value.value else {
-        let message = "`credentials`: expected a table, such as `credentials = { key = \"env:MY_KEY\" }`";
-        return Err(Diagnostic::error(message, &value.location));
-    };
-    Ok(entries.iter().filter_map(|(key, value)| Some((key.text().ok()?, value))).collect())
+fn parse_credentials(value: &LocatedValue) -> Result<Vec<(String, LocatedValue)>, Diagnostic> {
+    value.named_values("credentials = { key = \"env:MY_KEY\" }")
 }
 
 /// Converts a table to a definition.
-fn parse_definition(name: &str, table: &ConfigTable) -> Result<UpdateUrlDefinition, Vec<Diagnostic>> {
-    let mut definition_table = toml::Table::new();
-    for (key, value) in &table.entries {
-        let key = key.text().unwrap_or_default();
-        // Unknown keys were reported when the file was read.
-        if !ACCOUNT_KEYS.contains(&key) && GET_KEYS.iter().any(|row| row.0 == key) {
-            definition_table.insert(key.to_owned(), to_toml(value));
-        }
-    }
+fn parse_definition(
+    name: &str,
+    table: &ConfigTable,
+    credentials: &[(String, LocatedValue)],
+) -> Result<UpdateUrlDefinition, Vec<Diagnostic>> {
+    let keys = KEYS.iter().filter(|key| !matches!(key.name, "base_url" | "credentials"));
+    let mut definition_table: toml::Table =
+        keys.filter_map(|key| Some((key.name.to_owned(), to_toml(table.get(key.name)?)))).collect();
     let entry = |key: &str, text: &str| (key.to_owned(), toml::Value::from(text));
     definition_table.extend([
         entry("id", update_url::OWN.id),
@@ -123,27 +148,24 @@ fn parse_definition(name: &str, table: &ConfigTable) -> Result<UpdateUrlDefiniti
         entry("docs", update_url::OWN.docs),
         entry("verified", "documentation"),
     ]);
-    if let Ok(value) = credentials(table)
-        && !value.is_empty()
-    {
-        let credential = |(key, _): (&str, &LocatedValue)| {
+    if !credentials.is_empty() {
+        let credential = |(key, _): &(String, LocatedValue)| {
             let secret = !mask::is_harmless(key);
             let field = [entry("about", "as configured"), ("secret".to_owned(), secret.into())];
-            (key.to_owned(), toml::Value::Table(field.into_iter().collect()))
+            (key.clone(), toml::Value::Table(field.into_iter().collect()))
         };
         definition_table.insert(
             "credentials".to_owned(),
-            toml::Value::Table(value.into_iter().map(credential).collect()),
+            toml::Value::Table(credentials.iter().map(credential).collect()),
         );
     }
     let diagnostic = |error: DefinitionError| {
         let key = error.key.split(['.', '[']).next().unwrap_or_default();
-        let location = table.get(key).map_or(&table.location, |value| &value.location);
         let hint = error.unknown_word.as_ref().and_then(|(word, known)| {
             let suggestion = suggest::nearest(word, known.iter().map(String::as_str))?;
             Some(format!("did you mean `{suggestion}`?"))
         });
-        Diagnostic::error(error.to_string(), location).with_optional_hint(hint)
+        Diagnostic::error(error.to_string(), table.location_of(key)).with_optional_hint(hint)
     };
     UpdateUrlDefinition::of_table(definition_table)
         .map_err(|errors| errors.into_iter().map(diagnostic).collect())

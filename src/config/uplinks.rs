@@ -1,7 +1,8 @@
 //! The named uplinks: the tables `[uplink.NAME]`, and the records that use them.
 
 use super::diagnostic::{ConfigNotice, Diagnostic};
-use super::layers::{ConfigTable, Layers, with_key_name};
+use super::key::declare_keys;
+use super::layers::{ConfigTable, Layers};
 use super::record::RecordSettings;
 use super::value::{ConfigValue, LocatedValue};
 use dynflare_core::address::Family;
@@ -16,8 +17,36 @@ use std::time::Duration;
 /// The value that selects all uplinks.
 pub(super) const ALL: &str = "all";
 
-/// The default of `hold_down`.
-const DEFAULT_HOLD_DOWN: Duration = Duration::from_secs(5 * 60);
+declare_keys! {
+    /// The keys of an uplink.
+    pub const UPLINK_KEYS;
+    struct UplinkTable;
+    fn read(table, errors);
+
+    address: SocketBinding {
+        parse: parse_addresses,
+        description: "source address, or a list with one address per family",
+    }
+    hold_down: Duration {
+        parse: |value| value.duration(Duration::ZERO..=Duration::from_secs(86_400)),
+        default: "5m",
+        description: "how long the uplink must work again before records with several uplinks return to it (default: \
+            {default})",
+    }
+    interface: InterfaceName {
+        parse: parse_interface,
+        description: "network interface for all traffic of this uplink (SO_BINDTODEVICE, Linux)",
+    }
+    mark: u32 {
+        parse: parse_mark,
+        description: "mark for policy routing (SO_MARK, Linux; requires CAP_NET_ADMIN)",
+    }
+    provider_calls: bool {
+        parse: LocatedValue::boolean,
+        default: "false",
+        description: "`true`: for records that only use this uplink, also contact the provider over it",
+    }
+}
 
 /// The settings of an uplink.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,43 +83,20 @@ pub(super) fn read(layers: &Layers, errors: &mut Vec<Diagnostic>) -> BTreeMap<Ar
 }
 
 fn read_uplink(name: &str, table: &ConfigTable, errors: &mut Vec<Diagnostic>) -> UplinkSettings {
-    let mut binding = SocketBinding::default();
-    let mut report = |key: &str, error: Diagnostic| errors.push(with_key_name(key, error));
     if name == ALL {
-        let message = "an uplink cannot be named `all`, because this word selects all uplinks";
-        report("uplink", Diagnostic::error(message, &table.location));
+        let message = "`uplink`: an uplink cannot be named `all`, because this word selects all uplinks";
+        errors.push(Diagnostic::error(message, &table.location));
     }
-    if let Some(value) = table.get("interface") {
-        parse_interface(value)
-            .map_or_else(|error| report("interface", error), |device| binding.device = Some(device));
-    }
-    if let Some(value) = table.get("mark") {
-        parse_mark(value).map_or_else(|error| report("mark", error), |mark| binding.mark = Some(mark));
-    }
-    if let Some(value) = table.get("address") {
-        parse_addresses(value, binding)
-            .map_or_else(|error| report("address", error), |new_binding| binding = new_binding);
-    }
-    let get = |key: &str| table.get(key);
-    let hold_down =
-        get("hold_down").map(|value| value.duration(Duration::ZERO..=Duration::from_secs(86_400)));
-    let hold_down = hold_down.unwrap_or(Ok(DEFAULT_HOLD_DOWN)).unwrap_or_else(|error| {
-        report("hold_down", error);
-        DEFAULT_HOLD_DOWN
-    });
-    let provider_calls =
-        get("provider_calls").map_or(Ok(false), LocatedValue::boolean).unwrap_or_else(|error| {
-            report("provider_calls", error);
-            false
-        });
-    if ["interface", "mark", "address"].iter().all(|key| table.get(key).is_none()) {
+    if !["interface", "mark", "address"].iter().any(|key| table.has(key)) {
         let message = format!("the uplink `{name}` has no `interface`, `address` or `mark`");
-        let hint = "add one of them, for example `interface = \"eth1\"`";
-        errors.push(Diagnostic::error(message, &table.location).with_hint(hint));
+        errors.push(table.error(message, "add one of them, for example `interface = \"eth1\"`"));
     }
+    let values = UplinkTable::read(table, errors);
+    let mut binding = values.address.unwrap_or_default();
+    (binding.device, binding.mark) = (values.interface, values.mark);
     let provider_calls =
-        if provider_calls { ProviderCallRoute::ByUplink } else { ProviderCallRoute::Default };
-    UplinkSettings { binding, hold_down, provider_calls }
+        if values.provider_calls.value { ProviderCallRoute::ByUplink } else { ProviderCallRoute::Default };
+    UplinkSettings { binding, hold_down: values.hold_down.value, provider_calls }
 }
 
 fn parse_interface(value: &LocatedValue) -> Result<InterfaceName, Diagnostic> {
@@ -114,12 +120,9 @@ fn parse_mark(value: &LocatedValue) -> Result<u32, Diagnostic> {
 }
 
 /// Parses at most one address per family.
-fn parse_addresses(value: &LocatedValue, mut binding: SocketBinding) -> Result<SocketBinding, Diagnostic> {
-    let items = value.items()?;
-    if items.is_empty() {
-        return Err(Diagnostic::error("the list is empty", &value.location));
-    }
-    for item in items {
+fn parse_addresses(value: &LocatedValue) -> Result<SocketBinding, Diagnostic> {
+    let mut binding = SocketBinding::default();
+    for item in value.non_empty_list(|item| Ok(item.clone()))? {
         let text = item.text()?;
         let address: IpAddr = text
             .parse()

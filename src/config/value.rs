@@ -171,6 +171,32 @@ impl LocatedValue {
         text.parse().map_err(|error| Diagnostic::error(format!("{error}"), &self.location))
     }
 
+    /// Parses the items of a list, which must have at least one.
+    pub(super) fn non_empty_list<T>(
+        &self,
+        parse: impl FnMut(&Self) -> Result<T, Diagnostic>,
+    ) -> Result<Vec<T>, Diagnostic> {
+        let items = self.items()?;
+        if items.is_empty() {
+            return Err(Diagnostic::error("the list is empty", &self.location));
+        }
+        items.iter().map(parse).collect()
+    }
+
+    /// The entries of a table whose keys the user chooses. The error contains the example.
+    pub(super) fn entries(&self, example: &str) -> Result<&[(Self, Self)], Diagnostic> {
+        match &self.value {
+            ConfigValue::Table(entries) => Ok(entries),
+            _ => Err(Diagnostic::error(format!("expected a table, such as `{example}`"), &self.location)),
+        }
+    }
+
+    /// Like [`Self::entries`], with the keys as text.
+    pub(super) fn named_values(&self, example: &str) -> Result<Vec<(String, Self)>, Diagnostic> {
+        let named = |(key, value): &(Self, Self)| Ok((key.text()?.to_owned(), value.clone()));
+        self.entries(example)?.iter().map(named).collect()
+    }
+
     /// A list of addresses with ports. The hint contains the examples.
     pub(super) fn socket_addresses(&self, examples: &[&str]) -> Result<Vec<SocketAddr>, Diagnostic> {
         let parse = |item: &Self| {
@@ -185,10 +211,10 @@ impl LocatedValue {
     }
 
     /// One of several words.
-    pub(super) fn one_of<T: Copy>(&self, words: &[(&str, T)]) -> Result<T, Diagnostic> {
+    pub(super) fn one_of<T: Clone>(&self, words: &[(&str, T)]) -> Result<T, Diagnostic> {
         let text = self.text()?.trim();
         if let Some((_, value)) = words.iter().find(|(word, _)| *word == text) {
-            return Ok(*value);
+            return Ok(value.clone());
         }
         let names = || words.iter().map(|(word, _)| *word);
         let hint =

@@ -2,13 +2,13 @@
 //! run.
 
 use super::diagnostic::Diagnostic;
-use super::keys::TableKey;
+use super::key::ConfigKey;
 use super::layers::{ConfigTable, Layers};
 use super::origin::ConfigLocation;
 use super::source_settings::SecretReader;
 
 /// The keys of `[serve]`, which do not exist in this build.
-pub(super) const TABLES: &[&[TableKey]] = &[];
+pub(super) const TABLES: &[&[ConfigKey]] = &[];
 
 /// The settings of `dynflare serve`, which do not exist in this build.
 #[derive(Clone, Copy, Debug)]

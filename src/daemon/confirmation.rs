@@ -39,8 +39,7 @@ pub(super) fn question(
 /// Whether DNS queries can show what was written to this account.
 fn answers_by_dns(account: &AccountSettings) -> bool {
     match account {
-        // These adapters write to lists, pools, locations and groups, not to DNS records.
-        AccountSettings::Fields(account) => !account.provider.id.starts_with("cloudflare-"),
+        AccountSettings::Fields(account) => account.provider.has_dns_records(),
         AccountSettings::Cloudflare(_)
         | AccountSettings::Exec(_)
         | AccountSettings::Http(_)

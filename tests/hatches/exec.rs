@@ -4,7 +4,7 @@ use crate::hatches::{Folder, dynflare, key, name};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::RecordType::{A, Txt};
-use dynflare_provider::exec::{ExecAdapter, ExecProviderSettings, TIMEOUT};
+use dynflare_provider::exec::{ExecAdapter, ExecProviderSettings};
 use dynflare_provider::{ProviderZone, RrSetAdapter};
 use dynflare_testkit::requirements::installed;
 use std::time::Duration;
@@ -32,7 +32,7 @@ esac
 fn settings(folder: &Folder, script: &str) -> ExecProviderSettings {
     let script = script.replace("HERE", &folder.0.display().to_string());
     let command = ["/bin/sh", "-c", &script].map(str::to_owned).to_vec();
-    ExecProviderSettings { command, timeout: TIMEOUT, excluded_variables: Vec::new() }
+    ExecProviderSettings { command, timeout: Duration::from_secs(30), excluded_variables: Vec::new() }
 }
 
 fn zone() -> ProviderZone {
@@ -174,8 +174,11 @@ async fn an_invalid_response_makes_a_write_unconfirmed_and_a_read_fail() {
 #[tokio::test]
 async fn reports_a_missing_program() {
     let command = vec!["/nowhere/at/all".to_owned()];
-    let exec =
-        ExecAdapter::new(ExecProviderSettings { command, timeout: TIMEOUT, excluded_variables: Vec::new() });
+    let exec = ExecAdapter::new(ExecProviderSettings {
+        command,
+        timeout: Duration::from_secs(30),
+        excluded_variables: Vec::new(),
+    });
     let fault = exec.get(&zone(), &key("home.example.org", A)).await.expect_err("the program does not exist");
     assert_eq!(fault.to_string(), "cannot start /nowhere/at/all: no such file or directory");
     assert_eq!(fault.class, FaultClass::Invalid);

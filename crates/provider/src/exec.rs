@@ -21,7 +21,7 @@ use std::time::Duration;
 use tokio::sync::{Mutex, Semaphore};
 
 /// The provider's row in the registry.
-pub(super) const INFO: ProviderInfo = ProviderInfo {
+pub const INFO: ProviderInfo = ProviderInfo {
     id: "exec",
     name: "your own program",
     adapter: AdapterKind::RrSet,
@@ -40,9 +40,6 @@ pub(super) const INFO: ProviderInfo = ProviderInfo {
 
 /// Example settings of an account, as lines of its TOML table.
 pub(super) const EXAMPLE: &str = "command = [\"/usr/local/bin/my-dns\", \"--zone-file\", \"/etc/my-zone\"]\n";
-
-/// The default time limit for one run of the program.
-pub const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The maximum size of a response in bytes. The zone list of a large account fits.
 const LIMIT: usize = 1 << 20;

@@ -24,6 +24,7 @@ pub mod registry;
 pub mod rest;
 pub mod rfc2136;
 mod settings_text;
+mod support;
 pub mod update_url;
 mod wrong_zone;
 

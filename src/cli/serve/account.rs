@@ -155,7 +155,7 @@ pub(super) async fn create_server_account(
 ) -> Exit {
     let kind = if arguments.token { SecretKind::Token } else { SecretKind::Password };
     let zones: Vec<DomainName> = serve.into_iter().flat_map(|serve| serve.zones.keys().cloned()).collect();
-    let server_name = serve.and_then(|serve| serve.name.value.as_ref()).map(DomainName::as_str);
+    let server_name = serve.and_then(|serve| serve.name.as_ref()).map(DomainName::as_str);
     let server = arguments.server.as_deref().or(server_name);
     let fail = |reason: &str, hint| {
         output.fail(&error_text("cannot create the account", reason, hint, ""), Exit::Usage)

@@ -22,7 +22,7 @@ pub(super) fn server_options(settings: &Settings, serve: &ServeSettings) -> Serv
         (name.clone(), UpdateAccountOptions { password, token, names, types })
     });
     ServerOptions {
-        name: serve.name.value.clone(),
+        name: serve.name.clone(),
         listen: (serve.listen.origin != Origin::Default).then(|| serve.listen.value.clone()),
         dns: serve.dns.value.clone(),
         stun: serve.stun.value.clone(),
@@ -32,7 +32,7 @@ pub(super) fn server_options(settings: &Settings, serve: &ServeSettings) -> Serv
             proxies: serve.trusted_proxies.value.clone(),
             method: serve.client_from.value,
         },
-        whoami: serve.whoami.value.clone(),
+        whoami: serve.whoami.clone(),
         echo_key: serve.echo_key.clone(),
         tls: serve.tls.clone(),
         database: serve.database.clone(),

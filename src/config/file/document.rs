@@ -5,17 +5,22 @@
 //! values.
 
 use super::syntax;
+use crate::config::accounts::{account_key_names, account_keys};
 use crate::config::diagnostic::Diagnostic;
-use crate::config::fields;
-use crate::config::keys::{self, KEYS, TableKey};
+use crate::config::general::{KEYS, find_setting};
+use crate::config::key::{ConfigKey, key_names};
 use crate::config::layers::{ConfigTable, Layers};
 use crate::config::mask;
 use crate::config::origin::{ConfigInput, ConfigLocation, ConfigText};
+use crate::config::source_keys::SOURCE_KEYS;
+use crate::config::uplinks::UPLINK_KEYS;
 use crate::config::value::{ConfigValue, LocatedValue};
 use dynflare_core::encoding::UNREADABLE;
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest;
-use dynflare_provider::registry::{self, AdapterKind, ProviderInfo};
+use dynflare_provider::registry::{self, AdapterKind};
+use dynflare_provider::{cloudflare, rfc2136};
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 use toml::Spanned;
@@ -147,51 +152,29 @@ impl DocumentReader<'_> {
             match name {
                 "version" => self.version(value),
                 "providers" => {
-                    let tables = self.tables(name, value, provider_keys);
-                    self.layers.providers.extend(tables);
+                    for (name, table) in self.tables(name, value) {
+                        self.check_account_keys(&name, &table);
+                        self.layers.providers.insert(name, table);
+                    }
                 }
                 // The allowed keys depend on the type of the target, and are checked later.
                 "notify" => {
-                    let tables = self.tables(name, value, |_, _| None);
+                    let tables = self.tables(name, value);
                     self.layers.notify.extend(tables);
                 }
-                "sources" => {
-                    let tables = self.tables(name, value, |_, _| Some(names(keys::SOURCE_KEYS)));
-                    self.layers.sources.extend(tables);
-                }
-                "serve" => {
-                    if let DeValue::Table(entries) = value.get_ref() {
-                        let table = ConfigTable { location, entries: self.entries(entries, true) };
-                        self.layers.serve = Some(table);
-                    } else {
-                        let message = "`serve`: expected a table, `[serve]`";
-                        self.diagnostics.push(Diagnostic::error(message, &location));
-                    }
-                }
-                "discovery" => {
-                    if let DeValue::Table(entries) = value.get_ref() {
-                        let table = ConfigTable { location, entries: self.entries(entries, true) };
-                        self.layers.discovery = Some(table);
-                    } else {
-                        let message = "`discovery`: expected a table, `[discovery]`";
-                        self.diagnostics.push(Diagnostic::error(message, &location));
-                    }
-                }
-                "uplink" => {
-                    let tables = self.tables(name, value, |_, _| Some(names(keys::UPLINK_KEYS)));
-                    self.layers.uplinks.extend(tables);
-                }
+                "sources" => self.layers.sources = self.checked_tables(name, value, SOURCE_KEYS),
+                "uplink" => self.layers.uplinks = self.checked_tables(name, value, UPLINK_KEYS),
+                "serve" => self.layers.serve = self.table(name, location, value),
+                "discovery" => self.layers.discovery = self.table(name, location, value),
                 _ => {
-                    if let Some(row) = keys::find_setting(name) {
+                    if let Some(row) = find_setting(name) {
                         let value = self.value(value, true);
                         self.layers.add_value(row.key, value);
                         continue;
                     }
                     // `[provider.NAME]`, or `token` outside its table.
-                    let is_account_key = |keys: &[TableKey]| keys.iter().any(|row| row.0 == name);
-                    self.layers.has_misplaced_credentials |= matches!(value.get_ref(), DeValue::Table(_))
-                        || is_account_key(keys::CLOUDFLARE_KEYS)
-                        || is_account_key(keys::RFC2136_KEYS);
+                    self.layers.has_misplaced_credentials |=
+                        matches!(value.get_ref(), DeValue::Table(_)) || is_account_key(name);
                     self.diagnostics.push(unknown("setting", name, &location, &top_level()));
                 }
             }
@@ -213,13 +196,37 @@ impl DocumentReader<'_> {
         }
     }
 
-    /// Reads the tables below `[providers]`, `[sources]` and others, and checks their keys.
-    fn tables(
+    /// Reads a table such as `[serve]`.
+    fn table(
+        &mut self,
+        section: &str,
+        location: ConfigLocation,
+        value: &Spanned<DeValue<'_>>,
+    ) -> Option<ConfigTable> {
+        let DeValue::Table(entries) = value.get_ref() else {
+            let message = format!("`{section}`: expected a table, `[{section}]`");
+            self.diagnostics.push(Diagnostic::error(message, &location));
+            return None;
+        };
+        Some(ConfigTable { location, entries: self.entries(entries, true) })
+    }
+
+    /// Reads tables that all have the same keys, and reports other keys.
+    fn checked_tables(
         &mut self,
         section: &str,
         value: &Spanned<DeValue<'_>>,
-        keys_of: fn(&str, &ConfigTable) -> Option<Vec<&'static str>>,
-    ) -> Vec<(String, ConfigTable)> {
+        keys: &[ConfigKey],
+    ) -> BTreeMap<String, ConfigTable> {
+        let tables = self.tables(section, value);
+        for (name, table) in &tables {
+            self.diagnostics.extend(table.unknown_keys(&format!("`[{section}.{name}]`"), &key_names(keys)));
+        }
+        tables.into_iter().collect()
+    }
+
+    /// Reads the tables below `[providers]`, `[sources]` and others.
+    fn tables(&mut self, section: &str, value: &Spanned<DeValue<'_>>) -> Vec<(String, ConfigTable)> {
         let DeValue::Table(tables) = value.get_ref() else {
             let location = self.source.location(value.span());
             let message = format!("`{section}`: expected tables, such as `[{section}.NAME]`");
@@ -243,38 +250,27 @@ impl DocumentReader<'_> {
                 continue;
             }
             let table = ConfigTable { location, entries: self.entries(entries, true) };
-            let table_name: &str = name.get_ref();
-            if let Some(keys) = keys_of(table_name, &table) {
-                self.check_keys((section, table_name), &table, &keys);
-            }
             result.push((name.get_ref().clone().into_owned(), table));
         }
         result
     }
 
-    fn check_keys(
-        &mut self,
-        (section, table_name): (&str, &str),
-        table: &ConfigTable,
-        known_keys: &[&'static str],
-    ) {
-        let info = provider(table_name, table).filter(|info| info.adapter == AdapterKind::Records);
-        for (key, _) in &table.entries {
-            let name = key.text().unwrap_or_default();
-            if let ("refresh_after", Some(info)) = (name, info) {
-                let message = format!("`refresh_after`: records do not expire at {}", info.name);
-                self.diagnostics
-                    .push(Diagnostic::error(message, &key.location).with_hint("remove `refresh_after`"));
-            } else if !known_keys.contains(&name) {
-                self.layers.has_misplaced_credentials |= section == "providers";
-                self.diagnostics.push(unknown(
-                    &format!("key in `[{section}.{table_name}]`:"),
-                    name,
-                    &key.location,
-                    known_keys,
-                ));
-            }
+    /// Reports keys that the provider of an account does not have. An unknown provider is reported elsewhere.
+    fn check_account_keys(&mut self, name: &str, table: &ConfigTable) {
+        let type_name = table.get("type").and_then(|value| value.text().ok());
+        let Some(info) = registry::find(type_name.unwrap_or(name)) else { return };
+        let (refresh, entries): (Vec<_>, Vec<_>) = table.entries.iter().cloned().partition(|(key, _)| {
+            info.adapter == AdapterKind::Records && key.text().is_ok_and(|key| key == "refresh_after")
+        });
+        for (key, _) in refresh {
+            let message = format!("`refresh_after`: records do not expire at {}", info.name);
+            self.diagnostics
+                .push(Diagnostic::error(message, &key.location).with_hint("remove `refresh_after`"));
         }
+        let others = ConfigTable { location: table.location.clone(), entries };
+        let errors = others.unknown_keys(&format!("`[providers.{name}]`"), &account_key_names(info));
+        self.layers.has_misplaced_credentials |= !errors.is_empty();
+        self.diagnostics.extend(errors);
     }
 
     /// `is_public` is false if the table is below a key that may contain secrets.
@@ -353,27 +349,9 @@ impl DocumentReader<'_> {
     }
 }
 
-/// The keys of an account, depending on its type. An unknown type is reported elsewhere.
-fn provider_keys(name: &str, table: &ConfigTable) -> Option<Vec<&'static str>> {
-    let info = provider(name, table)?;
-    Some(match info.id {
-        "cloudflare" => names(keys::CLOUDFLARE_KEYS),
-        "exec" => names(keys::EXEC_KEYS),
-        "get" => names(keys::GET_KEYS),
-        "http" => names(keys::HTTP_KEYS),
-        "rfc2136" => names(keys::RFC2136_KEYS),
-        _ => fields::account_keys(info),
-    })
-}
-
-/// The provider of a table `[providers.NAME]`.
-fn provider(name: &str, table: &ConfigTable) -> Option<&'static ProviderInfo> {
-    let type_name = table.get("type").and_then(|value| value.text().ok());
-    registry::find(type_name.unwrap_or(name))
-}
-
-fn names(rows: &[TableKey]) -> Vec<&'static str> {
-    rows.iter().map(|row| row.0).collect()
+/// Whether the usual accounts have this key.
+fn is_account_key(name: &str) -> bool {
+    [cloudflare::INFO, rfc2136::INFO].iter().flat_map(account_keys).any(|key| key.name == name)
 }
 
 fn top_level() -> Vec<&'static str> {
@@ -390,17 +368,16 @@ pub(in crate::config) fn unknown(
     known_keys: &[&'static str],
 ) -> Diagnostic {
     let misplaced_hint =
-        || keys::find_setting(name).map(|_| format!("move `{name}` to the top of the file, below `version`"));
+        || find_setting(name).map(|_| format!("move `{name}` to the top of the file, below `version`"));
     let other_table_hint = || {
-        let table = [
-            ("providers", keys::CLOUDFLARE_KEYS),
-            ("providers", keys::RFC2136_KEYS),
-            ("sources", keys::SOURCE_KEYS),
-            ("uplink", keys::UPLINK_KEYS),
-        ]
-        .into_iter()
-        .find(|(_, keys)| keys.iter().any(|row| row.0 == name))?;
-        Some(format!("move `{name}` to the table `[{}.NAME]` that it belongs to", table.0))
+        let has_key = |keys: &[ConfigKey]| keys.iter().any(|key| key.name == name);
+        let sections = [
+            ("providers", is_account_key(name)),
+            ("sources", has_key(SOURCE_KEYS)),
+            ("uplink", has_key(UPLINK_KEYS)),
+        ];
+        let (section, _) = sections.into_iter().find(|(_, has_key)| *has_key)?;
+        Some(format!("move `{name}` to the table `[{section}.NAME]` that it belongs to"))
     };
     let hint = misplaced_hint()
         .or_else(|| {

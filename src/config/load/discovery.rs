@@ -4,10 +4,11 @@ use super::{SecretsToRead, SettingsLoader};
 use crate::config::accounts;
 use crate::config::diagnostic::Diagnostic;
 use crate::config::discovery::{
-    self, DISCOVERY_KEYS, DiscoveryDomain, DiscoverySettings, EXAMPLE_LABEL, PlatformSettings, SERVICE_TYPES,
+    DISCOVERY_KEYS, DiscoveryDomain, DiscoverySettings, DiscoveryValues, EXAMPLE_LABEL, PlatformSettings,
+    SERVICE_TYPES,
 };
 use crate::config::environment::Environment;
-use crate::config::file::unknown;
+use crate::config::key::key_names;
 use crate::config::layers::with_key_name;
 use crate::config::provider_support::requires_zone;
 use crate::config::record::{self, RecordSettings};
@@ -15,12 +16,7 @@ use crate::config::record_policy;
 use crate::config::value::LocatedValue;
 use dynflare_core::desired::{OwnerMark, TakeoverPolicy};
 use dynflare_core::record::RecordType;
-use dynflare_core::record_policy::DEFAULT_GRACE;
 use dynflare_provider::registry::{self, AdapterKind};
-use std::time::Duration;
-
-/// The longest time for which the records of stopped services are kept.
-const MAX_GRACE: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 /// The table `[discovery]` before its records are complete.
 pub(super) struct DiscoveryTable {
@@ -40,48 +36,33 @@ impl SettingsLoader {
         secrets: SecretsToRead,
     ) -> Option<DiscoveryTable> {
         let table = self.layers.discovery.take()?;
-        let allowed: Vec<&'static str> = DISCOVERY_KEYS.iter().map(|row| row.0).collect();
-        for (key, _) in &table.entries {
-            let name = key.text().unwrap_or_default();
-            if !allowed.contains(&name) {
-                self.errors.push(unknown("key in `[discovery]`:", name, &key.location, &allowed));
-            }
-        }
-        let errors = self.errors.len();
-        let platforms = discovery::read_platforms(&table, environment, &mut self.errors);
-        if platforms.is_empty() && self.errors.len() == errors {
-            let hint = "add `docker = true`, or the URL of another platform";
+        self.errors.extend(table.unknown_keys("`[discovery]`", &key_names(DISCOVERY_KEYS)));
+        let mut errors = Vec::new();
+        let values = DiscoveryValues::read(&table, &mut errors, environment);
+        let platforms = values.platforms(environment);
+        let domains = values.domains.unwrap_or_default();
+        // An invalid value may be the reason why something is missing.
+        let is_platform_invalid =
+            |key| errors.iter().any(|error| error.location.as_ref() == Some(table.location_of(key)));
+        if platforms.is_empty()
+            && !["caddy", "docker", "kubernetes", "traefik"].into_iter().any(is_platform_invalid)
+        {
             let message = "`[discovery]` has no platform whose services get records";
-            self.errors.push(Diagnostic::error(message, &table.location).with_hint(hint));
-        }
-        let is_forced =
-            table.get("take_over").map(LocatedValue::boolean).transpose().unwrap_or_else(|error| {
-                self.errors.push(with_key_name("take_over", error));
-                None
-            });
-        let takeover =
-            if is_forced == Some(true) { TakeoverPolicy::Allowed } else { TakeoverPolicy::Forbidden };
-        let grace = table.get("grace").map(|value| value.duration(Duration::ZERO..=MAX_GRACE)).transpose();
-        let grace = grace.unwrap_or_else(|error| {
-            self.errors.push(with_key_name("grace", error));
-            None
-        });
-        let domains = table.get("domains").map(LocatedValue::items).transpose().unwrap_or_else(|error| {
-            self.errors.push(with_key_name("domains", error));
-            None
-        });
-        if domains.as_ref().is_none_or(Vec::is_empty) && self.errors.len() == errors {
+            self.errors.push(table.error(message, "add `docker = true`, or the URL of another platform"));
+        } else if domains.is_empty() && errors.is_empty() {
             let message = "`[discovery]` has no `domains`, so no service may have a record";
-            let hint = "add your own domain, such as `domains = [\"example.org\"]`";
-            self.errors.push(Diagnostic::error(message, &table.location).with_hint(hint));
+            self.errors
+                .push(table.error(message, "add your own domain, such as `domains = [\"example.org\"]`"));
         }
+        self.errors.append(&mut errors);
+        let takeover =
+            if values.take_over.value { TakeoverPolicy::Allowed } else { TakeoverPolicy::Forbidden };
         let mut examples = Vec::new();
-        for domain in domains.unwrap_or_default() {
+        for domain in domains {
             examples.extend(self.examples(&domain, (owner, takeover), environment, secrets));
         }
         self.layers.discovery = Some(table);
-        let grace = grace.map_or(DEFAULT_GRACE, |grace| grace.as_secs());
-        Some(DiscoveryTable { platforms, takeover, grace, examples })
+        Some(DiscoveryTable { platforms, takeover, grace: values.grace.value.as_secs(), examples })
     }
 
     /// Creates the records of an example name in a domain.

@@ -155,10 +155,8 @@ impl SettingsLoader {
         }
         for (account, of_account) in accounts {
             let Ok(provider) = accounts::provider_of(account, &self.layers) else { continue };
-            let scope = match provider {
-                "get" => self.layers.providers.get(account).and_then(|table| table.get("scope")),
-                _ => None,
-            };
+            let table = self.layers.providers.get(account).filter(|_| provider == update_url::OWN.id);
+            let scope = table.and_then(|table| table.get("scope"));
             let scope = match scope.map(LocatedValue::text) {
                 Some(Ok(word)) => CredentialReach::from_word(word).unwrap_or_default(),
                 Some(Err(_)) => continue,

@@ -1,6 +1,6 @@
 //! Checks whether the settings in `[serve]` are consistent.
 
-use super::settings::{ServeAccountSettings, ServeSettings};
+use super::{ServeAccountSettings, ServeSettings};
 use crate::config::diagnostic::Diagnostic;
 use crate::config::layers::ConfigTable;
 use crate::config::origin::ConfigLocation;
@@ -15,14 +15,14 @@ pub(super) fn check(serve: &ServeSettings, table: &ConfigTable, errors: &mut Vec
     if let Some(address) = serve.unprotected_listener() {
         report(
             format!("`listen`: passwords sent to {address} would not be encrypted"),
-            &serve.location,
+            &table.location,
             "add `[serve.tls]` with `acme = true`, or with `certificate` and `certificate_key`; if a proxy handles \
              TLS, add it to `trusted_proxies`; or listen only on 127.0.0.1 and [::1]"
                 .to_owned(),
         );
     }
-    if let (Some(ServeTlsSettings::Acme(_)), None) = (&serve.tls, &serve.name.value) {
-        let location = table.get("tls").map_or(&serve.location, |value| &value.location);
+    if let (Some(ServeTlsSettings::Acme(_)), None) = (&serve.tls, &serve.name) {
+        let location = table.location_of("tls");
         let hint = "add `name` to `[serve]`, for example `name = \"ddns.example.org\"`";
         report("a certificate requires the name of the server".to_owned(), location, hint.to_owned());
     }
@@ -40,9 +40,9 @@ pub(super) fn check(serve: &ServeSettings, table: &ConfigTable, errors: &mut Vec
             let hint = "add `addresses = [\"…\"]` with the public addresses of this server to `[serve]`";
             report(format!("the name server of `{zone}` has no address"), location, hint.to_owned());
         }
-    } else if !serve.dns.value.is_empty() && serve.whoami.value.is_none() {
+    } else if !serve.dns.value.is_empty() && serve.whoami.is_none() {
         let hint = "add a zone with `provider = \"local\"`, set `whoami`, or remove `dns`";
-        report("`dns`: the name server has no zones".to_owned(), &serve.location, hint.to_owned());
+        report("`dns`: the name server has no zones".to_owned(), &table.location, hint.to_owned());
     }
     if let (Some((zone, settings, _)), true) = (serve.local_zones().next(), serve.database.is_some()) {
         let hint = "use a name server that all instances can update, or remove `database`";
@@ -54,9 +54,9 @@ pub(super) fn check(serve: &ServeSettings, table: &ConfigTable, errors: &mut Vec
             hint.to_owned(),
         );
     }
-    if serve.whoami.value.is_some() && serve.dns.value.is_empty() {
+    if serve.whoami.is_some() && serve.dns.value.is_empty() {
         let hint = "add `dns = [\"[::]:53\"]`";
-        report("`whoami` requires `dns`".to_owned(), &serve.location, hint.to_owned());
+        report("`whoami` requires `dns`".to_owned(), &table.location, hint.to_owned());
     }
     for (account, ServeAccountSettings { location, names, .. }) in &serve.accounts {
         for pattern in names {
@@ -75,7 +75,7 @@ pub(super) fn check(serve: &ServeSettings, table: &ConfigTable, errors: &mut Vec
                 let hint = "use names in zones with `provider = \"local\"`";
                 report(
                     outside_zones_message(pattern, &format!("the key `{name}`")),
-                    &serve.location,
+                    &table.location,
                     hint.to_owned(),
                 );
             }
@@ -83,7 +83,7 @@ pub(super) fn check(serve: &ServeSettings, table: &ConfigTable, errors: &mut Vec
     }
     if !serve.secondaries.is_empty() && local_zones.is_empty() {
         let hint = "add a zone with `provider = \"local\"`";
-        report("`secondaries`: there is no zone to copy".to_owned(), &serve.location, hint.to_owned());
+        report("`secondaries`: there is no zone to copy".to_owned(), &table.location, hint.to_owned());
     }
 }
 

@@ -1,154 +1,123 @@
 //! The settings of `dynflare serve`: plain, checked values, with their locations for later errors.
 
-use super::{ServeReader, access, parse_addresses, parse_name, zones};
-use crate::config::keys::TableKey;
-use crate::config::origin::{ConfigLocation, Setting};
+use super::access::{self, ServeAccountSettings};
+use super::zones::{self, LocalZoneSettings, ServeZoneSettings, ZoneBackend};
+use super::{limits, parse_name, read_secret, tls};
+use crate::config::diagnostic::Diagnostic;
+use crate::config::key::declare_keys;
+use crate::config::layers::Layers;
+use crate::config::origin::ConfigLocation;
+use crate::config::source_settings::SecretReader;
 use crate::config::value::LocatedValue;
 use dynflare_core::address::Prefix;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::RecordType;
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_net::secret::Secret;
-use dynflare_provider::registry::FieldVisibility;
-use dynflare_server::options::{
-    DEFAULT_LISTEN, DnsKeyOptions, NamePattern, ServeLimits, ServeSecondarySettings, ServeTlsSettings,
-};
+use dynflare_server::database::Database;
+use dynflare_server::options::{DnsKeyOptions, ServeLimits, ServeSecondarySettings, ServeTlsSettings};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-/// Declares the keys of `[serve]`, in alphabetical order: type, whether messages may show the value, how it is read, and
-/// description. Each becomes a row of [`SERVE_KEYS`] and a field of [`ServeSettings`]. `read` can use the fields above.
-macro_rules! declare_serve_settings {
-    ($($key:ident: $type:ty, $visibility:ident {
-        read: $read:expr,
-        description: $description:literal,
-    })*) => {
-        /// The keys of `[serve]`, including its subtables, sorted.
-        pub const SERVE_KEYS: &[TableKey] =
-            &[$((stringify!($key), FieldVisibility::$visibility, $description)),*];
+declare_keys! {
+    /// The keys of `[serve]`, including its subtables.
+    pub const SERVE_KEYS;
+    /// The table `[serve]`.
+    #[derive(Clone, Debug)]
+    pub struct ServeSettings;
+    fn read(table, errors, layers: &Layers, secrets: &mut SecretReader<'_>);
 
-        /// The table `[serve]`.
-        #[derive(Clone, Debug)]
-        pub struct ServeSettings {
-            /// Its location.
-            pub location: ConfigLocation,
-            $(#[doc = $description] pub $key: $type,)*
-        }
-
-        impl ServeSettings {
-            /// Reads all values. The reader collects the errors.
-            pub(super) fn read(reader: &mut ServeReader<'_, '_>) -> Self {
-                $(let $key = read(reader, stringify!($key), $read);)*
-                Self { location: reader.table.location.clone(), $($key),* }
-            }
-        }
-    };
-}
-
-/// Calls the function of a declaration.
-fn read<'r, 'o, T>(
-    reader: &mut ServeReader<'r, 'o>,
-    key: &str,
-    read: impl FnOnce(&mut ServeReader<'r, 'o>, &str) -> T,
-) -> T {
-    read(reader, key)
-}
-
-declare_serve_settings! {
-    accounts: BTreeMap<String, ServeAccountSettings>, Plain {
-        read: |reader, _| access::accounts(reader),
+    accounts: BTreeMap<String, ServeAccountSettings> {
+        read: access::accounts(table, secrets, errors),
         description: "accounts for updates: tables `[serve.accounts.NAME]`",
     }
-    addresses: Setting<Vec<IpAddr>>, Plain {
-        read: |reader, key| reader.value(key, Vec::new(), parse_addresses),
+    addresses: Vec<IpAddr> {
+        parse: parse_addresses,
+        default: "none",
         description: "public addresses of this server, for the records of zones with `provider = \"local\"`",
     }
-    client_from: Setting<ForwardingMethod>, Plain {
-        read: |reader, key| {
-            reader.value(key, ForwardingMethod::default(), |value| value.one_of(ForwardingMethod::WORDS))
-        },
+    client_from: ForwardingMethod {
+        parse: |value| value.one_of(ForwardingMethod::WORDS),
+        default: "x-forwarded-for",
         description: "how trusted proxies report the client's address: `x-forwarded-for` (default), `forwarded`, \
             `cf-connecting-ip` or `proxy-protocol`",
     }
-    database: Option<Secret>, Secret {
-        read: ServeReader::database,
+    database: Secret {
+        parse: |value| read_database(value, secrets),
+        visibility: Secret,
         description: "URL of a PostgreSQL database that several instances share (a secret), such as \
-            `postgres://dynflare:PASSWORD@db.example.org/dynflare`; TLS is required for other machines, unless the URL \
-            ends with `?sslmode=disable`",
+            `postgres://dynflare:PASSWORD@db.example.org/dynflare`; TLS is required for other machines, unless the \
+            URL ends with `?sslmode=disable`",
     }
-    dns: Setting<Vec<SocketAddr>>, Plain {
-        read: |reader, key| reader.value(key, Vec::new(), |value| value.socket_addresses(&["[::]:53"])),
+    dns: Vec<SocketAddr> {
+        parse: |value| value.socket_addresses(&["[::]:53"]),
+        default: "none",
         description: "addresses of the name server (UDP and TCP), such as `[::]:53`",
     }
-    echo_key: Option<Secret>, Secret {
-        read: |reader, key| reader.secret(reader.table, key, "the key that signs echoes"),
+    echo_key: Secret {
+        parse: |value| read_secret(value, "the key that signs echoes", secrets),
+        visibility: Secret,
         description: "key that signs echo responses (a secret); create one with `dynflare serve --echo --new-key`",
     }
-    flap_window: Setting<Duration>, Plain {
-        read: |reader, key| {
-            let range = Duration::ZERO..=Duration::from_secs(24 * 60 * 60);
-            reader.value(key, DEFAULT_FLAP_WINDOW, |value| value.duration(range))
-        },
-        description: "how long a name cannot return to its previous address (default: 1m)",
+    // This is shorter than for detected addresses, because clients know their own address. It only prevents two clients
+    // of one name from replacing each other's address all the time.
+    flap_window: Duration {
+        parse: |value| value.duration(Duration::ZERO..=Duration::from_secs(24 * 60 * 60)),
+        default: "1m",
+        description: "how long a name cannot return to its previous address (default: {default})",
     }
-    keys: BTreeMap<String, DnsKeyOptions>, Plain {
-        read: |reader, _| access::keys(reader),
+    keys: BTreeMap<String, DnsKeyOptions> {
+        read: access::keys(table, secrets, errors),
         description: "TSIG keys for updates and zone transfers: tables `[serve.keys.NAME]`",
     }
-    limits: ServeLimits, Plain {
-        read: |reader, _| reader.limits(),
+    limits: ServeLimits {
+        read: limits::read(table, errors),
         description: "limits for connections and requests: the table `[serve.limits]`",
     }
-    listen: Setting<Vec<SocketAddr>>, Plain {
-        read: |reader, key| {
-            reader.value(key, DEFAULT_LISTEN.to_vec(), |value| value.socket_addresses(&["127.0.0.1:8053"]))
-        },
+    listen: Vec<SocketAddr> {
+        parse: |value| value.socket_addresses(&["127.0.0.1:8053"]),
+        default: "127.0.0.1:8053, [::1]:8053",
         description: "addresses of the web server for echo requests and updates (default: `127.0.0.1:8053` and \
             `[::1]:8053`); addresses other than loopback require `[serve.tls]` or `trusted_proxies`; with \
             `[serve.tls]`, port 80 only redirects to HTTPS",
     }
-    name: Setting<Option<DomainName>>, Plain {
-        read: |reader, key| reader.value(key, None, |value| parse_name(value).map(Some)),
+    name: DomainName {
+        parse: parse_name,
         description: "name of this server, for its certificate and the name server records of its zones",
     }
-    secondaries: BTreeMap<String, ServeSecondarySettings>, Plain {
-        read: |reader, _| access::secondaries(reader, &keys),
+    secondaries: BTreeMap<String, ServeSecondarySettings> {
+        read: access::secondaries(table, secrets.environment.map(|_| &keys), errors),
         description: "secondary name servers that copy the zones: tables `[serve.secondaries.NAME]`",
     }
-    status: Setting<Vec<SocketAddr>>, Plain {
-        read: |reader, key| reader.value(key, Vec::new(), |value| value.socket_addresses(&["127.0.0.1:9354"])),
+    status: Vec<SocketAddr> {
+        parse: |value| value.socket_addresses(&["127.0.0.1:9354"]),
+        default: "none",
         description: "addresses for /healthz and /metrics, without authentication, such as `127.0.0.1:9354`",
     }
-    stun: Setting<Vec<SocketAddr>>, Plain {
-        read: |reader, key| reader.value(key, Vec::new(), |value| value.socket_addresses(&["[::]:3478"])),
+    stun: Vec<SocketAddr> {
+        parse: |value| value.socket_addresses(&["[::]:3478"]),
+        default: "none",
         description: "addresses of the STUN server (UDP and TCP), such as `[::]:3478`",
     }
-    tls: Option<ServeTlsSettings>, Plain {
-        read: |reader, _| reader.tls(),
+    tls: Option<ServeTlsSettings> {
+        read: tls::read(table, secrets, errors),
         description: "certificate of the web server: the table `[serve.tls]`",
     }
-    trusted_proxies: Setting<Vec<Prefix>>, Plain {
-        read: |reader, key| {
-            reader.value(key, Vec::new(), |value| value.items()?.iter().map(LocatedValue::parse).collect())
-        },
-        description: "address blocks of the proxies that are trusted to report the client's address; only they \
-            can use plain HTTP",
+    trusted_proxies: Vec<Prefix> {
+        parse: |value| value.items()?.iter().map(LocatedValue::parse).collect(),
+        default: "none",
+        description: "address blocks of the proxies that are trusted to report the client's address; only they can \
+            use plain HTTP",
     }
-    whoami: Setting<Option<DomainName>>, Plain {
-        read: |reader, key| reader.value(key, None, |value| parse_name(value).map(Some)),
+    whoami: DomainName {
+        parse: parse_name,
         description: "name for which the name server returns the client's address",
     }
-    zones: BTreeMap<DomainName, ServeZoneSettings>, Plain {
-        read: |reader, _| zones::read(reader),
+    zones: BTreeMap<DomainName, ServeZoneSettings> {
+        read: zones::read(table, name.as_ref(), layers, errors),
         description: "zones whose names can be updated: tables `[serve.zones.\"NAME\"]`",
     }
 }
-
-/// How long a replaced value may not return by default. This is shorter than for detected addresses, because
-/// clients know their own address. It only prevents two clients of one name from replacing each other's
-/// address all the time.
-const DEFAULT_FLAP_WINDOW: Duration = Duration::from_secs(60);
 
 impl ServeSettings {
     /// The zone that contains a name. If there are several, the longest.
@@ -160,7 +129,7 @@ impl ServeSettings {
     /// zone.
     pub fn hosts_with_own_addresses(&self) -> BTreeSet<&DomainName> {
         let servers = self.local_zones().filter_map(|(_, _, local)| local.servers.first());
-        self.name.value.iter().chain(servers).collect()
+        self.name.iter().chain(servers).collect()
     }
 
     /// The number of zones and accounts.
@@ -185,46 +154,23 @@ impl ServeSettings {
     }
 }
 
-/// A zone whose names can be updated.
-#[derive(Clone, Debug)]
-pub struct ServeZoneSettings {
-    /// Its location.
-    pub location: ConfigLocation,
-    /// Where its records are stored.
-    pub provider: ZoneBackend,
-    /// The provider's identifier of the zone.
-    pub zone_id: Option<String>,
-    /// The TTL of new records in seconds, or `None` for the provider's default.
-    pub ttl: Option<u32>,
+/// Reads the URL of the database.
+fn read_database(value: &LocatedValue, secrets: &mut SecretReader<'_>) -> Result<Secret, Diagnostic> {
+    let url = read_secret(value, "the URL of the database", secrets)?;
+    // If secrets are not read, there is no URL to check.
+    if secrets.environment.is_some() {
+        let password = Database::password_in(&url);
+        secrets
+            .secrets
+            .extend(password.map_err(|error| Diagnostic::error(error.to_string(), &value.location))?);
+    }
+    Ok(url)
 }
 
-/// Where the records of a zone are stored.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ZoneBackend {
-    /// In the name server of this program.
-    Local(LocalZoneSettings),
-    /// In an account at a provider.
-    Account(String),
-}
-
-/// The settings of a zone in this program's name server.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct LocalZoneSettings {
-    /// Its name servers, starting with this one. If their names are in the zone, so are their addresses.
-    pub servers: Vec<DomainName>,
-}
-
-/// An account of the update endpoint.
-#[derive(Clone, Debug)]
-pub struct ServeAccountSettings {
-    /// Its location.
-    pub location: ConfigLocation,
-    /// The hash of its password.
-    pub password: Option<Secret>,
-    /// The hash of its token.
-    pub token: Option<Secret>,
-    /// The names it may set.
-    pub names: Vec<NamePattern>,
-    /// The types it may set.
-    pub types: Vec<RecordType>,
+fn parse_addresses(value: &LocatedValue) -> Result<Vec<IpAddr>, Diagnostic> {
+    let parse = |item: &LocatedValue| {
+        let text = item.text()?.trim();
+        text.parse().map_err(|_| Diagnostic::error(format!("`{text}` is not an IP address"), &item.location))
+    };
+    value.items()?.iter().map(parse).collect()
 }

@@ -4,7 +4,7 @@ use super::super::file;
 use super::super::load::{SecretsToRead, from_layers, load};
 use super::super::{ConfigArguments, Environment, Settings};
 use super::*;
-use dynflare_server::options::DEFAULT_LISTEN;
+use dynflare_server::options::{DEFAULT_LISTEN, ServeLimits, ServeTlsSettings};
 use std::time::Duration;
 
 const HASH: &str = "$argon2id$v=19$m=19456,t=2,p=1$c29tZXNhbHQ$aGFzaA";

@@ -1,12 +1,12 @@
 //! The zones: `[serve.zones."dyn.example.org"]`.
 
-use super::keys::SERVE_ZONE_KEYS;
-use super::settings::{LocalZoneSettings, ServeZoneSettings, ZoneBackend};
-use super::{ServeReader, parse_name};
+use super::{named_tables, parse_name};
 use crate::config::accounts;
 use crate::config::diagnostic::Diagnostic;
-use crate::config::layers::{ConfigTable, Layers, with_key_name};
+use crate::config::key::declare_keys;
+use crate::config::layers::{ConfigTable, Layers};
 use crate::config::names;
+use crate::config::origin::ConfigLocation;
 use crate::config::value::LocatedValue;
 use dynflare_core::name::DomainName;
 use dynflare_net::suggest;
@@ -15,97 +15,112 @@ use std::collections::BTreeMap;
 /// The value for this program's name server.
 const LOCAL: &str = "local";
 
+declare_keys! {
+    /// The keys of a zone that is served.
+    pub const SERVE_ZONE_KEYS;
+    struct ZoneTable;
+    fn read(table, errors, layers: &Layers);
+
+    name_servers: Vec<DomainName> {
+        parse: |value| value.items()?.iter().map(parse_name).collect(),
+        description: "with `provider = \"local\"`: name servers of the zone, starting with this one (default: `name` \
+            in `[serve]`, or `ns` in the zone)",
+    }
+    provider: String {
+        parse: |value| parse_provider(value, layers),
+        description: "`local` for the built-in name server, or an account at a provider, as in records",
+    }
+    ttl: u32 {
+        parse: |value| value.integer(1..=86_400),
+        description: "TTL of new records in seconds (default for local zones: 60)",
+    }
+    zone_id: String {
+        parse: |value| Ok(value.text()?.trim().to_owned()),
+        description: "the provider's ID of the zone; makes a lookup unnecessary",
+    }
+}
+
+/// A zone whose names can be updated.
+#[derive(Clone, Debug)]
+pub struct ServeZoneSettings {
+    /// Its location.
+    pub location: ConfigLocation,
+    /// Where its records are stored.
+    pub provider: ZoneBackend,
+    /// The provider's identifier of the zone.
+    pub zone_id: Option<String>,
+    /// The TTL of new records in seconds, or `None` for the provider's default.
+    pub ttl: Option<u32>,
+}
+
+/// Where the records of a zone are stored.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ZoneBackend {
+    /// In the name server of this program.
+    Local(LocalZoneSettings),
+    /// In an account at a provider.
+    Account(String),
+}
+
+/// The settings of a zone in this program's name server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LocalZoneSettings {
+    /// Its name servers, starting with this one. If their names are in the zone, so are their addresses.
+    pub servers: Vec<DomainName>,
+}
+
 /// Reads the tables. A table with errors is left out.
-pub(super) fn read(reader: &mut ServeReader<'_, '_>) -> BTreeMap<DomainName, ServeZoneSettings> {
-    let layers = reader.layers;
-    let server_name = reader.table.get("name").and_then(|value| parse_name(value).ok());
+pub(super) fn read(
+    serve: &ConfigTable,
+    server_name: Option<&DomainName>,
+    layers: &Layers,
+    errors: &mut Vec<Diagnostic>,
+) -> BTreeMap<DomainName, ServeZoneSettings> {
     let mut zones = BTreeMap::new();
-    for (text, table) in reader.tables("zones", SERVE_ZONE_KEYS) {
-        let zone = match names::parse_absolute(&text) {
-            Ok(zone) if !zone.is_wildcard() => zone,
-            Ok(_) | Err(_) => {
-                let message = "`zones`: expected the name of a zone";
-                let hint = "write it like `[serve.zones.\"dyn.example.org\"]`, with quotes around the name";
-                reader.errors.push(Diagnostic::error(message, &table.location).with_hint(hint));
-                continue;
-            }
+    for (text, table) in named_tables(serve, "zones", SERVE_ZONE_KEYS, errors) {
+        let Some(zone) = names::parse_absolute(&text).ok().filter(|zone| !zone.is_wildcard()) else {
+            let hint = "write it like `[serve.zones.\"dyn.example.org\"]`, with quotes around the name";
+            errors.push(table.error("`zones`: expected the name of a zone", hint));
+            continue;
         };
-        if let Some(settings) = read_zone(reader, layers, (&zone, server_name.as_ref()), &table)
-            && zones.insert(zone, settings).is_some()
-        {
-            let message = "`zones`: this zone is listed twice";
-            reader.errors.push(Diagnostic::error(message, &table.location));
+        let ZoneTable { name_servers, provider, ttl, zone_id } = ZoneTable::read(&table, errors, layers);
+        if !table.has("provider") {
+            let hint =
+                "set `provider` to `local` for the built-in name server, or to an account at a provider";
+            errors.push(table.error(format!("the zone `{zone}` has no `provider`"), hint));
+        }
+        let Some(provider) = provider else { continue };
+        let provider = if provider == LOCAL {
+            errors.extend(table.forbid("zone_id", "cannot be used with `provider = \"local\"`"));
+            let servers = name_servers.filter(|servers| !servers.is_empty());
+            let servers = servers.unwrap_or_else(|| default_servers(&zone, server_name));
+            ZoneBackend::Local(LocalZoneSettings { servers })
+        } else {
+            errors.extend(table.forbid("name_servers", "requires `provider = \"local\"`"));
+            ZoneBackend::Account(provider)
+        };
+        let settings = ServeZoneSettings { location: table.location.clone(), provider, zone_id, ttl };
+        if zones.insert(zone, settings).is_some() {
+            errors.push(Diagnostic::error("`zones`: this zone is listed twice", &table.location));
         }
     }
     zones
 }
 
-fn read_zone(
-    reader: &mut ServeReader<'_, '_>,
-    layers: &Layers,
-    (zone, server_name): (&DomainName, Option<&DomainName>),
-    table: &ConfigTable,
-) -> Option<ServeZoneSettings> {
-    let ttl = reader.value_in(table, "ttl", None, |value| value.integer(1..=86_400).map(Some)).value;
-    let zone_id = reader
-        .value_in(table, "zone_id", None, |value| value.text().map(|text| Some(text.trim().to_owned())))
-        .value;
-    let servers = reader.value_in(table, "name_servers", Vec::new(), |value| {
-        value.items()?.iter().map(parse_name).collect::<Result<Vec<DomainName>, _>>()
-    });
-    let Some(value) = table.get("provider") else {
-        let message = format!("the zone `{zone}` has no `provider`");
-        let hint = "set `provider` to `local` for the built-in name server, or to an account at a provider";
-        reader.errors.push(Diagnostic::error(message, &table.location).with_hint(hint));
-        return None;
-    };
-    let provider = match read_provider(value, layers) {
-        Ok(provider) => provider,
-        Err(error) => {
-            reader.errors.push(with_key_name("provider", error));
-            return None;
-        }
-    };
-    let misplaced = |key: &str, reason: &str| {
-        let value = table.get(key)?;
-        Some(Diagnostic::error(format!("`{key}` {reason}"), &value.location))
-    };
-    let provider = if let Some(account) = provider {
-        reader.errors.extend(misplaced("name_servers", "requires `provider = \"local\"`"));
-        ZoneBackend::Account(account)
-    } else {
-        reader.errors.extend(misplaced("zone_id", "cannot be used with `provider = \"local\"`"));
-        let servers =
-            if servers.value.is_empty() { default_servers(zone, server_name) } else { servers.value };
-        ZoneBackend::Local(LocalZoneSettings { servers })
-    };
-    Some(ServeZoneSettings { location: table.location.clone(), provider, zone_id, ttl })
-}
-
-/// The account, or `None` for this program's name server.
-fn read_provider(value: &LocatedValue, layers: &Layers) -> Result<Option<String>, Diagnostic> {
+/// Parses the name of an account, or [`LOCAL`].
+fn parse_provider(value: &LocatedValue, layers: &Layers) -> Result<String, Diagnostic> {
     let text = value.text()?.trim();
-    if text == LOCAL {
-        return Ok(None);
+    // An error in the table of an account is reported there.
+    if text == LOCAL || layers.providers.contains_key(text) || accounts::provider_of(text, layers).is_ok() {
+        return Ok(text.to_owned());
     }
-    match accounts::provider_of(text, layers) {
-        Ok(_) => Ok(Some(text.to_owned())),
-        // The error was reported with its table.
-        Err(_) if layers.providers.contains_key(text) => Ok(Some(text.to_owned())),
-        Err(_) => {
-            let names = accounts::built_in()
-                .into_iter()
-                .chain(layers.providers.keys().map(String::as_str))
-                .chain([LOCAL]);
-            let hint = suggest::nearest(text, names).map_or_else(
-                || "use `local`, the name of a table `[providers.NAME]`, or a provider that `dynflare providers` \
-                     lists".to_owned(),
-                |word| format!("did you mean `{word}`?"),
-            );
-            let message = format!("unknown provider or account `{text}`");
-            Err(Diagnostic::error(message, &value.location).with_hint(hint))
-        }
-    }
+    let names =
+        accounts::built_in().into_iter().chain(layers.providers.keys().map(String::as_str)).chain([LOCAL]);
+    let hint = suggest::nearest(text, names).map_or_else(
+        || "use `local`, the name of a table `[providers.NAME]`, or a provider that `dynflare providers` lists".to_owned(),
+        |word| format!("did you mean `{word}`?"),
+    );
+    Err(Diagnostic::error(format!("unknown provider or account `{text}`"), &value.location).with_hint(hint))
 }
 
 /// The default name server is the server's own name. If this name is not set or is the zone itself, it is

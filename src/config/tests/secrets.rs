@@ -460,9 +460,7 @@ fn ur_45_no_output_contains_a_secret() {
         let output = everything(&case.load());
         assert!(!output.contains("s3cret"), "{file}\n{output}");
     }
-    for name in
-        CREDENTIALS.iter().flat_map(|row| [row.variable].into_iter().chain(row.aliases.iter().copied()))
-    {
+    for name in accounts::key_variables() {
         if name == "RFC2136_SERVER" {
             continue;
         }

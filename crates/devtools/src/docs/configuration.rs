@@ -1,20 +1,7 @@
 //! Generates the reference pages about the settings of the client and of `dynflare serve`.
 
 use super::{add_table, start_page, write_to};
-use dynflare::config::{self, TableKey, serve::keys};
-use dynflare_provider::registry::FieldVisibility::Plain;
-
-/// The keys that accounts at most providers have.
-const ACCOUNT_KEYS: &[TableKey] = &[
-    ("base_url", Plain, "URL of the API, if it is not the default"),
-    ("proxy", Plain, "proxy for this account, or `none` (default: the setting `proxy`)"),
-    (
-        "refresh_after",
-        Plain,
-        "time after which unchanged records are written again, 1h to 365d; not for Cloudflare",
-    ),
-    ("type", Plain, "ID of the provider; required if the table has another name"),
-];
+use dynflare::config::{self, ConfigKey, serve::keys};
 
 const INTRODUCTION: &str = "\
 The [guide](../guide/configuration.md) has an example with explanations. `dynflare config` shows all settings, and where \
@@ -92,7 +79,11 @@ pub(super) fn page() -> String {
         }
     }
     page.push_str("\n## Accounts: `[providers.NAME]`\n");
-    add_keys(&mut page, "setting", ACCOUNT_KEYS, &[]);
+    let rows = config::ACCOUNT_KEYS.iter().map(|key| {
+        let exception = if key.name == "refresh_after" { "; not for Cloudflare" } else { "" };
+        vec![format!("`{}`", key.name), key.description() + exception]
+    });
+    add_table(&mut page, &["setting", "description"], rows);
     page.push_str(
         "\nThe other settings depend on the [provider](providers.md).\n\n## Sources: `[sources.NAME]`\n\n",
     );
@@ -132,8 +123,8 @@ pub(super) fn server_page() -> String {
 }
 
 /// Adds a table of keys, without some of them.
-pub(super) fn add_keys(page: &mut String, heading: &str, keys: &[TableKey], without: &[&str]) {
-    let rows = keys.iter().filter(|(key, ..)| !without.contains(key));
-    let rows = rows.map(|(key, _, description)| vec![format!("`{key}`"), (*description).to_owned()]);
+pub(super) fn add_keys(page: &mut String, heading: &str, keys: &[ConfigKey], without: &[&str]) {
+    let rows = keys.iter().filter(|key| !without.contains(&key.name));
+    let rows = rows.map(|key| vec![format!("`{}`", key.name), key.description()]);
     add_table(page, &[heading, "description"], rows);
 }

@@ -1,10 +1,11 @@
 //! Generates the reference page about the providers: an index, and a section for each of them.
 
 use super::{add_table, anchor, heading, start_page, write_to};
-use dynflare::config::{self, CREDENTIALS, TableKey};
+use dynflare::config;
 use dynflare_provider::registry::{
     self, AttributeKind, FieldRequirement, ProviderInfo, ProviderTestEvidence,
 };
+use dynflare_provider::{cloudflare, exec};
 
 /// The beginning of links to this documentation from other places.
 const OWN_PAGES: &str = "https://github.com/dynflare/dynflare/blob/main/docs/";
@@ -62,8 +63,8 @@ fn add_provider(info: &ProviderInfo, page: &mut String) {
         add_table(page, &["setting", "variable", "description"], rows);
     }
     match info.id {
-        "cloudflare" => page.push_str(CLOUDFLARE_NOTE),
-        "exec" => page.push_str(EXEC_NOTE),
+        id if id == cloudflare::INFO.id => page.push_str(CLOUDFLARE_NOTE),
+        id if id == exec::INFO.id => page.push_str(EXEC_NOTE),
         _ => {}
     }
     let types: Vec<&str> = info.types.iter().map(|rtype| rtype.as_str()).collect();
@@ -105,25 +106,13 @@ fn settings(info: &ProviderInfo) -> Vec<Vec<String>> {
         let optional = if field.requirement == FieldRequirement::Optional { "optional: " } else { "" };
         row(field.key, variables, format!("{optional}{}", field.description))
     });
-    let keys: &[TableKey] = match info.id {
-        "cloudflare" => config::CLOUDFLARE_KEYS,
-        "exec" => config::EXEC_KEYS,
-        "get" => config::GET_KEYS,
-        "http" => config::HTTP_KEYS,
-        "rfc2136" => config::RFC2136_KEYS,
-        _ => &[],
-    };
-    // The page about the configuration describes these.
-    let keys = keys.iter().filter(|(key, ..)| !["proxy", "refresh_after", "type"].contains(key)).map(
-        |(key, _, description)| {
-            let variables = CREDENTIALS
-                .iter()
-                .filter(|credential| credential.account == info.id && credential.field == *key);
-            let variables = variables
-                .flat_map(|credential| std::iter::once(&credential.variable).chain(credential.aliases));
-            row(key, variables.map(|name| (*name).to_owned()).collect(), (*description).to_owned())
-        },
-    );
+    // The page about the configuration describes the other keys.
+    let keys = config::account_keys(info)
+        .into_iter()
+        .filter(|key| !config::ACCOUNT_KEYS.contains(key) && key.name != "refresh_after");
+    let keys = keys.map(|key| {
+        row(key.name, key.variables.iter().map(|name| (*name).to_owned()).collect(), key.description())
+    });
     let mut rows: Vec<Vec<String>> = fields.chain(keys).collect();
     // Credentials first.
     rows.sort_by_key(|row| row[1].is_empty());

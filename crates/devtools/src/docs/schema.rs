@@ -3,7 +3,7 @@
 //! The schema detects misspelled keys and words. Other rules, such as which settings exclude each other,
 //! exist only in the program (`dynflare check`), so that the two cannot disagree.
 
-use dynflare::config::{self, TableKey};
+use dynflare::config::{self, ConfigKey};
 use dynflare::notify::kinds::{self, ChannelFieldKind, ChannelTransport};
 use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
 use serde_json::{Map, Value, json};
@@ -70,9 +70,8 @@ fn named(description: &str, each: &Value) -> Value {
     json!({ "type": "object", "description": format!("each table `[….NAME]` is {description}"), "additionalProperties": each })
 }
 
-fn table(keys: &[TableKey]) -> Value {
-    let of_key =
-        |(key, _, description): &TableKey| ((*key).to_owned(), json!({ "description": description }));
+fn table(keys: &[ConfigKey]) -> Value {
+    let of_key = |key: &ConfigKey| (key.name.to_owned(), json!({ "description": key.description() }));
     let properties: Map<String, Value> = keys.iter().map(of_key).collect();
     json!({ "type": "object", "properties": properties, "additionalProperties": false })
 }
@@ -97,20 +96,10 @@ fn serve() -> Value {
 /// An account, with the keys of its `type`. Without a `type`, the table is named like its provider, which a
 /// schema cannot check.
 fn providers() -> Value {
-    let own = |keys: &[TableKey], id: &str| typed(table(keys), id);
-    let mut kinds = vec![
-        own(config::CLOUDFLARE_KEYS, "cloudflare"),
-        own(config::EXEC_KEYS, "exec"),
-        own(config::GET_KEYS, "get"),
-        own(config::HTTP_KEYS, "http"),
-        own(config::RFC2136_KEYS, "rfc2136"),
-    ];
-    kinds.extend(
-        registry::all()
-            .into_iter()
-            .filter(|info| !info.fields.is_empty())
-            .map(|info| typed(fields(info), info.id)),
-    );
+    let (own, others): (Vec<_>, Vec<_>) =
+        registry::all().into_iter().partition(|info| info.fields.is_empty());
+    let own = own.into_iter().map(|info| typed(table(&config::account_keys(info)), info.id));
+    let kinds: Vec<Value> = own.chain(others.into_iter().map(|info| typed(fields(info), info.id))).collect();
     let ids: Vec<&str> = registry::all().iter().map(|info| info.id).collect();
     json!({
         "type": "object",
@@ -128,18 +117,9 @@ fn typed(mut table: Value, id: &str) -> Value {
 
 fn fields(info: &ProviderInfo) -> Value {
     let mut properties = Map::new();
-    properties.insert(
-        "base_url".to_owned(),
-        json!({ "type": "string", "description": "URL of the API, if it is not the default" }),
-    );
-    properties.insert(
-        "proxy".to_owned(),
-        json!({ "type": "string", "description": "proxy for this account, or `none` (default: the setting `proxy`)" }),
-    );
-    properties.insert(
-        "refresh_after".to_owned(),
-        json!({ "type": "string", "description": "time after which unchanged records are written again, 1h to 365d" }),
-    );
+    for key in config::account_keys(info).iter().filter(|key| key.name != "type") {
+        properties.insert(key.name.to_owned(), json!({ "type": "string", "description": key.description() }));
+    }
     for field in info.fields {
         let secret = if field.visibility == FieldVisibility::Secret {
             " (a secret: the value, file:…, env:…, cmd:… or credential:…)"

@@ -41,7 +41,7 @@ use dynflare_net::BoxFuture;
 use dynflare_net::Network;
 
 /// The provider's row in the registry.
-pub(super) const INFO: ProviderInfo = ProviderInfo {
+pub const INFO: ProviderInfo = ProviderInfo {
     id: "cloudflare",
     name: "Cloudflare",
     adapter: AdapterKind::Records,

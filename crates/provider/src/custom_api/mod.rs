@@ -19,7 +19,7 @@ use dynflare_net::Network;
 use std::sync::Arc;
 
 /// The provider's row in the registry.
-pub(super) const INFO: ProviderInfo = ProviderInfo {
+pub const INFO: ProviderInfo = ProviderInfo {
     id: "http",
     name: "your own API",
     adapter: AdapterKind::Push,

@@ -40,7 +40,7 @@ use dynflare_presentation::to_wire;
 use std::sync::Arc;
 
 /// The provider's row in the registry.
-pub(super) const INFO: ProviderInfo = ProviderInfo {
+pub const INFO: ProviderInfo = ProviderInfo {
     id: "rfc2136",
     name: "RFC 2136 (DNS UPDATE)",
     adapter: AdapterKind::RrSet,
