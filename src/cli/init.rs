@@ -13,6 +13,7 @@ mod draft;
 mod finish;
 mod first_start;
 mod lookup;
+mod missing_settings;
 mod notification;
 mod preset_answers;
 mod prompt;
@@ -32,10 +33,8 @@ use dialogue::{
     Dialogue, DialogueFeedback, DialogueStep, QuestionTopic, SetupLookup, UserAnswer, UserChoice,
 };
 use draft::InitContext;
-#[cfg(any(unix, test))]
-pub(super) use draft::quoted;
 #[cfg(unix)]
-pub(super) use draft::setting_lines;
+pub(super) use draft::set_arguments;
 use dynflare_net::secret::Secret;
 use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
 pub(super) use first_start::set_up_if_requested;

@@ -7,8 +7,6 @@ mod background_writer;
 mod check;
 #[cfg(feature = "setup")]
 pub mod completions;
-#[cfg(feature = "setup")]
-mod config_text;
 mod daemon_listeners;
 #[cfg(feature = "serve")]
 mod demo;

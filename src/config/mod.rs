@@ -19,6 +19,8 @@ mod custom_api;
 mod default_paths;
 pub mod diagnostic;
 pub mod discovery;
+#[cfg(any(feature = "serve", feature = "setup"))]
+mod editor;
 mod effective;
 mod environment;
 mod exec;
@@ -64,6 +66,8 @@ pub use cluster::{ClusterSettings, cluster};
 pub use default_paths::{SECRETS_WATCHER, SERVICE_CREDENTIALS, SERVICE_STATE_DIR};
 pub use diagnostic::{ColourMode, ConfigNotice, Diagnostic, Severity};
 pub use discovery::{DISCOVERY_KEYS, DiscoverySettings, PlatformSettings};
+#[cfg(any(feature = "serve", feature = "setup"))]
+pub use editor::ConfigEditor;
 pub use effective::EffectiveSetting;
 pub use environment::{Environment, SETUP_LISTEN};
 #[cfg(feature = "setup")]
@@ -84,7 +88,7 @@ pub use proxies::ProxySettings;
 pub use record::RecordSettings;
 pub use secret::{NEW_SECRET_HINT, secret_from_argument, secret_from_prompt_answer, secret_from_variables};
 #[cfg(feature = "setup")]
-pub use separate_secrets::{SeparatedConfig, UnfiledCredential, separate_secrets, unfiled_credentials};
+pub use separate_secrets::{SeparatedConfig, separate_secrets};
 pub use serve::ServeSettings;
 pub use settings::Settings;
 pub use source_keys::SOURCE_KEYS;

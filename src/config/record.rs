@@ -15,12 +15,12 @@ use super::value::LocatedValue;
 use dynflare_core::desired::{OwnerMark, RecordTemplate};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordAttributes, RecordType, RrSetKey};
+use dynflare_core::record_notation::{NotationField, RecordNotation, is_full_name, split_options};
 use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::service_names::{ServiceNeed, ServiceRequest};
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_net::suggest;
 use std::net::IpAddr;
-use std::ops::Range;
 
 /// The settings for one name and type.
 #[derive(Clone, Debug)]
@@ -72,7 +72,7 @@ impl RecordSettings {
 
     /// Whether the record is written without zone and type, such as `home.example.org`.
     pub(super) fn is_name_only(&self) -> bool {
-        self.text.split('?').next().is_some_and(|record| record.split(':').count() < 3)
+        RecordNotation::parse(&self.text).is_some_and(|record| record.zone_and_types.is_none())
     }
 
     /// Whether both have the same settings, regardless of their origin.
@@ -113,39 +113,33 @@ pub(super) fn parse_record_settings(
     owner: &OwnerMark,
 ) -> Result<Vec<RecordSettings>, Vec<Diagnostic>> {
     let text = value.text().map_err(|error| vec![error])?;
-    let (text_before_query, query) = match text.split_once('?') {
-        Some((text_before_query, query)) => (text_before_query, Some(query)),
-        None => (text, None),
-    };
+    let (text_before_query, query) = split_options(text);
     let mut errors = Vec::new();
     let mut options = RecordOptions::default();
-    if let Some(query) = query {
-        let start = text_before_query.len() + 1;
-        options.read_query(query, &value.location.part(start..text.len()), &mut errors);
-    }
+    options.read_query(query, &value.location.part(text.len() - query.len()..text.len()), &mut errors);
     for (key, value) in extra_options {
         options.read_one(key, value, &mut errors);
     }
-    let Some(fields) = RecordFields::split(text_before_query) else {
+    let Some(fields) = RecordNotation::parse(text) else {
         errors.insert(0, format_error(text_before_query, &value.location));
         return Err(errors);
     };
-    let location = |range: &Range<usize>| value.location.part(range.clone());
-    let field_text = |range: &Range<usize>| &text_before_query[range.clone()];
+    let location =
+        |field: &NotationField<'_>| value.location.part(field.start..field.start + field.text.len());
 
-    if let Some(account) = fields.account.as_ref().filter(|account| account.is_empty()) {
+    if let Some(account) = fields.account.as_ref().filter(|account| account.text.is_empty()) {
         errors.push(Diagnostic::error("the provider is empty", &location(account)).with_hint(FORMAT_HINT));
     }
     let (zone, types, type_location) = match &fields.zone_and_types {
         Some((zone, types)) => (
-            read_zone(field_text(zone), &location(zone)).map_err(|error| errors.push(error)).ok(),
-            read_types(field_text(types), &location(types)).map_err(|error| errors.push(error)).ok(),
+            read_zone(zone.text, &location(zone)).map_err(|error| errors.push(error)).ok(),
+            read_types(types.text, &location(types)).map_err(|error| errors.push(error)).ok(),
             location(types),
         ),
         None => (Some(None), Some(ADDRESS_TYPES.to_vec()), location(&fields.name)),
     };
     let name = zone.as_ref().and_then(|zone| {
-        let name = read_name(field_text(&fields.name), zone.as_ref(), &location(&fields.name));
+        let name = read_name(fields.name.text, zone.as_ref(), &location(&fields.name));
         name.map_err(|error| errors.push(error)).ok()
     });
     if let (Some(None), Some(location)) = (&zone, options.location("zone_id")) {
@@ -173,7 +167,7 @@ pub(super) fn parse_record_settings(
                     overrides: options.overrides(),
                     uplink_selection: options.uplink_options().0,
                     uplinks: options.uplink_options().1,
-                    account: fields.account.as_ref().map(field_text).unwrap_or_default().to_owned(),
+                    account: fields.account.map_or("", |account| account.text).to_owned(),
                     zone: zone.clone(),
                     zone_id: options.zone_id(),
                     family_requirement,
@@ -196,44 +190,15 @@ pub(super) fn parse_record_settings(
     Err(errors)
 }
 
-/// The fields of a record, as ranges without surrounding spaces.
-struct RecordFields {
-    account: Option<Range<usize>>,
-    /// `None` for a record that is only a name.
-    zone_and_types: Option<(Range<usize>, Range<usize>)>,
-    name: Range<usize>,
-}
-
-impl RecordFields {
-    fn split(record: &str) -> Option<Self> {
-        let mut ranges = Vec::with_capacity(4);
-        let mut start = 0;
-        for field in record.split(':') {
-            let begin = start + (field.len() - field.trim_start().len());
-            ranges.push(begin..begin + field.trim().len());
-            start += field.len() + 1;
+/// The complete name in a record, in lower case. If the record is invalid, its text without the options.
+pub fn full_name(record: &str) -> String {
+    let name = RecordNotation::parse(record).and_then(|record| match record.zone_and_types {
+        Some((zone, _)) if zone.text != "auto" => {
+            names::parse_in_zone(record.name.text, &names::parse_absolute(zone.text).ok()?).ok()
         }
-        let is_name = |range: &Range<usize>| is_full_name(&record[range.clone()]);
-        // A record that was split between two types also has two fields.
-        let is_type = |range: &Range<usize>| record[range.clone()].parse::<RecordType>().is_ok();
-        match ranges.as_slice() {
-            [name] if is_name(name) => Some(Self { account: None, zone_and_types: None, name: name.clone() }),
-            [account, name] if is_name(name) && !is_type(account) => {
-                Some(Self { account: Some(account.clone()), zone_and_types: None, name: name.clone() })
-            }
-            [account, zone, types, name] => Some(Self {
-                account: Some(account.clone()),
-                zone_and_types: Some((zone.clone(), types.clone())),
-                name: name.clone(),
-            }),
-            _ => None,
-        }
-    }
-}
-
-/// Whether a text has the form of a complete name: it contains a dot, also in another script.
-fn is_full_name(text: &str) -> bool {
-    text.trim_end_matches('.').contains(['.', '。'])
+        Some(_) | None => names::parse_absolute(record.name.text).ok(),
+    });
+    name.map_or_else(|| split_options(record).0.to_lowercase(), |name| name.to_string())
 }
 
 /// The error for a text that is neither a name nor has four fields.

@@ -3,6 +3,7 @@
 
 use super::accounts::{self, AccountSettings};
 use super::diagnostic::{ConfigNotice, Diagnostic};
+use super::editor::ConfigEditor;
 use super::environment::Environment;
 use super::file;
 use super::key::ConfigKey;
@@ -13,34 +14,29 @@ use dynflare_net::secret::Secret;
 use dynflare_provider::cloudflare::CloudflareCredential;
 use dynflare_provider::registry::FieldVisibility;
 use dynflare_provider::{custom_api, exec, update_url};
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
+use toml_edit::Value;
+
+/// The prefix of the variables that contain the secrets while a new configuration is checked.
+const VARIABLE_PREFIX: &str = "service.";
 
 /// A configuration without its secrets, and the secrets.
 #[derive(Clone, Debug, Default)]
 pub struct SeparatedConfig {
-    /// The text up to each secret, and the name of the secret.
-    parts: Vec<(String, String)>,
-    /// The text after the last secret.
-    rest: String,
+    /// The configuration, which refers to the secrets with `credential:NAME`.
+    pub file: ConfigEditor,
     /// The secrets with their names, which are valid names of files.
     pub secrets: Vec<(String, Secret)>,
-    /// The names of the accounts that have a table.
-    pub accounts: BTreeSet<String>,
 }
 
 impl SeparatedConfig {
-    /// Appends a text.
-    pub fn push_text(&mut self, text: &str) {
-        self.rest.push_str(text);
-    }
-
-    /// Appends a secret as a string. If another secret has the same name, its name gets a number.
-    pub fn push_secret(&mut self, default_name: &str, secret: &Secret) {
+    /// Adds a secret, and returns the reference to it. If another secret has the same name, its name gets a number.
+    fn add_secret(&mut self, default_name: &str, secret: &Secret) -> String {
         let numbered = (2_u32..).map(|number| format!("{default_name}-{number}"));
         let is_free = |name: &String| {
             self.secrets.iter().all(|(other, value)| other != name || value.expose() == secret.expose())
@@ -50,13 +46,44 @@ impl SeparatedConfig {
         if self.secrets.iter().all(|(other, _)| *other != name) {
             self.secrets.push((name.clone(), secret.clone()));
         }
-        self.parts.push((std::mem::take(&mut self.rest), name));
+        format!("credential:{name}")
     }
 
-    /// The text of the configuration. `kind` and the name of a secret are the reference to it: `credential:` or `env:`.
-    pub fn text(&self, kind: &str) -> String {
-        let parts = self.parts.iter().map(|(text, name)| format!("{text}\"{kind}{name}\""));
-        parts.collect::<String>() + &self.rest
+    /// The secret to which a text refers, with its name.
+    pub fn secret(&self, reference: &str) -> Option<&(String, Secret)> {
+        let wanted = reference.strip_prefix("credential:")?;
+        self.secrets.iter().find(|(name, _)| name == wanted)
+    }
+
+    /// Adds a table for each account that has none, with its credentials from variables and arguments.
+    pub fn add_accounts(&mut self, accounts: &BTreeMap<String, AccountSettings>, environment: &Environment) {
+        for (name, account) in accounts {
+            if self.file.get(&["providers", name]).is_some() {
+                continue;
+            }
+            self.file.add_table(&["providers", name]);
+            for (key, value, visibility) in unfiled_credentials(name, account, environment) {
+                let value = match visibility {
+                    FieldVisibility::Plain => value.expose().to_owned(),
+                    FieldVisibility::Secret => {
+                        self.add_secret(&format!("{name}-{}", key.replace('_', "-")), &value)
+                    }
+                };
+                self.file.set(&["providers", name, key], value);
+            }
+        }
+    }
+
+    /// A text and an environment with the same meaning, which can be loaded before the secrets have files.
+    pub fn with_secrets_in_variables(&self) -> (String, Environment) {
+        let mut file = self.file.clone();
+        file.replace_strings(|text| {
+            self.secret(text).map(|(name, _)| format!("env:{VARIABLE_PREFIX}{name}"))
+        });
+        let environment = self.secrets.iter().fold(Environment::default(), |environment, (name, secret)| {
+            environment.with(&format!("{VARIABLE_PREFIX}{name}"), secret.expose())
+        });
+        (file.to_string(), environment)
     }
 }
 
@@ -68,10 +95,13 @@ pub fn separate_secrets(path: &Path, environment: &Environment) -> Result<Separa
         vec![Diagnostic::without_location(message)]
     })?;
     let (document, syntax_errors) = DeTable::parse_recoverable(&text);
-    if !syntax_errors.is_empty() || !document.get_ref().contains_key("version") {
+    let format_error = || {
         let message = format!("{} is not in Dynflare's own format", path.display());
         let hint = "run `dynflare import FILE --output dynflare.toml`, and use the new file";
-        return Err(vec![Diagnostic::without_location(message).with_hint(hint)]);
+        vec![Diagnostic::without_location(message).with_hint(hint)]
+    };
+    if !syntax_errors.is_empty() || !document.get_ref().contains_key("version") {
+        return Err(format_error());
     }
     let input = ConfigInput::File(path.to_string_lossy().into());
     let mut separator = SecretSeparator {
@@ -82,7 +112,6 @@ pub fn separate_secrets(path: &Path, environment: &Environment) -> Result<Separa
         errors: Vec::new(),
         multi_line_strings: Vec::new(),
     };
-    let mut config = SeparatedConfig::default();
     for (section, value) in document.get_ref() {
         let DeValue::Table(tables) = value.get_ref() else { continue };
         for (name, value) in tables {
@@ -90,9 +119,6 @@ pub fn separate_secrets(path: &Path, environment: &Environment) -> Result<Separa
                 DeValue::Table(table) => table.get("type").and_then(|value| value.get_ref().as_str()),
                 _ => None,
             };
-            if section.get_ref() == "providers" {
-                config.accounts.insert(name.get_ref().to_string());
-            }
             let kind = account_kind.unwrap_or(name.get_ref());
             separator.value((section.get_ref(), kind), &[name.get_ref()], value);
         }
@@ -103,15 +129,15 @@ pub fn separate_secrets(path: &Path, environment: &Environment) -> Result<Separa
     }
     let mut replaced = separator.replaced;
     replaced.sort_by_key(|(range, _)| range.start);
-    let mut position = 0;
+    // The ranges are replaced before the editor reads the text, because it knows neither locations nor single comments.
+    let (mut config, mut separated, mut position) = (SeparatedConfig::default(), String::new(), 0);
     for (range, secret) in replaced {
-        config.push_text(&text[position..range.start]);
-        if let Some((name, secret)) = secret {
-            config.push_secret(&name, &secret);
-        }
+        separated.push_str(&text[position..range.start]);
+        separated
+            .extend(secret.map(|(name, secret)| Value::from(config.add_secret(&name, &secret)).to_string()));
         position = range.end;
     }
-    config.push_text(&text[position..]);
+    config.file = ConfigEditor::parse(&(separated + &text[position..])).ok_or_else(format_error)?;
     Ok(config)
 }
 
@@ -220,10 +246,10 @@ fn file_name(text: &str) -> String {
 }
 
 /// A credential of an account that is not in a configuration file: the key for its table, and its value.
-pub type UnfiledCredential = (&'static str, Secret, FieldVisibility);
+type UnfiledCredential = (&'static str, Secret, FieldVisibility);
 
 /// The credentials of an account whose settings come from variables and arguments.
-pub fn unfiled_credentials(
+fn unfiled_credentials(
     name: &str,
     settings: &AccountSettings,
     environment: &Environment,
@@ -305,7 +331,7 @@ mod tests {
             .replace("'l1teral'", "\"credential:cloudflare-token\"")
             .replace("\"file:given\"", "\"credential:duckdns-token\"")
             .replace("\"env:TOPIC\"", "\"credential:ntfy-topic\"");
-        assert_eq!(separated.text("credential:"), expected);
+        assert_eq!(separated.file.to_string(), expected);
     }
 
     #[test]
@@ -314,11 +340,7 @@ mod tests {
                     [providers.own]\ntype = \"get\"\nlike = \"dyndns2\"\nurl = \"https://dns.example.org/nic/update\"\n\
                     credentials = { username = \"a\", password = \"l1teral\" }\n";
         let separated = separated("get", text);
-        let environment =
-            separated.secrets.iter().fold(Environment::default(), |environment, (name, secret)| {
-                environment.with(name, secret.expose())
-            });
-        let text = separated.text("env:");
+        let (text, environment) = separated.with_secrets_in_variables();
         assert!(!text.contains("l1teral") && text.contains("like = \"dyndns2\""), "{text}");
         let loaded = load_text(
             &environment,

@@ -59,6 +59,8 @@ pub mod quantity;
 pub mod quorum;
 pub mod random;
 pub mod record;
+#[doc(hidden)]
+pub mod record_notation;
 pub mod record_policy;
 mod renamed;
 pub mod safety;

@@ -2,11 +2,11 @@
 
 use super::dialogue::{CredentialAnswer, Dialogue};
 use super::notification::NotificationDraft;
-use crate::config::{self, ConfigArguments, Diagnostic, Environment, SecretsToRead, Settings};
+use crate::config::{self, ConfigArguments, ConfigEditor, Diagnostic, Environment, SecretsToRead, Settings};
 use dynflare_net::BaseUrl;
 use dynflare_provider::registry::{AccountField, ProviderInfo};
-use std::fmt::Write as _;
 use std::path::{Path, absolute};
+use toml_edit::Value;
 
 /// The prefix of the environment variables that contain the secrets before there are files for them.
 const VARIABLE_PREFIX: &str = "init.";
@@ -47,32 +47,29 @@ pub(super) fn text(dialogue: &Dialogue, context: &InitContext, reference: impl F
     } else {
         "These names get the IPv4 and the IPv6 address, if this machine has both."
     };
-    let records = match records.as_slice() {
-        [record] => format!("[{}]", quoted(record)),
-        lines => {
-            let lines: Vec<String> = lines.iter().map(|record| format!("  {},\n", quoted(record))).collect();
-            format!("[\n{}]", lines.concat())
-        }
-    };
-    let mut text = format!(
-        "# Dynflare updates these records with this machine's public address. Created by `dynflare init`.\n\
-         version = 1\n\n\
-         # {explanation}\n\
-         records = {records}\n"
+    let mut file = ConfigEditor::default();
+    file.set(&["version"], 1);
+    file.comment(
+        &["version"],
+        "Dynflare updates these records with this machine's public address. Created by `dynflare init`.",
     );
-    let settings = setting_lines(&context.arguments);
-    if !settings.is_empty() {
-        write(&mut text, format_args!("\n# From the options of `dynflare init`.\n{settings}"));
+    match records.as_slice() {
+        [record] => file.set(&["records"], Value::from_iter([record])),
+        records => file.set_lines(&["records"], records),
     }
-    write(
-        &mut text,
-        format_args!(
-            "\n# The account at {}. All its settings: dynflare providers {}\n[providers.{}]\n",
-            info.name, info.id, info.id
-        ),
+    file.begin_paragraph(&["records"], explanation);
+    set_arguments(&mut file, &context.arguments);
+    if let Some((first, _)) = context.arguments.values().next() {
+        file.begin_paragraph(&[first], "From the options of `dynflare init`.");
+    }
+    let account = ["providers", info.id];
+    file.add_table(&account);
+    file.comment(
+        &account,
+        &format!("The account at {}. All its settings: dynflare providers {}", info.name, info.id),
     );
     if let Some(base_url) = &context.base_url {
-        write(&mut text, format_args!("base_url = {}\n", quoted(base_url)));
+        file.set(&["providers", info.id, "base_url"], base_url);
     }
     for field in info.setup_fields() {
         let value = match dialogue.credentials.get(field.key) {
@@ -80,55 +77,32 @@ pub(super) fn text(dialogue: &Dialogue, context: &InitContext, reference: impl F
             Some(CredentialAnswer::Plain(value)) => value.clone(),
             Some(CredentialAnswer::Omitted) | None => continue,
         };
-        write(&mut text, format_args!("# {}\n{} = {}\n", field.description, field.key, quoted(&value)));
+        let path = ["providers", info.id, field.key];
+        file.set(&path, value);
+        file.comment(&path, field.description);
     }
     if let Some(notification) = &dialogue.notification {
-        text.push_str(&notification.text(&reference));
+        notification.add_to(&mut file, &reference);
     }
-    text
+    file.to_string()
 }
 
-fn write(text: &mut String, arguments: std::fmt::Arguments<'_>) {
-    let written = text.write_fmt(arguments);
-    debug_assert!(written.is_ok(), "writing to a string cannot fail");
-}
-
-/// Formats a TOML basic string.
-pub(in crate::cli) fn quoted(text: &str) -> String {
-    let mut quoted = String::from("\"");
-    for character in text.chars() {
-        match character {
-            '"' | '\\' => quoted.extend(['\\', character]),
-            character if character.is_control() => {
-                write(&mut quoted, format_args!("\\u{:04X}", u32::from(character)));
+/// Writes the settings among the arguments to a file.
+pub(in crate::cli) fn set_arguments(file: &mut ConfigEditor, arguments: &ConfigArguments) {
+    for (key, values) in arguments.values() {
+        let Some(last) = values.last() else { continue };
+        let value: Value = match (key, last.parse::<u32>()) {
+            ("pool", _) => values.iter().collect(),
+            ("ca_file", _) => values.iter().map(|path| absolute_path(path)).collect(),
+            ("allow" | "deny", _) => {
+                values.iter().flat_map(|value| value.split(',')).map(str::trim).collect()
             }
-            character => quoted.push(character),
-        }
-    }
-    quoted.push('"');
-    quoted
-}
-
-/// The settings among the arguments, as lines of the configuration file.
-pub(in crate::cli) fn setting_lines(arguments: &ConfigArguments) -> String {
-    let list = |items: Vec<String>| {
-        format!("[{}]", items.iter().map(|item| quoted(item)).collect::<Vec<_>>().join(", "))
-    };
-    let split = |values: &[String]| -> Vec<String> {
-        values.iter().flat_map(|value| value.split(',')).map(|part| part.trim().to_owned()).collect()
-    };
-    let line = |(key, values): (&'static str, &[String])| {
-        let value = match key {
-            "pool" => list(values.to_vec()),
-            "ca_file" => list(values.iter().map(|path| absolute_path(path)).collect()),
-            "allow" | "deny" => list(split(values)),
-            "state_dir" => quoted(&absolute_path(values.last()?)),
-            "panel" | "quorum" if values.last()?.parse::<u32>().is_ok() => values.last()?.clone(),
-            _ => quoted(values.last()?),
+            ("state_dir", _) => absolute_path(last).into(),
+            ("panel" | "quorum", Ok(number)) => i64::from(number).into(),
+            _ => last.into(),
         };
-        Some(format!("{key} = {value}\n"))
-    };
-    arguments.values().filter_map(line).collect()
+        file.set(&[key], value);
+    }
 }
 
 /// The absolute path, which is valid in every working directory.
@@ -166,14 +140,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn escapes_toml_strings_and_keeps_the_values_of_settings() {
-        assert_eq!(quoted("a\"b\\c\u{1}"), "\"a\\\"b\\\\c\\u0001\"");
+    fn keeps_the_values_of_settings() {
         let mut arguments = ConfigArguments::default();
         arguments.set_values("allow", "--allow", vec!["203.0.113.0/24, 2001:db8::/32".to_owned()]);
         arguments.set_values("quorum", "--quorum", vec!["1".to_owned()]);
         arguments.set_values("pool", "--source", vec!["url:https://example.org/a,b".to_owned()]);
+        let mut file = ConfigEditor::default();
+        set_arguments(&mut file, &arguments);
         assert_eq!(
-            setting_lines(&arguments),
+            file.to_string(),
             "allow = [\"203.0.113.0/24\", \"2001:db8::/32\"]\nquorum = 1\npool = [\"url:https://example.org/a,b\"]\n"
         );
     }

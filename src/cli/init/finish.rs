@@ -2,10 +2,10 @@
 //! a later start of the program does.
 
 use super::deployment::DeploymentFiles;
+use super::missing_settings::missing_settings;
 use super::{InitError, InitSession, NOTHING_WRITTEN, deployment, draft, lookup};
 use crate::cli::args::{OutputFormat, StepMode};
 use crate::cli::check;
-use crate::cli::config_text::missing_settings;
 use crate::cli::exit::Exit;
 use crate::cli::file_mode::FileMode;
 use crate::cli::generate;

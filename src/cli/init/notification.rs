@@ -1,10 +1,11 @@
 //! The notification target of the new configuration: a table `[notify.KIND]`.
 
-use super::draft::quoted;
+use crate::config::ConfigEditor;
 use crate::notify::kinds::{
     ChannelField, ChannelFieldKind, ChannelFieldRequirement, ChannelKind, ChannelTransport, KINDS,
 };
 use dynflare_net::secret::Secret;
+use toml_edit::Value;
 
 /// The optional fields that the setup asks for, by kind. The others have good defaults.
 const OPTIONAL_FIELDS: &[(&str, &[&str])] = &[
@@ -66,25 +67,22 @@ impl NotificationDraft {
         secrets.map(|(field, value)| (self.secret_file_name(field), value.expose()))
     }
 
-    /// The table. `reference` returns the reference to a secret, given the default name of its file.
-    pub(super) fn text(&self, reference: impl Fn(&str) -> String) -> String {
-        let line = |(field, value): &(&ChannelField, Secret)| {
-            let value = match field.kind {
-                ChannelFieldKind::Secret(_) => quoted(&reference(&self.secret_file_name(field))),
-                ChannelFieldKind::List(_) => {
-                    let items = value.expose().split(',').map(|item| quoted(item.trim()));
-                    format!("[{}]", items.collect::<Vec<_>>().join(", "))
-                }
-                _ => quoted(value.expose()),
+    /// Adds the table to a file. `reference` returns the reference to a secret, given the default name of its file.
+    pub(super) fn add_to(&self, file: &mut ConfigEditor, reference: impl Fn(&str) -> String) {
+        let table = ["notify", self.kind.name];
+        file.add_table(&table);
+        file.comment(
+            &table,
+            "Receives a message about each problem and each change. To test it: dynflare notify test",
+        );
+        for (field, value) in &self.values {
+            let value: Value = match field.kind {
+                ChannelFieldKind::Secret(_) => reference(&self.secret_file_name(field)).into(),
+                ChannelFieldKind::List(_) => value.expose().split(',').map(str::trim).collect(),
+                _ => value.expose().into(),
             };
-            format!("{} = {value}\n", field.key)
-        };
-        let lines: String = self.values.iter().map(line).collect();
-        format!(
-            "\n# Receives a message about each problem and each change. To test it: dynflare notify test\n\
-             [notify.{}]\n{lines}",
-            self.kind.name
-        )
+            file.set(&["notify", self.kind.name, field.key], value);
+        }
     }
 }
 
@@ -116,7 +114,9 @@ mod tests {
         assert!(kinds().count() > 8 && kinds().all(|kind| kind.name != "program"));
         for kind in kinds() {
             let draft = NotificationDraft::new(kind.name, example).expect("all fields have a value");
-            let text = draft.text(|name| format!("env:{name}"));
+            let mut file = ConfigEditor::default();
+            draft.add_to(&mut file, |name| format!("env:{name}"));
+            let text = file.to_string();
             let environment = draft
                 .secrets()
                 .fold(Environment::default(), |environment, (name, secret)| environment.with(&name, secret));

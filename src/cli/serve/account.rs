@@ -5,7 +5,7 @@ use super::super::exit::Exit;
 use super::super::output::Output;
 use super::super::table::table;
 use crate::config::serve::ServeAccountSettings;
-use crate::config::{ServeSettings, Settings};
+use crate::config::{ConfigEditor, ServeSettings, Settings};
 use crate::report::human::error_text;
 use crate::report::shell::adapt_commands;
 use crate::setup;
@@ -55,8 +55,8 @@ pub struct AddAccountArgs {
 
 /// A new account.
 pub(super) struct GeneratedAccount {
-    /// The table for the configuration.
-    pub(super) lines: String,
+    /// A configuration that only contains its table.
+    pub(super) file: ConfigEditor,
     /// The secret for the client. The configuration only contains its hash.
     pub(super) secret: Secret,
     /// The hash.
@@ -87,15 +87,10 @@ pub(super) fn generate(name: &str, hosts: &[String], kind: SecretKind) -> Result
         }
         SecretKind::Token => ("token", HashedToken::from_token(&secret).to_string()),
     };
-    // A dot in a bare TOML key would begin a nested table.
-    let table = if name.contains(['.', '@']) { format!("\"{name}\"") } else { name.to_owned() };
-    let names: Vec<String> = hosts.iter().map(|host| format!("\"{host}\"")).collect();
-    let names = names.join(", ");
-    Ok(GeneratedAccount {
-        lines: format!("[serve.accounts.{table}]\n{key} = \"{hash}\"\nnames = [{names}]\n"),
-        secret,
-        hash: Secret::new(hash),
-    })
+    let mut file = ConfigEditor::default();
+    file.set(&["serve", "accounts", name, key], &hash);
+    file.set(&["serve", "accounts", name, "names"], hosts.iter().collect::<toml_edit::Value>());
+    Ok(GeneratedAccount { file, secret, hash: Secret::new(hash) })
 }
 
 /// The zone for names without a dot: the served zone that contains the server's name, or the only served
@@ -185,7 +180,7 @@ pub(super) async fn create_server_account(
     match output.format {
         OutputFormat::Json => {
             output.json(
-                &json!({ "account": arguments.name, kind_name: secret, "lines": account.lines, "exit": 0 }),
+                &json!({ "account": arguments.name, kind_name: secret, "lines": account.file.to_string(), "exit": 0 }),
             );
         }
         OutputFormat::Text if database.is_some() => output.line(&format!(
@@ -196,7 +191,7 @@ pub(super) async fn create_server_account(
         OutputFormat::Text => output.line(&format!(
             "# for the configuration of `dynflare serve`; the account may update these names\n{}\n\
              # the {kind_name}, which is not shown again\n{secret}\n\n{instructions}",
-            account.lines
+            account.file
         )),
     }
     Exit::Success

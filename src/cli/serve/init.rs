@@ -9,6 +9,7 @@ use super::super::file_mode::FileMode;
 use super::super::output::Output;
 use super::super::shell;
 use super::account;
+use crate::config::ConfigEditor;
 use crate::report::human::error_text;
 use crate::report::words::join_and;
 use dynflare_core::address::{Family, check_publishable};
@@ -20,6 +21,7 @@ use std::fs::OpenOptions;
 use std::io::Write as _;
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::path::{Path, PathBuf};
+use toml_edit::Value;
 
 /// The arguments of `dynflare serve init`.
 #[derive(clap::Args, Clone, Debug, PartialEq, Eq)]
@@ -75,7 +77,7 @@ pub(super) fn run(arguments: &Args, output: &Output) -> Exit {
         }
     };
     let files = [
-        ("serve.toml", configuration(&plan, arguments, &account.lines), FileMode::Secret),
+        ("serve.toml", configuration(&plan, arguments, &account.file), FileMode::Secret),
         ("dynflare-serve.service", SERVICE.to_owned(), FileMode::Usual),
         ("dynflare-serve.socket", socket(&plan), FileMode::Usual),
         ("Containerfile", CONTAINER.to_owned(), FileMode::Usual),
@@ -178,34 +180,29 @@ fn dns_addresses(
     sockets
 }
 
-/// Formats a list: `"a", "b"`.
-fn quoted(items: impl IntoIterator<Item = impl std::fmt::Display>) -> String {
-    items.into_iter().map(|item| format!("\"{item}\"")).collect::<Vec<_>>().join(", ")
-}
-
-fn configuration(new_server: &NewServer, arguments: &Args, account: &str) -> String {
+fn configuration(new_server: &NewServer, arguments: &Args, account: &ConfigEditor) -> String {
     let NewServer { zone, addresses, dns, .. } = new_server;
-    let contact =
-        arguments.email.as_ref().map(|email| format!("contact = \"{email}\"\n")).unwrap_or_default();
-    format!(
-        "version = 1\n\n\
-         [serve]\n\
-         name = \"{zone}\"\n\
-         # The public addresses of this server.\n\
-         addresses = [{}]\n\
-         listen = [\"[::]:443\", \"[::]:80\"]\n\
-         dns = [{}]\n\
-         status = [\"127.0.0.1:9354\"]\n\n\
-         # A certificate from Let's Encrypt. By using it, you agree to their terms of service.\n\
-         [serve.tls]\n\
-         acme = true\n\
-         {contact}\n\
-         [serve.zones.\"{zone}\"]\n\
-         provider = \"local\"\n\n\
-         {account}",
-        quoted(addresses),
-        quoted(dns),
-    )
+    let mut file = ConfigEditor::default();
+    file.set(&["version"], 1);
+    file.add_table(&["serve"]);
+    file.set(&["serve", "name"], zone.as_str());
+    file.set(&["serve", "addresses"], addresses.iter().map(ToString::to_string).collect::<Value>());
+    file.comment(&["serve", "addresses"], "The public addresses of this server.");
+    file.set(&["serve", "listen"], Value::from_iter(["[::]:443", "[::]:80"]));
+    file.set(&["serve", "dns"], dns.iter().map(ToString::to_string).collect::<Value>());
+    file.set(&["serve", "status"], Value::from_iter(["127.0.0.1:9354"]));
+    file.add_table(&["serve", "tls"]);
+    file.comment(
+        &["serve", "tls"],
+        "A certificate from Let's Encrypt. By using it, you agree to their terms of service.",
+    );
+    file.set(&["serve", "tls", "acme"], true);
+    if let Some(email) = &arguments.email {
+        file.set(&["serve", "tls", "contact"], email);
+    }
+    file.set(&["serve", "zones", zone.as_str(), "provider"], "local");
+    file.copy_table(account, &["serve", "accounts", &arguments.account]);
+    file.to_string()
 }
 
 fn socket(new_server: &NewServer) -> String {

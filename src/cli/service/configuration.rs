@@ -1,24 +1,21 @@
 //! The configuration of the service: an existing one is kept. Otherwise, it is created from the user's configuration, or
 //! from names and credentials on the command line. Secrets get files of their own, which only root can read.
 
-use super::extension::{ConfigExtension, extend};
+use super::extension::extend;
 use super::files::{CreatedFiles, InstalledFile, SECRET};
 use super::init_system::InitSystem;
 use crate::cli::args::Invocation;
 use crate::cli::generate::{SERVICE_CONFIG, SERVICE_CONFIG_DIR, absolute_path};
-use crate::cli::init::{quoted, setting_lines};
+use crate::cli::init::set_arguments;
 use crate::config::{
     self, ConfigArguments, ConfigNotice, Diagnostic, Environment, SecretsToRead, SeparatedConfig, Settings,
-    UnfiledCredential, default_config_paths, separate_secrets, systemd_credentials, unfiled_credentials,
+    default_config_paths, separate_secrets, systemd_credentials,
 };
 use dynflare_net::secret::Secret;
-use dynflare_provider::registry::FieldVisibility;
+use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
-
-/// The prefix of the variables that contain the secrets while the new configuration is checked.
-const VARIABLE_PREFIX: &str = "service.";
 
 /// Where systemd keeps the credentials of running services.
 const PASSED_CREDENTIALS: &str = "/run/credentials";
@@ -64,7 +61,7 @@ pub(super) fn prepare(
             new => new?,
         },
     };
-    let text = new.text("credential:");
+    let text = new.file.to_string();
     if let Some(installed) = installed.filter(|installed| *installed != text) {
         let change = ConfigChange { source: &source, installed: &installed, new: &new, created };
         return change.apply(init_system, (invocation, environment), notes);
@@ -122,9 +119,9 @@ impl ConfigChange<'_> {
                     .with_hint("correct this file first; `dynflare check` shows its errors"),
             ]
         })?;
-        check_extension(&extension)?;
+        check_extension(&extension.config)?;
         let mut config = installed_config(init_system, notes)?;
-        for (name, secret) in &extension.secrets {
+        for (name, secret) in &extension.config.secrets {
             let path = Path::new(SERVICE_CONFIG_DIR).join(name);
             config.files.push(secret_file(&path, secret, self.created)?);
             config.credentials.push((name.clone(), path));
@@ -147,7 +144,7 @@ impl ConfigChange<'_> {
         let mut file = existing.map_err(|error| {
             vec![Diagnostic::without_location(format!("cannot read {SERVICE_CONFIG}: {error}"))]
         })?;
-        file.content = extension.text.into_bytes();
+        file.content = extension.config.file.to_string().into_bytes();
         config.files.push(file);
         let added = extension.added.join(", ");
         config.notes.push(format!("added {added} to {SERVICE_CONFIG}, and kept everything else in it"));
@@ -163,21 +160,14 @@ impl ConfigChange<'_> {
         let (path, text) = match self.source {
             ConfigSource::File(path) => {
                 arguments = arguments.without_file_and_records();
-                (path.as_path(), self.new.text("credential:"))
+                (path.as_path(), self.new.file.to_string())
             }
             ConfigSource::Installed | ConfigSource::CommandLine => {
                 (Path::new(SERVICE_CONFIG), "version = 1\n".to_owned())
             }
         };
         let (settings, _) = config::load_text(environment, &arguments, (path, &text), SecretsToRead::None)?;
-        let mut records: Vec<String> = Vec::new();
-        for record in settings.records {
-            // `A+AAAA` results in two records with the same text.
-            if !records.contains(&record.text) {
-                records.push(record.text);
-            }
-        }
-        Ok(records)
+        Ok(record_texts(&settings))
     }
 
     /// Whether the new secret is used in place of that in an existing file: the user has just entered it.
@@ -191,13 +181,8 @@ impl ConfigChange<'_> {
 }
 
 /// Loads the extended configuration as the service will.
-fn check_extension(extension: &ConfigExtension) -> Result<(), Vec<Diagnostic>> {
-    let (mut text, mut environment) = (extension.text.clone(), Environment::default());
-    for (name, secret) in &extension.secrets {
-        let variable = format!("{VARIABLE_PREFIX}{name}");
-        text = text.replace(&format!("\"credential:{name}\""), &format!("\"env:{variable}\""));
-        environment = environment.with(&variable, secret.expose());
-    }
+fn check_extension(extended: &SeparatedConfig) -> Result<(), Vec<Diagnostic>> {
+    let (text, environment) = extended.with_secrets_in_variables();
     let file = (Path::new(SERVICE_CONFIG), text.as_str());
     match config::load_text(&environment, &ConfigArguments::default(), file, SecretsToRead::Run) {
         // The user's own additions may set variables and pass credentials that only the service has.
@@ -295,11 +280,7 @@ fn from_file(path: &Path, environment: &Environment) -> Result<SeparatedConfig, 
     // Reports errors with their locations.
     let (settings, _) = config::load(environment, &arguments, SecretsToRead::Run)?;
     let mut new = separate_secrets(path, environment)?;
-    for (name, account) in &settings.accounts {
-        if !new.accounts.contains(name) {
-            push_account(&mut new, name, unfiled_credentials(name, account, environment));
-        }
-    }
+    new.add_accounts(&settings.accounts, environment);
     Ok(new)
 }
 
@@ -309,46 +290,28 @@ fn from_command_line(
 ) -> Result<SeparatedConfig, Vec<Diagnostic>> {
     let empty = (Path::new(SERVICE_CONFIG), "version = 1\n");
     let (settings, _) = config::load_text(environment, arguments, empty, SecretsToRead::Run)?;
-    let mut records: Vec<String> = Vec::new();
-    for record in &settings.records {
-        // `A+AAAA` results in two records with the same text.
-        let line = format!("  {},\n", quoted(&record.text));
-        if !records.contains(&line) {
-            records.push(line);
-        }
-    }
     let mut new = SeparatedConfig::default();
-    new.push_text(&format!(
-        "# Dynflare updates these records with this machine's public address. Created by `dynflare service install`.\n\
-         version = 1\nrecords = [\n{}]\n{}",
-        records.concat(),
-        setting_lines(&arguments.without_file_and_records())
-    ));
-    for (name, account) in &settings.accounts {
-        push_account(&mut new, name, unfiled_credentials(name, account, environment));
-    }
+    new.file.set(&["version"], 1);
+    new.file.comment(
+        &["version"],
+        "Dynflare updates these records with this machine's public address. Created by `dynflare service install`.",
+    );
+    new.file.set_lines(&["records"], &record_texts(&settings));
+    set_arguments(&mut new.file, &arguments.without_file_and_records());
+    new.add_accounts(&settings.accounts, environment);
     Ok(new)
 }
 
-/// Adds a table `[providers.NAME]` for credentials from variables and arguments.
-fn push_account(new: &mut SeparatedConfig, name: &str, credentials: Vec<UnfiledCredential>) {
-    new.push_text(&format!("\n[providers.{name}]\n"));
-    for (key, value, visibility) in credentials {
-        new.push_text(&format!("{key} = "));
-        match visibility {
-            FieldVisibility::Plain => new.push_text(&quoted(value.expose())),
-            FieldVisibility::Secret => new.push_secret(&format!("{name}-{}", key.replace('_', "-")), &value),
-        }
-        new.push_text("\n");
-    }
+/// The records as the user has written them.
+fn record_texts(settings: &Settings) -> Vec<String> {
+    // `A+AAAA` results in two records with the same text.
+    let mut seen = BTreeSet::new();
+    settings.records.iter().map(|record| &record.text).filter(|text| seen.insert(*text)).cloned().collect()
 }
 
 /// Loads the new configuration as the service will, without the user's variables.
 fn check(new: &SeparatedConfig, notes: &mut Vec<String>) -> Result<(), Vec<Diagnostic>> {
-    let environment = new.secrets.iter().fold(Environment::default(), |environment, (name, secret)| {
-        environment.with(&format!("{VARIABLE_PREFIX}{name}"), secret.expose())
-    });
-    let text = new.text(&format!("env:{VARIABLE_PREFIX}"));
+    let (text, environment) = new.with_secrets_in_variables();
     let file = (Path::new(SERVICE_CONFIG), text.as_str());
     let (settings, notices) =
         config::load_text(&environment, &ConfigArguments::default(), file, SecretsToRead::Run)?;

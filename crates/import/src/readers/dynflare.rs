@@ -14,6 +14,7 @@ use crate::record::{ImportedRecord, ImportedZone};
 use crate::render::is_reference;
 use crate::tree::NamedScalar;
 use crate::url::decoded;
+use dynflare_core::record_notation::{RecordNotation, split_options};
 use std::collections::BTreeMap;
 
 /// The variables with credentials, and the part of the account that each contains. Earlier entries have
@@ -303,26 +304,22 @@ fn options(
 
 /// The provider, the zone, the types and the name of a record without its options.
 fn split_record<'s>(settings: &'s LegacySettings, text: &'s str) -> Result<[&'s str; 4], &'static str> {
-    let fields: Vec<&str> = text.split(':').collect();
-    match fields.as_slice() {
-        [name] if env::is_named_record(name) => {
-            let provider = settings.default_provider().ok_or(
-                "there are credentials of several providers: write the one of this record in front of its name, as in \
-                 `cloudflare:home.example.org`",
-            )?;
-            Ok([provider, "auto", "A+AAAA", name])
-        }
-        [provider, name] if env::is_named_record(name) => Ok([provider, "auto", "A+AAAA", name]),
-        [provider, zone, rtype, name] => Ok([provider, zone, rtype, name]),
-        _ => Err("expected a name such as `home.example.org`, or PROVIDER:ZONE:TYPE:NAME"),
-    }
+    let RecordNotation { account, zone_and_types, name } = RecordNotation::parse(text)
+        .filter(|record| record.zone_and_types.is_some() || env::is_named_record(record.name.text))
+        .ok_or("expected a name such as `home.example.org`, or PROVIDER:ZONE:TYPE:NAME")?;
+    let provider = account.map(|account| account.text).or_else(|| settings.default_provider()).ok_or(
+        "there are credentials of several providers: write the one of this record in front of its name, as in \
+         `cloudflare:home.example.org`",
+    )?;
+    let (zone, types) = zone_and_types.map_or(("auto", "A+AAAA"), |(zone, types)| (zone.text, types.text));
+    Ok([provider, zone, types, name.text])
 }
 
 /// Adds the account and the records.
 fn add_records(draft: &mut ImportDraft<'_>, settings: &LegacySettings) {
     let credentials = account(&settings.parts);
     for scalar in &settings.records {
-        let (plain, query) = scalar.text.split_once('?').unwrap_or((&scalar.text, ""));
+        let (plain, query) = split_options(&scalar.text);
         let [provider, zone, rtype, name] = match split_record(settings, plain) {
             Ok(fields) => fields,
             Err(reason) => {

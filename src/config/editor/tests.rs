@@ -1,0 +1,101 @@
+//! Tests of the layout and the escaping of changed files.
+
+use super::*;
+
+fn parse(text: &str) -> ConfigEditor {
+    ConfigEditor::parse(text).expect("valid TOML")
+}
+
+#[test]
+fn adds_a_record_and_keeps_comments_and_format() {
+    let record = ["b.example.org".to_owned()];
+    for (before, after) in [
+        ("records = [\"a.org\"] # mine\n", "records = [\"a.org\", \"b.example.org\"] # mine\n"),
+        ("records = [\"a.org\",]\n", "records = [\"a.org\", \"b.example.org\",]\n"),
+        ("records = []\n[x]\n", "records = [\"b.example.org\"]\n[x]\n"),
+        ("version = 1 # x\n\n[x]\n", "version = 1 # x\nrecords = [\"b.example.org\"]\n\n[x]\n"),
+        ("version = 1", "version = 1\nrecords = [\"b.example.org\"]\n"),
+        ("records = [ 'a.org' ]\r\n# x\r\n", "records = [ 'a.org', \"b.example.org\" ]\r\n# x\r\n"),
+        (
+            "records = [\"cf:example.org:A:b.example.org\"]\n",
+            "records = [\"cf:example.org:A:b.example.org\"]\n",
+        ),
+        ("records = [\"cf:b.example.org\"]\n", "records = [\"cf:b.example.org\"]\n"),
+        (
+            "records = [\n    \"a.org\" # home\n    # the end\n]\n",
+            "records = [\n    \"a.org\", # home\n    \"b.example.org\",\n    # the end\n]\n",
+        ),
+        (
+            "records = [\n  \"a.org\",\n  \"c.org\", # office\n]\n",
+            "records = [\n  \"a.org\",\n  \"c.org\", # office\n  \"b.example.org\",\n]\n",
+        ),
+        ("records = [\n  \"a.org\"]\n", "records = [\n  \"a.org\", \"b.example.org\"]\n"),
+        ("records = \"a.org\"\n", "records = [\"a.org\", \"b.example.org\"]\n"),
+        ("records = [\"cf:example.org:A:b\"]\n", "records = [\"cf:example.org:A:b\"]\n"),
+    ] {
+        let mut file = parse(before);
+        let added = file.add_records(&record).expect("a place for it");
+        assert_eq!((file.to_string().as_str(), added.is_empty()), (after, before == after));
+    }
+    assert_eq!(parse("records = 5\n").add_records(&record), None);
+    assert!(ConfigEditor::parse("[x\n").is_none());
+}
+
+#[test]
+fn writes_a_new_file_with_comments() {
+    let mut file = ConfigEditor::default();
+    file.set(&["version"], 1);
+    file.comment(&["version"], "Two\nlines.");
+    file.add_table(&["serve", "zones", "example.org"]);
+    file.comment(&["serve", "zones", "example.org"], "A zone.");
+    file.set_lines(&["records"], &["a.org".to_owned(), "b.org".to_owned()]);
+    file.begin_paragraph(&["records"], "Names.");
+    assert_eq!(
+        file.to_string(),
+        "# Two\n# lines.\nversion = 1\n\n# Names.\nrecords = [\n  \"a.org\",\n  \"b.org\",\n]\n\n\
+         # A zone.\n[serve.zones.\"example.org\"]\n"
+    );
+}
+
+#[test]
+fn escapes_keys_and_values_and_keeps_the_comments_of_a_replaced_value() {
+    for text in ["a\"b\\c\u{1}", "'\"\"\"", "a\n[b]\r\nc = 1", "ü # x", ""] {
+        let mut file = parse("[a]\r\n# above\r\nb = 1 # behind\r\n");
+        file.set(&["a", "b"], text);
+        file.set(&["c", text], 2);
+        let result = file.to_string();
+        assert!(result.starts_with("[a]\r\n# above\r\nb = ") && result.contains(" # behind\r\n"), "{result}");
+        let file = parse(&result);
+        assert_eq!(file.get(&["a", "b"]).and_then(Item::as_str), Some(text));
+        assert_eq!(file.keys(&["c"]), [text]);
+    }
+}
+
+#[test]
+fn copies_a_table_in_any_notation_to_the_end() {
+    let before = "[providers.a]\nx = 1\n[notify.b]\n# y = 2\n\n";
+    for (other, expected) in [
+        (
+            "# above\n[providers.c]\nx = 1 # behind\n[providers.c.d]\ny = 2\n",
+            "x = 1 # behind\n[providers.c.d]\ny = 2\n",
+        ),
+        ("providers.c.x = 1\n", "x = 1\n"),
+        ("providers = { c = { x = 1 } }\n", "x = 1\n"),
+    ] {
+        let mut file = parse(before);
+        file.copy_table(&parse(other), &["providers", "c"]);
+        assert_eq!(file.to_string(), format!("{before}[providers.c]\n{expected}"));
+    }
+    for before in ["providers = { a = { x = 1 } }\n", "providers.a.x = 1\n"] {
+        let mut file = parse(before);
+        file.copy_table(&parse("[providers.c]\n# inside\nx = 2\n"), &["providers", "c"]);
+        assert_eq!(parse(&file.to_string()).keys(&["providers"]), ["a", "c"], "{file}");
+    }
+}
+
+#[test]
+fn replaces_strings_but_not_comments() {
+    let mut file = parse("a = 'x' # \"x\"\n[b]\nc = [ \"x\", \"z\", { d = \"x\" } ]\n");
+    file.replace_strings(|text| (text == "x").then(|| "y".to_owned()));
+    assert_eq!(file.to_string(), "a = \"y\" # \"x\"\n[b]\nc = [ \"y\", \"z\", { d = \"y\" } ]\n");
+}
