@@ -105,7 +105,8 @@ mod tests {
             "room_id" => "!room:example.org",
             "server" => "mail.example.org",
             "to" => "a@example.org, b@example.org",
-            _ => "a \"quoted\" value",
+            "chat_id" | "username" => "a \"quoted\" value",
+            _ => "s3cret",
         }
     }
 
