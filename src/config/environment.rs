@@ -75,7 +75,7 @@ impl Environment {
         let is_setting = |name: &&str| {
             is_credential(name, &credentials)
                 || name.starts_with(key::PREFIX)
-                || KEYS.iter().any(|row| row.variable == Some(*name))
+                || KEYS.iter().any(|row| row.variables.contains(name))
         };
         self.values.keys().map(String::as_str).filter(is_setting).collect()
     }
@@ -170,21 +170,21 @@ pub(super) fn read(
     notes: &mut Vec<ConfigNotice>,
 ) {
     for row in KEYS {
-        let variable = key::variable(row.key);
-        let names = row.variable.into_iter().chain([variable.as_str()]);
+        let variable = key::variable(row.name);
+        let names = row.variables.iter().copied().chain([variable.as_str()]);
         let mut previous: Option<&str> = None;
         for (name, value) in names.filter_map(|name| Some((name, environment.get(name)?))) {
             let text =
                 ConfigText::hiding(ConfigInput::Variable(name.into()), value, mask::secret_ranges(value));
             let location = ConfigLocation::new(&text, 0..value.len());
             // `ca_file` collects the values of all variables. Every other setting has a single value.
-            if let Some(previous) = previous.filter(|_| row.key != "ca_file") {
+            if let Some(previous) = previous.filter(|_| row.name != "ca_file") {
                 notes.push(ConfigNotice::new_note(
                     format!("${previous} is ignored because ${name} is set"),
                     Some(&location),
                 ));
             }
-            layers.add_value(row.key, LocatedValue::new_untyped(value, location));
+            layers.add_value(row.name, LocatedValue::new_untyped(value, location));
             previous = Some(name);
         }
     }
@@ -257,7 +257,7 @@ fn unknown(environment: &Environment, errors: &mut Vec<Diagnostic>) {
     ];
     let known_names: Vec<String> = KEYS
         .iter()
-        .map(|row| key::variable(row.key))
+        .map(|row| key::variable(row.name))
         .chain(others.map(str::to_owned))
         .chain(discovery::variables())
         .collect();
@@ -291,7 +291,7 @@ fn is_service_link(name: &str, environment: &Environment) -> bool {
 fn unreadable(environment: &Environment, errors: &mut Vec<Diagnostic>) {
     let is_relevant = |name: &&String| {
         name.starts_with(key::PREFIX)
-            || KEYS.iter().any(|row| row.variable == Some(name.as_str()))
+            || KEYS.iter().any(|row| row.variables.contains(&name.as_str()))
             || accounts::key_variables()
                 .any(|variable| variable == name.strip_suffix("_FILE").unwrap_or(name))
     };

@@ -6,34 +6,19 @@
 use super::cluster;
 use super::diagnostic::Diagnostic;
 use super::effective::{EffectiveSetting, ShownValue};
+use super::key::ConfigKey;
 use super::layers::Layers;
 use super::names;
-use super::origin::{ConfigInput, ConfigLocation, ConfigText, Setting};
+use super::origin::Setting;
 use super::privacy::AddressDisclosure;
 use super::record_policy::parse_cleanup_policy;
+use super::table::parse_default;
 use super::value::LocatedValue;
 use dynflare_core::address::Prefix;
 use dynflare_core::quorum::VotingRule;
 use dynflare_core::record_policy::CleanupPolicy;
 use std::net::SocketAddr;
 use std::time::Duration;
-
-/// One setting outside of tables.
-#[derive(Clone, Copy, Debug)]
-pub struct SettingDefinition {
-    /// The heading in the reference.
-    pub group: &'static str,
-    /// The key in the file.
-    pub key: &'static str,
-    /// The default value in the notation of the file, or its description.
-    pub default: &'static str,
-    /// The description.
-    pub description: &'static str,
-    /// The long argument, if there is one.
-    pub argument: Option<&'static str>,
-    /// The environment variable in addition to `DYNFLARE_<KEY>`, if there is one.
-    pub variable: Option<&'static str>,
-}
 
 /// Creates [`KEYS`] and [`GeneralSettings`] from declarations.
 ///
@@ -49,13 +34,12 @@ macro_rules! declare_settings {
         }
     )*)*) => {
         /// All settings outside of tables, by group, most important first.
-        pub const KEYS: &[SettingDefinition] = &[$($(SettingDefinition {
+        pub const KEYS: &[ConfigKey] = &[$($(ConfigKey {
             group: $group,
-            key: stringify!($key),
-            default: $default,
-            argument: [$($argument)?].first().copied(),
-            variable: [$($variable)?].first().copied(),
-            description: $description,
+            default: Some($default),
+            $(argument: Some($argument),)?
+            $(variables: &[$variable],)?
+            ..ConfigKey::plain(stringify!($key), $description)
         },)*)*];
 
         /// The settings whose values do not depend on others.
@@ -67,7 +51,12 @@ macro_rules! declare_settings {
         impl GeneralSettings {
             /// Reads all values, and adds the errors.
             pub(super) fn read(layers: &Layers, errors: &mut Vec<Diagnostic>) -> Self {
-                Self { $($($($key: read(stringify!($key), $default, $parse, layers, errors),)?)*)* }
+                Self {
+                    $($($($key: {
+                        let key = stringify!($key);
+                        layers.setting(key, parse_default(key, $default, $parse), $parse, errors)
+                    },)?)*)*
+                }
             }
 
             /// The rows in the output of the command `config`.
@@ -301,24 +290,8 @@ const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 pub(super) const RULES: &[(&str, VotingRule)] =
     &[("majority", VotingRule::Majority), ("plurality", VotingRule::Plurality)];
 
-pub(super) fn find_setting(key: &str) -> Option<&'static SettingDefinition> {
-    KEYS.iter().find(|row| row.key == key)
-}
-
-/// Reads a setting. The default is parsed like a value from the user; `none` is an empty list.
-fn read<T>(
-    key: &str,
-    default: &str,
-    parse: fn(&LocatedValue) -> Result<T, Diagnostic>,
-    layers: &Layers,
-    errors: &mut Vec<Diagnostic>,
-) -> Setting<T> {
-    let text = if default == "none" { "" } else { default };
-    let location =
-        ConfigLocation::new(&ConfigText::new(ConfigInput::Argument(key.into()), text), 0..text.len());
-    let default =
-        parse(&LocatedValue::new_untyped(text, location)).expect("invariant: every default is valid");
-    layers.setting(key, default, parse, errors)
+pub(super) fn find_setting(key: &str) -> Option<&'static ConfigKey> {
+    KEYS.iter().find(|row| row.name == key)
 }
 
 fn parse_sentinel(value: &LocatedValue) -> Result<Option<Duration>, Diagnostic> {

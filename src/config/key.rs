@@ -22,7 +22,11 @@ pub struct ConfigKey {
     pub visibility: FieldVisibility,
     /// The environment variables that are not named after the key, in order of priority.
     pub variables: &'static [&'static str],
-    /// The name of the value in messages about these variables.
+    /// The long argument of a setting outside of tables, if there is one.
+    pub argument: Option<&'static str>,
+    /// The heading in the reference for a setting outside of tables.
+    pub group: &'static str,
+    /// The name of the value in messages about its variables.
     pub(super) noun: &'static str,
     /// The description, in which `{default}` stands for the default.
     pub(super) description: &'static str,
@@ -38,6 +42,8 @@ impl ConfigKey {
             default: None,
             visibility: FieldVisibility::Plain,
             variables: &[],
+            argument: None,
+            group: "",
             noun: "the value",
             description,
         }
@@ -119,7 +125,7 @@ macro_rules! declare_keys {
     (@type $type:ty, { parse: $($rest:tt)* }) => { Option<$type> };
     (@type $type:ty, { read: $($rest:tt)* }) => { $type };
     (@value $table:ident $errors:ident $key:ident { parse: $parse:expr, default: $default:literal, $($rest:tt)* }) => {
-        $table.setting(stringify!($key), $default, $parse, $errors)
+        $table.setting(stringify!($key).trim_start_matches("r#"), $default, $parse, $errors)
     };
     (@value $table:ident $errors:ident $key:ident { parse: $parse:expr, $($rest:tt)* }) => {
         $table.read(stringify!($key).trim_start_matches("r#"), $parse, $errors)

@@ -195,7 +195,7 @@ impl ConfigArguments {
                 (_, 1) => items.remove(0),
                 _ => combine(items.iter().flat_map(|item| item.items().unwrap_or_default()).collect()),
             };
-            layers.add_value(row.key, combined);
+            layers.add_value(row.name, combined);
         }
         for (field, argument, value) in &self.credentials {
             let location = ConfigText::secret_location(ConfigInput::Argument((*argument).into()));

@@ -13,7 +13,7 @@ pub(super) use secret_detection::{mask_message, mask_value, secret_like_words, s
 use super::discovery::DISCOVERY_KEYS;
 use super::general::KEYS;
 use super::options::OPTIONS;
-use super::source_keys::SOURCE_KEYS;
+use super::source_settings::SOURCE_KEYS;
 use super::uplinks::UPLINK_KEYS;
 use super::{accounts, serve};
 use crate::notify::kinds::KINDS;
@@ -26,13 +26,14 @@ use std::sync::LazyLock;
 /// All known keys, and whether their values may be shown. A key that is secret in one table is hidden in all of them,
 /// and so are unknown keys.
 static KEY_VISIBILITY: LazyLock<BTreeMap<&'static str, FieldVisibility>> = LazyLock::new(|| {
-    let keys = KEYS.iter().map(|row| row.key).chain(OPTIONS.iter().map(|option| option.key));
+    let keys = OPTIONS.iter().map(|option| option.key);
     let others = ["on", "pointer", "record", "version"];
-    let settings = keys.chain(others).map(|key| (key, FieldVisibility::Plain));
-    let tables = [DISCOVERY_KEYS, SOURCE_KEYS, UPLINK_KEYS].iter().chain(serve::TABLES).copied().flatten();
+    let options = keys.chain(others).map(|key| (key, FieldVisibility::Plain));
+    let tables =
+        [KEYS, DISCOVERY_KEYS, SOURCE_KEYS, UPLINK_KEYS].iter().chain(serve::TABLES).copied().flatten();
     let tables = tables.chain(accounts::all_keys()).map(|key| (key.name, key.visibility));
     let targets = KINDS.iter().flat_map(|kind| kind.fields).map(|field| (field.key, field.kind.visibility()));
-    let (secret, plain): (Vec<_>, Vec<_>) = settings
+    let (secret, plain): (Vec<_>, Vec<_>) = options
         .chain(tables)
         .chain(targets)
         .partition(|(_, visibility)| *visibility == FieldVisibility::Secret);

@@ -47,12 +47,12 @@ mod relative_path;
 mod rfc2136;
 mod schedule;
 mod secret;
+mod secret_reader;
 #[cfg(feature = "setup")]
 mod separate_secrets;
 #[cfg_attr(not(feature = "serve"), path = "without_serve.rs")]
 pub mod serve;
 mod settings;
-mod source_keys;
 mod source_settings;
 mod sources;
 mod systemd_credentials;
@@ -73,7 +73,7 @@ pub use environment::{Environment, SETUP_LISTEN};
 #[cfg(feature = "setup")]
 pub use file::belongs_to_other_client;
 pub use file::default_config_paths;
-pub use general::{GeneralSettings, KEYS, SettingDefinition};
+pub use general::{GeneralSettings, KEYS};
 #[cfg(feature = "setup")]
 pub use import_catalogue::provider_catalogue;
 pub use inherited::{InheritedSocket, inherited};
@@ -91,7 +91,7 @@ pub use secret::{NEW_SECRET_HINT, secret_from_argument, secret_from_prompt_answe
 pub use separate_secrets::{SeparatedConfig, separate_secrets};
 pub use serve::ServeSettings;
 pub use settings::Settings;
-pub use source_keys::SOURCE_KEYS;
+pub use source_settings::SOURCE_KEYS;
 pub use systemd_credentials::{secret_file_names, systemd_credentials};
 pub use uplinks::{ProviderCallRoute, UPLINK_KEYS, UplinkSettings};
 

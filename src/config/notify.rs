@@ -3,11 +3,10 @@
 //! The `type` of a table determines its keys, which are listed in the table of channel kinds. This module
 //! reads their values.
 
-use super::accounts::parse_secret_reference;
 use super::diagnostic::{ConfigNotice, Diagnostic, Severity};
 use super::layers::{ConfigTable, Layers, with_key_name};
 use super::proxies::parse_override;
-use super::source_settings::SecretReader;
+use super::secret_reader::SecretReader;
 use super::sources::all_credential_variables;
 use super::value::{ConfigValue, LocatedValue};
 use crate::notify::NotificationSettings;
@@ -156,7 +155,7 @@ fn read_value(
             _ => parse_text(located.text()?.trim(), check, located)?,
         }),
         ChannelFieldKind::Secret(check) => {
-            let secret = reader.secret(&parse_secret_reference(located, "the value")?)?;
+            let secret = reader.read(located, "the value")?;
             if reader.environment.is_some() {
                 check(secret.expose()).map_err(|reason| Diagnostic::error(reason, &located.location))?;
                 reader.secrets.extend(secret_parts(secret.expose()));

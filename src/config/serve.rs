@@ -27,15 +27,13 @@ pub use access::ServeAccountSettings;
 pub use settings::ServeSettings;
 pub use zones::{LocalZoneSettings, ServeZoneSettings, ZoneBackend};
 
-use super::accounts::parse_secret_reference;
 use super::diagnostic::Diagnostic;
 use super::key::{ConfigKey, key_names};
 use super::layers::{ConfigTable, Layers};
 use super::names;
-use super::source_settings::SecretReader;
+use super::secret_reader::SecretReader;
 use super::value::LocatedValue;
 use dynflare_core::name::DomainName;
-use dynflare_net::secret::Secret;
 
 /// The keys of all tables.
 pub(super) const TABLES: &[&[ConfigKey]] = &[
@@ -59,15 +57,6 @@ pub(super) fn read(
     let serve = ServeSettings::read(table, errors, layers, secrets);
     consistency::check(&serve, table, errors);
     Some(serve)
-}
-
-/// Reads a secret. If secrets are not read, it returns a placeholder.
-fn read_secret(
-    value: &LocatedValue,
-    noun: &'static str,
-    secrets: &mut SecretReader<'_>,
-) -> Result<Secret, Diagnostic> {
-    secrets.secret(&parse_secret_reference(value, noun)?)
 }
 
 /// The tables `[serve.SECTION.NAME]`, by name. Reports their unknown keys.

@@ -1,198 +1,172 @@
-//! The keys in the table of a source, except `spec`: their values, their secrets, and the kinds of sources
-//! that support them.
+//! The keys in the table of a source, and the kinds of sources that support them.
 
-use super::accounts::parse_secret_reference;
-use super::diagnostic::{ConfigNotice, Diagnostic};
-use super::environment::Environment;
+use super::diagnostic::Diagnostic;
+use super::key::declare_keys;
 use super::layers::{ConfigTable, with_key_name};
 use super::proxies::parse_proxy;
-use super::secret::{SecretReference, SecretReferenceFormat};
-use super::value::{ConfigValue, LocatedValue};
+use super::secret_reader::SecretReader;
+use super::value::LocatedValue;
+use dynflare_net::BaseUrl;
 use dynflare_net::echo_signature::{EchoVerifier, SigningKeyError};
 use dynflare_net::http_server::client_address::ForwardingMethod;
-use dynflare_net::secret::Secret;
+use dynflare_net::proxy::Proxy;
 use dynflare_net::suggest;
 use dynflare_source::settings::KEYS;
 use dynflare_source::{LinePattern, SourceSettings};
-use hyper::header::{HeaderName, HeaderValue};
 use std::num::NonZeroUsize;
 
-/// The context for reading the tables of sources, and the results.
-#[derive(Default)]
-pub(super) struct SecretReader<'a> {
-    /// The environment for references to secrets, or `None` to leave all secrets unread.
-    pub(super) environment: Option<&'a Environment>,
-    /// The notes so far.
-    pub(super) notes: Vec<ConfigNotice>,
-    /// The secrets that were read.
-    pub(super) secrets: Vec<Secret>,
-    /// The number of secrets that could not be read.
-    pub(super) unreadable: usize,
+declare_keys! {
+    /// The keys of a source.
+    pub const SOURCE_KEYS;
+    /// The values that complete the `spec` of a custom source.
+    struct SourceTable;
+    fn read(table, errors, spec: &str);
+
+    agent: BaseUrl {
+        parse: LocatedValue::parse,
+        description: "`tunnel:ngrok`: URL of the ngrok agent (default: http://127.0.0.1:4040)",
+    }
+    client: ForwardingMethod {
+        parse: |value| value.one_of(ForwardingMethod::WORDS),
+        description: "`tunnel:`: how the tunnel reports the client's address: `x-forwarded-for` (default), \
+            `forwarded`, `cf-connecting-ip` (default for cloudflared) or `proxy-protocol`",
+    }
+    command: String {
+        parse: parse_text,
+        visibility: Secret,
+        description: "`tunnel:URL`: program that opens the tunnel, with `{port}` for the local port; runs without a \
+            shell",
+    }
+    family { description: "`ipv4` or `ipv6`: only use the source for this address family (default: both)" }
+    headers { visibility: Secret, description: "`url:`: table of HTTP headers; values can be references to secrets" }
+    hops: u32 {
+        parse: |value| value.integer(1..=16),
+        description: "`tunnel:`: number of the tunnel's own proxies, each of which appends an address to the header, \
+            1 (default) to 16",
+    }
+    ipv4: String {
+        parse: parse_text,
+        description: "built-in source: base URL for IPv4; `echo:` and `url:`: separate URL for IPv4",
+    }
+    ipv6: String {
+        parse: parse_text,
+        description: "built-in source: base URL for IPv6; `echo:` and `url:`: separate URL for IPv6",
+    }
+    key { visibility: Secret, description: "`echo:`: key shared with the server (a secret)" }
+    line: (String, String) {
+        parse: parse_line,
+        description: "`url:`: complete line that contains the address, with `{ip}` in its place, such as `WAN \
+            address: {ip}`",
+    }
+    r#match: LinePattern {
+        parse: |value| parse_pattern(value, line.is_some(), spec),
+        description: "`url:`: regular expression for the complete line that contains the address, with one group for \
+            the address, such as `WAN (?:IP|address): (.+)`",
+    }
+    operator {
+        description: "custom source: its operator, `self` for yourself; sources of the same operator share one \
+            vote",
+    }
+    port: u32 {
+        parse: |value| value.integer(1..=65_535),
+        description: "`tunnel:`: local port that the tunnel forwards to",
+    }
+    proxy: Option<Proxy> {
+        parse: parse_proxy,
+        description: "`url:`: proxy for the request, such as `socks5h://127.0.0.1:1080` (default: none)",
+    }
+    public_key { description: "`echo:`: public Ed25519 key of the server" }
+    spec {
+        description: "custom source: url:…, static:…, file:…, command:…, dns:…, stun:…, echo:…, tunnel:… or \
+            interface[:NAME][?prefix=2001:db8::/32&temporary=allow]",
+    }
+    trust { description: "`vote` (default), or `witness`: its answers are shown but not counted" }
+    url { description: "built-in source: base URL for both address families" }
+    url_contains: String {
+        parse: parse_text,
+        description: "`tunnel:PROGRAM …`: text in the tunnel's URL, if the program prints several URLs",
+    }
 }
 
 /// The name of a shared secret in messages.
 const KEY_NOUN: &str = "the shared secret";
 
-/// Replaces a secret that is not read. The source is not queried in this case.
-const PLACEHOLDER: &str = "00000000000000000000000000000000";
+/// Reads the keys that complete the `spec` of a custom source.
+pub(super) fn read_source_settings(
+    spec: &str,
+    table: &ConfigTable,
+    secrets: &mut SecretReader<'_>,
+    errors: &mut Vec<Diagnostic>,
+) -> SourceSettings {
+    let kind = spec.trim().split(':').next().unwrap_or_default();
+    for (key, kinds) in KEYS.iter().filter(|(_, kinds)| !kinds.contains(&kind)) {
+        let kinds = suggest::quoted_list(kinds.iter().copied());
+        errors.extend(table.forbid(key, &format!("is only supported by sources of the kind {kinds}")));
+    }
+    let values = SourceTable::read(table, errors, spec);
+    let verifier = read_verifier(table, secrets).map_err(|error| errors.push(error));
+    SourceSettings {
+        ipv4: values.ipv4,
+        headers: secrets.headers(table, errors),
+        line: values.line,
+        pattern: values.r#match,
+        proxy: values.proxy.flatten(),
+        ipv6: values.ipv6,
+        verifier: verifier.unwrap_or_default(),
+        agent: values.agent,
+        client: values.client,
+        command: values.command,
+        hops: values.hops.and_then(|hops| usize::try_from(hops).ok()).and_then(NonZeroUsize::new),
+        port: values.port.and_then(|port| u16::try_from(port).ok()),
+        url_contains: values.url_contains,
+    }
+}
 
-impl SecretReader<'_> {
-    /// Reads all keys of a table except `spec`.
-    pub(super) fn read_source_settings(
-        &mut self,
-        spec: &str,
-        table: &ConfigTable,
-        errors: &mut Vec<Diagnostic>,
-    ) -> SourceSettings {
-        let kind = spec.trim().split(':').next().unwrap_or_default();
-        for (key, allowed_kinds) in KEYS {
-            if let Some(value) = table.get(key).filter(|_| !allowed_kinds.contains(&kind)) {
-                let allowed_kinds = suggest::quoted_list(allowed_kinds.iter().copied());
-                let message = format!("`{key}` is only supported by sources of the kind {allowed_kinds}");
-                errors.push(Diagnostic::error(message, &value.location));
-            }
-        }
-        let text = |key: &str, errors: &mut Vec<Diagnostic>| {
-            let result = table.get(key).map(LocatedValue::text)?;
-            result
-                .map(|text| text.trim().to_owned())
-                .map_err(|error| errors.push(with_key_name(key, error)))
-                .ok()
-        };
-        let (ipv4, ipv6) = (text("ipv4", errors), text("ipv6", errors));
-        let verifier = self.verifier(table).unwrap_or_else(|error| {
-            errors.push(error);
-            None
-        });
-        let (command, url_contains) = (text("command", errors), text("url_contains", errors));
-        let mut parse_number = |key: &str, max: u32| {
-            let result = table.get(key).map(|value| value.integer(1..=max))?;
-            result.map_err(|error| errors.push(with_key_name(key, error))).ok()
-        };
-        let hops =
-            parse_number("hops", 16).and_then(|hops| usize::try_from(hops).ok()).and_then(NonZeroUsize::new);
-        let port = parse_number("port", 65_535).and_then(|port| u16::try_from(port).ok());
-        let agent = table.get("agent").map(LocatedValue::parse);
-        let agent =
-            agent.and_then(|result| result.map_err(|error| errors.push(with_key_name("agent", error))).ok());
-        let client = table.get("client").map(|value| value.one_of(ForwardingMethod::WORDS));
-        let client = client
-            .and_then(|result| result.map_err(|error| errors.push(with_key_name("client", error))).ok());
-        let headers = self.headers(table, errors);
-        let line = text("line", errors).and_then(|line| match line.split_once("{ip}") {
-            Some((before, after)) if !after.contains("{ip}") => Some((before.to_owned(), after.to_owned())),
-            Some(_) | None => {
-                let location = table.get("line").map_or(&table.location, |value| &value.location);
-                let message = "`line`: the text must contain `{ip}` exactly once";
-                errors.push(Diagnostic::error(message, location));
-                None
-            }
-        });
-        let pattern = table.get("match").map(|value| {
-            let parsed = value.text()?.parse::<LinePattern>();
-            let pattern = parsed.map_err(|error| Diagnostic::error(error.to_string(), &value.location))?;
-            match (line.is_some(), spec.contains('#')) {
-                (false, false) => Ok(pattern),
-                (true, _) => Err(Diagnostic::error("cannot be used together with `line`", &value.location)),
-                (false, true) => Err(Diagnostic::error(
-                    "cannot be used together with the pointer after `#`",
-                    &value.location,
-                )),
-            }
-        });
-        let pattern = pattern
-            .and_then(|result| result.map_err(|error| errors.push(with_key_name("match", error))).ok());
-        let proxy = table.get("proxy").map(parse_proxy);
-        let proxy = proxy
-            .and_then(|result| result.map_err(|error| errors.push(with_key_name("proxy", error))).ok()?);
-        SourceSettings {
-            ipv4,
-            headers,
-            line,
-            pattern,
-            proxy,
-            ipv6,
-            verifier,
-            agent,
-            client,
-            command,
-            hops,
-            port,
-            url_contains,
+fn parse_text(value: &LocatedValue) -> Result<String, Diagnostic> {
+    Ok(value.text()?.trim().to_owned())
+}
+
+/// Parses a line into the texts before and after the address.
+fn parse_line(value: &LocatedValue) -> Result<(String, String), Diagnostic> {
+    match value.text()?.trim().split_once("{ip}") {
+        Some((before, after)) if !after.contains("{ip}") => Ok((before.to_owned(), after.to_owned())),
+        Some(_) | None => {
+            Err(Diagnostic::error("the text must contain `{ip}` exactly once", &value.location))
         }
     }
+}
 
-    pub(super) fn headers(
-        &mut self,
-        table: &ConfigTable,
-        errors: &mut Vec<Diagnostic>,
-    ) -> Vec<(HeaderName, HeaderValue)> {
-        let Some(value) = table.get("headers") else { return Vec::new() };
-        let ConfigValue::Table(entries) = &value.value else {
-            let message = "`headers`: expected a table, such as `headers = { Authorization = \"file:…\" }`";
-            errors.push(Diagnostic::error(message, &value.location));
-            return Vec::new();
-        };
-        let result = entries.iter().map(|(name, value)| self.header(name, value));
-        let result: Vec<Result<_, Diagnostic>> = result.collect();
-        result.into_iter().filter_map(|header| header.map_err(|error| errors.push(error)).ok()).collect()
+fn parse_pattern(value: &LocatedValue, has_line: bool, spec: &str) -> Result<LinePattern, Diagnostic> {
+    let to_error = |message: &str| Diagnostic::error(message, &value.location);
+    let pattern = value.text()?.parse::<LinePattern>().map_err(|error| to_error(&error.to_string()))?;
+    match (has_line, spec.contains('#')) {
+        (false, false) => Ok(pattern),
+        (true, _) => Err(to_error("cannot be used together with `line`")),
+        (false, true) => Err(to_error("cannot be used together with the pointer after `#`")),
     }
+}
 
-    fn header(
-        &mut self,
-        name: &LocatedValue,
-        value: &LocatedValue,
-    ) -> Result<(HeaderName, HeaderValue), Diagnostic> {
-        let invalid = |noun: &str, location| {
-            Err(Diagnostic::error(format!("`headers`: invalid header {noun}"), location))
-        };
-        let Ok(parsed) = name.text().unwrap_or_default().parse::<HeaderName>() else {
-            return invalid("name", &name.location);
-        };
-        let reference = SecretReference {
-            kind: SecretReferenceFormat::Header,
-            ..parse_secret_reference(value, "the value of the header")?
-        };
-        let secret = self.secret(&reference)?;
-        let Ok(mut header_value) = HeaderValue::from_str(secret.expose()) else {
-            return invalid("value", &value.location);
-        };
-        header_value.set_sensitive(true);
-        Ok((parsed, header_value))
+fn read_verifier(
+    table: &ConfigTable,
+    secrets: &mut SecretReader<'_>,
+) -> Result<Option<EchoVerifier>, Diagnostic> {
+    if let Some(error) = table.exclude("public_key", "key") {
+        return Err(error);
     }
-
-    fn verifier(&mut self, table: &ConfigTable) -> Result<Option<EchoVerifier>, Diagnostic> {
-        let (key, public_key) = (table.get("key"), table.get("public_key"));
-        match (key, public_key) {
-            (Some(_), Some(public_key)) => {
-                let message = "`public_key` and `key` cannot be used together";
-                Err(Diagnostic::error(message, &public_key.location))
-            }
-            (None, None) => Ok(None),
-            (None, Some(value)) => EchoVerifier::from_public_key(
-                value.text().map_err(|error| with_key_name("public_key", error))?,
-            )
+    if let Some(value) = table.get("public_key") {
+        let text = value.text().map_err(|error| with_key_name("public_key", error))?;
+        return EchoVerifier::from_public_key(text)
             .map(Some)
-            .map_err(|error| Diagnostic::error(format!("`public_key`: the key {error}"), &value.location)),
-            (Some(value), None) => {
-                let reference = parse_secret_reference(value, KEY_NOUN)?;
-                let secret = self.secret(&reference)?;
-                EchoVerifier::from_shared_secret(&secret).map(Some).map_err(|error| {
-                    let diagnostic = Diagnostic::error(format!("{KEY_NOUN} {error}"), &value.location);
-                    match error {
-                        SigningKeyError::PrivateKey => diagnostic,
-                        SigningKeyError::TooShort | SigningKeyError::InvalidHex => diagnostic
-                            .with_hint("create one with `dynflare serve --echo --new-key hmac-sha256`"),
-                    }
-                })
+            .map_err(|error| Diagnostic::error(format!("`public_key`: the key {error}"), &value.location));
+    }
+    let Some(value) = table.get("key") else { return Ok(None) };
+    EchoVerifier::from_shared_secret(&secrets.read(value, KEY_NOUN)?).map(Some).map_err(|error| {
+        let diagnostic = Diagnostic::error(format!("{KEY_NOUN} {error}"), &value.location);
+        match error {
+            SigningKeyError::PrivateKey => diagnostic,
+            SigningKeyError::TooShort | SigningKeyError::InvalidHex => {
+                diagnostic.with_hint("create one with `dynflare serve --echo --new-key hmac-sha256`")
             }
         }
-    }
-
-    pub(super) fn secret(&mut self, reference: &SecretReference) -> Result<Secret, Diagnostic> {
-        let Some(environment) = self.environment else { return Ok(Secret::new(PLACEHOLDER)) };
-        let secret = reference.read(environment, &mut self.notes).inspect_err(|_| self.unreadable += 1)?;
-        self.secrets.push(secret.clone());
-        Ok(secret)
-    }
+    })
 }

@@ -6,7 +6,8 @@ use super::environment::NOTIFICATION_URLS;
 use super::layers::{ConfigTable, Layers, with_key_name};
 use super::origin::{ConfigLocation, Setting};
 use super::privacy::AllowedOperators;
-use super::source_settings::SecretReader;
+use super::secret_reader::SecretReader;
+use super::source_settings::read_source_settings;
 use super::value::{ConfigValue, LocatedValue};
 use dynflare_core::address::Family;
 use dynflare_core::quorum::VotingRight;
@@ -151,32 +152,22 @@ fn is_built_in(name: &str) -> bool {
 /// A built-in source with other URLs.
 fn with_other_url(name: &str, table: &ConfigTable, errors: &mut Vec<Diagnostic>) -> Option<Source> {
     let mut source = Source::parse_spec(name).ok()?;
-    for key in ["spec", "operator"] {
-        if let Some(value) = table.get(key) {
-            let message = format!("`{key}` cannot be changed for the built-in source `{name}`");
-            let hint = "use another name for your own source";
-            errors.push(Diagnostic::error(message, &value.location).with_hint(hint));
-        }
-    }
+    let reason = format!("cannot be changed for the built-in source `{name}`");
+    let forbidden = ["spec", "operator"].iter().filter_map(|key| table.forbid(key, &reason));
+    errors.extend(forbidden.map(|error| error.with_hint("use another name for your own source")));
     for (key, families) in
         [("url", Family::BOTH.as_slice()), ("ipv4", &[Family::V4]), ("ipv6", &[Family::V6])]
     {
-        let Some(value) = table.get(key) else { continue };
-        match value.parse::<BaseUrl>() {
-            Ok(base) => {
-                if let Some(changed) = source.with_base(families, &base) {
-                    source = changed;
-                } else {
-                    let message =
-                        format!("`{key}`: the built-in source `{name}` has no URL that can be replaced");
-                    let hint = "define your own source with `spec = \"dns:…\"` or `spec = \"stun:…\"`";
-                    errors.push(Diagnostic::error(message, &value.location).with_hint(hint));
-                }
-            }
-            Err(error) => errors.push(with_key_name(key, error)),
-        }
+        let parse = |value: &LocatedValue| {
+            source.with_base(families, &value.parse::<BaseUrl>()?).ok_or_else(|| {
+                let message = format!("the built-in source `{name}` has no URL that can be replaced");
+                let hint = "define your own source with `spec = \"dns:…\"` or `spec = \"stun:…\"`";
+                Diagnostic::error(message, &value.location).with_hint(hint)
+            })
+        };
+        source = table.read(key, parse, errors).unwrap_or(source);
     }
-    with_trust(with_family(source, table, errors), table, errors)
+    Some(with_family_and_trust(source, table, errors))
 }
 
 /// A source that the user defines.
@@ -186,61 +177,35 @@ fn custom_source(
     reader: &mut SecretReader<'_>,
     errors: &mut Vec<Diagnostic>,
 ) -> Option<Source> {
-    if let Some(value) = table.get("url") {
-        let message = format!("`url` is only supported for built-in sources, and `{name}` is not one");
-        let hint = "set `spec = \"url:https://…\"` for your own source";
-        errors.push(Diagnostic::error(message, &value.location).with_hint(hint));
-    }
+    let url =
+        table.forbid("url", &format!("is only supported for built-in sources, and `{name}` is not one"));
+    errors.extend(url.map(|error| error.with_hint("set `spec = \"url:https://…\"` for your own source")));
     let Some(value) = table.get("spec") else {
-        let message = format!("the source `{name}` has no `spec`");
-        errors.push(Diagnostic::error(message, &table.location).with_hint("add `spec = \"url:https://…\"`"));
+        errors.push(
+            table.error(format!("the source `{name}` has no `spec`"), "add `spec = \"url:https://…\"`"),
+        );
         return None;
     };
-    let settings = reader.read_source_settings(value.text().unwrap_or_default(), table, errors);
-    let source = parse_spec(value, &settings)
-        .map_err(|error| errors.push(with_key_name("spec", error)))
-        .ok()?
-        .with_id(name);
-    let source = match table.get("operator").map(LocatedValue::text) {
-        None => source,
-        Some(Ok(operator)) if operator.trim().is_empty() => {
-            errors.push(Diagnostic::error("`operator`: the value is empty", &table.location));
-            source
-        }
+    let settings = read_source_settings(value.text().unwrap_or_default(), table, reader, errors);
+    let mut source = table.read("spec", |value| parse_spec(value, &settings), errors)?.with_id(name);
+    let parse_operator = |value: &LocatedValue| match value.text()?.trim() {
+        "" => Err(Diagnostic::error("the value is empty", &table.location)),
         // `Hetzner` and `hetzner` are the same operator, with one vote.
-        Some(Ok(operator)) => source.with_operator(operator.trim().to_lowercase()),
-        Some(Err(error)) => {
-            errors.push(with_key_name("operator", error));
-            source
-        }
+        operator => Ok(operator.to_lowercase()),
     };
-    with_trust(with_family(source, table, errors), table, errors)
+    if let Some(operator) = table.read("operator", parse_operator, errors) {
+        source = source.with_operator(operator);
+    }
+    Some(with_family_and_trust(source, table, errors))
 }
 
-/// Limits the source to one address family, if the table sets one.
-fn with_family(source: Source, table: &ConfigTable, errors: &mut Vec<Diagnostic>) -> Source {
-    match table.get("family").map(|value| value.one_of(FAMILIES)) {
-        None => source,
-        Some(Ok(family)) => source.limited_to(family),
-        Some(Err(error)) => {
-            errors.push(with_key_name("family", error));
-            source
-        }
+/// Applies the keys that all sources have.
+fn with_family_and_trust(mut source: Source, table: &ConfigTable, errors: &mut Vec<Diagnostic>) -> Source {
+    if let Some(family) = table.read("family", |value| value.one_of(FAMILIES), errors) {
+        source = source.limited_to(family);
     }
-}
-
-fn with_trust(mut source: Source, table: &ConfigTable, errors: &mut Vec<Diagnostic>) -> Option<Source> {
-    match table.get("trust").map(|value| value.one_of(TRUST_VALUES)) {
-        None => Some(source),
-        Some(Ok(vote)) => {
-            source.vote = vote;
-            Some(source)
-        }
-        Some(Err(error)) => {
-            errors.push(with_key_name("trust", error));
-            None
-        }
-    }
+    source.vote = table.read("trust", |value| value.one_of(TRUST_VALUES), errors).unwrap_or(source.vote);
+    source
 }
 
 fn parse_spec(value: &LocatedValue, settings: &SourceSettings) -> Result<Source, Diagnostic> {

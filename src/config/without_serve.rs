@@ -5,7 +5,7 @@ use super::diagnostic::Diagnostic;
 use super::key::ConfigKey;
 use super::layers::{ConfigTable, Layers};
 use super::origin::ConfigLocation;
-use super::source_settings::SecretReader;
+use super::secret_reader::SecretReader;
 
 /// The keys of `[serve]`, which do not exist in this build.
 pub(super) const TABLES: &[&[ConfigKey]] = &[];

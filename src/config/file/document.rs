@@ -12,7 +12,7 @@ use crate::config::key::{ConfigKey, key_names};
 use crate::config::layers::{ConfigTable, Layers};
 use crate::config::mask;
 use crate::config::origin::{ConfigInput, ConfigLocation, ConfigText};
-use crate::config::source_keys::SOURCE_KEYS;
+use crate::config::source_settings::SOURCE_KEYS;
 use crate::config::uplinks::UPLINK_KEYS;
 use crate::config::value::{ConfigValue, LocatedValue};
 use dynflare_core::encoding::UNREADABLE;
@@ -169,7 +169,7 @@ impl DocumentReader<'_> {
                 _ => {
                     if let Some(row) = find_setting(name) {
                         let value = self.value(value, true);
-                        self.layers.add_value(row.key, value);
+                        self.layers.add_value(row.name, value);
                         continue;
                     }
                     // `[provider.NAME]`, or `token` outside its table.
@@ -357,7 +357,7 @@ fn is_account_key(name: &str) -> bool {
 fn top_level() -> Vec<&'static str> {
     ["discovery", "notify", "providers", "serve", "sources", "uplink", "version"]
         .into_iter()
-        .chain(KEYS.iter().map(|row| row.key))
+        .chain(KEYS.iter().map(|row| row.name))
         .collect()
 }
 

@@ -5,7 +5,7 @@ use crate::config::diagnostic::{ConfigNotice, Diagnostic, Severity};
 use crate::config::layers::Layers;
 use crate::config::notify::UnreadableSecretPolicy;
 use crate::config::origin::{ConfigLocation, ConfigText, MASK};
-use crate::config::source_settings::SecretReader;
+use crate::config::secret_reader::SecretReader;
 use dynflare_import::notification_tables;
 
 /// Converts the URLs to tables, if the command needs notifications.

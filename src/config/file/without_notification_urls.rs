@@ -3,7 +3,7 @@
 use crate::config::diagnostic::Diagnostic;
 use crate::config::layers::Layers;
 use crate::config::notify::UnreadableSecretPolicy;
-use crate::config::source_settings::SecretReader;
+use crate::config::secret_reader::SecretReader;
 
 pub(in crate::config) fn add_notification_tables(
     layers: &mut Layers,

@@ -1,14 +1,14 @@
 //! The permissions in `[serve]`: accounts of the update endpoint, keys of the name server, and its
 //! secondaries.
 
-use super::{display_name, named_tables, read_secret};
+use super::{display_name, named_tables};
 use crate::config::diagnostic::Diagnostic;
 use crate::config::key::declare_keys;
 use crate::config::layers::{ConfigTable, with_key_name};
 use crate::config::names;
 use crate::config::origin::ConfigLocation;
 use crate::config::rfc2136;
-use crate::config::source_settings::SecretReader;
+use crate::config::secret_reader::SecretReader;
 use crate::config::value::LocatedValue;
 use dynflare_core::address::HostIdError;
 use dynflare_core::name::DomainName;
@@ -37,12 +37,12 @@ declare_keys! {
             which must be listed explicitly; `nas.dyn.example.org?host_id=::1234` is a device behind the router",
     }
     password: Secret {
-        parse: |value| read_secret(value, "the hash of the password", secrets),
+        parse: |value| secrets.read(value, "the hash of the password"),
         visibility: Secret,
         description: "argon2id hash of the password (a secret), created by `dynflare serve account add NAME`",
     }
     token: Secret {
-        parse: |value| read_secret(value, "the hash of the token", secrets),
+        parse: |value| secrets.read(value, "the hash of the token"),
         visibility: Secret,
         description: "hash of the token (a secret), for the provider `dynflare`",
     }
@@ -60,7 +60,7 @@ declare_keys! {
     fn read(table, errors, secrets: &mut SecretReader<'_>);
 
     key: Secret {
-        parse: |value| read_secret(value, "the TSIG key", secrets),
+        parse: |value| secrets.read(value, "the TSIG key"),
         visibility: Secret,
         description: "TSIG key (a secret): the output of `tsig-keygen`, or ALGORITHM:NAME:SECRET",
     }

@@ -2,12 +2,12 @@
 
 use super::access::{self, ServeAccountSettings};
 use super::zones::{self, LocalZoneSettings, ServeZoneSettings, ZoneBackend};
-use super::{limits, parse_name, read_secret, tls};
+use super::{limits, parse_name, tls};
 use crate::config::diagnostic::Diagnostic;
 use crate::config::key::declare_keys;
 use crate::config::layers::Layers;
 use crate::config::origin::ConfigLocation;
-use crate::config::source_settings::SecretReader;
+use crate::config::secret_reader::SecretReader;
 use crate::config::value::LocatedValue;
 use dynflare_core::address::Prefix;
 use dynflare_core::name::DomainName;
@@ -55,7 +55,7 @@ declare_keys! {
         description: "addresses of the name server (UDP and TCP), such as `[::]:53`",
     }
     echo_key: Secret {
-        parse: |value| read_secret(value, "the key that signs echoes", secrets),
+        parse: |value| secrets.read(value, "the key that signs echoes"),
         visibility: Secret,
         description: "key that signs echo responses (a secret); create one with `dynflare serve --echo --new-key`",
     }
@@ -156,7 +156,7 @@ impl ServeSettings {
 
 /// Reads the URL of the database.
 fn read_database(value: &LocatedValue, secrets: &mut SecretReader<'_>) -> Result<Secret, Diagnostic> {
-    let url = read_secret(value, "the URL of the database", secrets)?;
+    let url = secrets.read(value, "the URL of the database")?;
     // If secrets are not read, there is no URL to check.
     if secrets.environment.is_some() {
         let password = Database::password_in(&url);

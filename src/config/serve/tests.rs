@@ -4,6 +4,7 @@ use super::super::file;
 use super::super::load::{SecretsToRead, from_layers, load};
 use super::super::{ConfigArguments, Environment, Settings};
 use super::*;
+use dynflare_net::secret::Secret;
 use dynflare_server::options::{DEFAULT_LISTEN, ServeLimits, ServeTlsSettings};
 use std::time::Duration;
 

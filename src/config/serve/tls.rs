@@ -1,11 +1,11 @@
 //! The certificate of the web server: `[serve.tls]`.
 
-use super::{read_secret, subtable};
+use super::subtable;
 use crate::config::diagnostic::Diagnostic;
 use crate::config::key::declare_keys;
 use crate::config::layers::ConfigTable;
 use crate::config::origin::ConfigInput;
-use crate::config::source_settings::SecretReader;
+use crate::config::secret_reader::SecretReader;
 use crate::config::value::LocatedValue;
 use dynflare_server::acme::ExternalAccountBinding;
 use dynflare_server::options::{ServeAcmeSettings, ServeTlsSettings};
@@ -107,7 +107,7 @@ fn read_binding(
     errors: &mut Vec<Diagnostic>,
 ) -> Option<ExternalAccountBinding> {
     let noun = "the key for external account binding";
-    let key = table.read("eab_key", |value| read_secret(value, noun, secrets), errors);
+    let key = table.read("eab_key", |value| secrets.read(value, noun), errors);
     errors.extend(check_pair(table, "eab_key_id", "eab_key"));
     let binding = ExternalAccountBinding { key_id: key_id?, key: key? };
     // If secrets are not read, there is no key to check.

@@ -58,10 +58,14 @@ pub(super) fn page() -> String {
         write_to(&mut page, format_args!("\n## {title}\n"));
         let rows = group.iter().map(|setting| {
             let option = setting.argument.map(|name| format!("`{name}`")).unwrap_or_default();
-            let variable =
-                setting.variable.map(|name| format!("; also the variable `{name}`")).unwrap_or_default();
-            let description = format!("{}{variable}", setting.description);
-            vec![format!("`{}`", setting.key), option, setting.default.to_owned(), description]
+            let variables = setting.variables.iter().map(|name| format!("; also the variable `{name}`"));
+            let description = std::iter::once(setting.description()).chain(variables).collect();
+            vec![
+                format!("`{}`", setting.name),
+                option,
+                setting.default.unwrap_or_default().to_owned(),
+                description,
+            ]
         });
         add_table(&mut page, &["setting", "option", "default", "description"], rows);
         match title {

@@ -13,9 +13,10 @@ pub(super) fn text() -> String {
     let mut top = Map::new();
     top.insert("version".to_owned(), json!({ "const": 1, "description": "version of the file format" }));
     for row in config::KEYS {
-        let mut schema = value(row.default);
-        schema["description"] = json!(format!("{} (default: {})", row.description, row.default));
-        top.insert(row.key.to_owned(), schema);
+        let default = row.default.unwrap_or_default();
+        let mut schema = value(default);
+        schema["description"] = json!(format!("{} (default: {default})", row.description()));
+        top.insert(row.name.to_owned(), schema);
     }
     top["records"] = records();
     top.insert("providers".to_owned(), named("an account at a provider", &providers()));
