@@ -32,7 +32,7 @@ use super::key::{ConfigKey, key_names};
 use super::layers::{ConfigTable, Layers};
 use super::names;
 use super::secret_reader::SecretReader;
-use super::value::LocatedValue;
+use super::value::{ConfigValue, LocatedValue};
 use dynflare_core::name::DomainName;
 
 /// The keys of all tables.
@@ -68,13 +68,13 @@ fn named_tables(
 ) -> Vec<(String, ConfigTable)> {
     let parse = |value: &LocatedValue| {
         let message = format!("expected tables, such as `[serve.{section}.NAME]`");
-        ConfigTable::of_value(value).ok_or_else(|| Diagnostic::error(message, &value.location))
+        as_table(value).ok_or_else(|| Diagnostic::error(message, &value.location))
     };
     let mut tables = Vec::new();
     for (key, value) in serve.read(section, parse, errors).into_iter().flat_map(|table| table.entries) {
         let name = key.text().unwrap_or_default().to_owned();
         let header = format!("`[serve.{section}.{}]`", display_name(&name));
-        let Some(table) = ConfigTable::of_value(&value) else {
+        let Some(table) = as_table(&value) else {
             errors.push(Diagnostic::error(
                 format!("`{section}`: expected a table, such as {header}"),
                 &key.location,
@@ -96,12 +96,18 @@ fn subtable(
 ) -> Option<ConfigTable> {
     let header = format!("`[serve.{section}]`");
     let parse = |value: &LocatedValue| {
-        ConfigTable::of_value(value)
+        as_table(value)
             .ok_or_else(|| Diagnostic::error(format!("expected a table, {header}"), &value.location))
     };
     let table = serve.read(section, parse, errors)?;
     errors.extend(table.unknown_keys(&header, &key_names(keys)));
     Some(table)
+}
+
+/// The table in a value, or `None` if the value has another type.
+fn as_table(value: &LocatedValue) -> Option<ConfigTable> {
+    let ConfigValue::Table(entries) = &value.value else { return None };
+    Some(ConfigTable { location: value.location.clone(), entries: entries.clone() })
 }
 
 fn parse_name(value: &LocatedValue) -> Result<DomainName, Diagnostic> {

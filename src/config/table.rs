@@ -5,15 +5,9 @@ use super::diagnostic::Diagnostic;
 use super::file::unknown;
 use super::layers::{ConfigTable, with_key_name};
 use super::origin::{ConfigInput, ConfigLocation, ConfigText, Setting};
-use super::value::{ConfigValue, LocatedValue};
+use super::value::LocatedValue;
 
 impl ConfigTable {
-    /// The table in a value, or `None` if the value has another type.
-    pub(super) fn of_value(value: &LocatedValue) -> Option<Self> {
-        let ConfigValue::Table(entries) = &value.value else { return None };
-        Some(Self { location: value.location.clone(), entries: entries.clone() })
-    }
-
     /// Whether a key is set, even if its value is invalid.
     pub(super) fn has(&self, key: &str) -> bool {
         self.get(key).is_some()

@@ -3,6 +3,9 @@
 //!
 //! Answers can be edited with the arrow keys ([`editor`]) if the terminal supports that. Otherwise, it reads whole lines.
 //! Questions are written to standard error, because standard output is reserved for `--json`.
+//!
+//! The crates `dialoguer` and `inquire` lack the keys of a shell, such as Ctrl-U and Ctrl-W, and `dialoguer` does not restore
+//! the terminal if Ctrl-C ends the program during a secret.
 
 mod edited_line;
 mod editor;
