@@ -13,14 +13,14 @@
 //! not matter.
 
 use crate::address::Family;
-use crate::desired::{DesiredRrSet, TakeoverPolicy};
 use crate::name::DomainName;
-use crate::record::{Record, RecordAttributes, RecordType, RrSet, RrSetKey};
+use crate::record::{Record, RecordAttributes, RrSet, RrSetKey};
 use alloc::string::String;
 use alloc::vec::Vec;
 
 mod effect;
 mod known;
+mod ownership;
 mod planned_change;
 mod push;
 mod records;
@@ -170,26 +170,4 @@ pub enum PlanRefusal {
     /// The name can have only one text of this kind (SPF, DMARC), and the existing one is not managed by
     /// Dynflare.
     OnlyOne(ObservedValue),
-}
-
-impl PlanRefusal {
-    /// The refusal if the name may only have records that Dynflare manages. `managed` is whether there are any, and
-    /// `others` are the remaining ones.
-    fn of_forbidden_takeover(
-        desired: &DesiredRrSet,
-        managed: bool,
-        others: impl Iterator<Item = ObservedValue>,
-    ) -> Option<Self> {
-        if managed || desired.takeover == TakeoverPolicy::Allowed || desired.values.is_empty() {
-            return None;
-        }
-        let mut others: Vec<ObservedValue> = others.collect();
-        others.sort();
-        (!others.is_empty()).then_some(Self::NotManaged(others))
-    }
-
-    /// The refusal for an existing record that excludes a new one of the same type.
-    fn of_exclusive_record(rtype: RecordType, observed: ObservedValue) -> Self {
-        if rtype == RecordType::Cname { Self::Cname(observed) } else { Self::OnlyOne(observed) }
-    }
 }

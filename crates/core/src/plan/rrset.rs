@@ -3,12 +3,10 @@
 //! Values have no comments here, so only the saved state shows which of them Dynflare manages, and which of
 //! these it created.
 
-use super::{
-    KnownValues, ObservedValue, PlanEffect, PlanNote, PlanRefusal, RefreshState, RrSetReplacement,
-    UnmanagedReason,
-};
+use super::ownership::{self, MarkedValue};
+use super::{KnownValues, ObservedValue, PlanEffect, PlanNote, PlanRefusal, RefreshState, RrSetReplacement};
 use crate::desired::{DesiredRrSet, DriftPolicy};
-use crate::record::{RrSet, are_contents_exclusive, comparison_form};
+use crate::record::RrSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -74,99 +72,40 @@ pub fn plan_replacement(
     desired: &DesiredRrSet,
     known: &KnownValues,
 ) -> Result<RrSetPlan, PlanRefusal> {
-    let form = |value: &String| comparison_form(desired.key.rtype, value);
-    let forms = |values: &[String]| values.iter().map(form).collect::<Vec<_>>();
-    let (managed, created, current) = (forms(&known.managed), forms(&known.created), forms(&observed.values));
-    let is_created = |value: &String| created.contains(&form(value));
-    let (mut owned, mut foreign): (Vec<&String>, Vec<&String>) =
-        observed.values.iter().partition(|value| managed.contains(&form(value)));
-    let others = foreign.iter().map(|value| seen(value));
-    if let Some(refusal) = PlanRefusal::of_forbidden_takeover(desired, !owned.is_empty(), others) {
-        return Err(refusal);
-    }
-    let missing: Vec<&String> =
-        desired.values.iter().filter(|value| !current.contains(&form(value))).collect();
-
-    // If no value is missing, the managed values that remain count. This makes sure that planning again
-    // returns no changes.
-    let remains = |value: &&String| desired.contains_value(value) || !is_created(value);
-    let none_owned = if missing.is_empty() { !owned.iter().any(remains) } else { owned.is_empty() };
-    let unmarked: Vec<&String> =
-        foreign.iter().copied().filter(|value| desired.matches_template(value)).collect();
-    let adopted = match unmarked.as_slice() {
-        [single] if none_owned && (!missing.is_empty() || desired.contains_value(single)) => Some(*single),
-        [_, _, ..] if none_owned && !missing.is_empty() => {
-            let mut seen: Vec<ObservedValue> = unmarked.iter().map(|value| seen(value)).collect();
-            seen.sort();
-            return Err(PlanRefusal::NoneOurs(seen));
-        }
-        // Among several, the one with the current address is managed. The saved state then identifies it when the
-        // address changes.
-        [_, _, ..] if none_owned => {
-            let mut correct = unmarked.iter().filter(|value| desired.contains_value(value));
-            correct.next().filter(|_| correct.next().is_none()).copied()
-        }
-        _ => None,
-    };
-    foreign.retain(|value| Some(*value) != adopted);
-    owned.extend(adopted);
-    // New values replace outdated ones that must be kept. The others can then be deleted.
-    let mut surplus: Vec<&String> =
-        owned.iter().copied().filter(|value| !desired.contains_value(value) && !is_created(value)).collect();
-    surplus.sort();
-    let replaced = surplus.len().min(missing.len());
-    surplus.drain(..replaced);
-
-    let carried: Vec<&String> = foreign.iter().chain(&surplus).copied().collect();
-    let rules_out = |value: &&&String| {
-        missing.iter().any(|expected| are_contents_exclusive(desired.key.rtype, value, expected))
-    };
-    if let Some(other) = carried.iter().filter(rules_out).min() {
-        return Err(PlanRefusal::of_exclusive_record(desired.key.rtype, seen(other)));
-    }
-    let is_foreign = |value: &String| foreign.iter().any(|other| form(other) == form(value));
-    let mut values: Vec<String> = carried.iter().map(|value| (*value).clone()).collect();
-    for value in desired.values.iter().filter(|value| !is_foreign(value)) {
-        // An existing value keeps the provider's notation, so that it does not look changed.
-        let spelled = observed.values.iter().find(|other| form(other) == form(value));
-        values.push(spelled.unwrap_or(value).clone());
-    }
+    let existing: Vec<MarkedValue> =
+        observed.values.iter().map(|value| MarkedValue { value: seen(value), mark: None }).collect();
+    let assignment = ownership::assign(&existing, desired, known)?;
+    // An existing value keeps the provider's notation, so that it does not look changed.
+    let staying = observed.values.iter().enumerate().filter(|(position, _)| !assignment.removes(*position));
+    let mut values: Vec<String> =
+        staying.map(|(_, value)| value).chain(assignment.missing.iter().copied()).cloned().collect();
     values.sort();
 
-    let mut plan = RrSetPlan { takes_over: adopted.is_some(), ..RrSetPlan::default() };
-    let value = |value: &&String| {
-        desired.values.iter().find(|expected| form(expected) == form(value)).unwrap_or(value).clone()
+    let KnownValues { mut managed, mut created } =
+        ownership::known_values(desired, &[&assignment.kept[..], &assignment.surplus].concat());
+    for (position, value) in assignment.missing.iter().copied().enumerate() {
+        managed.push(value.clone());
+        // A value that replaces another one has the same origin.
+        if assignment.reused.get(position).is_none_or(|replaced| replaced.is_created) {
+            created.push(value.clone());
+        }
+    }
+    let after = KnownValues::new(managed, created);
+    let mut plan = RrSetPlan {
+        ours: after.managed,
+        created: after.created,
+        takes_over: assignment.adopted.is_some(),
+        current: assignment.current.clone(),
+        ..RrSetPlan::default()
     };
-    let created = owned.iter().filter(|value| is_created(value)).map(value).collect();
-    plan.current = KnownValues::new(owned.iter().map(value).collect(), created);
-    let mut before = observed.values.clone();
-    before.sort();
-    before.dedup();
     let ttl = ttl(&mut plan, observed, desired);
-    if values != before || (!values.is_empty() && observed.ttl.is_some_and(|current| current != ttl)) {
+    let has_new_values = !assignment.missing.is_empty() || !assignment.deleted.is_empty();
+    if has_new_values || (!values.is_empty() && observed.ttl.is_some_and(|current| current != ttl)) {
         plan.step = Some(RrSetReplacement { expect: observed.clone(), values, ttl });
     }
-    // A value that replaces another one has the same origin.
-    let origin = |value: &&String| match missing.iter().position(|other| other == value) {
-        Some(position) => position >= replaced,
-        None => is_created(value),
-    };
-    let ours = || desired.values.iter().filter(|value| !is_foreign(value));
-    let after = KnownValues::new(
-        ours().chain(surplus.iter().copied()).cloned().collect(),
-        ours().filter(origin).cloned().collect(),
-    );
-    (plan.ours, plan.created) = (after.managed, after.created);
-
-    let satisfied = desired.values.iter().filter(|value| current.contains(&form(value)));
-    plan.notes.extend(satisfied.cloned().map(PlanNote::Satisfied));
-    let adopted = adopted.filter(|_| plan.step.is_some());
-    plan.notes.extend(adopted.map(|value| PlanNote::Adopted(seen(value))));
-    plan.notes.extend(surplus.into_iter().map(|value| PlanNote::NotCreated(seen(value))));
-    foreign.retain(|value| desired.matches_template(value) && !desired.contains_value(value));
-    foreign.sort();
-    let left = |value: &String| PlanNote::Left(seen(value), UnmanagedReason::Unmarked);
-    plan.notes.extend(foreign.into_iter().map(left));
+    plan.notes.extend(assignment.satisfied_notes(desired));
+    plan.notes.extend(assignment.adopted.filter(|_| plan.step.is_some()).cloned().map(PlanNote::Adopted));
+    plan.notes.extend(assignment.undesired_notes(desired));
     Ok(plan)
 }
 
