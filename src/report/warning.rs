@@ -1,6 +1,7 @@
 //! Warnings about records whose update did not fail. Every command, the status page, the history and the notifications
 //! show them in these words.
 
+use super::cause::Explanation;
 use super::clean::Cleaner;
 use super::event::{RecordEvent, RecordOutcome};
 use super::words::{join_and, options_cause, values};
@@ -14,6 +15,18 @@ pub fn warnings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<RecordWarning> {
         event.notes.iter().filter_map(|note| difference(event, note, cleaner)).collect();
     // The values of one record usually have the same options.
     warnings.dedup();
+    // Otherwise, the address is not published.
+    if matches!(
+        event.outcome,
+        RecordOutcome::Unchanged(_) | RecordOutcome::Changed(..) | RecordOutcome::Pending(..)
+    ) {
+        let about_address = event.detections.iter().filter_map(|detection| detection.warning());
+        warnings.extend(about_address.map(|Explanation { cause, hint }| RecordWarning {
+            cause: cleaner.clean(&cause),
+            hint,
+            differs: false,
+        }));
+    }
     warnings
 }
 

@@ -32,7 +32,7 @@ async fn every_command_shows_that_the_address_of_a_vpn_is_not_published() {
     }
     for command in ["status", "history"] {
         let output = world.command(&[command], &config, 0);
-        assert!(output.contains(CAUSE), "{command}: {output}");
+        assert!(output.contains(CAUSE) && output.contains("`allow_vpn = true`"), "{command}: {output}");
     }
     assert_eq!(world.contents(), [OWN]);
 
@@ -40,6 +40,25 @@ async fn every_command_shows_that_the_address_of_a_vpn_is_not_published() {
     assert_eq!(world.contents(), ["203.0.113.8"], "the user has chosen this address");
     world.command(&["update"], &format!("allow_vpn = true\n{config}"), 0);
     assert_eq!(world.contents(), [EXIT]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_vpn_that_was_always_there_is_published_with_a_warning_that_stays() {
+    let Some(world) = with_vpn("vpn-always") else { return };
+    let config = world.usual_config();
+    world.lab.ip(LabHost::HOME, START);
+    for (command, exit) in
+        [("update", 0), ("update", 0), ("plan", 0), ("status", 0), ("doctor", 5), ("history", 0)]
+    {
+        let output = world.command(&[command], &config, exit);
+        assert_eq!(output.matches(&format!("the IPv4 address {CAUSE}")).count(), 1, "{command}: {output}");
+    }
+    assert_eq!(world.contents(), [EXIT]);
+    let config = format!("allow_vpn = true\n{config}");
+    for command in ["update", "status"] {
+        let output = world.command(&[command], &config, 0);
+        assert!(!output.contains("warning"), "{command}: {output}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
