@@ -58,6 +58,16 @@ async fn applies_each_option_that_the_user_changes_and_lists_it_in_the_history()
 }
 
 #[tokio::test]
+async fn applies_changed_tags() {
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new("example.org").paid());
+    for tag in ["home:nas", "home:router"] {
+        run(&lab, &[], &format!("tags={tag}")).await.exits(0).warns("");
+        assert_eq!(current(&lab).tags, [tag]);
+    }
+}
+
+#[tokio::test]
 async fn keeps_a_change_in_the_dashboard_and_shows_it_everywhere_in_the_same_words() {
     let lab = lab_with(record(ADDRESS)).await;
     run(&lab, &[], "proxied=true").await.exits(0);

@@ -61,7 +61,7 @@ async fn keeps(lab: &Lab, expected: &[&str]) {
 #[tokio::test]
 async fn a_container_has_a_record_while_it_runs() {
     let Some(host) = ContainerHost::start() else { return };
-    let daemon = daemon(lab().await, "docker", &format!("docker = \"{}\"", host.address()));
+    let mut daemon = daemon(lab().await, "docker", &format!("docker = \"{}\"", host.address()));
     host.run("web", &[("dynflare.name", "web.example.org, www.example.org"), ("dynflare.proxied", "true")]);
     host.run("blog", &[("external-dns.alpha.kubernetes.io/hostname", "blog.example.org")]);
     reaches(&daemon.lab, &["blog.example.org", "web.example.org", "www.example.org"]).await;
@@ -78,6 +78,11 @@ async fn a_container_has_a_record_while_it_runs() {
         .map(|one| &one["service"]["title"])
         .collect();
     assert!(titles.contains(&&Value::from("container web")), "{status}");
+
+    // A new label is applied to the existing record.
+    host.run("blog2", &[("dynflare.name", "blog.example.org"), ("dynflare.proxied", "true")]);
+    daemon.says("set proxy on").await;
+    host.remove("blog2");
 
     host.stop("web");
     reaches(&daemon.lab, &["blog.example.org"]).await;

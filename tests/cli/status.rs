@@ -1,12 +1,12 @@
 //! `dynflare status` and `dynflare kick`, with and without a running daemon.
 
-use crate::cli::lab::{Folder, Lab, Ran, program};
+use crate::cli::lab::{Folder, Lab, Ran, TOKEN, program};
 use crate::cli::terminal::{at_terminal, plain};
 use dynflare::daemon::trigger::Trigger;
 use dynflare::report::history_event::RecordIdentity;
 use dynflare::report::status::{DaemonStatus, NextRound, RecordStatus, RoundStatus};
 use dynflare::status_server::control::ControlSocket;
-use dynflare_testkit::cloudflare::FakeZone;
+use dynflare_testkit::cloudflare::{FakePermissions, FakeZone};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -196,6 +196,25 @@ async fn without_a_daemon_status_shows_the_last_run_and_the_check_fails() {
         (&false.into(), &"203.0.113.7".into())
     );
     fs::remove_file(&state).expect("the file can be deleted");
+}
+
+#[tokio::test]
+async fn without_ipv6_a_rejected_token_fails_one_record_of_a_name() {
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new("example.org"));
+    let source = ["--source", "static:203.0.113.7", "--panel", "1"];
+    let run =
+        async |command: &str| lab.update(&["home.example.org"], &[&[command][..], &source].concat()).await;
+    run("update").await.exits(0);
+    lab.cloudflare.add_token(TOKEN, FakePermissions::on([]));
+    let failed = run("update").await.exits(1);
+    assert!(
+        failed.stderr.starts_with("error: cannot update home.example.org A at cloudflare\n"),
+        "{failed:?}"
+    );
+    let shown = run("status").await.stdout;
+    assert!(shown.starts_with("1 name failing · "), "{shown}");
+    assert!(!shown.contains("AAAA") && shown.matches("no IPv6").count() == 1, "{shown}");
 }
 
 #[tokio::test]
