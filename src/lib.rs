@@ -32,7 +32,7 @@ pub mod notify;
 pub mod page;
 pub mod report;
 pub mod round;
-mod setup;
+pub mod setup;
 pub mod state_file;
 mod state_writer;
 pub mod status_server;

@@ -169,9 +169,9 @@ fn managed_records(settings: &Settings) -> Vec<ManagedRecord> {
 }
 
 /// The parts that all rounds of a configuration share.
-pub(crate) struct RoundSetup {
+pub struct RoundSetup {
     /// The records, in the order of the settings.
-    pub(crate) records: Vec<ManagedRecord>,
+    pub records: Vec<ManagedRecord>,
     accounts: Arc<BTreeMap<String, Adapter>>,
     credential_sources: Arc<BTreeMap<String, String>>,
     network: Network,
@@ -179,7 +179,7 @@ pub(crate) struct RoundSetup {
 
 impl RoundSetup {
     /// Prepares the rounds. The whole process shares `budgets`, also after a reload.
-    pub(crate) fn new(settings: &Settings, budgets: &RequestBudgets) -> Self {
+    pub fn new(settings: &Settings, budgets: &RequestBudgets) -> Self {
         Self::with_network(network(settings), settings, budgets)
     }
 
@@ -209,7 +209,7 @@ impl RoundSetup {
     }
 
     /// A round for these records.
-    pub(crate) fn round(
+    pub fn round(
         &self,
         settings: &Settings,
         records: Vec<ManagedRecord>,

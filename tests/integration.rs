@@ -21,6 +21,7 @@ mod rfc2136;
 mod round;
 mod scenario;
 mod serve;
+mod simulation;
 mod source;
 mod trigger;
 mod tunnel;

@@ -6,17 +6,16 @@ use super::output::Output;
 use super::state_dirs::StateDirs;
 use crate::config::{self, Environment, RecordSettings, SecretsToRead, Settings};
 use crate::history;
-use crate::report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
+use crate::report::history_event::RecordIdentity;
 use crate::report::human::DetailLevel;
-use crate::report::status::{DaemonStatus, RecordStatus, RoundStatus, text};
+use crate::report::status::last_run::LastRunRecords;
+use crate::report::status::{DaemonStatus, text};
 use crate::report::style::Style;
 use crate::setup;
 use crate::state_file::{self, LoadedState, StateFileWarning};
-use dynflare_core::incident::IncidentEntry;
 use dynflare_core::record::AccountRrSetKey;
-use dynflare_core::saved_state::RecordDetails;
-use serde_json::{Value, json};
-use std::collections::{BTreeMap, BTreeSet};
+use serde_json::json;
+use std::collections::BTreeSet;
 use std::path::Path;
 
 /// What to do if the service is installed but does not run.
@@ -63,7 +62,7 @@ pub(super) async fn current(folders: &StateDirs, last_run: &Path, settings: &Set
             return status;
         }
     }
-    LastRun::read(last_run, records_of(settings)).status
+    LastRun::read(last_run, records_of(settings).as_ref()).status()
 }
 
 /// Prints the status of the first daemon that answers. `configured` returns the configured records: without a
@@ -104,7 +103,7 @@ pub(super) async fn run(
     }
     let configured = configured();
     let last_runs = folders.all.iter().zip(reasons);
-    let last_runs = last_runs.map(|(folder, reason)| (LastRun::read(folder, configured.clone()), reason));
+    let last_runs = last_runs.map(|(folder, reason)| (LastRun::read(folder, configured.as_ref()), reason));
     // If there is none, the configured directory counts, which is the first one.
     let latest = last_runs.rev().max_by_key(|(last_run, _)| last_run.at);
     let (last_run, reason) = latest.unwrap_or((LastRun::default(), reason));
@@ -120,14 +119,14 @@ pub(super) async fn run(
             if folders.hide_running_service() && output.detail < DetailLevel::Verbose {
                 return Exit::Success;
             }
-            output.blocks(&text::last_run_blocks(&last_run.status, now, output.detail, &reason));
+            output.blocks(&text::last_run_blocks(&last_run.status(), now, output.detail, &reason));
             let has_advice = folders.service_hint("status").is_some() || !folders.mistakes.is_empty();
             if last_run.at.is_none() && !has_advice {
                 output.error(&format!("hint: {}", first_step(configured.as_ref())));
             }
         }
         OutputFormat::Json => output.json(&json!({
-            "running": false, "why": reason, "last_run": last_run.at, "records": last_run.values,
+            "running": false, "why": reason, "last_run": last_run.at, "records": last_run.records.to_json(),
             "exit": Exit::Success.code(),
         })),
     }
@@ -216,132 +215,28 @@ async fn query_status(_: &Path) -> Result<DaemonStatus, String> {
     .await
 }
 
-#[derive(Default)]
-struct KnownRecord {
-    /// The values in the saved state, or those of the last change in the history.
-    values: Vec<String>,
-    /// Whether the values are from the saved state. They are then more recent than the history.
-    is_saved: bool,
-    /// When the record was last changed.
-    written: Option<u64>,
-    /// Whether the machine no longer has this address.
-    left_over: bool,
-    last: Option<HistoryEvent>,
-    incident: Option<IncidentEntry>,
-    details: RecordDetails,
-}
-
 /// The state that the last run saved.
 #[derive(Default)]
 struct LastRun {
     /// The time of the last run, if it is known.
     at: Option<u64>,
-    /// The records for `--json`.
-    values: Vec<Value>,
-    /// The records in the form of a running daemon.
-    status: DaemonStatus,
+    records: LastRunRecords,
     /// Why the saved state cannot be read.
     warning: Option<StateFileWarning>,
 }
 
 impl LastRun {
-    fn read(folder: &Path, configured: Option<BTreeSet<RecordIdentity>>) -> Self {
+    fn read(folder: &Path, configured: Option<&BTreeSet<RecordIdentity>>) -> Self {
         let LoadedState { saved_state, warning, .. } = state_file::load_read_only(folder);
         // `dynflare history` reports why a history cannot be read.
         let history = history::read(folder).unwrap_or_default();
-        let mut records: BTreeMap<RecordIdentity, KnownRecord> = BTreeMap::new();
-        for (record_key, entry) in saved_state.entries() {
-            let (values, is_saved) = (entry.published.clone(), entry.written.is_some());
-            let written = entry.changes.last().map(|change| change.at);
-            let left_over = entry.left_over.is_some();
-            records.insert(
-                record_key.into(),
-                KnownRecord { values, is_saved, written, left_over, ..KnownRecord::default() },
-            );
-        }
-        for (record_key, incident) in saved_state.troubles.all() {
-            records.entry(record_key.into()).or_default().incident = Some(incident.clone());
-        }
-        for (record_key, details) in saved_state.all_details() {
-            records.entry(record_key.into()).or_default().details.clone_from(details);
-        }
-        for event in history.events {
-            let Some(record) = &event.record else { continue };
-            let entry = records.entry(record.clone()).or_default();
-            if let HistoryEventDetails::Changed { to, .. } = &event.details {
-                // The events are in the order in which they happened. Their times can be wrong.
-                entry.written = Some(event.at);
-                if !entry.is_saved {
-                    entry.values.clone_from(to);
-                }
-            }
-            entry.last = Some(event);
-        }
         let at = state_file::last_run(folder, &saved_state, setup::now());
         // An empty list proves nothing: the records may be arguments in a crontab.
         let configured = configured.filter(|configured| at.is_some() && !configured.is_empty());
-        for record in configured.iter().flatten() {
-            records.entry(record.clone()).or_default();
-        }
-        let services = saved_state.services.requests(u64::MAX);
-        let is_configured = |record: &RecordIdentity| {
-            let is_of_service = || services.keys().any(|name| name.as_str() == record.name);
-            configured.as_ref().is_none_or(|configured| configured.contains(record)) || is_of_service()
-        };
-        let statuses = records.iter().map(|(record, known)| known.status(record, is_configured(record)));
-        let status = DaemonStatus {
-            records: statuses.collect(),
-            round: at.map(|at| RoundStatus { at, ..RoundStatus::default() }),
-            healthy_until: u64::MAX,
-            ..DaemonStatus::default()
-        };
-        let values = records.into_iter().map(|(record, known)| known.into_value(&record)).collect();
-        Self { at, values, status, warning }
-    }
-}
-
-impl KnownRecord {
-    /// The incident, unless the record has no address any more and can therefore no longer fail. Its recovery is
-    /// only reported once there is an address again.
-    fn current_incident(&self) -> Option<&IncidentEntry> {
-        self.incident.as_ref().filter(|_| !self.left_over)
+        Self { at, records: LastRunRecords::new(&saved_state, history.events, configured), warning }
     }
 
-    fn status(&self, record: &RecordIdentity, is_configured: bool) -> RecordStatus {
-        // A record that was removed from the configuration is not updated any more, so it cannot fail.
-        let incident = self.current_incident().filter(|_| is_configured);
-        let (state, cause) = match incident {
-            Some(incident) if incident.cause.is_empty() => ("failed", Some("unknown".to_owned())),
-            Some(incident) => ("failed", Some(incident.cause.clone())),
-            None if self.left_over => {
-                ("left-over", Some("this machine no longer has this address".to_owned()))
-            }
-            None if self.details.skipped && self.values.is_empty() => ("absent", None),
-            None if !is_configured => (text::NOT_CONFIGURED, None),
-            None if self.values.is_empty() && self.written.is_none() => ("new", None),
-            None => ("unchanged", None),
-        };
-        let status = RecordStatus {
-            record: record.clone(),
-            values: Some(self.values.clone()),
-            state: state.to_owned(),
-            right: cause.is_none(),
-            since: incident.map_or(0, |incident| incident.incident.since),
-            cause,
-            changed: self.written,
-            ..RecordStatus::default()
-        };
-        status.with_details(&self.details)
-    }
-
-    fn into_value(self, record: &RecordIdentity) -> Value {
-        let failing = self.current_incident().map(|IncidentEntry { incident, last, cause }| {
-            json!({ "since": incident.since, "times": incident.times, "last": last, "cause": cause })
-        });
-        json!({
-            "account": record.account, "name": record.name, "type": record.rtype,
-            "values": self.values, "written": self.written, "left_over": self.left_over, "failing": failing,
-            "last_news": self.last, "proxied": self.details.proxied, "warnings": self.details.warnings,
-        })
+    fn status(&self) -> DaemonStatus {
+        self.records.status(self.at)
     }
 }

@@ -98,7 +98,7 @@ pub(super) async fn run(
         let is_done = |record: usize| outcomes.get(record) == Some(&true);
         discovery::forget_deleted_names(settings, &mut outcome.saved_state, is_done);
         let SingleRunOutcome { events, status } =
-            daemon::evaluate_single_run(settings, &setup, &mut outcome, &output.cleaner);
+            daemon::evaluate_single_run(settings, &setup, &mut outcome, setup::now(), &output.cleaner);
         // The state contains which changes are in the history, so the history is written first.
         let history_warning = append_to_history(settings, &events);
         let warning =

@@ -29,7 +29,7 @@ pub use dependencies::{
     RoundEvent,
 };
 pub use lease::Replica;
-pub(crate) use single_run::{SingleRunOutcome, evaluate_single_run};
+pub use single_run::{SingleRunOutcome, evaluate_single_run};
 use std::future::Future;
 use std::sync::Arc;
 use tokio::sync::watch;

@@ -16,21 +16,22 @@ use dynflare_core::scheduler::{CurrentTime, DaemonEvent, RoundReport, Scheduler,
 use std::sync::Arc;
 
 /// The result of the evaluation.
-pub(crate) struct SingleRunOutcome {
+pub struct SingleRunOutcome {
     /// The events for notifications: changes, and the start and end of incidents.
-    pub(crate) events: Vec<HistoryEvent>,
+    pub events: Vec<HistoryEvent>,
     /// The status after the run.
-    pub(crate) status: Arc<DaemonStatus>,
+    pub status: Arc<DaemonStatus>,
 }
 
-/// Evaluates a run, and updates its saved state for the next one.
-pub(crate) fn evaluate_single_run(
+/// Evaluates a run, and updates its saved state for the next one. `now` is in seconds since 1970-01-01 UTC.
+pub fn evaluate_single_run(
     settings: &Settings,
     setup: &RoundSetup,
     outcome: &mut RoundOutcome,
+    now: u64,
     cleaner: &Cleaner,
 ) -> SingleRunOutcome {
-    let now = CurrentTime { at: MonotonicTime::START, wall: setup::now() };
+    let now = CurrentTime { at: MonotonicTime::START, wall: now };
     let scheduler = Scheduler::new(translate::scheduler_settings(settings, setup), now, setup::seed());
     let mut scheduler = scheduler.with_incidents(&outcome.saved_state.troubles, now).for_single_run();
     // The scheduler first requests a round for all records, which is the run that has just ended.

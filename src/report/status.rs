@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 mod condition;
+pub mod last_run;
 #[cfg(test)]
 mod tests;
 pub mod text;

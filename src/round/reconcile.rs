@@ -346,25 +346,19 @@ impl ZoneReconciler<'_> {
         }
     }
 
-    /// The managed values that a record still has. `None` if they could not be read.
+    /// The managed values that a record still has. If the provider does not show that, the saved state does.
     pub(super) fn remaining_values(
         &self,
         listing: &ExistingRecords,
         index: usize,
         family: Family,
-    ) -> Option<Vec<String>> {
+    ) -> Vec<String> {
         let desired = self.context.round.records[index].template.empty_rrset();
         let target = RecordTarget { index, desired, absent: Some(family) };
         let keep = RecordPolicy { on_no_address: CleanupPolicy::Keep, ..self.policy(index) };
         match self.decide_with(listing, &target, None, keep) {
-            Ok(UpdateDecision::Keep(kept)) => Some(kept.current.managed),
-            Ok(
-                UpdateDecision::Change(_)
-                | UpdateDecision::DeleteLater(_)
-                | UpdateDecision::Refuse(_)
-                | UpdateDecision::Block(_),
-            )
-            | Err(_) => None,
+            Ok(UpdateDecision::Keep(kept)) => kept.current.managed,
+            Ok(_) | Err(_) => self.state().managed_values(&self.account_rrset_key(&target.desired.key)),
         }
     }
 

@@ -79,7 +79,7 @@ async fn update_if_changed(
                 }
                 (DesiredRrSetOutcome::Unknown(family) | DesiredRrSetOutcome::Absent(family), settled) => {
                     context.note_present(index);
-                    let found = || settled.as_ref().map(|settled| settled.values.clone());
+                    let found = || settled.iter().flat_map(|settled| settled.values.clone()).collect();
                     events.push((
                         index,
                         event_without_address(&context, (index, None), family, (evidence.reports, found)),
@@ -305,21 +305,20 @@ impl<'a> WaitingRecords<'a> {
     }
 }
 
-/// The event of a record without an address. `left_values` returns its remaining managed values, if known.
+/// The event of a record without an address. `left_values` returns its remaining managed values.
 fn event_without_address(
     context: &RoundContext,
     (index, zone): (usize, Option<&ProviderZone>),
     family: Family,
-    (reports, left_values): (Vec<Arc<DetectionReport>>, impl FnOnce() -> Option<Vec<String>>),
+    (reports, left_values): (Vec<Arc<DetectionReport>>, impl FnOnce() -> Vec<String>),
 ) -> RecordEvent {
     let outcome = match context.round.records[index].family_requirement {
         FamilyRequirement::IfPresent if is_absent(&reports, family) => match left_values() {
-            Some(left_values) if left_values.is_empty() => {
+            left_values if left_values.is_empty() => {
                 context.note_removed(index);
                 RecordOutcome::Absent(family)
             }
-            Some(left_values) => RecordOutcome::LeftOver(family, left_values, GraceState::NotYet),
-            None => RecordOutcome::Absent(family),
+            left_values => RecordOutcome::LeftOver(family, left_values, GraceState::NotYet),
         },
         FamilyRequirement::IfPresent if !context.can_detect(family) => RecordOutcome::Absent(family),
         FamilyRequirement::IfPresent | FamilyRequirement::Required => RecordOutcome::NotAgreed(family),

@@ -1,0 +1,158 @@
+//! A month of life at home, with cron and with the daemon. The configuration, the rounds, the scheduler, the saved state
+//! and the status are the real ones. The clock, the sources and the providers are simulated.
+//!
+//! [`home`] creates the events, and [`referee`] checks two things after every check and every minute: each name has what
+//! the user asked for as soon as that is possible, and the status is never green while a check could have known better.
+
+mod home;
+mod provider;
+mod referee;
+
+use dynflare::config::{self, ConfigArguments, Environment, SecretsToRead, Settings};
+use dynflare::confirm::ConfirmationSettings;
+use dynflare::daemon::service::ServiceManager;
+use dynflare::daemon::trigger::Sentinel;
+use dynflare::daemon::{self, ConfigLoadResult, ConfigLoader, DaemonActions, DaemonDependencies};
+use dynflare::report::clean::Cleaner;
+use dynflare::report::status::DaemonStatus;
+use dynflare::report::status::last_run::LastRunRecords;
+use dynflare::round::{Round, RoundMode, RoundOutcome};
+use dynflare::setup::RoundSetup;
+use dynflare::state_file::{self, LoadedState, StateFile};
+use dynflare_core::saved_state::SavedState;
+use dynflare_core::scheduler::{DetectionPath, RoundCause};
+use dynflare_net::BoxFuture;
+use dynflare_provider::RequestBudgets;
+use home::{Home, now};
+use std::collections::BTreeMap;
+use std::future::ready;
+use std::net::IpAddr;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{mpsc, watch};
+use tokio::time::sleep;
+
+const MINUTE: Duration = Duration::from_secs(60);
+
+/// The minutes of a month.
+const MONTH: u64 = 30 * 24 * 60;
+
+/// The current configuration. The pool and the accounts are replaced in each round.
+fn settings(home: &Home) -> Settings {
+    let account =
+        |name: &str| format!("[providers.{name}]\ntype = \"cloudflare\"\ntoken = \"{}\"\n", "0".repeat(40));
+    let text = format!(
+        "version = 1\nrecords = {:?}\nconfirm = false\nsentinel = \"2m\"\npanel = 3\n\
+         pool = [\"akamai\", \"amazon\", \"ipify\"]\nallow = [\"203.0.113.0/24\", \"198.51.100.0/24\", \"2001:db8::/32\"]\n{}",
+        home.lock().records(),
+        provider::ACCOUNTS.map(account).concat(),
+    );
+    let file = (Path::new("dynflare.toml"), text.as_str());
+    let loaded =
+        config::load_text(&Environment::from_os([]), &ConfigArguments::default(), file, SecretsToRead::All);
+    loaded.expect("the configuration is valid").0
+}
+
+async fn month_with_cron(seed: u64) {
+    let (home, folder) = (Home::new(seed), crate::cli::lab::Folder::new());
+    let mut settings = settings(&home);
+    let mut setup = RoundSetup::new(&settings, &RequestBudgets::new());
+    let mut status = DaemonStatus::default();
+    for minute in 0..MONTH {
+        if minute > 0 && home.live_one_minute().contains(&home::RELOAD) {
+            settings = self::settings(&home);
+            setup = RoundSetup::new(&settings, &RequestBudgets::new());
+        }
+        if minute % 5 == 0 && !home.lock().is_asleep() {
+            let LoadedState { file, saved_state, .. } = StateFile::open(folder.path());
+            let round = setup.round(&settings, setup.records.clone(), saved_state, RoundMode::Apply);
+            let mut outcome = home.clone().check(round).await;
+            let run =
+                daemon::evaluate_single_run(&settings, &setup, &mut outcome, now(), &Cleaner::default());
+            home.lock().referee.note_events(&run.events);
+            let warning = file.expect("a file").save_after_run(&outcome.saved_state, now());
+            assert!(warning.is_none(), "{warning:?}");
+            let saved_state = state_file::load_read_only(folder.path()).saved_state;
+            status = LastRunRecords::new(&saved_state, Vec::new(), None).status(Some(now()));
+        }
+        home.judge_minute(&status);
+        sleep(MINUTE).await;
+    }
+    home.lock().referee.judge_month();
+}
+
+impl DaemonActions for Home {
+    fn round(&self, round: Round, _: RoundCause) -> BoxFuture<'static, RoundOutcome> {
+        Box::pin(self.clone().check(round))
+    }
+
+    fn withdraw(&self, _: Round) -> BoxFuture<'static, RoundOutcome> {
+        unreachable!("the daemon is never stopped")
+    }
+
+    fn ask(&self, _: Arc<Sentinel>, path: DetectionPath) -> BoxFuture<'static, Option<IpAddr>> {
+        Box::pin(ready(self.lock().seen_from_outside(path.family)))
+    }
+
+    fn load(&self, load: ConfigLoader) -> BoxFuture<'static, ConfigLoadResult> {
+        Box::pin(ready(load()))
+    }
+}
+
+async fn month_with_daemon(seed: u64) {
+    let home = Home::new(seed);
+    let (sender, triggers) = mpsc::channel(8);
+    let (for_loading, for_events) = (home.clone(), home.clone());
+    let dependencies = DaemonDependencies {
+        actions: Box::new(home.clone()),
+        load_config: Arc::new(move || Ok((settings(&for_loading), Vec::new()))),
+        log_events: Box::new(|_, _| {}),
+        publish_events: Box::new(move |events, _| for_events.lock().referee.note_events(events)),
+        reconfigure: Box::new(|_| {}),
+        notify_round: Box::new(|_| {}),
+        delivery_counts: Box::new(|| [0, 0]),
+        triggers,
+        watcher_states: watch::channel(BTreeMap::new()).1,
+        confirmation_settings: ConfirmationSettings::default(),
+        service: ServiceManager::default(),
+        replica: None,
+        saved_state: SavedState::default(),
+        state_writer: None,
+        wall_clock: now,
+        seed,
+    };
+    let (daemon, status) = daemon::run(settings(&home), dependencies);
+    let life = async {
+        for _ in 0..MONTH {
+            if home.lock().is_asleep() {
+                // The monotonic clock stops during a suspend.
+                home::skip_time(MINUTE);
+            } else {
+                sleep(MINUTE).await;
+                // The referee needs to know what a check has seen.
+                while status.borrow().in_round {
+                    sleep(Duration::from_secs(1)).await;
+                }
+            }
+            home.judge_minute(&status.borrow());
+            for trigger in home.live_one_minute() {
+                sender.send(trigger).await.expect("the daemon runs");
+            }
+        }
+    };
+    tokio::select! {
+        () = life => home.lock().referee.judge_month(),
+        () = daemon => panic!("the daemon has stopped"),
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn cron_keeps_names_and_status_correct_for_a_month() {
+    month_with_cron(1).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_daemon_keeps_names_and_status_correct_for_a_month() {
+    month_with_daemon(2).await;
+}

@@ -1,0 +1,135 @@
+//! Two simulated providers: one with single records, and one that replaces whole sets. Each name has one option.
+
+use super::home::Home;
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::name::DomainName;
+use dynflare_core::plan::{RecordChange, RrSetReplacement};
+use dynflare_core::record::{Record, RecordAttributes, RrSet, RrSetKey};
+use dynflare_net::BoxFuture;
+use dynflare_provider::{Adapter, ProviderZone, RecordAdapter, RecordFilter, RrSetAdapter};
+use std::collections::BTreeMap;
+use std::future::ready;
+use std::sync::Arc;
+
+/// The accounts. Each has the name `ACCOUNT.example.org`.
+pub(super) const ACCOUNTS: [&str; 2] = ["records", "sets"];
+
+/// A record at a provider.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct StoredRecord {
+    pub(super) address: String,
+    /// `proxied=true` at the first provider, and the longer of two TTLs at the second.
+    pub(super) option: bool,
+}
+
+pub(super) fn ttl(option: bool) -> u32 {
+    if option { 600 } else { 300 }
+}
+
+/// The value of the option, if these attributes contain it.
+pub(super) fn option_of(attributes: &RecordAttributes) -> Option<bool> {
+    attributes.proxied.or(attributes.ttl.map(|seconds| seconds == ttl(true)))
+}
+
+pub(super) fn adapters(home: &Home) -> BTreeMap<String, Adapter> {
+    let adapters = [Adapter::Records(Arc::new(home.clone())), Adapter::RrSets(Arc::new(home.clone()))];
+    ACCOUNTS.map(str::to_owned).into_iter().zip(adapters).collect()
+}
+
+impl Home {
+    fn answer<T: Send + 'static>(&self, answer: impl FnOnce() -> T) -> BoxFuture<'_, Result<T, Fault>> {
+        let is_down = self.lock().is_provider_down();
+        Box::pin(ready(if is_down {
+            Err(Fault::new(FaultClass::Unavailable, "no answer"))
+        } else {
+            Ok(answer())
+        }))
+    }
+
+    fn zone(&self) -> BoxFuture<'_, Result<ProviderZone, Fault>> {
+        self.answer(|| ProviderZone {
+            name: DomainName::parse("example.org").expect("a name"),
+            id: "1".to_owned(),
+        })
+    }
+}
+
+impl RecordAdapter for Home {
+    fn preconnect(&self) -> BoxFuture<'_, ()> {
+        Box::pin(ready(()))
+    }
+
+    fn find_zone<'a>(
+        &'a self,
+        _: Option<&'a DomainName>,
+        _: &'a DomainName,
+    ) -> BoxFuture<'a, Result<ProviderZone, Fault>> {
+        self.zone()
+    }
+
+    fn list_records<'a>(
+        &'a self,
+        _: &'a ProviderZone,
+        filter: RecordFilter<'a>,
+    ) -> BoxFuture<'a, Result<Vec<Record>, Fault>> {
+        let RecordFilter::Keys(keys) = filter else { unreachable!("a round asks for keys") };
+        let record = |key: &RrSetKey| {
+            let StoredRecord { address, option } = self.lock().referee.read(key)?;
+            let comment = Some("dynflare".to_owned());
+            let attributes =
+                RecordAttributes { proxied: Some(option), comment, ..RecordAttributes::default() };
+            Some(Record { id: key.to_string(), key: key.clone(), content: address, attributes })
+        };
+        self.answer(|| keys.iter().filter_map(record).collect())
+    }
+
+    fn apply<'a>(
+        &'a self,
+        _: &'a ProviderZone,
+        changes: &'a [RecordChange],
+    ) -> BoxFuture<'a, Vec<Result<(), Fault>>> {
+        for change in changes {
+            let (key, address, option) = match change {
+                RecordChange::Create { key, content, attributes } => (key, content, attributes.proxied),
+                RecordChange::Update { record, content, attributes } => (
+                    &record.key,
+                    content.as_ref().unwrap_or(&record.content),
+                    attributes.proxied.or(record.attributes.proxied),
+                ),
+                RecordChange::Delete { record } => panic!("{} was deleted", record.key),
+            };
+            self.lock()
+                .referee
+                .write(key, StoredRecord { address: address.clone(), option: option == Some(true) });
+        }
+        Box::pin(ready(vec![Ok(()); changes.len()]))
+    }
+}
+
+impl RrSetAdapter for Home {
+    fn find_zone<'a>(
+        &'a self,
+        _: Option<&'a DomainName>,
+        _: &'a DomainName,
+    ) -> BoxFuture<'a, Result<ProviderZone, Fault>> {
+        self.zone()
+    }
+
+    fn get<'a>(&'a self, _: &'a ProviderZone, key: &'a RrSetKey) -> BoxFuture<'a, Result<RrSet, Fault>> {
+        self.answer(|| {
+            let stored = self.lock().referee.read(key);
+            let ttl = stored.as_ref().map(|stored| ttl(stored.option));
+            RrSet { key: key.clone(), ttl, values: stored.into_iter().map(|stored| stored.address).collect() }
+        })
+    }
+
+    fn replace<'a>(
+        &'a self,
+        _: &'a ProviderZone,
+        step: &'a RrSetReplacement,
+    ) -> BoxFuture<'a, Result<(), Fault>> {
+        let [address] = step.values.as_slice() else { panic!("not exactly one address: {step:?}") };
+        let stored = StoredRecord { address: address.clone(), option: step.ttl == ttl(true) };
+        self.answer(|| self.lock().referee.write(&step.expect.key, stored))
+    }
+}
