@@ -35,11 +35,13 @@ pub const INFO: ProviderInfo = ProviderInfo {
         "EXEC_COMMAND",
         "the program and its arguments, as a JSON array of strings or separated by spaces; no shell is used",
     )],
+    example_account: Some(EXAMPLE),
     evidence: ProviderTestEvidence::Servers("test programs"),
+    ..ProviderInfo::DEFAULT
 };
 
 /// Example settings of an account, as lines of its TOML table.
-pub(super) const EXAMPLE: &str = "command = [\"/usr/local/bin/my-dns\", \"--zone-file\", \"/etc/my-zone\"]\n";
+const EXAMPLE: &str = "command = [\"/usr/local/bin/my-dns\", \"--zone-file\", \"/etc/my-zone\"]\n";
 
 /// The maximum size of a response in bytes. The zone list of a large account fits.
 const LIMIT: usize = 1 << 20;

@@ -19,16 +19,57 @@ pub struct ProviderInfo {
     pub attributes: &'static [AttributeKind],
     /// The minimum TTL in seconds that is allowed for every account.
     pub min_ttl: u32,
+    pub(crate) min_ttl_kind: MinTtlKind,
+    /// Replaces the comparison with `min_ttl`, if the provider has other rules.
+    pub(crate) ttl_check: Option<TtlCheck>,
+    pub(crate) publication: PublicationKind,
+    pub(crate) supports_zone_id: bool,
+    pub(crate) is_kubernetes_api: bool,
     /// Which other features it supports.
     pub capabilities: ProviderCapabilities,
     /// The documentation page of its API.
     pub docs: &'static str,
+    /// An address from public documentation, if necessary just the console's start page. Users open it in their
+    /// browser; the program does not. Without it, `docs` explains how to get credentials.
+    pub(crate) credential_page: Option<&'static str>,
     /// The fields of an account. Empty if the adapter reads its settings itself.
     pub fields: &'static [AccountField],
     /// The environment variables of adapters that read their settings themselves, each with a description.
     pub env: &'static [(&'static str, &'static str)],
+    /// The fields that interactive setup asks for, if they differ from `fields`.
+    pub(crate) setup_fields: Option<&'static [AccountField]>,
+    /// Example settings of an account as lines of its TOML table, if they do not follow from the fields.
+    pub(crate) example_account: Option<&'static str>,
+    /// What replaces zone and name in the example record, if the provider has another target, such as a list or a
+    /// pool.
+    pub(crate) example_target: Option<(&'static str, &'static str)>,
     /// What the adapter was tested against.
     pub evidence: ProviderTestEvidence,
+}
+
+/// A provider's own version of [`ProviderInfo::check_ttl`].
+type TtlCheck = fn(u32) -> Result<(), String>;
+
+/// Where a provider publishes the addresses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum PublicationKind {
+    /// At name servers that everybody can ask.
+    PublicZone,
+    /// At a resolver, which answers queries in the own network.
+    Resolver,
+    /// Not in DNS, but in a list, a pool, a location or a group.
+    NoDns,
+}
+
+/// How certain it is that a provider rejects a TTL below its minimum.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum MinTtlKind {
+    /// The limit is the same for all accounts.
+    Fixed,
+    /// Some plans or zones allow less.
+    PerAccount,
+    /// The limit is only known from other clients.
+    FromOtherClients,
 }
 
 /// Features that not every provider supports.
@@ -155,10 +196,19 @@ impl ProviderInfo {
         types: &[],
         attributes: &[AttributeKind::Ttl],
         min_ttl: 0,
+        min_ttl_kind: MinTtlKind::Fixed,
+        ttl_check: None,
+        publication: PublicationKind::PublicZone,
+        supports_zone_id: false,
+        is_kubernetes_api: false,
         capabilities: ProviderCapabilities::ALL,
         docs: "",
+        credential_page: None,
         fields: &[],
         env: &[],
+        setup_fields: None,
+        example_account: None,
+        example_target: None,
         evidence: ProviderTestEvidence::OtherClients,
     };
 
@@ -182,17 +232,48 @@ impl ProviderInfo {
     /// Whether only the provider can decide about a TTL below `min_ttl`: the limit depends on the plan or
     /// zone, or is only known from other clients.
     pub fn has_variable_min_ttl(&self) -> bool {
-        const BY_PLAN: [&str; 7] =
-            ["alidns", "baiducloud", "dnsla", "dnspod", "gcore", "tencentcloud", "volcengine"];
-        const HEARSAY: [&str; 6] = ["civo", "hostinger", "infomaniak", "ionos", "luadns", "united-domains"];
-        self.id == "desec" || BY_PLAN.contains(&self.id) || HEARSAY.contains(&self.id)
+        self.min_ttl_kind != MinTtlKind::Fixed
     }
 
     /// Whether name servers that everybody can ask publish its records. The others answer queries in the own network, or
     /// have no DNS records.
     pub fn has_public_zones(&self) -> bool {
-        const RESOLVERS: [&str; 5] = ["adguard-home", "mikrotik", "opnsense", "pihole", "unifi"];
-        !RESOLVERS.contains(&self.id) && !self.id.starts_with("cloudflare-")
+        self.publication == PublicationKind::PublicZone
+    }
+
+    /// Whether it writes DNS records.
+    pub fn has_dns_records(&self) -> bool {
+        self.publication != PublicationKind::NoDns
+    }
+
+    /// Whether a record can contain the provider's identifier of its zone.
+    pub fn supports_zone_id(&self) -> bool {
+        self.supports_zone_id
+    }
+
+    /// Whether it is the API server of a Kubernetes cluster, so that a pod can use its own service account.
+    pub fn is_kubernetes_api(&self) -> bool {
+        self.is_kubernetes_api
+    }
+
+    /// Checks a TTL in seconds. The error describes the values that the provider accepts.
+    pub fn check_ttl(&self, ttl: u32) -> Result<(), String> {
+        match self.ttl_check {
+            Some(check) => check(ttl),
+            None if ttl >= self.min_ttl || self.has_variable_min_ttl() => Ok(()),
+            None => Err(format!("{} seconds or more", self.min_ttl)),
+        }
+    }
+
+    /// The fields that interactive setup asks for. If an adapter supports several kinds of accounts, these
+    /// are the fields of the usual one.
+    pub fn setup_fields(&self) -> &'static [AccountField] {
+        self.setup_fields.unwrap_or(self.fields)
+    }
+
+    /// The web page where users create credentials, if it is known.
+    pub fn credential_page(&self) -> Option<&'static str> {
+        self.credential_page
     }
 
     /// The minimum TTL as text.

@@ -13,7 +13,6 @@
 mod account;
 mod budgets;
 pub mod cloudflare;
-mod credential_pages;
 pub mod custom_api;
 pub mod exec;
 mod info;
@@ -24,7 +23,6 @@ pub mod registry;
 pub mod rest;
 pub mod rfc2136;
 mod settings_text;
-mod support;
 pub mod update_url;
 mod wrong_zone;
 

@@ -7,7 +7,7 @@ pub use super::info::{
 };
 pub use dynflare_core::account_field::{FieldRequirement, FieldVisibility};
 
-use super::{cloudflare, credential_pages, custom_api, exec, rest, rfc2136, update_url};
+use super::{cloudflare, custom_api, exec, rest, rfc2136, update_url};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 
@@ -21,20 +21,14 @@ impl ProviderInfo {
 
     fn example_of(&self, account: &str, types: &str) -> String {
         let own = self.own_zones();
-        // Providers without zones have another target instead, such as a list or a pool.
-        let (place, name) = match self.id {
-            "cloudflare-access" | "cloudflare-gateway" | "cloudflare-list" | "opendns" | "tunnelbroker" => {
-                ("office", "@")
-            }
-            "cloudflare-pool" => ("pool", "origin"),
-            _ => (own.first().map_or("example.org", DomainName::as_str), "home"),
-        };
+        let usual = (own.first().map_or("example.org", DomainName::as_str), "home");
+        let (place, name) = self.example_target.unwrap_or(usual);
         format!("{account}:{place}:{types}:{name}")
     }
 
     /// An example configuration that contains this record.
     pub fn example_configuration(&self) -> String {
-        let lines = self.example_account();
+        let lines = self.example_lines();
         let account =
             if lines.is_empty() { String::new() } else { format!("\n[providers.{}]\n{lines}", self.id) };
         if self.needs_account_per_record() && self.families().count() > 1 {
@@ -52,35 +46,16 @@ impl ProviderInfo {
     }
 
     /// Example lines for the account's table in that configuration.
-    fn example_account(&self) -> String {
+    fn example_lines(&self) -> String {
         let required = |field: &&AccountField| field.requirement == FieldRequirement::Required;
         let line = |field: &AccountField| match field.visibility {
             FieldVisibility::Secret => format!("{} = \"file:/etc/dynflare/{}\"\n", field.key, field.key),
             FieldVisibility::Plain => format!("{} = \"…\"\n", field.key),
         };
-        match self.id {
-            "exec" => exec::EXAMPLE.to_owned(),
-            "get" => update_url::EXAMPLE.to_owned(),
-            "http" => custom_api::EXAMPLE.to_owned(),
-            "rfc2136" => rfc2136::settings::EXAMPLE.to_owned(),
-            _ => self.setup_fields().iter().filter(required).map(line).collect(),
+        match self.example_account {
+            Some(lines) => lines.to_owned(),
+            None => self.setup_fields().iter().filter(required).map(line).collect(),
         }
-    }
-
-    /// The fields that interactive setup asks for. If an adapter supports several kinds of accounts, these
-    /// are the fields of the usual one.
-    pub fn setup_fields(&self) -> &'static [AccountField] {
-        match self.id {
-            "cloudflare" => cloudflare::SETUP_FIELDS,
-            "godaddy" => rest::GODADDY_SETUP_FIELDS,
-            "rfc2136" => rfc2136::settings::SETUP_FIELDS,
-            _ => self.fields,
-        }
-    }
-
-    /// The web page where users create credentials, if it is known.
-    pub fn credential_page(&self) -> Option<&'static str> {
-        credential_pages::of(self.id)
     }
 
     /// The zones that contain all names of this provider, the usual one first. Empty if names are in the
@@ -191,8 +166,15 @@ mod tests {
             }
         }
         assert!(find("nowhere").is_none());
-        for (id, _) in super::credential_pages::PAGES {
-            assert!(find(id).is_some(), "a page belongs to the unknown provider {id}");
+    }
+
+    #[test]
+    fn every_credential_page_has_an_https_url() {
+        for page in all().iter().filter_map(|info| info.credential_page()) {
+            assert!(page.starts_with("https://") && !page.contains(char::is_whitespace), "{page}");
         }
+        let page = |id: &str| find(id).expect("a provider").credential_page();
+        assert!(page("cloudflare").is_some_and(|page| page.contains("dns")));
+        assert_eq!((page("duckdns"), page("powerdns")), (Some("https://www.duckdns.org/"), None));
     }
 }

@@ -48,8 +48,15 @@ pub const INFO: ProviderInfo = ProviderInfo {
     types: ALL_TYPES,
     attributes: &[AttributeKind::Comment, AttributeKind::Proxied, AttributeKind::Tags, AttributeKind::Ttl],
     min_ttl: 60,
+    ttl_check: Some(check_ttl),
+    supports_zone_id: true,
     capabilities: ProviderCapabilities::ALL,
     docs: "https://developers.cloudflare.com/api/resources/dns/subresources/records/",
+    // The link selects the required permissions in advance:
+    // <https://developers.cloudflare.com/fundamentals/api/how-to/account-owned-token-template/>.
+    credential_page: Some(
+        "https://dash.cloudflare.com/profile/api-tokens?permissionGroupKeys=%5B%7B%22key%22%3A%22dns%22%2C%22type%22%3A%22edit%22%7D%2C%7B%22key%22%3A%22zone%22%2C%22type%22%3A%22read%22%7D%5D&accountId=%2A&zoneId=all&name=dynflare",
+    ),
     fields: &[],
     env: &[
         (
@@ -63,16 +70,23 @@ pub const INFO: ProviderInfo = ProviderInfo {
         ),
         ("CLOUDFLARE_API_SECRET", "the global API key, if CLOUDFLARE_API_KEY contains the e-mail address"),
     ],
+    setup_fields: Some(SETUP_FIELDS),
     evidence: ProviderTestEvidence::Schema("OpenAPI, and exchanges recorded in 2025"),
+    ..ProviderInfo::DEFAULT
 };
 
 /// The field that interactive setup asks for: a token, because its permissions can be limited, unlike those
 /// of a global API key.
-pub(crate) const SETUP_FIELDS: &[AccountField] = &[AccountField::secret(
+const SETUP_FIELDS: &[AccountField] = &[AccountField::secret(
     "token",
     "an API token with Zone.DNS:Edit and Zone.Zone:Read, and no other permissions; under Zone Resources, choose your domain",
 )
 .also_from_env(&["CLOUDFLARE_API_TOKEN", "CF_API_TOKEN"])];
+
+fn check_ttl(ttl: u32) -> Result<(), String> {
+    let is_valid = ttl == 1 || (30..=86_400).contains(&ttl);
+    if is_valid { Ok(()) } else { Err("1 (automatic) or 30 to 86400 seconds".to_owned()) }
+}
 
 /// An account at Cloudflare. All records of the account should share one, because it keeps the connection and
 /// the zone cache.

@@ -30,11 +30,13 @@ pub const INFO: ProviderInfo = ProviderInfo {
     docs: "https://github.com/dynflare/dynflare/blob/main/docs/guide/own-provider.md",
     fields: &[],
     env: &[],
+    example_account: Some(EXAMPLE),
     evidence: ProviderTestEvidence::Servers("test servers"),
+    ..ProviderInfo::DEFAULT
 };
 
 /// Example settings of an account, as lines of its TOML table.
-pub(super) const EXAMPLE: &str = "\
+const EXAMPLE: &str = "\
 method = \"PUT\"
 url = \"https://dns.example.org/v1/{zone}/{host}/{type}\"
 headers = { Authorization = \"Bearer {secret:token}\" }

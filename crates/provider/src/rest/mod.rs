@@ -35,7 +35,6 @@ mod zones;
 
 use super::{Adapter, ProviderAccount, RequestBudgets};
 use adapter::RestAdapter;
-pub(super) use api::GODADDY_SETUP_FIELDS;
 use api_client::ApiClient;
 pub use data_format::{HostNameFormat, TextFormat};
 use dynflare_net::Network;

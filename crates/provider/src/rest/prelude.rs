@@ -19,8 +19,8 @@ pub(super) use super::text::{
     server_base_url,
 };
 pub(super) use crate::info::{
-    ADDRESSES, ADDRESSES_AND_TEXT, ALL_TYPES, AccountField, ProviderCapabilities, ProviderInfo,
-    ProviderTestEvidence,
+    ADDRESSES, ADDRESSES_AND_TEXT, ALL_TYPES, AccountField, MinTtlKind, ProviderCapabilities, ProviderInfo,
+    ProviderTestEvidence, PublicationKind,
 };
 pub(super) use crate::{ProviderAccount, ProviderZone};
 pub(super) use dynflare_core::fault::{Fault, FaultClass};

@@ -51,7 +51,10 @@ pub const INFO: ProviderInfo = ProviderInfo {
     docs: "https://www.rfc-editor.org/rfc/rfc2136",
     fields: &[],
     env: settings::VARIABLES,
+    setup_fields: Some(settings::SETUP_FIELDS),
+    example_account: Some(settings::EXAMPLE),
     evidence: ProviderTestEvidence::Servers("BIND 9, Knot DNS and PowerDNS"),
+    ..ProviderInfo::DEFAULT
 };
 
 /// Adapter for one primary server.

@@ -18,7 +18,7 @@ pub(super) const VARIABLES: &[(&str, &str)] = &[
 ];
 
 /// The fields that interactive setup asks for.
-pub(crate) const SETUP_FIELDS: &[AccountField] = &[
+pub(super) const SETUP_FIELDS: &[AccountField] = &[
     AccountField::plain("server", "the zone's primary server: name or address, with an optional port"),
     AccountField::secret("key", "the TSIG key: the output of tsig-keygen, or ALGORITHM:NAME:SECRET; not needed if the server allows updates from this machine's address")
         .optional(),

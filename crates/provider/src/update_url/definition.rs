@@ -27,6 +27,10 @@ pub struct UpdateUrlDefinition {
     pub name: String,
     /// The documentation page of its API.
     pub docs: String,
+    /// The web page where users create credentials.
+    pub(super) credential_page: Option<String>,
+    /// Zone and name in the example record, if the provider publishes no DNS record.
+    pub(super) example_target: Option<(String, String)>,
     /// What the definition was tested against.
     pub test_evidence: String,
     /// Why it uses HTTP without TLS, if it does.
@@ -341,6 +345,8 @@ impl UpdateUrlDefinition {
             id: form.id,
             name: form.name,
             docs: form.docs,
+            credential_page: form.credential_page,
+            example_target: form.example.map(|example| (example.zone, example.name)),
             test_evidence: form.verified,
             insecure: form.insecure,
             closed: form.closed,

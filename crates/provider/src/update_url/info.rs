@@ -28,13 +28,13 @@ pub const OWN: ProviderInfo = ProviderInfo {
         zone_lookup: false,
     },
     docs: "https://github.com/dynflare/dynflare/blob/main/docs/guide/own-provider.md",
-    fields: &[],
-    env: &[],
+    example_account: Some(EXAMPLE),
     evidence: ProviderTestEvidence::Documentation,
+    ..ProviderInfo::DEFAULT
 };
 
 /// Example settings of such an account, as lines of its TOML table.
-pub(crate) const EXAMPLE: &str = "\
+const EXAMPLE: &str = "\
 url = \"https://dns.example.org/update\"
 query = [[\"name\", \"{fqdn}\"], [\"ip\", \"{ip}\"], [\"key\", \"{key}\"]]
 reply = [{ equals = \"ok\", means = \"updated\" }]
@@ -109,9 +109,11 @@ fn of(definition: &UpdateUrlDefinition) -> ProviderInfo {
             zone_lookup: false,
         },
         docs: leak(&definition.docs),
+        credential_page: definition.credential_page.as_deref().map(leak),
         fields: fields.leak(),
-        env: &[],
+        example_target: definition.example_target.as_ref().map(|(zone, name)| (leak(zone), leak(name))),
         evidence: parse_evidence(&definition.test_evidence).expect("invariant: the definition is checked"),
+        ..ProviderInfo::DEFAULT
     }
 }
 

@@ -21,7 +21,7 @@ mod tests;
 pub use adapter::{UpdateUrlAccountError, UpdateUrlAdapter};
 pub use definition::{CredentialReach, DefinitionError, ReplyMeaning, UpdateUrlDefinition, UpdateUrlField};
 pub use info::OWN;
-pub(super) use info::{EXAMPLE, all as infos, find as info, with_variables};
+pub(super) use info::{all as infos, find as info, with_variables};
 
 use super::{Adapter, ProviderAccount};
 use dynflare_core::name::DomainName;

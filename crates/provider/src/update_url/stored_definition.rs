@@ -13,7 +13,9 @@ pub(super) struct StoredDefinition {
     pub(super) id: String,
     pub(super) name: String,
     pub(super) docs: String,
+    pub(super) credential_page: Option<String>,
     pub(super) verified: String,
+    pub(super) example: Option<StoredExample>,
     pub(super) like: Option<BaseProtocol>,
     pub(super) insecure: Option<String>,
     /// When the provider was shut down, as text.
@@ -50,6 +52,14 @@ pub(super) struct StoredDefinition {
     pub(super) alternatives: Vec<StoredRequestVariant>,
     #[serde(default)]
     pub(super) expect: Vec<StoredReplyExample>,
+}
+
+/// Zone and name in the example record.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct StoredExample {
+    pub(super) zone: String,
+    pub(super) name: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]

@@ -12,6 +12,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES,
     attributes: &[],
     min_ttl: 0,
+    publication: PublicationKind::Resolver,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://github.com/AdguardTeam/AdGuardHome/tree/master/openapi",
     fields: &[

@@ -13,7 +13,9 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "Alibaba Cloud DNS",
     types: ADDRESSES_AND_TEXT,
     min_ttl: 600,
+    min_ttl_kind: MinTtlKind::PerAccount,
     docs: "https://www.alibabacloud.com/help/en/alibaba-cloud-dns/latest/api-alidns-2015-01-09-dir-parsing-records",
+    credential_page: Some("https://ram.console.aliyun.com/users"),
     fields: &[
         AccountField::plain(
             "access_key_id",

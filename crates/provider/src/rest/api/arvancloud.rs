@@ -12,6 +12,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES,
     min_ttl: 120,
     docs: "https://www.arvancloud.ir/api/cdn/4.0",
+    credential_page: Some("https://panel.arvancloud.ir/profile/iam/machine-users"),
     fields: &[AccountField::secret(
         "api_key",
         "the API key of a machine user with access to DNS, with or without the prefix `Apikey`",

@@ -13,6 +13,9 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 1,
     docs: "https://learn.microsoft.com/en-us/rest/api/dns/record-sets",
+    credential_page: Some(
+        "https://portal.azure.com/#view/Microsoft_AAD_RegisteredApps/ApplicationsListBlade",
+    ),
     fields: &[
         AccountField::plain("tenant_id", "the directory (tenant) ID of an app registration"),
         AccountField::plain(

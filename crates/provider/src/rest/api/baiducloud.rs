@@ -12,7 +12,9 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "Baidu AI Cloud DNS",
     types: ADDRESSES_AND_TEXT,
     min_ttl: 300,
+    min_ttl_kind: MinTtlKind::PerAccount,
     docs: "https://cloud.baidu.com/doc/DNS/s/El4s7lssr",
+    credential_page: Some("https://console.bce.baidu.com/iam/#/iam/accesslist"),
     fields: &[
         AccountField::plain(
             "access_key_id",

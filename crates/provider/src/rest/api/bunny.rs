@@ -12,6 +12,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://docs.bunny.net/reference/dnszonepublic_index",
+    credential_page: Some("https://dash.bunny.net/account/api-key"),
     fields: &[AccountField::secret("api_key", "the API key of the account, found under Account, API key")],
     evidence: ProviderTestEvidence::Documentation,
     ..ProviderInfo::DEFAULT

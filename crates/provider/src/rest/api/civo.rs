@@ -10,7 +10,9 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "Civo",
     types: &[RecordType::A, RecordType::Txt],
     min_ttl: 600,
+    min_ttl_kind: MinTtlKind::FromOtherClients,
     docs: "https://www.civo.com/api/dns",
+    credential_page: Some("https://dashboard.civo.com/security"),
     fields: &[AccountField::secret("api_key", "the API key of the account, found under Security")
         .also_from_env(&["CIVO_TOKEN"])],
     evidence: ProviderTestEvidence::OtherClients,

@@ -14,6 +14,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://www.cloudns.net/wiki/article/42/",
+    credential_page: Some("https://www.cloudns.net/api-settings/"),
     fields: &[
         AccountField::plain("auth_id", "the ID of an API user, found under API & Resellers").optional(),
         AccountField::plain("sub_auth_id", "the ID of an API sub-user, instead of `auth_id`").optional(),

@@ -12,7 +12,9 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "deSEC",
     types: ALL_TYPES,
     min_ttl: 3600,
+    min_ttl_kind: MinTtlKind::PerAccount,
     docs: "https://desec.readthedocs.io/en/latest/dns/rrsets.html",
+    credential_page: Some("https://desec.io/tokens"),
     fields: &[AccountField::secret("token", "an API token, created under Token Management")],
     evidence: ProviderTestEvidence::Recorded("2025"),
     ..ProviderInfo::DEFAULT

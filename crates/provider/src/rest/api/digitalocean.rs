@@ -10,6 +10,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 30,
     docs: "https://docs.digitalocean.com/reference/api/digitalocean/#tag/Domain-Records",
+    credential_page: Some("https://cloud.digitalocean.com/account/api/tokens"),
     fields: &[AccountField::secret(
         "token",
         "a personal access token with the scopes domain:read, create, update and delete",

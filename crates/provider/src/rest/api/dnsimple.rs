@@ -11,6 +11,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://developer.dnsimple.com/v2/zones/records/",
+    credential_page: Some("https://dnsimple.com/user"),
     fields: &[
         AccountField::secret("token", "an API access token of the account")
             .also_from_env(&["DNSIMPLE_OAUTH_TOKEN", "DNSIMPLE_OAUTH"]),

@@ -11,7 +11,9 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "DNS.LA",
     types: ADDRESSES_AND_TEXT,
     min_ttl: 600,
+    min_ttl_kind: MinTtlKind::PerAccount,
     docs: "https://www.dns.la/docs/ApiDoc",
+    credential_page: Some("https://console.dns.la/login?aksk=1"),
     fields: &[
         AccountField::secret("api_secret", "the API secret of the account")
             .also_from_env(&["DNSLA_API_SECRET"]),

@@ -12,7 +12,9 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "DNSPod",
     types: ADDRESSES_AND_TEXT,
     min_ttl: 600,
+    min_ttl_kind: MinTtlKind::PerAccount,
     docs: "https://docs.dnspod.cn/api/",
+    credential_page: Some("https://console.dnspod.cn/account/token/token"),
     fields: &[
         AccountField::secret(
             "login_token",

@@ -11,6 +11,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://api.domeneshop.no/docs/",
+    credential_page: Some("https://www.domeneshop.no/admin?view=api"),
     fields: &[
         AccountField::secret("token", "the token of an API key").also_from_env(&["DOMENESHOP_API_TOKEN"]),
         AccountField::secret("secret", "the secret of the API key").also_from_env(&["DOMENESHOP_API_SECRET"]),

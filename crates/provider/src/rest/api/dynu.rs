@@ -14,6 +14,7 @@ const INFO: ProviderInfo = ProviderInfo {
     min_ttl: 60,
     capabilities: ProviderCapabilities { wildcard: false, apex: false, ..ProviderCapabilities::ALL },
     docs: "https://www.dynu.com/Support/API",
+    credential_page: Some("https://www.dynu.com/ControlPanel/APICredentials"),
     fields: &[AccountField::secret(
         "api_key",
         "the API key, from https://www.dynu.com/ControlPanel/APICredentials",

@@ -14,6 +14,7 @@ const INFO: ProviderInfo = ProviderInfo {
     min_ttl: 300,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://docs.sandbox.rest.easydns.net/",
+    credential_page: Some("https://cp.easydns.com/manage/security/"),
     fields: &[
         AccountField::secret("token", "the API token, from https://cp.easydns.com/manage/security/"),
         AccountField::secret("key", "the API key that belongs to the token"),

@@ -16,6 +16,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ALL_TYPES,
     min_ttl: 30,
     docs: "https://techdocs.akamai.com/edge-dns/reference/edge-dns-api",
+    credential_page: Some("https://control.akamai.com/apps/identity-management/"),
     fields: &[
         AccountField::secret(
             "access_token",

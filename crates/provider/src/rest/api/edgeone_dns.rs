@@ -13,6 +13,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://edgeone.ai/document/50454",
+    credential_page: Some("https://console.cloud.tencent.com/cam/capi"),
     fields: KEY,
     evidence: ProviderTestEvidence::Documentation,
     ..ProviderInfo::DEFAULT

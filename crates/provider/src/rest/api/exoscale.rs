@@ -12,6 +12,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 1,
     docs: "https://openapi-v2.exoscale.com/#endpoint-dns",
+    credential_page: Some("https://portal.exoscale.com/iam/keys"),
     fields: &[
         AccountField::plain("api_key", "the key of an IAM API key with a role that allows the DNS service"),
         AccountField::secret("api_secret", "the secret of the API key"),

@@ -45,6 +45,7 @@ const INFO: ProviderInfo = ProviderInfo {
              (default in a cluster: from the service account)",
         ),
     ],
+    is_kubernetes_api: true,
     evidence: ProviderTestEvidence::Schema("external-dns' CustomResourceDefinition"),
     ..ProviderInfo::DEFAULT
 };

@@ -10,6 +10,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ALL_TYPES,
     min_ttl: 300,
     docs: "https://api.gandi.net/docs/livedns/",
+    credential_page: Some("https://admin.gandi.net/organizations/account/pat"),
     fields: &[AccountField::secret(
         "token",
         "a personal access token with the permission to manage domain name technical configurations",

@@ -12,7 +12,9 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "Gcore DNS",
     types: ADDRESSES_AND_TEXT,
     min_ttl: 120,
+    min_ttl_kind: MinTtlKind::PerAccount,
     docs: "https://api.gcore.com/docs/dns",
+    credential_page: Some("https://portal.gcore.com/accounts/profile/api-tokens"),
     fields: &[
         AccountField::secret("token", "a permanent API token").also_from_env(&["GCORE_PERMANENT_API_TOKEN"])
     ],

@@ -13,6 +13,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 30,
     docs: "https://support.gehirn.jp/apidocs/dns/",
+    credential_page: Some("https://gis.gehirn.jp/"),
     fields: &[
         AccountField::secret("token_secret", "the secret of the API token")
             .also_from_env(&["GEHIRN_TOKEN_SECRET"]),

@@ -11,6 +11,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://github.com/glesys/API/wiki/Full-API-Documentation#domain",
+    credential_page: Some("https://cloud.glesys.com/api-access"),
     fields: &[
         AccountField::plain("api_user", "the project number, which starts with CL"),
         AccountField::secret("api_key", "an API key of the project with permissions for domains"),

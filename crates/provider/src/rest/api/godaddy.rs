@@ -12,6 +12,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 600,
     docs: "https://developer.godaddy.com/doc/endpoint/domains",
+    credential_page: Some("https://developer.godaddy.com/personal-access-token"),
     fields: &[
         TOKEN.optional(),
         AccountField::secret(
@@ -21,6 +22,7 @@ const INFO: ProviderInfo = ProviderInfo {
         .optional(),
         AccountField::secret("api_secret", "the secret of the classic API key").optional(),
     ],
+    setup_fields: Some(&[TOKEN]),
     evidence: ProviderTestEvidence::Recorded("2021, only with a classic API key"),
     ..ProviderInfo::DEFAULT
 };
@@ -106,9 +108,6 @@ const TOKEN: AccountField = AccountField::secret(
     "token",
     "a personal access token with the scopes domains.domain:read and domains.dns:update",
 );
-
-/// The field that interactive setup asks for.
-pub(crate) const SETUP_FIELDS: &[AccountField] = &[TOKEN];
 
 /// The maximum page sizes of API v3.
 const ZONES: usize = 200;

@@ -14,6 +14,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ALL_TYPES,
     min_ttl: 0,
     docs: "https://cloud.google.com/dns/docs/reference/rest/v1",
+    credential_page: Some("https://console.cloud.google.com/iam-admin/serviceaccounts"),
     fields: &[
         AccountField::secret(
             "service_account",

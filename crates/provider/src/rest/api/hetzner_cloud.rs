@@ -13,6 +13,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ALL_TYPES,
     min_ttl: 60,
     docs: "https://docs.hetzner.cloud/reference/cloud#zone-rrsets",
+    credential_page: Some("https://console.hetzner.com/projects"),
     fields: &[AccountField::secret(
         "token",
         "an API token with the permission Read & Write, created in the project that contains the zone",

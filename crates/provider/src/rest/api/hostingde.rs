@@ -12,6 +12,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://www.hosting.de/api/?json#dns",
+    credential_page: Some("https://secure.hosting.de/profile"),
     fields: &[AccountField::secret(
         "api_key",
         "an API key with permission to list and edit DNS zones, created on the profile page",

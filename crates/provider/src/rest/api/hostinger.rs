@@ -17,7 +17,9 @@ const INFO: ProviderInfo = ProviderInfo {
         RecordType::Txt,
     ],
     min_ttl: 60,
+    min_ttl_kind: MinTtlKind::FromOtherClients,
     docs: "https://developers.hostinger.com/#tag/dns-zone",
+    credential_page: Some("https://hpanel.hostinger.com/profile/api"),
     fields: &[AccountField::secret("token", "an API token of the account that owns the domain")
         .also_from_env(&["HOSTINGER_API_TOKEN"])],
     evidence: ProviderTestEvidence::Schema("version 1.42.5"),

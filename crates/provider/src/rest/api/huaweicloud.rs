@@ -14,6 +14,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: TYPES,
     min_ttl: 1,
     docs: "https://console-intl.huaweicloud.com/apiexplorer/#/openapi/DNS/doc",
+    credential_page: Some("https://console-intl.huaweicloud.com/iam/?locale=en-us#/iam/users"),
     fields: &[
         AccountField::plain("access_key_id", "the access key (AK) of a user with the role DNS FullAccess"),
         AccountField::secret("secret_access_key", "the secret key (SK) that belongs to the access key"),

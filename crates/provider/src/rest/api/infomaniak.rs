@@ -12,8 +12,10 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "Infomaniak",
     types: ADDRESSES_AND_TEXT,
     min_ttl: 300,
+    min_ttl_kind: MinTtlKind::FromOtherClients,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://developer.infomaniak.com/docs/api/get/2/zones/%7Bzone%7D/records",
+    credential_page: Some("https://manager.infomaniak.com/v3/ng/accounts/token/list"),
     fields: &[AccountField::secret("token", "an API token with the scopes dns:read and dns:write")
         .also_from_env(&["INFOMANIAK_ACCESS_TOKEN"])],
     evidence: ProviderTestEvidence::OtherClients,

@@ -13,6 +13,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 300,
     docs: "https://www.inwx.de/en/help/apidoc",
+    credential_page: Some("https://www.inwx.de/en/account"),
     fields: &[
         AccountField::plain(
             "username",

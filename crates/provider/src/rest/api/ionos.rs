@@ -9,7 +9,9 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "IONOS",
     types: ADDRESSES_AND_TEXT,
     min_ttl: 300,
+    min_ttl_kind: MinTtlKind::FromOtherClients,
     docs: "https://developer.hosting.ionos.com/docs/dns",
+    credential_page: Some("https://developer.hosting.ionos.com/keys"),
     fields: &[AccountField::secret("api_key", "an API key in the form PREFIX.SECRET")],
     evidence: ProviderTestEvidence::Recorded("2024"),
     ..ProviderInfo::DEFAULT
@@ -50,6 +52,7 @@ pub(in crate::rest) const UNITED_DOMAINS: RestProvider = RestProvider {
         id: "united-domains",
         name: "united-domains",
         docs: "https://www.united-domains.de/help/faq-article/getting-started-with-the-united-domains-dns-api/",
+        credential_page: None,
         evidence: ProviderTestEvidence::OtherClients,
         ..INFO
     },

@@ -12,6 +12,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://api.ionos.com/docs/dns/v1/",
+    credential_page: Some("https://dcd.ionos.com/latest/#/tokens"),
     fields: &[AccountField::secret(
         "token",
         "an API token of a user with permission to create and edit DNS zones",

@@ -15,6 +15,7 @@ const INFO: ProviderInfo = ProviderInfo {
     attributes: &[],
     min_ttl: 0,
     docs: "https://docs.aws.amazon.com/lightsail/2016-11-28/api-reference/API_GetDomain.html",
+    credential_page: Some("https://console.aws.amazon.com/iam/home?#/users"),
     fields: &[
         AccountField::secret(
             "secret_access_key",

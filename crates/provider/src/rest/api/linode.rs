@@ -11,6 +11,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 30,
     docs: "https://techdocs.akamai.com/linode-api/reference/get-domain-records",
+    credential_page: Some("https://cloud.linode.com/profile/tokens"),
     fields: &[AccountField::secret("token", "a personal access token with Domains: Read/Write")
         .also_from_env(&["LINODE_CLI_TOKEN"])],
     evidence: ProviderTestEvidence::Recorded("2018"),

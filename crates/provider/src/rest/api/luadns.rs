@@ -11,7 +11,9 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "LuaDNS",
     types: ADDRESSES_AND_TEXT,
     min_ttl: 300,
+    min_ttl_kind: MinTtlKind::FromOtherClients,
     docs: "https://www.luadns.com/api.html",
+    credential_page: Some("https://app.luadns.com/users/api_keys"),
     fields: &[
         AccountField::plain("email", "the e-mail address of the account")
             .also_from_env(&["LUADNS_API_USERNAME"]),

@@ -12,6 +12,7 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "MikroTik RouterOS",
     types: ADDRESSES_AND_TEXT,
     min_ttl: 1,
+    publication: PublicationKind::Resolver,
     capabilities: ProviderCapabilities { wildcard: false, ..ProviderCapabilities::NAMED_ZONES },
     docs: "https://help.mikrotik.com/docs/spaces/ROS/pages/47579162/REST+API",
     fields: &[

@@ -91,7 +91,6 @@ mod yandexcloud;
 mod zoneeu;
 
 use super::RestProvider;
-pub(crate) use godaddy::SETUP_FIELDS as GODADDY_SETUP_FIELDS;
 
 /// Every provider of this kind, sorted by ID.
 #[rustfmt::skip]

@@ -11,6 +11,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://www.mythic-beasts.com/support/api/dnsv2",
+    credential_page: Some("https://www.mythic-beasts.com/customer/api-users"),
     fields: &[
         AccountField::plain("key_id", "the ID of an API key for DNS, created in the control panel")
             .also_from_env(&["MYTHICBEASTS_USERNAME"]),

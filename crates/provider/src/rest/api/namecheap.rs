@@ -17,6 +17,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://www.namecheap.com/support/api/methods/domains-dns/set-hosts/",
+    credential_page: Some("https://ap.www.namecheap.com/settings/tools/apiaccess/"),
     fields: &[
         AccountField::plain("api_user", "the name of the account"),
         AccountField::secret("api_key", "the API key, found under Profile, Tools, API Access"),

@@ -10,6 +10,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 300,
     docs: "https://docs.name.com/",
+    credential_page: Some("https://www.name.com/account/settings/api"),
     fields: &[
         AccountField::plain("username", "the name of the account").also_from_env(&["NAMECOM_USER"]),
         AccountField::secret("token", "an API token, from https://www.name.com/account/settings/api")

@@ -11,6 +11,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 3600,
     docs: "https://www.namesilo.com/api-reference#dns/dns-list-records",
+    credential_page: Some("https://www.namesilo.com/account/api-manager"),
     fields: &[AccountField::secret(
         "api_key",
         "an API key, from https://www.namesilo.com/account/api-manager",

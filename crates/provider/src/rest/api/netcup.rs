@@ -19,6 +19,7 @@ const INFO: ProviderInfo = ProviderInfo {
     min_ttl: 0,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://helpcenter.netcup.com/en/wiki/general/our-api",
+    credential_page: Some("https://www.customercontrolpanel.de/daten_aendern.php?sprung=api"),
     fields: &[
         AccountField::plain("customer_number", "the customer number"),
         AccountField::secret(

@@ -13,6 +13,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 1,
     docs: "https://www.netcup.com/en/helpcenter/documentation/netcup-api",
+    credential_page: Some("https://www.customercontrolpanel.de/daten_aendern.php?sprung=api"),
     fields: &[AccountField::secret(
         "api_key",
         "an API key (not a legacy one), created in the customer control panel under Master Data, API",

@@ -12,6 +12,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://open-api.netlify.com/#tag/dnsZone",
+    credential_page: Some("https://app.netlify.com/user/applications"),
     fields: &[AccountField::secret(
         "token",
         "a personal access token, created under User settings, Applications",

@@ -15,6 +15,7 @@ const INFO: ProviderInfo = ProviderInfo {
     min_ttl: 180,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://members.nearlyfreespeech.net/wiki/API/Introduction",
+    credential_page: Some("https://members.nearlyfreespeech.net/"),
     fields: &[
         AccountField::secret(
             "api_key",

@@ -11,6 +11,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://njal.la/api/",
+    credential_page: Some("https://njal.la/settings/api/"),
     fields: &[AccountField::secret("token", "an API token, created in the account settings")
         .also_from_env(&["NJALLA_API_TOKEN"])],
     evidence: ProviderTestEvidence::Recorded("2020"),

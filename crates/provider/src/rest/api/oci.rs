@@ -13,6 +13,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ALL_TYPES,
     min_ttl: 1,
     docs: "https://docs.oracle.com/en-us/iaas/api/#/en/dns/20180115/",
+    credential_page: Some("https://cloud.oracle.com/identity/domains/my-profile/api-keys"),
     fields: &[
         AccountField::plain("tenancy_ocid", "the OCID of the tenancy"),
         AccountField::plain("user_ocid", "the OCID of a user with permission to manage DNS"),

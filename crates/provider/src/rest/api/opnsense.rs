@@ -13,6 +13,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES,
     attributes: &[],
     min_ttl: 0,
+    publication: PublicationKind::Resolver,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://docs.opnsense.org/development/api/core/unbound.html",
     fields: &[

@@ -14,6 +14,10 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://eu.api.ovh.com/console/?section=%2Fdomain&branch=v1",
+    // The link selects the required permissions in advance. It is for accounts in Europe.
+    credential_page: Some(
+        "https://eu.api.ovh.com/createToken/?GET=/domain/zone&GET=/domain/zone/*/record&GET=/domain/zone/*/record/*&POST=/domain/zone/*/record&PUT=/domain/zone/*/record/*&DELETE=/domain/zone/*/record/*&POST=/domain/zone/*/refresh",
+    ),
     fields: &[
         AccountField::plain(
             "application_key",

@@ -18,6 +18,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES,
     attributes: &[],
     min_ttl: 0,
+    publication: PublicationKind::Resolver,
     capabilities: ProviderCapabilities { wildcard: false, ..ProviderCapabilities::NAMED_ZONES },
     docs: "https://docs.pi-hole.net/api/",
     fields: &[

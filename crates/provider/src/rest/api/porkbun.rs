@@ -12,6 +12,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 600,
     docs: "https://porkbun.com/api/json/v3/documentation",
+    credential_page: Some("https://porkbun.com/account/api"),
     fields: &[
         AccountField::secret(
             "api_key",

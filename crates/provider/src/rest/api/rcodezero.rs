@@ -11,6 +11,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ALL_TYPES,
     min_ttl: 60,
     docs: "https://my.rcodezero.at/api-doc",
+    credential_page: Some("https://my.rcodezero.at/enableapi"),
     fields: &[AccountField::secret(
         "token",
         "an API token with write access, created under Settings, API Settings (not the ACME token)",

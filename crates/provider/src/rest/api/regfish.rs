@@ -12,6 +12,7 @@ const INFO: ProviderInfo = ProviderInfo {
     min_ttl: 60,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://regfish.readme.io/",
+    credential_page: Some("https://dash.regfish.com/my/setting/security"),
     fields: &[AccountField::secret("api_key", "an API key, created under My Account, Security, API keys")],
     evidence: ProviderTestEvidence::Recorded("2024"),
     ..ProviderInfo::DEFAULT

@@ -20,6 +20,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ALL_TYPES,
     min_ttl: 0,
     docs: "https://docs.aws.amazon.com/Route53/latest/APIReference/",
+    credential_page: Some("https://console.aws.amazon.com/iam/home?#/users"),
     fields: &[
         AccountField::plain(
             "access_key_id",

@@ -10,6 +10,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://developers.ukfast.io/documentation/safedns",
+    credential_page: Some("https://portal.ans.co.uk/"),
     fields: &[AccountField::secret("token", "an API key with read and write access to SafeDNS")
         .also_from_env(&["SAFEDNS_AUTH_TOKEN"])],
     evidence: ProviderTestEvidence::Recorded("2020"),

@@ -13,6 +13,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://www.scaleway.com/en/developers/api/domains-and-dns/",
+    credential_page: Some("https://console.scaleway.com/iam/api-keys"),
     fields: &[AccountField::secret(
         "secret_key",
         "the secret key of an API key with the permission DomainsDNSFullAccess",

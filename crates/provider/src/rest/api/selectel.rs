@@ -11,6 +11,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://developers.selectel.ru/docs/cloud-services/dns_api/dns_api_actual/",
+    credential_page: Some("https://my.selectel.ru/iam/service-users"),
     fields: &[
         AccountField::plain("account_id", "the account number").also_from_env(&["SELECTELV2_ACCOUNT_ID"]),
         AccountField::plain("project_id", "the ID of the project that contains the zones")

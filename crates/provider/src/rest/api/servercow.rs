@@ -13,6 +13,7 @@ const INFO: ProviderInfo = ProviderInfo {
     min_ttl: 20,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://wiki.servercow.de/en/domains/dns_api/api-syntax",
+    credential_page: Some("https://cp.servercow.de/"),
     fields: &[
         AccountField::plain("username", "the name of an API user"),
         AccountField::secret("password", "the password of the API user"),

@@ -13,6 +13,7 @@ const INFO: ProviderInfo = ProviderInfo {
     min_ttl: 120,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://www.simply.com/en/docs/api/",
+    credential_page: Some("https://www.simply.com/controlpanel/"),
     fields: &[
         AccountField::plain("account", "the account name, which starts with S or UE")
             .also_from_env(&["SIMPLY_ACCOUNT_NAME"]),

@@ -13,6 +13,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://docs.spaceship.dev/#tag/DNS-records",
+    credential_page: Some("https://www.spaceship.com/application/api-manager/"),
     fields: &[
         AccountField::secret(
             "api_key",

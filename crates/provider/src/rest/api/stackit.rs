@@ -14,6 +14,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES,
     min_ttl: 60,
     docs: "https://docs.api.stackit.cloud/documentation/dns/version/v1",
+    credential_page: Some("https://portal.stackit.cloud/"),
     fields: &[
         AccountField::secret(
             "service_account",

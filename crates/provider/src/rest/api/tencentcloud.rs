@@ -12,7 +12,9 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "Tencent Cloud DNSPod",
     types: ADDRESSES_AND_TEXT,
     min_ttl: 600,
+    min_ttl_kind: MinTtlKind::PerAccount,
     docs: "https://cloud.tencent.com/document/product/1427/56153",
+    credential_page: Some("https://console.cloud.tencent.com/cam/capi"),
     fields: KEY,
     evidence: ProviderTestEvidence::Documentation,
     ..ProviderInfo::DEFAULT

@@ -15,6 +15,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://api.transip.nl/rest/docs.html",
+    credential_page: Some("https://www.transip.nl/cp/account/api/"),
     fields: &[
         AccountField::plain("account_name", "the user name for the control panel"),
         AccountField::secret(

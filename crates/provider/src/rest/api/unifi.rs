@@ -12,6 +12,7 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "UniFi Network",
     types: ADDRESSES_AND_TEXT,
     min_ttl: 1,
+    publication: PublicationKind::Resolver,
     capabilities: ProviderCapabilities { wildcard: false, ..ProviderCapabilities::NAMED_ZONES },
     docs: "https://help.ui.com/hc/en-us/articles/30076656117655",
     fields: &[

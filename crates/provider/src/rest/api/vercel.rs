@@ -11,6 +11,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://vercel.com/docs/rest-api/reference/endpoints/dns/list-existing-dns-records",
+    credential_page: Some("https://vercel.com/account/tokens"),
     fields: &[
         AccountField::secret("token", "an access token, created under Account Settings, Tokens")
             .also_from_env(&["VERCEL_API_TOKEN"]),

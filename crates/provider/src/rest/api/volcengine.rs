@@ -12,7 +12,9 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "Volcengine TrafficRoute DNS",
     types: ADDRESSES_AND_TEXT,
     min_ttl: 600,
+    min_ttl_kind: MinTtlKind::PerAccount,
     docs: "https://www.volcengine.com/docs/6758/155086",
+    credential_page: Some("https://console.volcengine.com/iam/keymanage/"),
     fields: &[
         AccountField::plain(
             "access_key",

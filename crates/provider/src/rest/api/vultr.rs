@@ -10,6 +10,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 120,
     docs: "https://www.vultr.com/api/#tag/dns",
+    credential_page: Some("https://my.vultr.com/settings/#settingsapi"),
     fields: &[AccountField::secret(
         "api_key",
         "an API key of the account; its access control must allow this machine's address",

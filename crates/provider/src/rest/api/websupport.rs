@@ -15,6 +15,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 120,
     docs: "https://rest.websupport.sk/v2/docs",
+    credential_page: Some("https://admin.websupport.sk/en/auth/apiKey"),
     fields: &[
         AccountField::plain(
             "api_key",

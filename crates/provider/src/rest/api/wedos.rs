@@ -19,6 +19,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 300,
     docs: "https://kb.wedos.com/en/wapi-api-interface/wapi-manual/",
+    credential_page: Some("https://client.wedos.com/client/wapi.html"),
     fields: &[
         AccountField::secret(
             "wapi_password",

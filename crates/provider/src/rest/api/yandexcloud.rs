@@ -14,6 +14,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 0,
     docs: "https://yandex.cloud/en/docs/dns/api-ref/DnsZone/",
+    credential_page: Some("https://console.yandex.cloud/"),
     fields: &[
         AccountField::plain("folder_id", "the ID of the folder that contains the zones")
             .also_from_env(&["YANDEX_CLOUD_FOLDER_ID"]),

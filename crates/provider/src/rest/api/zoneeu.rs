@@ -13,6 +13,7 @@ const INFO: ProviderInfo = ProviderInfo {
     min_ttl: 0,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://api.zone.eu/v2",
+    credential_page: Some("https://my.zone.eu/"),
     fields: &[
         AccountField::plain("user", "the ZoneID user name").also_from_env(&["ZONEEE_API_USER"]),
         AccountField::secret("api_key", "an API key of the user").also_from_env(&["ZONEEE_API_KEY"]),

@@ -18,6 +18,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES,
     attributes: &[],
     min_ttl: 0,
+    publication: PublicationKind::NoDns,
     capabilities: ProviderCapabilities {
         multiple_values: true,
         wildcard: false,
@@ -25,6 +26,9 @@ const INFO: ProviderInfo = ProviderInfo {
         zone_lookup: false,
     },
     docs: "https://developers.cloudflare.com/waf/tools/lists/lists-api/",
+    credential_page: Some(
+        "https://dash.cloudflare.com/profile/api-tokens?permissionGroupKeys=%5B%7B%22key%22%3A%22account_rule_lists%22%2C%22type%22%3A%22edit%22%7D%5D&accountId=%2A&zoneId=all&name=dynflare",
+    ),
     fields: &[
         ACCOUNT,
         AccountField::plain(
@@ -39,6 +43,7 @@ const INFO: ProviderInfo = ProviderInfo {
         .optional(),
         token("an API token with Account Filter Lists:Edit"),
     ],
+    example_target: Some(("office", "@")),
     evidence: ProviderTestEvidence::Documentation,
     ..ProviderInfo::DEFAULT
 };

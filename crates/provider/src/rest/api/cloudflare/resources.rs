@@ -23,6 +23,7 @@ const POOL_INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES,
     attributes: &[],
     min_ttl: 0,
+    publication: PublicationKind::NoDns,
     capabilities: ProviderCapabilities {
         multiple_values: false,
         wildcard: false,
@@ -30,7 +31,11 @@ const POOL_INFO: ProviderInfo = ProviderInfo {
         zone_lookup: false,
     },
     docs: "https://developers.cloudflare.com/api/resources/load_balancers/subresources/pools/",
+    credential_page: Some(
+        "https://dash.cloudflare.com/profile/api-tokens?permissionGroupKeys=%5B%7B%22key%22%3A%22load_balancing_monitors_and_pools%22%2C%22type%22%3A%22edit%22%7D%5D&accountId=%2A&zoneId=all&name=dynflare",
+    ),
     fields: &[ACCOUNT, token("an API token with Load Balancing: Monitors and Pools:Edit")],
+    example_target: Some(("pool", "origin")),
     evidence: ProviderTestEvidence::Documentation,
     ..ProviderInfo::DEFAULT
 };
@@ -41,9 +46,14 @@ const LOCATION_INFO: ProviderInfo = ProviderInfo {
     types: &[RecordType::A],
     attributes: &[],
     min_ttl: 0,
+    publication: PublicationKind::NoDns,
     capabilities: ONE_NAME,
     docs: "https://developers.cloudflare.com/api/resources/zero_trust/subresources/gateway/subresources/locations/",
+    credential_page: Some(
+        "https://dash.cloudflare.com/profile/api-tokens?permissionGroupKeys=%5B%7B%22key%22%3A%22teams%22%2C%22type%22%3A%22edit%22%7D%5D&accountId=%2A&zoneId=all&name=dynflare",
+    ),
     fields: &[ACCOUNT, token("an API token with Zero Trust:Edit")],
+    example_target: Some(("office", "@")),
     evidence: ProviderTestEvidence::Documentation,
     ..ProviderInfo::DEFAULT
 };
@@ -54,8 +64,12 @@ const GROUP_INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES,
     attributes: &[],
     min_ttl: 0,
+    publication: PublicationKind::NoDns,
     capabilities: ONE_NAME,
     docs: "https://developers.cloudflare.com/api/resources/zero_trust/subresources/access/subresources/groups/",
+    credential_page: Some(
+        "https://dash.cloudflare.com/profile/api-tokens?permissionGroupKeys=%5B%7B%22key%22%3A%22access_acct%22%2C%22type%22%3A%22edit%22%7D%5D&accountId=%2A&zoneId=all&name=dynflare",
+    ),
     fields: &[
         ACCOUNT,
         AccountField::plain(
@@ -65,6 +79,7 @@ const GROUP_INFO: ProviderInfo = ProviderInfo {
         .optional(),
         token("an API token with Access: Organizations, Identity Providers, and Groups:Edit"),
     ],
+    example_target: Some(("office", "@")),
     evidence: ProviderTestEvidence::Documentation,
     ..ProviderInfo::DEFAULT
 };
