@@ -4,6 +4,7 @@
 //! not check the settings: callers load the result before they save it.
 
 use super::record::full_name;
+use dynflare_core::record_notation::{RecordNotation, split_options};
 use std::fmt;
 use toml_edit::visit_mut::{self, VisitMut};
 use toml_edit::{Array, Decor, DocumentMut, Item, RawString, Table, TableLike, Value};
@@ -84,7 +85,8 @@ impl ConfigEditor {
         self.comment(path, text);
     }
 
-    /// Adds the records whose names the file does not have, and returns them. `None` if `records` has the wrong type.
+    /// Adds the records whose names the file does not have, and the options of the others. Returns the records that have
+    /// changed the file. `None` if `records` has the wrong type.
     pub fn add_records(&mut self, records: &[String]) -> Option<Vec<String>> {
         let mut list = match self.get(&["records"]) {
             None => Array::new(),
@@ -92,12 +94,20 @@ impl ConfigEditor {
             Some(record) => Array::from_iter([record.as_str()?]),
         };
         let names: Vec<String> = list.iter().filter_map(Value::as_str).map(full_name).collect();
-        let added: Vec<String> =
-            records.iter().filter(|record| !names.contains(&full_name(record))).cloned().collect();
-        if !added.is_empty() {
-            for record in &added {
+        let mut added = Vec::new();
+        for record in records {
+            let is_changed = match split_options(record) {
+                (_, "") => names.contains(&full_name(record)).then_some(false),
+                _ => set_options(&mut list, record),
+            };
+            if is_changed.is_none() {
                 push_item(&mut list, record);
             }
+            if is_changed != Some(false) {
+                added.push(record.clone());
+            }
+        }
+        if !added.is_empty() {
             self.set(&["records"], list);
         }
         Some(added)
@@ -171,6 +181,34 @@ impl fmt::Display for ConfigEditor {
         let text = self.document.to_string();
         f.write_str(&if self.has_carriage_returns { text.replace('\n', "\r\n") } else { text })
     }
+}
+
+/// Sets the options of a record in the items that stand for the same records. Returns whether one has changed, or `None`
+/// if there is no such item.
+fn set_options(list: &mut Array, record: &str) -> Option<bool> {
+    let ((head, options), name) = (split_options(record), full_name(record));
+    let types = |text: &str| Some(RecordNotation::parse(text)?.zone_and_types?.1.text.to_ascii_uppercase());
+    // A name without a type stands for its address records.
+    let has_addresses =
+        |text: &str| types(text).is_none_or(|types| types.split('+').all(|one| matches!(one, "A" | "AAAA")));
+    let is_same = |text: &str| {
+        split_options(text).0 == head
+            || (types(record).is_none() && full_name(text) == name && has_addresses(text))
+    };
+    let key = |option: &str| option.split('=').next().unwrap_or_default().to_owned();
+    let keys: Vec<String> = options.split('&').map(key).collect();
+    let mut is_changed = None;
+    for item in list.iter_mut() {
+        let Some(text) = item.as_str().filter(|text| is_same(text)) else { continue };
+        let (item_head, previous) = split_options(text);
+        let kept = previous.split('&').filter(|option| !option.is_empty() && !keys.contains(&key(option)));
+        let new = format!("{item_head}?{}", kept.chain([options]).collect::<Vec<_>>().join("&"));
+        is_changed = is_changed.max(Some(new != text));
+        let decor = item.decor().clone();
+        *item = new.into();
+        *item.decor_mut() = decor;
+    }
+    is_changed
 }
 
 /// Appends an item to a list, on a line of its own if the last one has one.

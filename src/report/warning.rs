@@ -7,6 +7,7 @@ use super::event::{RecordEvent, RecordOutcome};
 use super::words::{join_and, options_cause, values};
 use dynflare_core::plan::PlanNote;
 use dynflare_core::record::RecordAttributes;
+use dynflare_core::record_notation::split_options;
 use dynflare_core::saved_state::RecordWarning;
 
 /// All warnings about a record, differences first.
@@ -111,7 +112,7 @@ fn options_hint(event: &RecordEvent, wanted: &RecordAttributes) -> String {
 
 /// The same record with `enforce=true`.
 fn with_enforce(text: &str) -> String {
-    let (record, query) = text.split_once('?').unwrap_or((text, ""));
+    let (record, query) = split_options(text);
     let others = query.split('&').filter(|option| !option.is_empty() && !option.starts_with("enforce="));
     format!("{record}?{}", others.chain(["enforce=true"]).collect::<Vec<_>>().join("&"))
 }

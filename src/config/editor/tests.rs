@@ -42,6 +42,24 @@ fn adds_a_record_and_keeps_comments_and_format() {
 }
 
 #[test]
+fn sets_the_options_of_a_name_that_the_file_has() {
+    let record = ["b.example.org?proxied=true".to_owned()];
+    for (before, after) in [
+        (r#"["b.example.org"] # mine"#, r#"["b.example.org?proxied=true"] # mine"#),
+        (r#"["b.example.org?proxied=true"]"#, r#"["b.example.org?proxied=true"]"#),
+        (r#"["cf:example.org:A:b?proxied=false&ttl=60"]"#, r#"["cf:example.org:A:b?ttl=60&proxied=true"]"#),
+        (
+            r#"["cf:example.org:TXT:b?content=x"]"#,
+            r#"["cf:example.org:TXT:b?content=x", "b.example.org?proxied=true"]"#,
+        ),
+    ] {
+        let mut file = parse(&format!("records = {before}\n"));
+        let added = file.add_records(&record).expect("a list");
+        assert_eq!((file.to_string(), added.is_empty()), (format!("records = {after}\n"), before == after));
+    }
+}
+
+#[test]
 fn writes_a_new_file_with_comments() {
     let mut file = ConfigEditor::default();
     file.set(&["version"], 1);

@@ -11,6 +11,7 @@ use crate::config::general::{KEYS, find_setting};
 use crate::config::key::{ConfigKey, key_names};
 use crate::config::layers::{ConfigTable, Layers};
 use crate::config::mask;
+use crate::config::options::OPTIONS;
 use crate::config::origin::{ConfigInput, ConfigLocation, ConfigText};
 use crate::config::source_settings::SOURCE_KEYS;
 use crate::config::uplinks::UPLINK_KEYS;
@@ -379,7 +380,15 @@ pub(in crate::config) fn unknown(
         let (section, _) = sections.into_iter().find(|(_, has_key)| *has_key)?;
         Some(format!("move `{name}` to the table `[{section}.NAME]` that it belongs to"))
     };
+    let option_hint = || {
+        let is_option = OPTIONS.iter().any(|option| option.key == name) && !is_account_key(name);
+        let value = if matches!(name, "enforce" | "proxied") { "true" } else { "…" };
+        is_option.then(|| {
+            format!("this is an option of a record: write `\"home.example.org?{name}={value}\"` in `records`")
+        })
+    };
     let hint = misplaced_hint()
+        .or_else(option_hint)
         .or_else(|| {
             suggest::nearest(name, known_keys.iter().copied()).map(|word| format!("did you mean `{word}`?"))
         })

@@ -161,6 +161,18 @@ const FILES: &[(&str, &str, &str, &str)] = &[
         "move `server` to the table `[providers.NAME]` that it belongs to",
     ),
     (
+        "proxied = true",
+        "unknown setting `proxied`",
+        "proxied",
+        "this is an option of a record: write `\"home.example.org?proxied=true\"` in `records`",
+    ),
+    (
+        "[providers.cloudflare]\nenforce = true",
+        "unknown key in `[providers.cloudflare]`: `enforce`",
+        "enforce",
+        "this is an option of a record: write `\"home.example.org?enforce=true\"` in `records`",
+    ),
+    (
         "[providers.cloudflare]\nrecords = [\"cloudflare:example.org:A:home\"]",
         "unknown key in `[providers.cloudflare]`: `records`",
         "records",
