@@ -3,7 +3,7 @@
 //! Each function takes bytes and returns nothing. It panics if the parser panics or violates an assertion.
 //! The parsers stay private to their modules, which also contain the assertions.
 
-use crate::config::{self, FuzzInputKind};
+use dynflare_config::{self as config, FuzzInputKind};
 use dynflare_net::interfaces::{NetworkSnapshot, wire};
 use dynflare_net::{forwarded, proxy_protocol};
 

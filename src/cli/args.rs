@@ -4,59 +4,22 @@
 //! together with the other layers. The spellings of the original program (`-dry`, `-cloudflare-email`,
 //! `-cloudflare-api-key`) are converted first. Nothing here prints or ends the process.
 
-use crate::config::ConfigArguments;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
+use dynflare_command::options::{Invocation, OutputFormat, StepMode, Verbosity};
+use dynflare_config::ConfigArguments;
 use dynflare_net::secret::Secret;
 use std::convert::Infallible;
 use std::ffi::{OsStr, OsString};
-use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 
 /// The parsed command line.
 #[derive(Clone, Debug)]
-pub struct Invocation {
-    /// The command.
+pub struct ParsedArguments {
+    /// The command, with its own options.
     pub command: CliCommand,
-    /// The arguments that are part of the configuration.
-    pub arguments: ConfigArguments,
-    /// Whether to apply changes.
-    pub steps: StepMode,
-    /// The output format.
-    pub output: OutputFormat,
-    /// The amount of output.
-    pub verbosity: Verbosity,
-}
-
-/// Whether to apply changes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StepMode {
-    /// Apply them.
-    Apply,
-    /// Only show them (`--dry-run`).
-    Show,
-}
-
-/// The output format.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum OutputFormat {
-    /// Text for the user.
-    Text,
-    /// One JSON value on standard output (`--json`).
-    Json,
-}
-
-/// The amount of output.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Verbosity {
-    /// Only errors (`-q`).
-    Quiet,
-    /// Changes and errors.
-    Normal,
-    /// The reasons, too (`-v`).
-    Verbose,
-    /// Everything (`-vv`).
-    Debug,
+    /// The options that all commands have.
+    pub invocation: Invocation,
 }
 
 /// The end of `dynflare --help`.
@@ -89,18 +52,18 @@ struct CommandLine {
 )]
 pub enum CliCommand {
     /// Update the records once (default)
-    Update(UpdateArgs),
+    Update(crate::cli::update::Args),
     /// Run as a daemon and keep the records up to date
-    Run(super::run::Args),
+    Run(crate::cli::run::Args),
     /// Show pending changes without applying them; exit code 4 if there are any
     Plan,
     /// List the DNS records in your zones
     Records,
     /// Detect the public IP address and show each service's answer
-    Detect(DetectArgs),
+    Detect(crate::cli::detect::Args),
     /// Check configuration, credentials, records and network, and suggest fixes
     #[cfg(feature = "setup")]
-    Doctor(super::doctor::Args),
+    Doctor(dynflare_setup::doctor::Args),
     /// Check the configuration without contacting any service
     Check,
     /// List the services that report your address, with their past results
@@ -117,46 +80,46 @@ pub enum CliCommand {
         id: Option<String>,
     },
     /// Show the status of the daemon, or of the last run if none is running
-    Status(super::status::Args),
+    Status(dynflare_command::status::Args),
     /// Tell the daemon to check now
     Kick,
     /// Show past changes and problems, oldest first
     #[command(
         after_help = "Examples:\n  dynflare history --since 7d\n  dynflare history --name home.example.org:AAAA"
     )]
-    History(super::history::Args),
+    History(crate::cli::history::Args),
     /// Show the effective settings and where each was set
     Config,
     /// Convert the configuration of another client
     #[cfg(feature = "setup")]
     #[command(after_help = "Example:\n  dynflare import /etc/ddclient.conf --output dynflare.toml")]
-    Import(super::import::ImportArgs),
+    Import(dynflare_setup::import::ImportArgs),
     /// Create a configuration file interactively, or from options
     #[cfg(feature = "setup")]
     #[command(
         after_help = "Example without questions:\n  dynflare init --provider cloudflare --token-file token --zone example.org --name home"
     )]
-    Init(super::init::Args),
+    Init(dynflare_setup::init::Args),
     /// Try a simulated update, without an account or Internet access
     #[cfg(feature = "serve")]
-    Demo(DemoArgs),
+    Demo(dynflare_serve::demo::Args),
     /// Run your own dynamic DNS server or address service
     #[cfg(feature = "serve")]
     #[command(
         after_help = "Examples:\n  dynflare serve init dyn.example.org\n  dynflare serve --config serve.toml\n  dynflare serve --echo"
     )]
-    Serve(super::serve::Args),
+    Serve(dynflare_serve::command::Args),
     /// Run Dynflare as a service that starts with the system
     #[cfg(feature = "setup")]
     Service {
         /// What to do
         #[command(subcommand)]
-        command: super::service::ServiceCommand,
+        command: dynflare_setup::service::ServiceCommand,
     },
     /// Generate service files for systemd, cron, Docker Compose, Kubernetes and others
     #[cfg(feature = "setup")]
     #[command(after_help = "Example:\n  dynflare generate systemd --output .")]
-    Generate(super::generate::Args),
+    Generate(dynflare_setup::generate::Args),
     /// Print the completion script for a shell
     #[cfg(feature = "setup")]
     #[command(
@@ -171,25 +134,6 @@ pub enum CliCommand {
     Man,
 }
 
-/// The options of `dynflare update`.
-#[derive(Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct UpdateArgs {
-    /// Retry updates that were stopped, once you have fixed the cause at the provider
-    #[arg(long)]
-    pub retry_stopped: bool,
-    /// Update now, even if the address has changed too often; the services must still agree
-    #[arg(long)]
-    pub force: bool,
-}
-
-/// The options of `dynflare detect`.
-#[derive(Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct DetectArgs {
-    /// Also ask the router for its address, to detect double NAT
-    #[arg(long)]
-    pub router: bool,
-}
-
 /// The commands of `dynflare notify`.
 #[derive(Clone, Debug, PartialEq, Eq, Subcommand)]
 pub enum NotifyCommand {
@@ -198,20 +142,6 @@ pub enum NotifyCommand {
         /// Only test these targets
         names: Vec<String>,
     },
-}
-
-/// The options of `dynflare demo`.
-#[derive(Args, Clone, Debug, PartialEq, Eq)]
-pub struct DemoArgs {
-    /// Exit after the first update
-    #[arg(long)]
-    pub once: bool,
-    /// Change the simulated public address of a running demo
-    #[arg(long, value_name = "ADDRESS", requires = "at", conflicts_with = "once")]
-    pub move_to: Option<Ipv4Addr>,
-    /// Address that the running demo prints
-    #[arg(long, value_name = "ADDRESS:PORT", requires = "move_to")]
-    pub at: Option<SocketAddr>,
 }
 
 #[derive(Args, Debug)]
@@ -336,10 +266,10 @@ pub struct EarlyExit(clap::Error);
 
 impl EarlyExit {
     /// The text to print, with ANSI colours if the output stream supports them.
-    pub fn text(&self, colour: crate::config::ColourMode) -> String {
+    pub fn text(&self, colour: dynflare_config::ColourMode) -> String {
         match colour {
-            crate::config::ColourMode::Never => self.0.render().to_string(),
-            crate::config::ColourMode::Ansi => self.0.render().ansi().to_string(),
+            dynflare_config::ColourMode::Never => self.0.render().to_string(),
+            dynflare_config::ColourMode::Ansi => self.0.render().ansi().to_string(),
         }
     }
 
@@ -364,14 +294,14 @@ pub fn requested_format(words: &[OsString]) -> OutputFormat {
 }
 
 /// Parses the command line. The first element is the name of the program.
-pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<Invocation, EarlyExit> {
+pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<ParsedArguments, EarlyExit> {
     let words = rewrite_legacy_arguments(words);
     let first_word = words.get(1).cloned().unwrap_or_default();
     let (line, names) = parse_words(words).map_err(|error| early_exit(error, &first_word))?;
     let global = line.global;
     let command = match (line.command, global.print) {
         (Some(command), false) => command,
-        (None, false) => CliCommand::Update(UpdateArgs::default()),
+        (None, false) => CliCommand::Update(crate::cli::update::Args::default()),
         (None | Some(CliCommand::Records), true) => CliCommand::Records,
         (Some(_), true) => {
             let message = "--print shows the records and cannot be used with another command";
@@ -392,7 +322,11 @@ pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<Invocation, Ea
     if let CliCommand::Run(run) = &command {
         arguments.set_values("listen", "--listen", run.listen.clone());
     }
-    Ok(Invocation { command, arguments, steps, output, verbosity })
+    let is_command = |word: &str| clap_command().find_subcommand(word).is_some();
+    Ok(ParsedArguments {
+        command,
+        invocation: Invocation { arguments, steps, output, verbosity, is_command },
+    })
 }
 
 /// The commands that take names of records as arguments.
@@ -402,7 +336,9 @@ const COMMANDS_WITH_NAMES: [&str; 8] =
 /// Adds the names of `service install` to the records.
 #[cfg(feature = "setup")]
 fn with_names_of_service(mut global: Global, command: &CliCommand) -> Global {
-    if let CliCommand::Service { command: super::service::ServiceCommand::Install { names } } = command {
+    if let CliCommand::Service { command: dynflare_setup::service::ServiceCommand::Install { names } } =
+        command
+    {
         global.record.splice(..0, names.iter().cloned());
     }
     global

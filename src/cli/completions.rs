@@ -1,10 +1,10 @@
 //! Shell completion. `dynflare completions SHELL` prints a short script. When the user presses Tab, it starts the program
 //! with the variable [`VARIABLE`], and the program answers with candidates from the definition of the command line.
 
-use super::args;
-use crate::config::Environment;
+use crate::cli::args;
 use clap_complete::Shell;
 use clap_complete::env::{EnvCompleter, Shells};
+use dynflare_config::Environment;
 use std::ffi::OsString;
 
 /// Contains the name of the shell that requests candidates.

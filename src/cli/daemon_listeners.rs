@@ -1,12 +1,11 @@
 //! The control socket and the status pages of the daemon.
 
-use crate::config::Settings;
-use crate::daemon::trigger;
-use crate::report::status::DaemonStatus;
-use crate::setup;
-use crate::status_server::status_pages::{self as pages, StatusPageData};
+use dynflare_config::Settings;
 use dynflare_core::pacing::Backoff;
+use dynflare_daemon::status_server::status_pages::{self as pages, StatusPageData};
+use dynflare_daemon::trigger;
 use dynflare_net::http_server::listen::HttpServer;
+use dynflare_report::status::DaemonStatus;
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
@@ -29,8 +28,8 @@ pub(super) fn open_control_socket(
     triggers: trigger::TriggerSender,
     log: NoticeSink,
 ) -> Result<ControlSocketTask, String> {
-    use crate::report::human::error_text;
-    use crate::status_server::control::{ControlSocket, ControlSocketError};
+    use dynflare_daemon::status_server::control::{ControlSocket, ControlSocketError};
+    use dynflare_report::human::error_text;
     let mut task = ControlSocketTask::new();
     let Some(directory) = settings.state_dir.value.clone() else { return Ok(task) };
     let status_changes = status.clone();
@@ -160,7 +159,7 @@ impl PageListener {
     /// Tries until it can listen, then keeps the server open.
     async fn open_with_retries(self) {
         for attempt in 1.. {
-            sleep(RETRY_BACKOFF.after(attempt, setup::seed())).await;
+            sleep(RETRY_BACKOFF.after(attempt, dynflare_engine::seed())).await;
             if let Ok(server) = self.open() {
                 return keep_open(server).await;
             }

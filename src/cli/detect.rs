@@ -1,44 +1,46 @@
 //! `dynflare detect`: asks all services for the public address.
 
-use super::args;
-use super::args::OutputFormat;
-use super::exit::Exit;
-use super::output::Output;
-use super::progress;
-use crate::config::Settings;
-use crate::report::block::Block;
-use crate::report::detection::DetectionReport;
-use crate::report::detection_text::{answer_blocks, detection_text};
-use crate::report::human::DetailLevel;
-use crate::report::nat::{self, NatObservation, NatReport, Reachability};
-use crate::report::{json, words};
-use crate::round::{DetectionHistory, DetectionPath, DetectionSetup};
-use crate::setup;
+use dynflare_command::detection::{ask_router, detect_all, detect_nat};
+use dynflare_command::exit::Exit;
+use dynflare_command::options::OutputFormat;
+use dynflare_command::output::Output;
+use dynflare_command::progress;
+use dynflare_config::Settings;
+use dynflare_config::round_setup;
 use dynflare_core::address::Family;
 use dynflare_core::fault::Fault;
 use dynflare_core::quorum::AddressPart;
 use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_core::saved_state::SavedState;
-use dynflare_net::ConnectionRoute;
-use dynflare_net::Network;
-use dynflare_source::interface;
+use dynflare_engine::round::{DetectionHistory, DetectionPath, DetectionSetup};
+use dynflare_report::block::Block;
+use dynflare_report::detection::DetectionReport;
+use dynflare_report::detection_text::{answer_blocks, detection_text};
+use dynflare_report::human::DetailLevel;
+use dynflare_report::nat::{self, NatReport};
+use dynflare_report::{json, words};
 use dynflare_source::router::{RouterProtocol, RouterReport};
-use dynflare_source::{Source, router};
 use serde_json::{Value, json};
-use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
+use std::collections::BTreeSet;
 use std::sync::Arc;
-use tokio::task::JoinSet;
+
+/// The options of `dynflare detect`.
+#[derive(clap::Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Args {
+    /// Also ask the router for its address, to detect double NAT
+    #[arg(long)]
+    pub router: bool,
+}
 
 /// Asks all sources for both address families.
-pub(super) async fn run(settings: &Settings, arguments: args::DetectArgs, output: &Output) -> Exit {
-    let network = setup::network(settings);
-    let setup = setup::detection_setup(settings, &network, &SavedState::default());
+pub(super) async fn run(settings: &Settings, arguments: Args, output: &Output) -> Exit {
+    let network = round_setup::network(settings);
+    let setup = round_setup::detection_setup(settings, &network, &SavedState::default());
     let needs: Vec<(Family, AddressPart)> =
         settings.records.iter().flat_map(|record| record.template.needs()).collect();
     let tasks = async {
-        let reports = detect_everything(&setup, &needs, &setup::detection_history(settings)).await;
-        (reports, router(settings, arguments, &network).await)
+        let reports = detect_everything(&setup, &needs, &round_setup::detection_history(settings)).await;
+        (reports, ask_router(settings, arguments.router, &network).await)
     };
     let (reports, router) = progress::show_while("asking all services", output, tasks).await;
     let connection = detect_nat(&reports, router.as_ref().and_then(|report| report.external)).await;
@@ -94,20 +96,6 @@ fn exit(settings: &Settings, reports: &[DetectionReport]) -> Exit {
     }
 }
 
-/// The router's report, if the user has requested it or the pool contains the router.
-pub(super) async fn router(
-    settings: &Settings,
-    arguments: args::DetectArgs,
-    network: &Network,
-) -> Option<RouterReport> {
-    let is_in_pool = settings.pool.value.iter().any(Source::is_router);
-    let timeout = settings.rules.times().source_timeout;
-    if !is_in_pool && !arguments.router {
-        return None;
-    }
-    Some(router::query_router(network, ConnectionRoute::for_family(Family::V4), timeout).await)
-}
-
 /// Explains why the router's address is unknown.
 fn router_failure(report: &RouterReport, output: &Output) -> String {
     let Some(gateway) = report.gateway else {
@@ -132,23 +120,6 @@ fn router_value(report: &RouterReport, output: &Output) -> Value {
     })
 }
 
-/// Determines how this machine is connected, using the IPv4 address that the router reports, if any.
-pub(super) async fn detect_nat(detections: &[DetectionReport], router: Option<IpAddr>) -> Vec<NatReport> {
-    let mut reports = Vec::new();
-    for report in detections.iter().filter(|report| report.uplink.is_none()) {
-        let family = report.family();
-        let public = report.address();
-        let router = router.filter(|address| Family::of(*address) == family);
-        let local_addresses = interface::default_interface_addresses(family).await;
-        let mut connection = NatObservation { family, router, local_addresses, public }.judge();
-        if report.detour.is_some() && public.is_some() {
-            connection.reachability = Reachability::VpnOrProxy;
-        }
-        reports.push(connection);
-    }
-    reports
-}
-
 /// The answers of all sources over the default route and every uplink.
 async fn detect_everything(
     setup: &DetectionSetup,
@@ -160,27 +131,4 @@ async fn detect_everything(
         Family::BOTH.map(|family| DetectionPath { family, uplink: uplink.clone() })
     };
     detect_all(setup, uplinks.flat_map(paths_of).collect(), needs, history).await
-}
-
-/// The answers of all sources for these detection paths, requested in parallel.
-pub(super) async fn detect_all(
-    setup: &DetectionSetup,
-    paths: Vec<DetectionPath>,
-    needs: &[(Family, AddressPart)],
-    history: &DetectionHistory,
-) -> Vec<DetectionReport> {
-    let mut tasks = JoinSet::new();
-    for (index, path) in paths.into_iter().enumerate() {
-        let family_needs = needs.iter().filter(|(family, _)| *family == path.family);
-        let parts: Vec<AddressPart> = family_needs.map(|(_, part)| *part).collect();
-        let (setup, history) = (setup.clone(), history.clone());
-        tasks.spawn(async move { (index, setup.ask_all(&path, &parts, &history).await) });
-    }
-    let mut reports: BTreeMap<usize, DetectionReport> = BTreeMap::new();
-    while let Some(result) = tasks.join_next().await {
-        if let Ok((index, Some(report))) = result {
-            reports.insert(index, report);
-        }
-    }
-    reports.into_values().collect()
 }

@@ -1,22 +1,21 @@
 //! `dynflare history`: past changes and problems, from the files of the daemon and of single runs. Current failures
 //! follow at the end, because the history only contains them once they last.
 
-use super::args::{OutputFormat, Verbosity};
-use super::exit::Exit;
-use super::output::Output;
-use super::state_dirs::StateDirs;
-use super::status;
-use super::table::table;
-use super::terminal;
-use crate::config::Settings;
-use crate::history::{self, HistoryContents};
-use crate::report::clean::Cleaner;
-use crate::report::history_event::{HistoryEvent, RecordIdentity};
-use crate::report::human::error_text;
-use crate::report::status::text::record_problems;
-use crate::report::time_format::TimeFormatter;
-use crate::setup;
+use dynflare_command::exit::Exit;
+use dynflare_command::options::{OutputFormat, Verbosity};
+use dynflare_command::output::Output;
+use dynflare_command::state_dirs::StateDirs;
+use dynflare_command::status;
+use dynflare_command::table::table;
+use dynflare_command::terminal;
+use dynflare_config::Settings;
 use dynflare_net::suggest::nearest;
+use dynflare_report::clean::Cleaner;
+use dynflare_report::history::{self, HistoryContents};
+use dynflare_report::history_event::{HistoryEvent, RecordIdentity};
+use dynflare_report::human::error_text;
+use dynflare_report::status::text::record_problems;
+use dynflare_report::time_format::TimeFormatter;
 use std::cmp::Reverse;
 use std::path::Path;
 
@@ -39,13 +38,17 @@ pub(super) async fn run(
     output: &Output,
 ) -> Exit {
     let formatter = TimeFormatter::local();
-    let since =
-        match arguments.since.as_deref().map(|text| formatter.parse_past(text, setup::now())).transpose() {
-            Ok(since) => since.unwrap_or(0),
-            Err(reason) => {
-                return output.fail(&error_text("cannot use --since", &reason, None, ""), Exit::Usage);
-            }
-        };
+    let since = match arguments
+        .since
+        .as_deref()
+        .map(|text| formatter.parse_past(text, dynflare_engine::now()))
+        .transpose()
+    {
+        Ok(since) => since.unwrap_or(0),
+        Err(reason) => {
+            return output.fail(&error_text("cannot use --since", &reason, None, ""), Exit::Usage);
+        }
+    };
     let folders = StateDirs::of(&settings.state_dir);
     let Some(folder) = folders.all.first() else {
         let hint = "set `state_dir` or the variable HOME";
@@ -66,7 +69,7 @@ pub(super) async fn run(
             if output.format == OutputFormat::Text && verbosity > Verbosity::Quiet {
                 let mut status = status::current(&folders, folder, settings).await;
                 status.records.retain(|record| record.is_failing() && filter.matches_record(&record.record));
-                for problem in record_problems(&status, setup::now(), output.detail) {
+                for problem in record_problems(&status, dynflare_engine::now(), output.detail) {
                     output.error(&problem);
                 }
                 folders.show_service_hint("history", output);
@@ -154,7 +157,7 @@ fn show(
     let events = events.len();
     if verbosity > Verbosity::Quiet {
         if history.skipped > 0 {
-            let lines = crate::report::words::pluralize(history.skipped, "line");
+            let lines = dynflare_report::words::pluralize(history.skipped, "line");
             output.error(&format!("note: skipped {lines} of the history that could not be read"));
         }
         if events == 0 && output.format == OutputFormat::Text {

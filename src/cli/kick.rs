@@ -1,10 +1,10 @@
 //! `dynflare kick`: asks the daemon for a round now, and does not wait for its result.
 
-use super::args::OutputFormat;
-use super::exit::Exit;
-use super::output::Output;
-use super::state_dirs::StateDirs;
-use crate::report::human::error_text;
+use dynflare_command::exit::Exit;
+use dynflare_command::options::OutputFormat;
+use dynflare_command::output::Output;
+use dynflare_command::state_dirs::StateDirs;
+use dynflare_report::human::error_text;
 use serde_json::json;
 use std::path::Path;
 
@@ -36,7 +36,7 @@ pub(super) async fn run(folders: &StateDirs, output: &Output) -> Exit {
 
 #[cfg(unix)]
 async fn send_kick(folder: &Path) -> Result<(), String> {
-    use crate::status_server::control::{ControlRequest, ask};
+    use dynflare_daemon::status_server::control::{ControlRequest, ask};
     ask(folder, ControlRequest::Kick).await.map(|_| ()).map_err(|error| error.to_string())
 }
 

@@ -1,8 +1,9 @@
 //! `dynflare man`: the manual page, made from the definition of the command line.
 
-use super::{args, exit};
+use crate::cli::args;
 use clap_mangen::Man;
 use clap_mangen::roff::{Roff, roman};
+use dynflare_command::exit;
 
 const DESCRIPTION: &str = "Dynflare updates DNS records when the public address of this machine changes. Without a \
     command, it checks the address and the records once. The settings are in ~/.config/dynflare/dynflare.toml or \

@@ -1,69 +1,47 @@
 //! The commands of the program: one file per command, and the dispatch from arguments to an exit code.
 //!
-//! Only this module and [`output`] print. Only `main` ends the process.
+//! Only commands print, through `dynflare_command::output`. Only `main` ends the process.
 
 pub mod args;
-mod background_writer;
-mod check;
 #[cfg(feature = "setup")]
 pub mod completions;
 mod daemon_listeners;
-#[cfg(feature = "serve")]
-mod demo;
 mod detect;
-#[cfg(feature = "setup")]
-mod doctor;
-mod event_logger;
-pub mod exit;
-mod failure;
-#[cfg(any(feature = "serve", feature = "setup"))]
-mod file_mode;
-#[cfg(feature = "setup")]
-mod generate;
 mod history;
-#[cfg(feature = "setup")]
-pub mod import;
-#[cfg(feature = "setup")]
-mod init;
 mod kick;
 #[cfg(feature = "setup")]
 pub mod man;
 mod notifications;
 mod notify;
-#[cfg(feature = "setup")]
-mod other_instances;
-mod output;
-#[cfg(feature = "setup")]
-mod output_file;
-mod progress;
 mod providers;
 mod records;
 mod run;
 mod run_services;
-#[cfg(feature = "serve")]
-mod serve;
-#[cfg(feature = "setup")]
-mod service;
 mod sources;
-mod state_dirs;
-mod status;
-mod table;
-mod terminal;
 mod update;
 
-use crate::config::{self, ColourMode, ConfigNotice, Diagnostic, Environment, SecretsToRead, Settings};
-use crate::daemon::trigger::install_early_handlers;
-use crate::report::clean::Cleaner;
-use crate::report::shell;
-use args::{CliCommand, Invocation, OutputFormat, StepMode, Verbosity};
+use args::{CliCommand, ParsedArguments};
+pub use dynflare_command::exit;
+use dynflare_command::failure::{print_notices, report_errors};
+use dynflare_command::options::{Invocation, OutputFormat, StepMode, Verbosity};
+use dynflare_command::output::Output;
+use dynflare_command::runtime::block_on;
+use dynflare_command::state_dirs::StateDirs;
+use dynflare_command::terminal::{self, colour};
+use dynflare_command::{check, status};
+use dynflare_config::{self as config, ConfigNotice, Diagnostic, Environment, SecretsToRead, Settings};
+use dynflare_daemon::trigger::install_early_handlers;
+use dynflare_report::clean::Cleaner;
+use dynflare_report::shell;
+#[cfg(feature = "serve")]
+use dynflare_serve::{command as serve, demo};
+#[cfg(feature = "setup")]
+pub use dynflare_setup::import;
+#[cfg(feature = "setup")]
+use dynflare_setup::{doctor, generate, init, service};
 use exit::Exit;
-use failure::report_errors;
-use output::Output;
-use state_dirs::StateDirs;
 use std::ffi::OsString;
-use std::future::Future;
-use std::io::{self, IsTerminal};
-use tokio::runtime::Builder;
+use std::io::{self};
 
 /// Runs the command line and returns the exit code. `words` are the arguments, including the program name.
 pub fn run(words: impl IntoIterator<Item = OsString>, environment: &Environment) -> Exit {
@@ -85,7 +63,7 @@ pub fn run(words: impl IntoIterator<Item = OsString>, environment: &Environment)
     }
     let format = args::requested_format(&words);
     match args::parse(words) {
-        Ok(invocation) => dispatch(&invocation, environment),
+        Ok(ParsedArguments { command, invocation }) => dispatch(&command, &invocation, environment),
         Err(early_exit) => {
             let output = Output::without_masking(OutputFormat::Text);
             if early_exit.is_mistake() {
@@ -102,20 +80,20 @@ pub fn run(words: impl IntoIterator<Item = OsString>, environment: &Environment)
     }
 }
 
-fn dispatch(invocation: &Invocation, environment: &Environment) -> Exit {
+fn dispatch(command: &CliCommand, invocation: &Invocation, environment: &Environment) -> Exit {
     let format = invocation.output;
     let plain = Output::without_masking(format);
-    let command = match invocation.steps {
+    let update_command = match invocation.steps {
         StepMode::Apply => update::RoundCommand::Update,
         StepMode::Show => update::RoundCommand::DryRun,
     };
-    let with_config = |secrets, command: &dyn Fn(&Settings, &Output) -> Exit| {
-        with_settings(invocation, environment, (format, secrets), command)
+    let with_config = |secrets, run: &dyn Fn(&Settings, &Output) -> Exit| {
+        with_settings(is_service(command), invocation, environment, (format, secrets), run)
     };
-    match &invocation.command {
-        CliCommand::Update(arguments) => round(command, *arguments, invocation, environment),
+    match command {
+        CliCommand::Update(arguments) => round(update_command, *arguments, invocation, environment),
         CliCommand::Plan => {
-            round(update::RoundCommand::Plan, args::UpdateArgs::default(), invocation, environment)
+            round(update::RoundCommand::Plan, update::Args::default(), invocation, environment)
         }
         CliCommand::Records => with_config(SecretsToRead::ReadRecords, &|settings, output| {
             block_on(format, records::run(settings, output))
@@ -210,7 +188,7 @@ fn text(output: &Output, name: &str, text: &str) -> Exit {
 /// Runs one round. It prints the notices itself because it omits those that an earlier run has printed.
 fn round(
     command: update::RoundCommand,
-    arguments: args::UpdateArgs,
+    arguments: update::Args,
     invocation: &Invocation,
     environment: &Environment,
 ) -> Exit {
@@ -227,13 +205,14 @@ fn round(
 
 /// Loads the configuration, and prints its errors, or runs a command with it and prints the notices.
 fn with_settings(
+    is_service: bool,
     invocation: &Invocation,
     environment: &Environment,
     load_options: (OutputFormat, SecretsToRead),
     command: impl Fn(&Settings, &Output) -> Exit,
 ) -> Exit {
     with_notices(invocation, environment, load_options, |settings, notices, output| {
-        if is_service(&invocation.command) {
+        if is_service {
             // A service does not end, so its notices come first.
             let output = output.in_background();
             print_notices(notices, &output);
@@ -278,31 +257,5 @@ fn with_notices(
             command(&settings, &notices, &output)
         }
         Err(errors) => report_errors(&errors, format),
-    }
-}
-
-fn print_notices(notices: &[ConfigNotice], output: &Output) {
-    for notice in notices {
-        output.error(&output.cleaner.mask_secrets(&notice.render(colour(&io::stderr()))));
-    }
-}
-
-fn colour(stream: &impl IsTerminal) -> ColourMode {
-    terminal::colour(stream)
-}
-
-/// Runs the command in a single-threaded runtime.
-fn block_on(format: OutputFormat, command: impl Future<Output = Exit>) -> Exit {
-    match Builder::new_current_thread().enable_all().build() {
-        Ok(runtime) => {
-            let exit = runtime.block_on(command);
-            // A DNS lookup that is still in progress must not delay the exit.
-            runtime.shutdown_background();
-            exit
-        }
-        Err(error) => {
-            let text = format!("error: cannot start\n  cause: {error}");
-            Output::without_masking(format).fail(&text, Exit::TemporaryFailure)
-        }
     }
 }

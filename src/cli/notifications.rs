@@ -1,21 +1,21 @@
 //! Sends notifications for the daemon and for single runs, and reports the targets that cannot be reached.
 
-use super::notify::{failure, sentence};
-use super::output::Output;
-use crate::config::Settings;
-use crate::notify::channel::START_PING_TITLE;
-use crate::notify::{
-    DeliveryOutcome, Notifier, PATIENCE, RecordHealth, RecordHealthState, RoundHealth, TargetDeliveryReport,
-};
-use crate::report::clean::Cleaner;
-use crate::report::history_event::HistoryEvent;
-use crate::report::problem::{ListLength, list_records};
-use crate::report::status::{DaemonStatus, RecordStatus};
-use crate::report::words::{group, pluralize};
-use crate::setup;
+use dynflare_command::output::Output;
+use dynflare_config::Settings;
+use dynflare_config::round_setup;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::Network;
 use dynflare_net::secret::Secret;
+use dynflare_notify::channel::START_PING_TITLE;
+use dynflare_notify::failure;
+use dynflare_notify::{
+    DeliveryOutcome, Notifier, PATIENCE, RecordHealth, RecordHealthState, RoundHealth, TargetDeliveryReport,
+};
+use dynflare_report::clean::Cleaner;
+use dynflare_report::history_event::HistoryEvent;
+use dynflare_report::problem::{ListLength, list_records};
+use dynflare_report::status::{DaemonStatus, RecordStatus};
+use dynflare_report::words::{group, pluralize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::task::ready;
@@ -50,7 +50,7 @@ impl Notifications {
         let old_secrets = std::mem::replace(&mut self.secrets, settings.secrets());
         // The response to a pending message may contain an old secret.
         self.cleaner = Cleaner::new([self.secrets.clone(), old_secrets].concat());
-        self.notifier.reconfigure(&settings.notify, &setup::network(settings), self.cleaner.clone());
+        self.notifier.reconfigure(&settings.notify, &round_setup::network(settings), self.cleaner.clone());
         self.notifier.reserve_capacity(settings.records.len());
         self.kinds.extend(titles(settings));
         self.reported.clear();
@@ -85,7 +85,7 @@ impl Notifications {
 
     /// The numbers of delivered and failed messages.
     pub(super) fn delivery_counts(&self) -> [u64; 2] {
-        let add = |[sent, failed]: [u64; 2], (_, counts): (&str, crate::notify::DeliveryCounts)| {
+        let add = |[sent, failed]: [u64; 2], (_, counts): (&str, dynflare_notify::DeliveryCounts)| {
             [sent + counts.delivered, failed + counts.failed + counts.dropped]
         };
         self.notifier.delivery_counts().into_iter().fold([0; 2], add)
@@ -117,7 +117,7 @@ impl Notifications {
         }
         let fault = delivery_fault(outcome)?;
         let is_new = self.reported.insert((Arc::clone(&target), fault.class));
-        is_new.then(|| sentence(&target, kind(&self.kinds, &target), &fault, &self.cleaner))
+        is_new.then(|| failure::log_line(&target, kind(&self.kinds, &target), &fault, &self.cleaner))
     }
 
     /// Delivers all pending messages at the end of a single run, without a time limit. Returns an error
@@ -143,7 +143,7 @@ impl Notifications {
             undelivered.entry((target, false)).or_insert_with(fault);
         }
         let failure_text = |((target, _), fault): (&(Arc<str>, bool), &Fault)| {
-            failure(target, kind(&kinds, target), fault, output)
+            failure::error_text(target, kind(&kinds, target), fault, &output.cleaner)
         };
         undelivered.iter().map(failure_text).collect()
     }
@@ -174,7 +174,7 @@ fn delivery_fault(outcome: DeliveryOutcome) -> Option<Fault> {
 mod tests {
     use super::*;
     use crate::cli::args;
-    use crate::config::{self, Environment, SecretsToRead};
+    use dynflare_config::{self as config, Environment, SecretsToRead};
     use std::ffi::OsString;
 
     fn failed() -> DeliveryOutcome {
@@ -192,11 +192,11 @@ mod tests {
     #[tokio::test]
     async fn a_failing_target_is_reported_once_until_a_delivery_succeeds() {
         let arguments = ["dynflare", "-r", "cloudflare:example.org:A:home"].map(OsString::from);
-        let invocation = args::parse(arguments).expect("the arguments are valid");
+        let invocation = args::parse(arguments).expect("the arguments are valid").invocation;
         let environment = Environment::from_os([]);
         let loaded = config::load(&environment, &invocation.arguments, SecretsToRead::None);
         let (settings, _) = loaded.expect("the configuration is valid");
-        let mut notifications = Notifications::new(&settings, &setup::network(&settings));
+        let mut notifications = Notifications::new(&settings, &round_setup::network(&settings));
         notifications.kinds.insert("phone".to_owned(), "ntfy");
         let mut report = |outcome| {
             notifications.undelivered_text(TargetDeliveryReport { target: "phone".into(), outcome })

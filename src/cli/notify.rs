@@ -1,17 +1,16 @@
 //! `dynflare notify test`: sends a test notification.
 
-use super::args::OutputFormat;
-use super::exit::Exit;
-use super::output::Output;
-use super::progress;
-use super::state_dirs::StateDirs;
-use crate::config::{Diagnostic, Settings};
-use crate::notify;
-use crate::report::clean::Cleaner;
-use crate::report::words::fault_cause;
-use crate::setup;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_command::exit::Exit;
+use dynflare_command::options::OutputFormat;
+use dynflare_command::output::Output;
+use dynflare_command::progress;
+use dynflare_command::state_dirs::StateDirs;
+use dynflare_config::round_setup;
+use dynflare_config::{Diagnostic, Settings};
+use dynflare_core::fault::Fault;
 use dynflare_net::suggest::nearest;
+use dynflare_notify as notify;
+use dynflare_report::words::fault_cause;
 use serde_json::{Value, json};
 
 /// Sends a test message to the named targets, or to all targets if `names` is empty.
@@ -19,7 +18,7 @@ pub(super) async fn test(names: &[String], settings: &Settings, output: &Output)
     let target_names = || settings.notify.keys().map(String::as_str).collect::<Vec<_>>().join(", ");
     if settings.notify.is_empty() {
         let service_hint = StateDirs::of(&settings.state_dir).service_hint("notify test");
-        return super::report_errors(&[no_targets_error(service_hint)], output.format);
+        return dynflare_command::failure::report_errors(&[no_targets_error(service_hint)], output.format);
     }
     let unknown: Vec<Diagnostic> = names
         .iter()
@@ -34,13 +33,14 @@ pub(super) async fn test(names: &[String], settings: &Settings, output: &Output)
         })
         .collect();
     if !unknown.is_empty() {
-        return super::report_errors(&unknown, output.format);
+        return dynflare_command::failure::report_errors(&unknown, output.format);
     }
     let mut targets = settings.notify.clone();
     targets.retain(|name, _| names.is_empty() || names.contains(name));
-    let network = setup::network(settings);
+    let network = round_setup::network(settings);
     let results =
-        progress::show_while("sending", output, notify::test(&targets, &network, setup::now())).await;
+        progress::show_while("sending", output, notify::test(&targets, &network, dynflare_engine::now()))
+            .await;
     let exit = if results.iter().all(|(_, result)| result.is_ok()) { Exit::Success } else { Exit::Failed };
     match output.format {
         OutputFormat::Json => {
@@ -53,7 +53,9 @@ pub(super) async fn test(names: &[String], settings: &Settings, output: &Output)
                 let kind = settings.notify.get(name).map_or("", |target| target.kind.title);
                 match result {
                     Ok(()) => output.line(&format!("{name}: {kind} accepted the test message")),
-                    Err(fault) => output.error(&failure(name, kind, fault, output)),
+                    Err(fault) => {
+                        output.error(&notify::failure::error_text(name, kind, fault, &output.cleaner))
+                    }
                 }
             }
         }
@@ -66,28 +68,6 @@ fn no_targets_error(service_hint: Option<String>) -> Diagnostic {
     let instruction = "add a table such as `[notify.ntfy]` with `topic = \"…\"` to the configuration file";
     Diagnostic::without_location("no notification targets are configured")
         .with_hint(service_hint.unwrap_or_else(|| instruction.to_owned()))
-}
-
-/// The error message for a notification that was not delivered.
-pub(super) fn failure(name: &str, kind: &str, fault: &Fault, output: &Output) -> String {
-    let cause = fault_cause(fault, &output.cleaner);
-    let hint = fault.hint.as_ref().map(|hint| format!("\n  hint: {hint}")).unwrap_or_default();
-    format!("error: {}\n  cause: {cause}{hint}", delivery_failure(name, kind, fault))
-}
-
-/// The same message in one line, for a log.
-pub(super) fn sentence(name: &str, kind: &str, fault: &Fault, cleaner: &Cleaner) -> String {
-    let cause = fault_cause(fault, cleaner);
-    let hint = fault.hint.as_ref().map(|hint| format!("; {}", cleaner.clean(hint))).unwrap_or_default();
-    format!("{}: {cause}{hint}", delivery_failure(name, kind, fault))
-}
-
-fn delivery_failure(name: &str, kind: &str, fault: &Fault) -> String {
-    if fault.class == FaultClass::Unconfirmed {
-        format!("could not confirm that {name} ({kind}) received the notification")
-    } else {
-        format!("cannot notify {name} ({kind})")
-    }
 }
 
 fn row(name: &str, result: &Result<(), Fault>, settings: &Settings, output: &Output) -> Value {

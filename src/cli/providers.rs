@@ -1,10 +1,10 @@
 //! `dynflare providers [ID]`: the supported providers and what they need.
 
-use super::args::OutputFormat;
-use super::exit::Exit;
-use super::output::Output;
-use super::table::table;
-use crate::config::Diagnostic;
+use dynflare_command::exit::Exit;
+use dynflare_command::options::OutputFormat;
+use dynflare_command::output::Output;
+use dynflare_command::table::table;
+use dynflare_config::Diagnostic;
 use dynflare_core::address::Family;
 use dynflare_net::suggest::nearest;
 use dynflare_provider::registry::{AdapterKind, ProviderInfo, all, find};
@@ -24,7 +24,7 @@ pub(super) fn run(id: Option<&str>, output: &Output) -> Exit {
                     |suggestion| format!("did you mean `{suggestion}`?"),
                 );
                 let error = Diagnostic::without_location(format!("unknown provider `{id}`")).with_hint(hint);
-                return super::report_errors(&[error], output.format);
+                return dynflare_command::failure::report_errors(&[error], output.format);
             }
         }
     };

@@ -1,22 +1,22 @@
 //! `dynflare records`, `-p`: the records in the zones, including disabled ones. For a provider that cannot list
 //! records, the values last sent.
 
-use super::args::OutputFormat;
-use super::exit::Exit;
-use super::output::Output;
-use super::progress;
-use super::table::table;
-use crate::config::{RecordSettings, Settings};
-use crate::report::event::LogEvent;
-use crate::report::human;
-use crate::report::json as report;
-use crate::setup;
-use crate::state_file::LoadedState;
+use dynflare_command::exit::Exit;
+use dynflare_command::options::OutputFormat;
+use dynflare_command::output::Output;
+use dynflare_command::progress;
+use dynflare_command::table::table;
+use dynflare_config::round_setup;
+use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, Record, RecordAttributes, RrSetKey};
 use dynflare_core::saved_state::SavedState;
+use dynflare_engine::state_file::LoadedState;
 use dynflare_provider::{Adapter, ProviderZone, RecordFilter};
+use dynflare_report::event::LogEvent;
+use dynflare_report::human;
+use dynflare_report::json as report;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,7 +37,7 @@ impl From<Record> for Row {
 
 /// Lists every zone that contains a configured record.
 pub(super) async fn run(settings: &Settings, output: &Output) -> Exit {
-    let LoadedState { saved_state, warning, .. } = setup::read_saved_state(settings);
+    let LoadedState { saved_state, warning, .. } = round_setup::read_saved_state(settings);
     if let Some(warning) = warning {
         output.event(&LogEvent::Notice(warning.to_string()));
     }
@@ -75,8 +75,8 @@ struct Listing {
 
 /// Reads every zone that contains a configured record.
 async fn find_records(settings: &Settings, saved_state: &SavedState) -> Listing {
-    let network = setup::network(settings);
-    let accounts = setup::open_accounts(settings, &network);
+    let network = round_setup::network(settings);
+    let accounts = round_setup::open_accounts(settings, &network);
     let mut zones: BTreeMap<(String, ProviderZone), Vec<RrSetKey>> = BTreeMap::new();
     let mut listing = Listing::default();
     let mut failed_zones: BTreeSet<(&str, &DomainName)> = BTreeSet::new();
@@ -110,7 +110,7 @@ async fn find_records(settings: &Settings, saved_state: &SavedState) -> Listing 
         }
         listing.faults.extend(faults.into_iter().map(|fault| (account.clone(), fault)));
     }
-    setup::close_accounts(&accounts).await;
+    round_setup::close_accounts(&accounts).await;
     listing
 }
 

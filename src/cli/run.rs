@@ -1,27 +1,28 @@
 //! `dynflare run`: the daemon with its log, notifications, history, control socket and status pages.
 
-use super::args::Invocation;
-use super::daemon_listeners::{NoticeSink, StatusPageListeners, open_control_socket};
-use super::event_logger::EventLogger;
-use super::exit::Exit;
-use super::notifications::Notifications;
-use super::output::Output;
-use super::run_services::{self, RunServices};
-use crate::config::{
-    self, Diagnostic, Environment, InheritedSocket, NEW_SECRET_HINT, SECRETS_WATCHER, SecretsToRead, Settings,
+use crate::cli::daemon_listeners::{NoticeSink, StatusPageListeners, open_control_socket};
+use crate::cli::notifications::Notifications;
+use crate::cli::run_services::{self, RunServices};
+use dynflare_command::event_logger::EventLogger;
+use dynflare_command::exit::Exit;
+use dynflare_command::options::Invocation;
+use dynflare_command::output::Output;
+use dynflare_config::round_setup;
+use dynflare_config::{
+    self as config, Diagnostic, Environment, InheritedSocket, NEW_SECRET_HINT, SECRETS_WATCHER,
+    SecretsToRead, Settings,
 };
-use crate::confirm;
-use crate::daemon::service::ServiceManager;
-use crate::daemon::trigger::TriggerWatchers;
-use crate::daemon::{self, ConfigLoadError, ConfigLoadResult, DaemonDependencies, Replica};
-use crate::history::History;
-use crate::report::event::LogEvent;
-use crate::setup;
-use crate::state_file::LoadedState;
-use crate::state_writer::StateWriter;
-use crate::status_server;
-use crate::status_server::status_pages::StatusPageData;
+use dynflare_daemon::service::ServiceManager;
+use dynflare_daemon::status_server;
+use dynflare_daemon::status_server::status_pages::StatusPageData;
+use dynflare_daemon::trigger::TriggerWatchers;
+use dynflare_daemon::{self as daemon, ConfigLoadError, ConfigLoadResult, DaemonDependencies, Replica};
+use dynflare_engine::confirm;
+use dynflare_engine::state_file::LoadedState;
+use dynflare_engine::state_writer::StateWriter;
 use dynflare_net::http_server;
+use dynflare_report::event::LogEvent;
+use dynflare_report::history::History;
 use std::cell::RefCell;
 use std::path::Path;
 use std::rc::Rc;
@@ -54,17 +55,17 @@ pub(super) async fn run(
         Ok(replica) => replica,
         Err(text) => return output.fail(&text, Exit::Usage),
     };
-    let LoadedState { file, saved_state, warning } = setup::load_saved_state(settings);
+    let LoadedState { file, saved_state, warning } = round_setup::load_saved_state(settings);
     let cleaner = output.cleaner.clone();
     let (sender, triggers) = mpsc::channel(TRIGGER_QUEUE);
-    let recent_events = Arc::new(crate::page::RecentEvents::default());
+    let recent_events = Arc::new(dynflare_daemon::page::RecentEvents::default());
     let mut watchers = TriggerWatchers::start(run_services::targets_to_watch(settings), sender.clone());
     watchers.watch_services(settings.discovery.as_ref());
     let watch_states = watchers.states();
     let services = RunServices {
         reporter: EventLogger::new(output, environment),
         watchers,
-        notifications: Notifications::new(settings, &setup::network(settings)),
+        notifications: Notifications::new(settings, &round_setup::network(settings)),
         history: settings.state_dir.value.as_deref().map(History::open),
         recent_events: Arc::clone(&recent_events),
         pages: None,
@@ -98,8 +99,8 @@ pub(super) async fn run(
         replica,
         saved_state,
         state_writer: file.map(StateWriter::new),
-        wall_clock: setup::now,
-        seed: setup::seed(),
+        wall_clock: dynflare_engine::now,
+        seed: dynflare_engine::seed(),
     };
     let (daemon, status) = daemon::run(settings.clone(), dependencies);
     let data = StatusPageData {
@@ -140,7 +141,7 @@ async fn start_replica(environment: &Environment, settings: &Settings) -> Result
     let Some(lease) = &settings.general.lease.value else { return Ok(None) };
     let start = async {
         let cluster = config::cluster(environment)?;
-        Replica::start(lease, &cluster, &setup::network(settings)).await
+        Replica::start(lease, &cluster, &round_setup::network(settings)).await
     };
     start.await.map(Some).map_err(|reason| format!("cannot use the lease `{lease}`: {reason}"))
 }

@@ -2,17 +2,17 @@
 //!
 //! All of them are used by the single thread of the loop, so no locks are necessary.
 
-use super::daemon_listeners::StatusPageListeners;
-use super::event_logger::EventLogger;
-use super::notifications::Notifications;
-use crate::config::Settings;
-use crate::daemon::RoundEvent;
-use crate::daemon::trigger::{TriggerWatchers, WatchTargets};
-use crate::history::{self, History};
-use crate::report::clean::Cleaner;
-use crate::report::event::LogEvent;
-use crate::report::history_event::{HistoryEvent, HistoryEventDetails};
-use crate::setup;
+use crate::cli::daemon_listeners::StatusPageListeners;
+use crate::cli::notifications::Notifications;
+use dynflare_command::event_logger::EventLogger;
+use dynflare_config::Settings;
+use dynflare_config::round_setup;
+use dynflare_daemon::RoundEvent;
+use dynflare_daemon::trigger::{TriggerWatchers, WatchTargets};
+use dynflare_report::clean::Cleaner;
+use dynflare_report::event::LogEvent;
+use dynflare_report::history::{self, History};
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use std::cell::RefCell;
 use std::future::poll_fn;
 
@@ -23,7 +23,7 @@ pub(super) struct RunServices {
     pub(super) notifications: Notifications,
     pub(super) history: Option<History>,
     /// The recent events for the status page.
-    pub(super) recent_events: std::sync::Arc<crate::page::RecentEvents>,
+    pub(super) recent_events: std::sync::Arc<dynflare_daemon::page::RecentEvents>,
     /// `None` until the first status report exists.
     pub(super) pages: Option<StatusPageListeners>,
 }
@@ -49,7 +49,8 @@ impl RunServices {
     pub(super) fn report_corrected_config(&mut self, settings: &Settings, cleaner: &Cleaner) {
         if settings.state_dir.value.as_deref().is_some_and(history::ends_with_invalid_config) {
             let details = HistoryEventDetails::ConfigRight;
-            let event = HistoryEvent { at: setup::now(), record: None, details, ballots: Vec::new() };
+            let event =
+                HistoryEvent { at: dynflare_engine::now(), record: None, details, ballots: Vec::new() };
             self.reporter.event(&LogEvent::Incident(Box::new(event.clone())), cleaner);
             self.publish_events(&[event], cleaner);
         }
@@ -92,7 +93,7 @@ pub(super) async fn log_undelivered(services: &RefCell<RunServices>) {
 /// What the triggers watch with this configuration.
 pub(super) fn targets_to_watch(settings: &Settings) -> WatchTargets {
     WatchTargets {
-        network: setup::network(settings),
+        network: round_setup::network(settings),
         files: settings.files(),
         router: settings.router_events.value,
     }

@@ -1,27 +1,27 @@
 //! `dynflare sources`: the sources in the pool with their past results, and the other built-in sources.
 
-use super::args::OutputFormat;
-use super::exit::Exit;
-use super::output::Output;
-use super::table::{table, wrap_text_to_terminal};
-use crate::config::Settings;
-use crate::report::breakers;
-use crate::report::event::LogEvent;
-use crate::setup;
-use crate::state_file::LoadedState;
+use dynflare_command::exit::Exit;
+use dynflare_command::options::OutputFormat;
+use dynflare_command::output::Output;
+use dynflare_command::table::{table, wrap_text_to_terminal};
+use dynflare_config::Settings;
+use dynflare_config::round_setup;
 use dynflare_core::address::Family;
 use dynflare_core::breaker::SourceBreakers;
 use dynflare_core::quorum::VotingRight;
+use dynflare_engine::state_file::LoadedState;
+use dynflare_report::breakers;
+use dynflare_report::event::LogEvent;
 use dynflare_source::{BuiltInSource, SOURCES, Source};
 use serde_json::{Value, json};
 
 /// Prints the pool with the recorded results of each source, and the built-in sources outside the pool.
 pub(super) fn run(settings: &Settings, output: &Output) -> Exit {
-    let LoadedState { saved_state, warning, .. } = setup::read_saved_state(settings);
+    let LoadedState { saved_state, warning, .. } = round_setup::read_saved_state(settings);
     if let Some(warning) = warning {
         output.event(&LogEvent::Notice(warning.to_string()));
     }
-    let (breakers, now) = (&saved_state.tracks, setup::now());
+    let (breakers, now) = (&saved_state.tracks, dynflare_engine::now());
     let is_in_pool = |row: &BuiltInSource| settings.pool.value.iter().any(|source| source.id == row.id);
     match output.format {
         OutputFormat::Json => {

@@ -1,28 +1,39 @@
 //! `dynflare`, `dynflare update`, `dynflare plan`: one round.
 
-use super::args::{OutputFormat, UpdateArgs};
-use super::exit::Exit;
-use super::notifications::Notifications;
-use super::output::Output;
-use super::progress;
-use crate::config::{ConfigNotice, Settings};
-use crate::daemon::{self, SingleRunOutcome};
-use crate::discovery;
-use crate::history::{self, History};
-use crate::report::event::{OutcomeSeverity, RecordEvent};
-use crate::report::history_event::{HistoryEvent, HistoryEventDetails};
-use crate::report::human::DetailLevel;
-use crate::report::round_text::{self, RoundResults};
-use crate::report::{breakers, json};
-use crate::round::{RoundMode, RoundOutcome, StateStore};
-use crate::setup::{self, RoundSetup};
-use crate::state_file::LoadedState;
-use crate::state_writer::SingleRunWriter;
+use crate::cli::notifications::Notifications;
+use dynflare_command::exit::Exit;
+use dynflare_command::options::OutputFormat;
+use dynflare_command::output::Output;
+use dynflare_command::progress;
+use dynflare_config::round_setup::{self, RoundSetup};
+use dynflare_config::{ConfigNotice, Settings};
+use dynflare_daemon::discovery;
+use dynflare_daemon::{self as daemon, SingleRunOutcome};
+use dynflare_engine::round::{RoundMode, RoundOutcome, StateStore};
+use dynflare_engine::state_file::LoadedState;
+use dynflare_engine::state_writer::SingleRunWriter;
 use dynflare_provider::RequestBudgets;
+use dynflare_report::event::{OutcomeSeverity, RecordEvent};
+use dynflare_report::history::{self, History};
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::human::DetailLevel;
+use dynflare_report::round_text::{self, RoundResults};
+use dynflare_report::{breakers, json};
 use serde_json::{Value, json};
 use std::fmt::Display;
 use std::io::{self, IsTerminal};
 use std::sync::Arc;
+
+/// The options of `dynflare update`.
+#[derive(clap::Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Args {
+    /// Retry updates that were stopped, once you have fixed the cause at the provider
+    #[arg(long)]
+    pub retry_stopped: bool,
+    /// Update now, even if the address has changed too often; the services must still agree
+    #[arg(long)]
+    pub force: bool,
+}
 
 /// The command that runs the round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,13 +50,13 @@ pub(super) enum RoundCommand {
 pub(super) async fn run(
     settings: &Settings,
     command: RoundCommand,
-    arguments: UpdateArgs,
+    arguments: Args,
     notices: &[ConfigNotice],
     output: &Output,
 ) -> Exit {
     let load = match command {
-        RoundCommand::Update => setup::load_saved_state,
-        RoundCommand::DryRun | RoundCommand::Plan => setup::read_saved_state,
+        RoundCommand::Update => round_setup::load_saved_state,
+        RoundCommand::DryRun | RoundCommand::Plan => round_setup::read_saved_state,
     };
     let LoadedState { file, mut saved_state, warning } = load(settings);
     if arguments.retry_stopped || arguments.force {
@@ -57,8 +68,8 @@ pub(super) async fn run(
     let mut notes = Vec::new();
     for notice in notices {
         let text = output.cleaner.mask_secrets(&notice.sentence());
-        if saved_state.notices.note_shown(&text, setup::now()) || is_interactive {
-            let text = notice.render(super::colour(&io::stderr()));
+        if saved_state.notices.note_shown(&text, dynflare_engine::now()) || is_interactive {
+            let text = notice.render(dynflare_command::terminal::colour(&io::stderr()));
             if notice.precedes_changes && output.detail > DetailLevel::Quiet {
                 output.error(&text);
             } else {
@@ -73,8 +84,9 @@ pub(super) async fn run(
         RoundCommand::DryRun | RoundCommand::Plan => RoundMode::Plan,
     };
     let state_writer = file.map(SingleRunWriter::new).map(Arc::new);
-    let (network, mut settings) = (setup::network(settings), settings.clone());
-    let problems = discovery::find_services(&mut settings, &network, &mut saved_state, setup::now());
+    let (network, mut settings) = (round_setup::network(settings), settings.clone());
+    let problems =
+        discovery::find_services(&mut settings, &network, &mut saved_state, dynflare_engine::now());
     let problems = progress::show_while("asking for services", output, problems).await;
     notes.extend(problems.iter().map(|problem| note(&output.cleaner.clean(problem))));
     let settings = &settings;
@@ -97,12 +109,17 @@ pub(super) async fn run(
         let outcomes: Vec<bool> = outcome.records.iter().map(is_up_to_date).collect();
         let is_done = |record: usize| outcomes.get(record) == Some(&true);
         discovery::forget_deleted_names(settings, &mut outcome.saved_state, is_done);
-        let SingleRunOutcome { events, status } =
-            daemon::evaluate_single_run(settings, &setup, &mut outcome, setup::now(), &output.cleaner);
+        let SingleRunOutcome { events, status } = daemon::evaluate_single_run(
+            settings,
+            &setup,
+            &mut outcome,
+            dynflare_engine::now(),
+            &output.cleaner,
+        );
         // The state contains which changes are in the history, so the history is written first.
         let history_warning = append_to_history(settings, &events);
-        let warning =
-            state_writer.and_then(|state_writer| state_writer.finish(&outcome.saved_state, setup::now()));
+        let warning = state_writer
+            .and_then(|state_writer| state_writer.finish(&outcome.saved_state, dynflare_engine::now()));
         notes.extend(warning.iter().map(|warning| note(warning)));
         notes.extend(history_warning.iter().map(|warning| note(warning)));
         notifications.notify(&events);

@@ -2,6 +2,7 @@
 
 use dynflare::confirm::{ConfirmationRequest, ConfirmationSettings, Confirmer, Resolvers};
 use dynflare::report::status::Confirmation;
+use dynflare::report::status::confirmation_text;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_net::{Network, NetworkSettings};
@@ -206,7 +207,7 @@ fn right(message: &[u8], _: bool) -> Vec<Vec<u8>> {
 }
 
 fn state_and_clause(confirmation: &Confirmation) -> (String, String) {
-    (confirmation.state.clone(), confirmation.clause())
+    (confirmation.state.clone(), confirmation_text(&confirmation))
 }
 
 #[tokio::test(start_paused = true)]
@@ -225,7 +226,7 @@ async fn confirms_a_change_once_all_servers_return_the_new_values() {
     );
     assert!(seen.iter().all(|so_far| so_far.state == "waiting"), "{seen:?}");
     assert_eq!(
-        seen.first().map(Confirmation::clause).as_deref(),
+        seen.first().map(confirmation_text).as_deref(),
         Some("not confirmed yet: the zone's name servers are not known yet")
     );
 }
@@ -299,7 +300,7 @@ async fn ignores_answers_from_a_resolver_cache() {
         .await;
     let confirmation = place.confirming().await.confirm(question(&[NEW], &[]), |_| {}).await;
     assert_eq!(
-        confirmation.clause(),
+        confirmation_text(&confirmation),
         "confirmed by 1 of 2 name servers: ns2.example.net (127.0.53.3) is not authoritative for the zone"
     );
 }
@@ -310,7 +311,7 @@ async fn explains_that_the_zone_delegates_the_name() {
     place.play(|message, _| vec![delegation(message)]).await;
     let confirmation = place.confirming().await.confirm(question(&[NEW], &[]), |_| {}).await;
     assert_eq!(
-        confirmation.clause(),
+        confirmation_text(&confirmation),
         "confirmed by 0 of 1 name servers: ns1.example.net (127.0.53.2) delegates home.example.org, so this record has no \
          effect; update the zone home.example.org itself, or delete its NS records"
     );
@@ -353,7 +354,7 @@ async fn ignores_forged_responses_with_another_id_or_letter_case() {
     let mut place = Place::anywhere().await;
     place.play(move |message, _| [forged(message), vec![answer(message, &[a(OLD)])]].concat()).await;
     let confirmation = place.confirming().await.confirm(question(&[NEW], &[]), |_| {}).await;
-    assert!(confirmation.clause().ends_with("does not return the new values"), "{confirmation:?}");
+    assert!(confirmation_text(&confirmation).ends_with("does not return the new values"), "{confirmation:?}");
 }
 
 #[tokio::test(start_paused = true)]
@@ -539,7 +540,7 @@ async fn also_asks_the_accounts_own_server_unless_it_requires_a_key() {
     place.play(refused).await;
     let confirmation = confirming.confirm(question(&[NEW], &[]), |_| {}).await;
     assert_eq!(
-        confirmation.clause(),
+        confirmation_text(&confirmation),
         "confirmed by 1 of 2 name servers: ns2.example.net (127.0.53.3) refused the query (REFUSED)"
     );
 }
@@ -551,19 +552,19 @@ async fn reports_that_a_zone_without_known_servers_cannot_be_confirmed() {
     let began = Instant::now();
     let confirmation = confirming.confirm(question(&[NEW], &[]), |_| {}).await;
     assert_eq!(
-        confirmation.clause(),
+        confirmation_text(&confirmation),
         "could not be confirmed: the resolver returned no name servers for example.org"
     );
     assert_eq!(began.elapsed(), Duration::ZERO);
     // If only the account's own server knows the zone, its answer is enough.
     let own = serve("127.0.0.1:0".parse().expect("an address"), Arc::new(right)).await;
     assert_eq!(
-        confirming.confirm(question(&[NEW], &[own]), |_| {}).await.clause(),
+        confirmation_text(&confirming.confirm(question(&[NEW], &[own]), |_| {}).await),
         "confirmed by 1 of 1 name servers in 0.1 s"
     );
     let wrong = question(&["home"], &[]);
     assert_eq!(
-        confirming.confirm(wrong, |_| {}).await.clause(),
+        confirmation_text(&confirming.confirm(wrong, |_| {}).await),
         "could not be confirmed: \"home\" is not a valid A record: \"home\" is not an IPv4 address"
     );
 }
@@ -586,7 +587,10 @@ async fn retries_a_failing_resolver_and_uses_the_others() {
     )
     .await;
     let confirmation = confirming(flaky, place.port).confirm(question(&[NEW], &[]), |_| {}).await;
-    assert_eq!(confirmation.clause(), "could not be confirmed: the resolver 127.0.0.1 returned SERVFAIL");
+    assert_eq!(
+        confirmation_text(&confirmation),
+        "could not be confirmed: the resolver 127.0.0.1 returned SERVFAIL"
+    );
     assert!(asked.load(Ordering::Relaxed) > 10);
     let both = ConfirmationSettings {
         resolvers: Resolvers::Addresses(vec![flaky, true_one]),

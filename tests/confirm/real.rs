@@ -2,6 +2,7 @@
 //! a change late.
 
 use crate::confirm::played::{NEW, OLD, Place, question};
+use dynflare::report::status::confirmation_text;
 use dynflare_testkit::nameserver::{NameServerKind, TestNameServer, ZONE, read};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
@@ -76,6 +77,6 @@ async fn confirms_a_change_once_the_secondaries_have_it() {
         (confirmation.state.as_str(), confirmation.right, confirmation.servers),
         ("confirmed", 3, 3),
         "{}",
-        confirmation.clause()
+        confirmation_text(&confirmation)
     );
 }

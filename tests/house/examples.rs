@@ -90,7 +90,7 @@ fn the_crontab_lines_in_the_readme_are_valid() {
     for line in lines {
         let words = line.split("dynflare ").nth(1).expect("the program").split_whitespace();
         let words = std::iter::once("dynflare").chain(words).map(OsString::from);
-        let invocation = args::parse(words).expect("arguments that exist");
+        let invocation = args::parse(words).expect("arguments that exist").invocation;
         let world = Environment::from_os([]);
         let (settings, _) =
             config::load(&world, &invocation.arguments, SecretsToRead::None).expect("a record that parses");

@@ -1,6 +1,7 @@
 //! Addresses that were detected through a VPN or a transparent proxy.
 
 use crate::round::stage::{Account, Play, Says, VOICES, key, outcomes};
+use dynflare::report::cause::address_warning;
 use dynflare::report::cause::explain;
 use dynflare::report::clean::Cleaner;
 use dynflare::round::{ReviewSetup, RoundMode, RoundOutcome};
@@ -59,7 +60,12 @@ fn problem(finished: &RoundOutcome, record: usize) -> String {
 }
 
 fn warnings(finished: &RoundOutcome) -> Vec<String> {
-    finished.detections.iter().filter_map(|report| report.warning()).map(|warning| warning.cause).collect()
+    finished
+        .detections
+        .iter()
+        .filter_map(|report| address_warning(report))
+        .map(|warning| warning.cause)
+        .collect()
 }
 
 /// The state as a version without the history of routes has saved it.

@@ -1,6 +1,7 @@
 //! Services see a temporary IPv6 address of the machine.
 
 use crate::round::stage::{Account, Play, Says, key};
+use dynflare::report::cause::address_warning;
 use dynflare::round::ReviewSetup;
 use dynflare_core::record::RecordType;
 use dynflare_net::interfaces::NetworkSnapshot;
@@ -29,7 +30,7 @@ async fn publish(
     let account = Account::default();
     let play = Play { v6: Says::Address(seen), review, ..Play::new(&account) };
     let finished = play.records(&[key(HOME, RecordType::Aaaa)]).await;
-    (account.contents(HOME).concat(), finished.detections[0].warning().map(|warning| warning.cause))
+    (account.contents(HOME).concat(), address_warning(&finished.detections[0]).map(|warning| warning.cause))
 }
 
 #[tokio::test(start_paused = true)]

@@ -8,6 +8,7 @@ mod home;
 mod provider;
 mod referee;
 
+use dynflare::config::round_setup::RoundSetup;
 use dynflare::config::{self, ConfigArguments, Environment, SecretsToRead, Settings};
 use dynflare::confirm::ConfirmationSettings;
 use dynflare::daemon::service::ServiceManager;
@@ -17,7 +18,6 @@ use dynflare::report::clean::Cleaner;
 use dynflare::report::status::DaemonStatus;
 use dynflare::report::status::last_run::LastRunRecords;
 use dynflare::round::{Round, RoundMode, RoundOutcome};
-use dynflare::setup::RoundSetup;
 use dynflare::state_file::{self, LoadedState, StateFile};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{DetectionPath, RoundCause};

@@ -1,11 +1,16 @@
 //! Tests of the command line's parser.
 
 use super::*;
-use crate::config::{ColourMode, Environment, KEYS, SecretsToRead, Settings, load};
+use crate::cli::{detect, update};
+use dynflare_config::{ColourMode, Environment, KEYS, SecretsToRead, Settings, load};
 
-fn invoke(line: &str) -> Invocation {
+fn parsed(line: &str) -> ParsedArguments {
     let words = ["dynflare"].into_iter().chain(line.split_whitespace()).map(OsString::from);
     parse(words).unwrap_or_else(|early_exit| panic!("{line}: {}", early_exit.text(ColourMode::Never)))
+}
+
+fn invoke(line: &str) -> Invocation {
+    parsed(line).invocation
 }
 
 fn stop(line: &str) -> EarlyExit {
@@ -24,8 +29,8 @@ fn the_clap_definition_is_valid() {
 
 #[test]
 fn no_command_means_update() {
-    let invocation = invoke("-r cloudflare:example.com:A:example-subdomain");
-    assert_eq!(invocation.command, CliCommand::Update(UpdateArgs::default()));
+    let ParsedArguments { command, invocation } = parsed("-r cloudflare:example.com:A:example-subdomain");
+    assert_eq!(command, CliCommand::Update(update::Args::default()));
     assert_eq!(invocation.steps, StepMode::Apply);
     assert_eq!(invocation.output, OutputFormat::Text);
     assert_eq!(invocation.verbosity, Verbosity::Normal);
@@ -39,15 +44,15 @@ fn a_name_needs_no_option_and_no_command() {
     };
     let home = ["home.example.org command line"; 2];
     for line in ["home.example.org", "-q home.example.org --panel 3", "--owner plan home.example.org"] {
-        assert_eq!(invoke(line).command, CliCommand::Update(UpdateArgs::default()), "{line}");
+        assert_eq!(parsed(line).command, CliCommand::Update(update::Args::default()), "{line}");
         assert_eq!(records(line), home, "{line}");
     }
     for line in ["update", "plan", "run", "check", "config", "detect", "records"] {
         assert_eq!(records(&format!("{line} home.example.org -v")), home, "{line}");
     }
-    assert_eq!(invoke("home.example.org --retry-stopped").command, invoke("update --retry-stopped").command);
-    assert_eq!(invoke("-p home.example.org").command, CliCommand::Records);
-    assert_eq!(invoke("bücher。example").command, CliCommand::Update(UpdateArgs::default()));
+    assert_eq!(parsed("home.example.org --retry-stopped").command, parsed("update --retry-stopped").command);
+    assert_eq!(parsed("-p home.example.org").command, CliCommand::Records);
+    assert_eq!(parsed("bücher。example").command, CliCommand::Update(update::Args::default()));
     assert_eq!(
         records("cloudflare:example.org:A:@ -r cloudflare:example.org:A:a"),
         records("-r cloudflare:example.org:A:a plan cloudflare:example.org:A:@")
@@ -58,35 +63,35 @@ fn a_name_needs_no_option_and_no_command() {
 #[test]
 fn parses_every_command() {
     for (line, command) in [
-        ("update", CliCommand::Update(UpdateArgs::default())),
-        ("update --retry-stopped", CliCommand::Update(UpdateArgs { retry_stopped: true, force: false })),
+        ("update", CliCommand::Update(update::Args::default())),
+        ("update --retry-stopped", CliCommand::Update(update::Args { retry_stopped: true, force: false })),
         ("plan", CliCommand::Plan),
         ("records", CliCommand::Records),
         ("-p", CliCommand::Records),
         ("records --print", CliCommand::Records),
-        ("detect", CliCommand::Detect(DetectArgs { router: false })),
-        ("detect --router", CliCommand::Detect(DetectArgs { router: true })),
+        ("detect", CliCommand::Detect(detect::Args { router: false })),
+        ("detect --router", CliCommand::Detect(detect::Args { router: true })),
         ("check", CliCommand::Check),
         ("sources", CliCommand::Sources),
         ("providers", CliCommand::Providers { id: None }),
         ("providers rfc2136", CliCommand::Providers { id: Some("rfc2136".to_owned()) }),
         ("config", CliCommand::Config),
     ] {
-        assert_eq!(invoke(line).command, command, "{line}");
+        assert_eq!(parsed(line).command, command, "{line}");
     }
 }
 
 #[cfg(all(feature = "serve", feature = "setup"))]
 #[test]
 fn the_commands_of_the_default_build_are_there() {
-    let demo = DemoArgs { once: false, move_to: None, at: None };
+    let demo = dynflare_serve::demo::Args { once: false, move_to: None, at: None };
     for (line, command) in [
         ("demo", CliCommand::Demo(demo.clone())),
-        ("demo --once", CliCommand::Demo(DemoArgs { once: true, ..demo })),
+        ("demo --once", CliCommand::Demo(dynflare_serve::demo::Args { once: true, ..demo })),
         ("completions zsh", CliCommand::Completions { shell: clap_complete::Shell::Zsh }),
         ("man", CliCommand::Man),
     ] {
-        assert_eq!(invoke(line).command, command, "{line}");
+        assert_eq!(parsed(line).command, command, "{line}");
     }
 }
 
@@ -111,8 +116,8 @@ fn accepts_the_spellings_of_the_original_program() {
 #[test]
 fn accepts_options_before_and_after_the_command() {
     for line in ["--panel 3 plan --json -v", "plan --json -v --panel 3", "-v --json --panel=3 plan"] {
-        let invocation = invoke(line);
-        assert_eq!(invocation.command, CliCommand::Plan);
+        let ParsedArguments { command, invocation } = parsed(line);
+        assert_eq!(command, CliCommand::Plan);
         assert_eq!(invocation.output, OutputFormat::Json);
         assert_eq!(invocation.verbosity, Verbosity::Verbose);
         let panel = settings(line).panel;

@@ -62,6 +62,6 @@ pub(super) async fn write_records(
 
 fn unchangeable_ttl_fault(name: &str) -> Fault {
     let description = format!("{name} cannot change the TTL of a record without deleting it first");
-    let hint = "remove `enforce` to keep the current TTL, or change it at the provider";
+    let hint = "change the TTL at the provider, or remove the options `ttl` and `enforce`";
     Fault::new(FaultClass::Invalid, description).with_hint(hint)
 }

@@ -1,0 +1,21 @@
+//! What the commands share: their [`options`], [`output`], errors and [`exit`] codes.
+//!
+//! [`check`], [`detection`] and [`status`] are here because the setup commands show their results, too.
+//!
+//! This crate is internal to Dynflare. Its interface can change in any version.
+
+pub mod background_writer;
+pub mod check;
+pub mod detection;
+pub mod event_logger;
+pub mod exit;
+pub mod failure;
+pub mod file_mode;
+pub mod options;
+pub mod output;
+pub mod progress;
+pub mod runtime;
+pub mod state_dirs;
+pub mod status;
+pub mod table;
+pub mod terminal;

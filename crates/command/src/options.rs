@@ -1,0 +1,49 @@
+//! The options that all commands have.
+
+use dynflare_config::ConfigArguments;
+
+/// The options that all commands have.
+#[derive(Clone, Debug)]
+pub struct Invocation {
+    /// The arguments that are part of the configuration.
+    pub arguments: ConfigArguments,
+    /// Whether to apply changes.
+    pub steps: StepMode,
+    /// The output format.
+    pub output: OutputFormat,
+    /// The amount of output.
+    pub verbosity: Verbosity,
+    /// Returns whether a word is the name of a command.
+    pub is_command: fn(&str) -> bool,
+}
+
+/// Whether to apply changes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StepMode {
+    /// Apply them.
+    Apply,
+    /// Only show them (`--dry-run`).
+    Show,
+}
+
+/// The output format.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OutputFormat {
+    /// Text for the user.
+    Text,
+    /// One JSON value on standard output (`--json`).
+    Json,
+}
+
+/// The amount of output.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Verbosity {
+    /// Only errors (`-q`).
+    Quiet,
+    /// Changes and errors.
+    Normal,
+    /// The reasons, too (`-v`).
+    Verbose,
+    /// Everything (`-vv`).
+    Debug,
+}

@@ -1,0 +1,166 @@
+//! Standard output and standard error. A closed pipe (`dynflare records | head`) is not an error.
+
+use crate::background_writer::{BackgroundWriter, OutputText};
+use crate::options::{OutputFormat, Verbosity};
+use crate::table::{table, wrap_text};
+use crate::terminal;
+use dynflare_report::block::Block;
+use dynflare_report::clean::Cleaner;
+use dynflare_report::event::LogEvent;
+use dynflare_report::human::{self, DetailLevel, StandardStream};
+use dynflare_report::shell::adapt_commands;
+use dynflare_report::time_format::TimeFormatter;
+use dynflare_report::{json, words};
+use serde_json::Value;
+use std::io::{self, IsTerminal, Write};
+
+/// Prints text or JSON, with secrets masked and commands adapted to the reader.
+#[derive(Clone, Debug)]
+pub struct Output {
+    /// The amount of output.
+    pub detail: DetailLevel,
+    /// Text or JSON.
+    pub format: OutputFormat,
+    /// Masks the secrets.
+    pub cleaner: Cleaner,
+    /// Writes the output of a service. Other commands write it themselves, so it is always complete.
+    pub writer: Option<BackgroundWriter>,
+}
+
+impl Output {
+    /// Output without secrets to mask, for example before the configuration is loaded.
+    pub fn without_masking(format: OutputFormat) -> Self {
+        let (detail, cleaner) = (Self::detail_level(Verbosity::Normal), Cleaner::default());
+        Self { detail, format, cleaner, writer: None }
+    }
+
+    /// The same output for a service, which never waits for the reader. At the end, call [`Self::finish`].
+    pub fn in_background(&self) -> Self {
+        let (format, time) = (self.format, TimeFormatter::local());
+        let describe_gap = move |count| {
+            let lines = words::pluralize(count, "line");
+            let text = format!("the log was not read, so {lines} could not be written");
+            let now = dynflare_engine::now();
+            match format {
+                OutputFormat::Json => {
+                    let event = json::event(&LogEvent::Notice(text), now, &Cleaner::default());
+                    (StandardStream::Out, event.to_string())
+                }
+                OutputFormat::Text => (StandardStream::Err, format!("{} note: {text}", time.format(now))),
+            }
+        };
+        // Without a thread, the service writes its output itself.
+        Self { writer: BackgroundWriter::start(write, describe_gap).ok(), ..self.clone() }
+    }
+
+    /// Waits until the output of a service is written, unless nothing reads it.
+    pub fn finish(&self) {
+        if let Some(writer) = &self.writer {
+            writer.finish();
+        }
+    }
+
+    fn write(&self, stream: StandardStream, text: String) {
+        match &self.writer {
+            Some(writer) => writer.add((stream, text)),
+            None => write(&(stream, text)),
+        }
+    }
+
+    /// The amount of output at this verbosity. The default is everything on a terminal and only changes
+    /// elsewhere.
+    pub fn detail_level(verbosity: Verbosity) -> DetailLevel {
+        match verbosity {
+            Verbosity::Quiet => DetailLevel::Quiet,
+            Verbosity::Normal if io::stdout().is_terminal() => DetailLevel::All,
+            Verbosity::Normal => DetailLevel::Changes,
+            Verbosity::Verbose | Verbosity::Debug => DetailLevel::Verbose,
+        }
+    }
+
+    /// Prints an event, unless the format or the verbosity excludes it.
+    pub fn event(&self, event: &LogEvent) {
+        if self.format == OutputFormat::Json && !matches!(event, LogEvent::Notice(_)) {
+            return;
+        }
+        match human::render(event, self.detail, &self.cleaner) {
+            Some((StandardStream::Out, text)) => self.blocks(&[Block::Text(text)]),
+            Some((StandardStream::Err, text)) => self.error(&text),
+            None => {}
+        }
+    }
+
+    /// Prints the blocks of a command's output. Tables with headings are surrounded by blank lines.
+    pub fn blocks(&self, blocks: &[Block]) {
+        let mut follows_table = false;
+        for (index, block) in blocks.iter().enumerate() {
+            let is_table = matches!(block, Block::Table(headings, _) if !headings.is_empty());
+            if index > 0 && (is_table || follows_table) {
+                self.line("");
+            }
+            follows_table = is_table;
+            match block {
+                Block::Text(text) => {
+                    self.line(&wrap_text(&adapt_commands(text), terminal::width(StandardStream::Out)));
+                }
+                Block::Problem(text) => self.error(text),
+                Block::Table(headings, rows) => self.line(&table(headings, rows.clone())),
+            }
+        }
+    }
+
+    /// Prints a text to standard output without changes, because it may be the content of a file. It is not wrapped, so
+    /// that it can be copied.
+    pub fn line(&self, text: &str) {
+        let colour = terminal::colour(&io::stdout());
+        self.write(StandardStream::Out, terminal::colourize(&self.cleaner.mask_secrets(text), colour));
+    }
+
+    /// Prints an error or a note to standard error, wrapped at the width of the terminal.
+    pub fn error(&self, text: &str) {
+        let text = self.cleaner.mask_secrets(&adapt_commands(text));
+        let text = terminal::colourize(&text, terminal::colour(&io::stderr()));
+        self.write(StandardStream::Err, wrap_text(&text, terminal::width(StandardStream::Err)));
+    }
+
+    /// Prints the only value of `--json`.
+    pub fn json(&self, value: &Value) {
+        let masked = self.without_secrets(value);
+        let text = serde_json::to_string_pretty(&masked).expect("a JSON value can be serialized");
+        self.write(StandardStream::Out, text);
+    }
+
+    /// Prints one of several values of `--json`, on a single line.
+    pub fn json_line(&self, value: &Value) {
+        self.write(StandardStream::Out, self.without_secrets(value).to_string());
+    }
+
+    /// Masks each string before serialization: JSON escapes a quote inside a secret, and the secret would not
+    /// be found.
+    fn without_secrets(&self, value: &Value) -> Value {
+        match value {
+            Value::String(text) => Value::String(self.cleaner.mask_secrets(text)),
+            Value::Array(items) => items.iter().map(|item| self.without_secrets(item)).collect(),
+            Value::Object(fields) => {
+                let field = |(key, value): (&String, &Value)| {
+                    let value = match value {
+                        Value::String(hint) if key == "hint" => adapt_commands(hint).into(),
+                        value => value.clone(),
+                    };
+                    (key.clone(), self.without_secrets(&value))
+                };
+                fields.iter().map(field).collect()
+            }
+            Value::Null | Value::Bool(_) | Value::Number(_) => value.clone(),
+        }
+    }
+}
+
+fn write((stream, text): &OutputText) {
+    let write = |stream: &mut dyn Write| writeln!(stream, "{text}").and_then(|()| stream.flush());
+    // Errors are ignored: the reader has closed the stream, and there is no other place to report them.
+    let _ignored = match stream {
+        StandardStream::Out => write(&mut io::stdout().lock()),
+        StandardStream::Err => write(&mut io::stderr().lock()),
+    };
+}

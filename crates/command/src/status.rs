@@ -1,0 +1,240 @@
+//! `dynflare status`: the status of the daemon, or of the last run if none is running.
+
+use crate::exit::Exit;
+use crate::options::OutputFormat;
+use crate::output::Output;
+use crate::state_dirs::StateDirs;
+use dynflare_config::{self as config, Environment, RecordSettings, SecretsToRead, Settings};
+use dynflare_core::record::AccountRrSetKey;
+use dynflare_engine::state_file::{self, LoadedState, StateFileWarning};
+use dynflare_report::history;
+use dynflare_report::history_event::RecordIdentity;
+use dynflare_report::human::DetailLevel;
+use dynflare_report::status::last_run::LastRunRecords;
+use dynflare_report::status::{DaemonStatus, text};
+use dynflare_report::style::Style;
+use serde_json::json;
+use std::collections::BTreeSet;
+use std::path::Path;
+
+/// What to do if the service is installed but does not run.
+pub const STOPPED_SERVICE_HINT: &str =
+    "`sudo dynflare service logs` shows the reason, and `sudo dynflare service install` starts it again";
+
+/// The options of `dynflare status`.
+#[derive(clap::Args, Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Args {
+    /// Only report whether the daemon is healthy (exit code 0) or not (1)
+    #[arg(long)]
+    pub check: bool,
+    /// Only report whether a daemon is running (exit code 0) or not (1), even if updates fail
+    #[arg(long, conflicts_with = "check")]
+    pub alive: bool,
+}
+
+/// The configured records, if the configuration can be loaded.
+pub fn configured_records(
+    environment: &Environment,
+    arguments: &config::ConfigArguments,
+) -> Option<BTreeSet<RecordIdentity>> {
+    let (settings, _) = config::load(environment, arguments, SecretsToRead::None).ok()?;
+    records_of(&settings)
+}
+
+/// The records of this configuration, if their accounts are known.
+fn records_of(settings: &Settings) -> Option<BTreeSet<RecordIdentity>> {
+    // Only the service may have the credentials that determine the account of a name.
+    if settings.records.iter().any(|record| record.account.is_empty()) {
+        return None;
+    }
+    let record_key = |record: &RecordSettings| AccountRrSetKey {
+        account: record.account.clone(),
+        key: record.template.key().clone(),
+    };
+    Some(settings.records.iter().map(|record| RecordIdentity::from(&record_key(record))).collect())
+}
+
+/// The status of the first daemon that answers, or what the last run has saved in `last_run`.
+pub async fn current(folders: &StateDirs, last_run: &Path, settings: &Settings) -> DaemonStatus {
+    for folder in &folders.all {
+        if let Ok(status) = query_status(folder).await {
+            return status;
+        }
+    }
+    LastRun::read(last_run, records_of(settings).as_ref()).status()
+}
+
+/// Prints the status of the first daemon that answers. `configured` returns the configured records: without a
+/// daemon, only the configuration lists them all.
+pub async fn run(
+    arguments: Args,
+    folders: &StateDirs,
+    configured: impl FnOnce() -> Option<BTreeSet<RecordIdentity>>,
+    output: &Output,
+) -> Exit {
+    let mut reasons = Vec::new();
+    for folder in &folders.all {
+        match query_status(folder).await {
+            Ok(_) if arguments.alive => return report_alive(Ok(()), output),
+            Ok(status) => return show(arguments, status, folder, output),
+            Err(error) => reasons.push(error),
+        }
+    }
+    let no_directory = || "no state directory is set: set `state_dir` or the variable HOME".to_owned();
+    let reason = reasons.first().cloned().unwrap_or_else(no_directory);
+    let show_hint = || folders.show_service_hint("status", output);
+    if arguments.alive {
+        let exit = report_alive(Err(&reason), output);
+        show_hint();
+        return exit;
+    }
+    if arguments.check {
+        match output.format {
+            OutputFormat::Text => {
+                output.line(&format!("{} {reason}", Style::Bad.paint("not healthy:")));
+                show_hint();
+            }
+            OutputFormat::Json => {
+                output.json(&json!({ "healthy": false, "why": reason, "exit": Exit::Failed.code() }));
+            }
+        }
+        return Exit::Failed;
+    }
+    let configured = configured();
+    let last_runs = folders.all.iter().zip(reasons);
+    let last_runs = last_runs.map(|(folder, reason)| (LastRun::read(folder, configured.as_ref()), reason));
+    // If there is none, the configured directory counts, which is the first one.
+    let latest = last_runs.rev().max_by_key(|(last_run, _)| last_run.at);
+    let (last_run, reason) = latest.unwrap_or((LastRun::default(), reason));
+    match output.format {
+        OutputFormat::Text => {
+            let now = dynflare_engine::now();
+            // The last run may have succeeded before the service has stopped.
+            if folders.have_installed_service() {
+                output.error(&format!("error: the service is not running\n  hint: {STOPPED_SERVICE_HINT}"));
+            }
+            // The service may be in order although a run of this user has failed.
+            show_hint();
+            if folders.hide_running_service() && output.detail < DetailLevel::Verbose {
+                return Exit::Success;
+            }
+            output.blocks(&text::last_run_blocks(&last_run.status(), now, output.detail, &reason));
+            let has_advice = folders.service_hint("status").is_some() || !folders.mistakes.is_empty();
+            if last_run.at.is_none() && !has_advice {
+                output.error(&format!("hint: {}", first_step(configured.as_ref())));
+            }
+        }
+        OutputFormat::Json => output.json(&json!({
+            "running": false, "why": reason, "last_run": last_run.at, "records": last_run.records.to_json(),
+            "exit": Exit::Success.code(),
+        })),
+    }
+    if let Some(warning) = &last_run.warning {
+        output.error(&format!("note: {warning}"));
+    }
+    // An error in the configuration may be the reason why the wrong state directory was used.
+    for error in &folders.mistakes {
+        output.error(&format!("note: {}", error.sentence()));
+    }
+    Exit::Success
+}
+
+/// What to do if Dynflare has never run. `configured` are the configured records, unless the configuration is invalid.
+fn first_step(configured: Option<&BTreeSet<RecordIdentity>>) -> &'static str {
+    match configured {
+        None => "run `dynflare check` to find the errors in the configuration",
+        Some(records) if records.is_empty() => "run `dynflare init` to create a configuration",
+        Some(_) => {
+            "run `dynflare update` to update the records once, or `dynflare run` to keep them up to date"
+        }
+    }
+}
+
+fn report_alive(result: Result<(), &str>, output: &Output) -> Exit {
+    let exit = if result.is_ok() { Exit::Success } else { Exit::Failed };
+    match (output.format, result) {
+        (OutputFormat::Json, result) => {
+            output.json(&json!({ "alive": result.is_ok(), "why": result.err(), "exit": exit.code() }));
+        }
+        (OutputFormat::Text, Ok(())) => output.line("alive"),
+        (OutputFormat::Text, Err(reason)) => output.line(&format!("not alive: {reason}")),
+    }
+    exit
+}
+
+fn show(arguments: Args, mut status: DaemonStatus, folder: &Path, output: &Output) -> Exit {
+    let now = dynflare_engine::now();
+    let health = status.health(now);
+    let exit = if arguments.check && health.is_err() { Exit::Failed } else { Exit::Success };
+    match (output.format, arguments.check) {
+        (OutputFormat::Text, true) => output.line(&status.health_text(now)),
+        (OutputFormat::Text, false) => {
+            // This user may not be able to read the history.
+            status.add_earlier_changes(&history::read(folder).unwrap_or_default().events);
+            output.blocks(&text::status_blocks(&status, now, output.detail));
+        }
+        (OutputFormat::Json, check) => {
+            let mut value = json!({
+                "running": true, "healthy": health.is_ok(), "why": health.err(), "exit": exit.code(),
+            });
+            if !check {
+                value["status"] = serde_json::to_value(status).expect("a status can be serialized");
+            }
+            output.json(&value);
+        }
+    }
+    exit
+}
+
+/// Whether a daemon answers in one of these directories.
+pub async fn is_daemon_running(folders: &StateDirs) -> bool {
+    for folder in &folders.all {
+        if query_status(folder).await.is_ok() {
+            return true;
+        }
+    }
+    false
+}
+
+#[cfg(unix)]
+async fn query_status(folder: &Path) -> Result<DaemonStatus, String> {
+    use dynflare_daemon::status_server::control::{ControlRequest, ask};
+    let value = ask(folder, ControlRequest::Status).await.map_err(|error| error.to_string())?;
+    let version_error =
+        |error| format!("cannot read the status, because the daemon has another version: {error}");
+    serde_json::from_value(value).map_err(version_error)
+}
+
+#[cfg(not(unix))]
+async fn query_status(_: &Path) -> Result<DaemonStatus, String> {
+    std::future::ready(Err(
+        "this system has no control socket; set `listen` and open the status page instead".to_owned(),
+    ))
+    .await
+}
+
+/// The state that the last run saved.
+#[derive(Default)]
+struct LastRun {
+    /// The time of the last run, if it is known.
+    at: Option<u64>,
+    records: LastRunRecords,
+    /// Why the saved state cannot be read.
+    warning: Option<StateFileWarning>,
+}
+
+impl LastRun {
+    fn read(folder: &Path, configured: Option<&BTreeSet<RecordIdentity>>) -> Self {
+        let LoadedState { saved_state, warning, .. } = state_file::load_read_only(folder);
+        // `dynflare history` reports why a history cannot be read.
+        let history = history::read(folder).unwrap_or_default();
+        let at = state_file::last_run(folder, &saved_state, dynflare_engine::now());
+        // An empty list proves nothing: the records may be arguments in a crontab.
+        let configured = configured.filter(|configured| at.is_some() && !configured.is_empty());
+        Self { at, records: LastRunRecords::new(&saved_state, history.events, configured), warning }
+    }
+
+    fn status(&self) -> DaemonStatus {
+        self.records.status(self.at)
+    }
+}

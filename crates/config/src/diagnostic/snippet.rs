@@ -1,0 +1,39 @@
+//! Formats a diagnostic together with the lines of the file that it refers to, in colour.
+
+use super::{ColourMode, Diagnostic, Severity};
+use crate::origin::ConfigInput;
+use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
+
+pub(super) fn render(diagnostic: &Diagnostic, colour: ColourMode) -> String {
+    let renderer = match colour {
+        ColourMode::Never => Renderer::plain(),
+        ColourMode::Ansi => Renderer::styled(),
+    };
+    let level = match diagnostic.severity {
+        Severity::Error => Level::ERROR,
+        Severity::Note => Level::NOTE,
+    };
+    let mut group = Group::with_title(level.primary_title(diagnostic.message.as_str()));
+    let mut excerpt = String::new();
+    if let Some(location) = &diagnostic.location {
+        match &location.config_text().input {
+            ConfigInput::File(path) => {
+                // The library searches the whole source for each error, which can be a large file.
+                let (lines, shown) = (location.shown_lines(), location.shown_range());
+                let span = shown.start - lines.start..shown.end - lines.start;
+                let span = AnnotationKind::Primary.span(span).label(diagnostic.label.as_deref());
+                let source = &location.config_text().shown()[lines];
+                let snippet = Snippet::source(source).line_start(location.line()).path(path.as_ref());
+                group = group.element(snippet.annotation(span));
+            }
+            ConfigInput::Variable(_) | ConfigInput::Argument(_) => excerpt = diagnostic.excerpt(location),
+        }
+    }
+    let mut text = renderer.render(&[group]);
+    text.push_str(&excerpt);
+    if let Some(hint) = &diagnostic.hint {
+        text.push_str("\n  hint: ");
+        text.push_str(hint);
+    }
+    text
+}

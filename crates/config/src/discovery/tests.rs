@@ -1,0 +1,172 @@
+//! Tests of `[discovery]`, from the configuration to the records of services.
+
+use super::*;
+use crate::{ConfigArguments, SecretsToRead, load_text};
+use dynflare_core::service_names::{RequestedName, ServiceNameList};
+
+const TOKEN: (&str, &str) = ("CLOUDFLARE_API_TOKEN", "0123456789012345678901234567890123456789");
+
+fn load(file: &str, variables: &[(&str, &str)]) -> Result<Settings, Vec<String>> {
+    let environment = Environment::default().with(TOKEN.0, TOKEN.1);
+    let environment =
+        variables.iter().fold(environment, |environment, (name, value)| environment.with(name, value));
+    let text = format!("version = 1\n{file}");
+    let file = (Path::new("dynflare.toml"), text.as_str());
+    load_text(&environment, &ConfigArguments::default(), file, SecretsToRead::Run)
+        .map(|(settings, _)| settings)
+        .map_err(|errors| errors.into_iter().map(|error| error.message).collect())
+}
+
+fn name(text: &str) -> DomainName {
+    DomainName::parse(text).expect("a name")
+}
+
+fn request(need: ServiceNeed, options: &[(&str, &str)]) -> ServiceRequest {
+    let options = options.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
+    ServiceRequest { service: "container web".to_owned(), options, need }
+}
+
+/// Sets one service, and returns its records and the problems.
+fn records(
+    settings: &mut Settings,
+    text: &str,
+    request: ServiceRequest,
+) -> (Vec<RecordSettings>, Vec<String>) {
+    let problems = settings.set_services(&BTreeMap::from([(name(text), request)]));
+    let records = settings.records.iter().filter(|record| record.service.is_some()).cloned().collect();
+    (records, problems)
+}
+
+const DOCKER: &str = "[discovery]\ndomains = [\"example.org\"]\ndocker = \"http://127.0.0.1:2375\"\n";
+
+#[test]
+fn a_service_gets_records_like_a_configured_name() {
+    let mut settings = load(DOCKER, &[]).expect("valid");
+    assert!(settings.records.is_empty() && !settings.is_without_records());
+    let requested = request(ServiceNeed::Running, &[("ttl", "300"), ("proxied", "true")]);
+    let (records, problems) = records(&mut settings, "web.example.org", requested);
+    assert_eq!(problems, [""; 0]);
+    let found: Vec<_> =
+        records.iter().map(|record| (record.account.as_str(), record.key().to_string())).collect();
+    let expected = ["web.example.org A", "web.example.org AAAA"].map(|key| ("cloudflare", key.to_owned()));
+    assert_eq!(found, expected);
+    assert_eq!((records[0].attributes.ttl, records[0].attributes.proxied), (Some(300), Some(true)));
+    assert!(settings.set_services(&BTreeMap::new()).is_empty() && settings.records.is_empty());
+}
+
+#[test]
+fn services_get_neither_configured_names_nor_names_of_other_domains() {
+    let mut settings = load(&format!("records = [\"web.example.org\"]\n{DOCKER}"), &[]).expect("valid");
+    for text in ["web.example.org", "example.net", "badexample.org", "org"] {
+        let (records, _) = records(&mut settings, text, request(ServiceNeed::Running, &[]));
+        assert!(records.is_empty(), "{text}: {records:?}");
+    }
+    assert_eq!(settings.records.len(), 2);
+    let (apex, _) = records(&mut settings, "example.org", request(ServiceNeed::Running, &[]));
+    assert_eq!(apex.len(), 2);
+}
+
+#[test]
+fn an_invalid_option_is_reported_and_ignored() {
+    let mut settings = load(DOCKER, &[]).expect("valid");
+    let requested = request(ServiceNeed::Running, &[("ttl", "soon")]);
+    let (with_bad_ttl, problems) = records(&mut settings, "web.example.org", requested);
+    assert_eq!(problems, ["container web: `ttl`: expected a whole number, found `soon`"]);
+    assert_eq!((with_bad_ttl.len(), with_bad_ttl[0].attributes.ttl), (2, None));
+    let (_, problems) =
+        records(&mut settings, "web.example.org", request(ServiceNeed::Running, &[("ttl", "5")]));
+    assert_eq!(
+        problems,
+        ["container web: `ttl`: Cloudflare accepts 1 (automatic) or 30 to 86400 seconds, not 5"]
+    );
+}
+
+#[test]
+fn the_record_of_an_ended_service_is_deleted_unless_deletions_are_forbidden() {
+    let ended = || request(ServiceNeed::Ended, &[]);
+    let (deleted, _) = records(&mut load(DOCKER, &[]).expect("valid"), "web.example.org", ended());
+    assert!(deleted.iter().all(RecordSettings::has_ended) && !deleted.is_empty());
+    assert_eq!((deleted[0].policy.on_no_address, deleted[0].policy.grace), (CleanupPolicy::Delete, 0));
+    let mut settings = load(&format!("max_deletions = 0\n{DOCKER}"), &[]).expect("valid");
+    let (kept, _) = records(&mut settings, "web.example.org", ended());
+    assert!(!kept.is_empty() && !kept.iter().any(RecordSettings::has_ended));
+}
+
+#[test]
+fn a_provider_without_zone_lookup_gets_the_domain_as_the_zone() {
+    let accounts = "[providers.home]\ntype = \"rfc2136\"\nserver = \"192.0.2.53\"\n";
+    let discovery = DOCKER.replace("example.org", "home:example.org");
+    let mut settings = load(&format!("{discovery}{accounts}"), &[]).expect("valid");
+    let (records, problems) = records(&mut settings, "a.web.example.org", request(ServiceNeed::Running, &[]));
+    assert_eq!(problems, [""; 0]);
+    let keys: Vec<String> = records.iter().map(|record| record.key().to_string()).collect();
+    assert_eq!(keys, ["a.web.example.org A", "a.web.example.org AAAA"]);
+}
+
+#[test]
+fn variables_are_sufficient_and_replace_the_file() {
+    let variables =
+        [("DYNFLARE_DISCOVERY_DOMAINS", "example.org,example.net"), ("DYNFLARE_DISCOVERY_DOCKER", "true")];
+    let socket = ("DOCKER_HOST", "tcp://192.0.2.1:2375");
+    let settings = load("", &[variables[0], variables[1], socket]).expect("valid");
+    let discovery = settings.discovery.expect("a table");
+    assert_eq!(discovery.domain_names(), ["example.org", "example.net"]);
+    assert_eq!(discovery.platforms[0].id(), "docker http://192.0.2.1:2375");
+    let remote = load("", &[variables[0], variables[1], ("DOCKER_HOST", "ssh://192.0.2.1")]);
+    let error = "`docker`: cannot use `DOCKER_HOST`: expected a URL that starts with https:// or http://";
+    assert_eq!(remote.expect_err("another protocol"), [error]);
+    let settings =
+        load(DOCKER, &[("DYNFLARE_DISCOVERY_DOCKER", "false"), ("DYNFLARE_DISCOVERY_CADDY", "unix:///c")]);
+    let platforms = settings.expect("valid").discovery.expect("a table").platforms;
+    assert_eq!(platforms, [PlatformSettings::Caddy(ServerAddress::Socket("/c".into()))]);
+}
+
+#[test]
+fn reports_what_is_missing_or_wrong() {
+    let error = |file: &str| load(&format!("[discovery]\n{file}"), &[]).expect_err(file).join("; ");
+    assert_eq!(error("docker = true"), "`[discovery]` has no `domains`, so no service may have a record");
+    assert_eq!(
+        error("domains = [\"example.org\"]"),
+        "`[discovery]` has no platform whose services get records"
+    );
+    let with = |line: &str| error(&format!("domains = [\"example.org\"]\ndocker = true\n{line}"));
+    assert_eq!(with("caddy = true"), "`caddy`: expected a string, found `true` or `false`");
+    assert_eq!(
+        with("traefik = \"ftp://x\""),
+        "`traefik`: expected a URL that starts with https:// or http://"
+    );
+    assert_eq!(with("dockr = true"), "unknown key in `[discovery]`: `dockr`");
+    assert_eq!(
+        error("docker = true\ndomains = [\"org\"]"),
+        "`domains`: `org` is not a domain such as `example.org`"
+    );
+    let push = "docker = true\ndomains = [\"noip:example.org\"]\n[providers.noip]\nusername = \"u\"\npassword = \"p\"";
+    assert!(error(push).contains("does not show existing records"), "{}", error(push));
+}
+
+#[test]
+fn only_names_that_services_can_request_are_remembered() {
+    let (platform, grace) = ("docker http://127.0.0.1:2375", 600);
+    let list = |names: &[&str]| {
+        let requested = |text: &&str| RequestedName {
+            name: name(text),
+            service: "container web".to_owned(),
+            options: BTreeMap::new(),
+        };
+        [ServiceNameList { part: String::new(), names: names.iter().map(requested).collect() }]
+    };
+    let mut names = ServiceNames::default();
+    let all = ["web.example.org", "configured.example.org", "stopped.example.org", "web.example.net"];
+    names.note_lists(platform, &list(&all), 0, grace);
+    names.note_lists("docker http://127.0.0.1:23750", &list(&["other.example.org"]), 0, grace);
+    names.note_lists(platform, &list(&[all[0], all[1], all[3]]), 60, grace);
+    let configured = "records = [\"configured.example.org\", \"stopped.example.org\"]\n";
+    let retained = |file: &str| -> Vec<String> {
+        let mut names = names.clone();
+        load(file, &[]).expect("valid").retain_service_names(&mut names);
+        names.requests(grace).keys().map(ToString::to_string).collect()
+    };
+    assert_eq!(retained(DOCKER), ["configured.example.org", "stopped.example.org", "web.example.org"]);
+    assert_eq!(retained(&format!("{configured}{DOCKER}")), ["configured.example.org", "web.example.org"]);
+    assert!(retained(configured).is_empty(), "no platform is observed any more");
+}

@@ -1,0 +1,137 @@
+//! Finds and reads the configuration file. [`document`] converts its text to values.
+
+use super::default_paths;
+use super::diagnostic::{ConfigNotice, Diagnostic};
+use super::environment::Environment;
+use super::layers::Layers;
+use super::origin::{ConfigInput, ConfigLocation, ConfigText};
+use super::secret::{io_error_text, is_readable_by_all};
+use dynflare_core::encoding::decode_text;
+use dynflare_report::shell::chmod_command;
+use std::io::{ErrorKind, Read};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+mod brackets;
+mod document;
+#[cfg_attr(not(feature = "setup"), path = "file/without_notification_urls.rs")]
+mod notification_urls;
+#[cfg_attr(not(feature = "setup"), path = "file/without_import.rs")]
+mod other_client;
+mod syntax;
+
+pub(super) use document::{parse, unknown};
+pub(super) use notification_urls::add_notification_tables;
+#[cfg(feature = "setup")]
+pub use other_client::belongs_to_other_client;
+pub(super) use other_client::parse_file;
+
+/// The maximum size of the file in bytes.
+const MAX_SIZE: u64 = 4 * 1024 * 1024;
+
+/// The configuration file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum ConfigFilePath {
+    /// The file from `--config` or `$DYNFLARE_CONFIG`, which must exist.
+    Explicit(ConfigLocation, PathBuf),
+    /// The first default path that exists.
+    Default(PathBuf),
+    /// No file.
+    None,
+}
+
+impl ConfigFilePath {
+    pub(super) fn path(&self) -> Option<&Path> {
+        match self {
+            Self::None => None,
+            Self::Explicit(_, path) | Self::Default(path) => Some(path),
+        }
+    }
+}
+
+/// Finds the file: `--config`, `$DYNFLARE_CONFIG`, or the first default path that exists.
+pub(super) fn find(argument: Option<&Path>, environment: &Environment) -> ConfigFilePath {
+    let explicit = |input: ConfigInput, path: &str| {
+        let text = ConfigText::new(input, path);
+        ConfigFilePath::Explicit(ConfigLocation::new(&text, 0..path.len()), PathBuf::from(path))
+    };
+    if let Some(path) = argument {
+        let path_text = path.to_string_lossy();
+        let text = ConfigText::new(ConfigInput::Argument("--config".into()), &path_text);
+        return ConfigFilePath::Explicit(ConfigLocation::new(&text, 0..path_text.len()), path.to_owned());
+    }
+    if let Some(path) = environment.get("DYNFLARE_CONFIG") {
+        return explicit(ConfigInput::Variable("DYNFLARE_CONFIG".into()), path);
+    }
+    // An inaccessible system-wide file counts as existing, so that the problem is reported. An inaccessible
+    // file in a home directory is ignored.
+    let may_exist =
+        |path: &PathBuf| path.try_exists().unwrap_or(path == Path::new(default_paths::SYSTEM_CONFIG));
+    default_config_paths(environment)
+        .into_iter()
+        .find(may_exist)
+        .map_or(ConfigFilePath::None, ConfigFilePath::Default)
+}
+
+/// The default paths, in the order in which they are searched.
+pub fn default_config_paths(environment: &Environment) -> Vec<PathBuf> {
+    default_paths::config_files(default_paths::CURRENT_PLATFORM, environment)
+}
+
+pub(super) fn read_config(
+    config_path: &ConfigFilePath,
+    layers: &mut Layers,
+    errors: &mut Vec<Diagnostic>,
+    notes: &mut Vec<ConfigNotice>,
+) {
+    let Some(path) = config_path.path() else { return };
+    let (text, is_public) = match load(path) {
+        Ok(loaded) => loaded,
+        Err(reason) => {
+            let message = format!("cannot read the configuration file `{}`: {reason}", path.display());
+            let error = match config_path {
+                ConfigFilePath::Explicit(location, _) => Diagnostic::error(message, location),
+                ConfigFilePath::Default(_) | ConfigFilePath::None => Diagnostic::without_location(message),
+            };
+            let hint = match std::fs::File::open(path).map_err(|error| error.kind()) {
+                Err(ErrorKind::NotFound) => Some("correct the path, or create the file with `dynflare init`"),
+                Err(ErrorKind::PermissionDenied) => {
+                    Some("run this command with `sudo`, or as the owner of the file")
+                }
+                Ok(_) | Err(_) => None,
+            };
+            errors.push(error.with_optional_hint(hint.map(str::to_owned)));
+            return;
+        }
+    };
+    let name: Arc<str> = path.to_string_lossy().into();
+    let holds_secret = parse_file(&name, &text, layers, errors, notes);
+    if let (true, Some(location)) = (is_public, holds_secret) {
+        let message = format!("every user on this machine can read the secret in `{name}`");
+        // The system service has its own user, who must be able to read its configuration.
+        let hint = if path == Path::new(default_paths::SYSTEM_CONFIG) {
+            "save the secret in a file of its own, and refer to it as in `token = \"file:cloudflare-token\"`"
+                .to_owned()
+        } else {
+            format!("run {}", chmod_command("600", path))
+        };
+        notes.push(ConfigNotice::new_note(message, Some(&location)).with_exposed_secret().with_hint(hint));
+    }
+}
+
+/// Reads the file. Also returns whether every user can read it.
+pub(super) fn load(path: &Path) -> Result<(String, bool), String> {
+    let file = std::fs::File::open(path).map_err(|error| io_error_text(&error))?;
+    let is_public = is_readable_by_all(&file);
+    let mut bytes = Vec::new();
+    file.take(MAX_SIZE + 1).read_to_end(&mut bytes).map_err(|error| io_error_text(&error))?;
+    if bytes.len() as u64 > MAX_SIZE {
+        return Err("the file is larger than 4 MiB".to_owned());
+    }
+    // Text copied from a web page can contain non-breaking spaces.
+    let text = decode_text(&bytes).replace('\u{a0}', " ");
+    if text.contains('\0') {
+        return Err("it is not a text file; if it is one, save it as UTF-8".to_owned());
+    }
+    Ok((text, is_public))
+}

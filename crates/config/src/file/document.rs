@@ -1,0 +1,413 @@
+//! Converts the text of a configuration file to values with their locations.
+//!
+//! Each table is processed separately, so one run reports all errors with their exact locations. After a syntax
+//! error, only this error is reported, because others would follow from it. This module does not interpret the
+//! values.
+
+use super::syntax;
+use crate::accounts::{account_key_names, account_keys};
+use crate::diagnostic::Diagnostic;
+use crate::general::{KEYS, find_setting};
+use crate::key::{ConfigKey, key_names};
+use crate::layers::{ConfigTable, Layers};
+use crate::mask;
+use crate::options::OPTIONS;
+use crate::origin::{ConfigInput, ConfigLocation, ConfigText};
+use crate::source_settings::SOURCE_KEYS;
+use crate::uplinks::UPLINK_KEYS;
+use crate::value::{ConfigValue, LocatedValue};
+use dynflare_core::encoding::UNREADABLE;
+use dynflare_net::secret::Secret;
+use dynflare_net::suggest;
+use dynflare_provider::registry::{self, AdapterKind};
+use dynflare_provider::{cloudflare, rfc2136};
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Arc;
+use toml::Spanned;
+use toml::de::{DeString, DeTable, DeValue};
+
+/// The position of a character that is not UTF-8. In a comment, such a character does not matter.
+fn unreadable_position(text: &str, table: &DeTable<'_>) -> Option<usize> {
+    fn in_range(text: &str, range: Range<usize>) -> Option<usize> {
+        text.get(range.clone())?.find(UNREADABLE).map(|at| range.start + at)
+    }
+    fn in_value(text: &str, value: &Spanned<DeValue<'_>>) -> Option<usize> {
+        match value.get_ref() {
+            DeValue::Array(items) => items.iter().find_map(|item| in_value(text, item)),
+            DeValue::Table(table) => unreadable_position(text, table),
+            DeValue::String(_)
+            | DeValue::Integer(_)
+            | DeValue::Float(_)
+            | DeValue::Boolean(_)
+            | DeValue::Datetime(_) => in_range(text, value.span()),
+        }
+    }
+    let in_entry = |(key, value): (&Spanned<DeString<'_>>, &Spanned<DeValue<'_>>)| {
+        in_range(text, key.span()).or_else(|| in_value(text, value))
+    };
+    table.iter().filter_map(in_entry).min()
+}
+
+/// The file from which a document was read.
+pub(super) struct DocumentSource {
+    pub(super) text: Arc<ConfigText>,
+    /// Only for a file that was converted to TOML: the offset of each line in the document, and the range in the file
+    /// from which the line was created.
+    pub(super) converted_lines: Vec<(usize, Range<usize>)>,
+}
+
+impl DocumentSource {
+    pub(super) fn new(name: &Arc<str>, text: &str) -> Self {
+        let input = ConfigInput::File(Arc::clone(name));
+        let text = ConfigText::hiding(input, text, mask::hidden_ranges(text));
+        Self { text, converted_lines: Vec::new() }
+    }
+
+    /// The location of a range of the document.
+    fn location(&self, range: Range<usize>) -> ConfigLocation {
+        let line = self.converted_lines.partition_point(|(start, _)| *start <= range.start);
+        let range = line.checked_sub(1).map_or(range, |line| self.converted_lines[line].1.clone());
+        ConfigLocation::indivisible(&self.text, range)
+    }
+
+    /// The location of a range that contains a value literally.
+    fn literal_location(&self, range: Range<usize>) -> ConfigLocation {
+        if self.converted_lines.is_empty() {
+            ConfigLocation::new(&self.text, range)
+        } else {
+            self.location(range)
+        }
+    }
+}
+
+/// Parses the text of Dynflare's own configuration file. Returns the location of the first secret that the file
+/// contains literally.
+pub(crate) fn parse(
+    name: &Arc<str>,
+    text: &str,
+    layers: &mut Layers,
+    diagnostics: &mut Vec<Diagnostic>,
+) -> Option<ConfigLocation> {
+    parse_document(text, &DocumentSource::new(name, text), layers, diagnostics)
+}
+
+pub(super) fn parse_document(
+    text: &str,
+    source: &DocumentSource,
+    layers: &mut Layers,
+    diagnostics: &mut Vec<Diagnostic>,
+) -> Option<ConfigLocation> {
+    let (document, errors) = DeTable::parse_recoverable(text);
+    let first_error = errors.first().and_then(toml::de::Error::span).map(|span| span.start.min(text.len()));
+    let unreadable = first_error.map_or_else(
+        || unreadable_position(text, document.get_ref()),
+        |at| {
+            let line = text[..at].rfind('\n').map_or(0, |end| end + 1);
+            text[line..].lines().next().and_then(|text| text.find(UNREADABLE)).map(|at| line + at)
+        },
+    );
+    if let Some(at) = unreadable {
+        let location = source.literal_location(at..at + UNREADABLE.len_utf8());
+        let error = Diagnostic::error("this line contains characters that are not UTF-8", &location);
+        diagnostics.push(error.with_hint("save the file as UTF-8"));
+        layers.has_syntax_error = true;
+    } else if let Some(error) = errors.first() {
+        let span = error.span().unwrap_or(0..0);
+        let (start, end) = (span.start.min(text.len()), span.end.min(text.len()));
+        let to_location = |range| source.literal_location(range);
+        diagnostics.push(syntax::to_diagnostic(error.message(), text, start..end, to_location));
+        layers.has_syntax_error = true;
+    }
+    let mut errors_found = Vec::new();
+    let errors = errors.iter().filter_map(toml::de::Error::span).map(|span| span.start).collect();
+    let mut reader =
+        DocumentReader { text, source, errors, layers, diagnostics: &mut errors_found, literal_secret: None };
+    reader.document(document.get_ref());
+    let literal = reader.literal_secret;
+    // After a syntax error, the values are only used to find a running daemon.
+    if !layers.has_syntax_error {
+        diagnostics.extend(errors_found);
+    }
+    literal
+}
+
+struct DocumentReader<'w> {
+    text: &'w str,
+    source: &'w DocumentSource,
+    /// The positions of the parser's errors.
+    errors: Vec<usize>,
+    layers: &'w mut Layers,
+    diagnostics: &'w mut Vec<Diagnostic>,
+    literal_secret: Option<ConfigLocation>,
+}
+
+impl DocumentReader<'_> {
+    fn document(&mut self, document: &DeTable<'_>) {
+        for (key, value) in document {
+            if !self.is_written(value) {
+                continue;
+            }
+            let name: &str = key.get_ref();
+            let location = self.source.location(key.span());
+            match name {
+                "version" => self.version(value),
+                "providers" => {
+                    for (name, table) in self.tables(name, value) {
+                        self.check_account_keys(&name, &table);
+                        self.layers.providers.insert(name, table);
+                    }
+                }
+                // The allowed keys depend on the type of the target, and are checked later.
+                "notify" => {
+                    let tables = self.tables(name, value);
+                    self.layers.notify.extend(tables);
+                }
+                "sources" => self.layers.sources = self.checked_tables(name, value, SOURCE_KEYS),
+                "uplink" => self.layers.uplinks = self.checked_tables(name, value, UPLINK_KEYS),
+                "serve" => self.layers.serve = self.table(name, location, value),
+                "discovery" => self.layers.discovery = self.table(name, location, value),
+                _ => {
+                    if let Some(row) = find_setting(name) {
+                        let value = self.value(value, true);
+                        self.layers.add_value(row.name, value);
+                        continue;
+                    }
+                    // `[provider.NAME]`, or `token` outside its table.
+                    self.layers.has_misplaced_credentials |=
+                        matches!(value.get_ref(), DeValue::Table(_)) || is_account_key(name);
+                    self.diagnostics.push(unknown("setting", name, &location, &top_level()));
+                }
+            }
+        }
+        if self.errors.is_empty() && !document.is_empty() && !document.contains_key("version") {
+            let location = self.source.literal_location(0..0);
+            let message = "`version` is missing";
+            self.diagnostics.push(
+                Diagnostic::error(message, &location).with_hint("add `version = 1` at the top of the file"),
+            );
+        }
+    }
+
+    fn version(&mut self, value: &Spanned<DeValue<'_>>) {
+        let value = self.value(value, true);
+        if !matches!(value.value, ConfigValue::Integer(1)) {
+            let message = "`version`: only version 1 is supported";
+            self.diagnostics.push(Diagnostic::error(message, &value.location).with_hint("set `version = 1`"));
+        }
+    }
+
+    /// Reads a table such as `[serve]`.
+    fn table(
+        &mut self,
+        section: &str,
+        location: ConfigLocation,
+        value: &Spanned<DeValue<'_>>,
+    ) -> Option<ConfigTable> {
+        let DeValue::Table(entries) = value.get_ref() else {
+            let message = format!("`{section}`: expected a table, `[{section}]`");
+            self.diagnostics.push(Diagnostic::error(message, &location));
+            return None;
+        };
+        Some(ConfigTable { location, entries: self.entries(entries, true) })
+    }
+
+    /// Reads tables that all have the same keys, and reports other keys.
+    fn checked_tables(
+        &mut self,
+        section: &str,
+        value: &Spanned<DeValue<'_>>,
+        keys: &[ConfigKey],
+    ) -> BTreeMap<String, ConfigTable> {
+        let tables = self.tables(section, value);
+        for (name, table) in &tables {
+            self.diagnostics.extend(table.unknown_keys(&format!("`[{section}.{name}]`"), &key_names(keys)));
+        }
+        tables.into_iter().collect()
+    }
+
+    /// Reads the tables below `[providers]`, `[sources]` and others.
+    fn tables(&mut self, section: &str, value: &Spanned<DeValue<'_>>) -> Vec<(String, ConfigTable)> {
+        let DeValue::Table(tables) = value.get_ref() else {
+            let location = self.source.location(value.span());
+            let message = format!("`{section}`: expected tables, such as `[{section}.NAME]`");
+            self.diagnostics.push(Diagnostic::error(message, &location));
+            return Vec::new();
+        };
+        let mut result = Vec::new();
+        for (name, value) in tables {
+            let location = self.source.location(name.span());
+            let DeValue::Table(entries) = value.get_ref() else {
+                let message = format!(
+                    "`{section}`: expected a table, such as `[{section}.{}]`",
+                    display_name(name.get_ref())
+                );
+                self.diagnostics.push(Diagnostic::error(message, &location));
+                continue;
+            };
+            if !is_word(name.get_ref()) {
+                let message = format!("`{section}`: a name can only contain letters, digits, `-` and `_`");
+                self.diagnostics.push(Diagnostic::error(message, &location));
+                continue;
+            }
+            let table = ConfigTable { location, entries: self.entries(entries, true) };
+            result.push((name.get_ref().clone().into_owned(), table));
+        }
+        result
+    }
+
+    /// Reports keys that the provider of an account does not have. An unknown provider is reported elsewhere.
+    fn check_account_keys(&mut self, name: &str, table: &ConfigTable) {
+        let type_name = table.get("type").and_then(|value| value.text().ok());
+        let Some(info) = registry::find(type_name.unwrap_or(name)) else { return };
+        let (refresh, entries): (Vec<_>, Vec<_>) = table.entries.iter().cloned().partition(|(key, _)| {
+            info.adapter == AdapterKind::Records && key.text().is_ok_and(|key| key == "refresh_after")
+        });
+        for (key, _) in refresh {
+            let message = format!("`refresh_after`: records do not expire at {}", info.name);
+            self.diagnostics
+                .push(Diagnostic::error(message, &key.location).with_hint("remove `refresh_after`"));
+        }
+        let others = ConfigTable { location: table.location.clone(), entries };
+        let errors = others.unknown_keys(&format!("`[providers.{name}]`"), &account_key_names(info));
+        self.layers.has_misplaced_credentials |= !errors.is_empty();
+        self.diagnostics.extend(errors);
+    }
+
+    /// `is_public` is false if the table is below a key that may contain secrets.
+    fn entries(&mut self, table: &DeTable<'_>, is_public: bool) -> Vec<(LocatedValue, LocatedValue)> {
+        let mut entries = Vec::new();
+        for (key, value) in table {
+            if !self.is_written(value) {
+                continue;
+            }
+            let location = self.source.location(key.span());
+            let name: &str = key.get_ref();
+            let value = match value.get_ref() {
+                DeValue::Table(table) => {
+                    let location = self.source.location(value.span());
+                    let entries = self.entries(table, is_public && !mask::is_secret_table(name));
+                    LocatedValue { value: ConfigValue::Table(entries), location }
+                }
+                DeValue::String(_)
+                | DeValue::Integer(_)
+                | DeValue::Float(_)
+                | DeValue::Boolean(_)
+                | DeValue::Datetime(_)
+                | DeValue::Array(_) => self.value(value, is_public && mask::is_text_key(name)),
+            };
+            entries.push((LocatedValue::new_untyped(name, location), value));
+        }
+        entries.sort_by_key(|(key, _)| key.location.shown_range().start);
+        entries
+    }
+
+    /// Whether the file really contains the value. The parser invents missing values, and an error inside a
+    /// multi-line value can make it include the following lines.
+    fn is_written(&self, value: &Spanned<DeValue<'_>>) -> bool {
+        let span = value.span();
+        let can_span_lines = matches!(value.get_ref(), DeValue::Array(_) | DeValue::String(_))
+            && self.text.get(span.clone()).is_some_and(|text| text.contains('\n'));
+        let is_broken = can_span_lines && self.errors.iter().any(|at| (span.start..=span.end).contains(at));
+        !span.is_empty() && !is_broken
+    }
+
+    fn value(&mut self, value: &Spanned<DeValue<'_>>, is_harmless: bool) -> LocatedValue {
+        let span = value.span();
+        let mut location = self.source.location(span.clone());
+        let value = match value.get_ref() {
+            DeValue::String(text) if is_harmless => {
+                // The exact location of a string is between its quotes, unless it contains escapes.
+                let inner_span = span.start + 1..(span.end.saturating_sub(1)).max(span.start + 1);
+                if self.text.get(inner_span.clone()) == Some(text.as_ref()) {
+                    location = self.source.literal_location(inner_span);
+                }
+                if has_login(text) {
+                    self.literal_secret.get_or_insert_with(|| location.clone());
+                }
+                ConfigValue::Text(text.clone().into_owned())
+            }
+            DeValue::String(text) => {
+                if !["file:", "env:", "cmd:", "credential:"].iter().any(|kind| text.starts_with(kind)) {
+                    self.literal_secret.get_or_insert_with(|| location.clone());
+                }
+                ConfigValue::Secret(Secret::new(text.clone().into_owned()))
+            }
+            DeValue::Integer(number) => {
+                let digits = number.as_str().replace('_', "");
+                i64::from_str_radix(&digits, number.radix())
+                    .map_or(ConfigValue::Unsupported("a number that is too large"), ConfigValue::Integer)
+            }
+            DeValue::Float(_) => ConfigValue::Unsupported("a number with a fraction"),
+            DeValue::Boolean(value) => ConfigValue::Boolean(*value),
+            DeValue::Datetime(_) => ConfigValue::Unsupported("a date"),
+            DeValue::Array(items) => {
+                ConfigValue::List(items.iter().map(|item| self.value(item, is_harmless)).collect())
+            }
+            DeValue::Table(table) => ConfigValue::Table(self.entries(table, is_harmless)),
+        };
+        LocatedValue { value, location }
+    }
+}
+
+/// Whether the usual accounts have this key.
+fn is_account_key(name: &str) -> bool {
+    [cloudflare::INFO, rfc2136::INFO].iter().flat_map(account_keys).any(|key| key.name == name)
+}
+
+fn top_level() -> Vec<&'static str> {
+    ["discovery", "notify", "providers", "serve", "sources", "uplink", "version"]
+        .into_iter()
+        .chain(KEYS.iter().map(|row| row.name))
+        .collect()
+}
+
+pub(crate) fn unknown(
+    kind: &str,
+    name: &str,
+    location: &ConfigLocation,
+    known_keys: &[&'static str],
+) -> Diagnostic {
+    let misplaced_hint =
+        || find_setting(name).map(|_| format!("move `{name}` to the top of the file, below `version`"));
+    let other_table_hint = || {
+        let has_key = |keys: &[ConfigKey]| keys.iter().any(|key| key.name == name);
+        let sections = [
+            ("providers", is_account_key(name)),
+            ("sources", has_key(SOURCE_KEYS)),
+            ("uplink", has_key(UPLINK_KEYS)),
+        ];
+        let (section, _) = sections.into_iter().find(|(_, has_key)| *has_key)?;
+        Some(format!("move `{name}` to the table `[{section}.NAME]` that it belongs to"))
+    };
+    let option_hint = || {
+        let is_option = OPTIONS.iter().any(|option| option.key == name) && !is_account_key(name);
+        let value = if matches!(name, "enforce" | "proxied") { "true" } else { "…" };
+        is_option.then(|| {
+            format!("this is an option of a record: write `\"home.example.org?{name}={value}\"` in `records`")
+        })
+    };
+    let hint = misplaced_hint()
+        .or_else(option_hint)
+        .or_else(|| {
+            suggest::nearest(name, known_keys.iter().copied()).map(|word| format!("did you mean `{word}`?"))
+        })
+        .or_else(other_table_hint)
+        .unwrap_or_else(|| format!("valid keys are {}", suggest::quoted_list(known_keys.iter().copied())));
+    Diagnostic::error(format!("unknown {kind} `{}`", display_name(name)), location).with_hint(hint)
+}
+
+/// A key for use in messages. If it is not a plain word, it may be a secret.
+fn display_name(name: &str) -> &str {
+    if is_word(name) { name } else { "…" }
+}
+
+fn is_word(name: &str) -> bool {
+    !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'))
+}
+
+/// Whether the text is a URL with a password, such as that of a proxy.
+fn has_login(text: &str) -> bool {
+    let server = text.split_once("://").and_then(|(_, rest)| rest.split(['/', '?']).next());
+    server.and_then(|server| server.rsplit_once('@')).is_some_and(|(login, _)| login.contains(':'))
+}

@@ -1,0 +1,207 @@
+//! Reads the configuration files of other clients like `dynflare import`, but without writing a new file.
+//!
+//! If Dynflare ignored a setting that could affect records or addresses, it could publish a wrong address. This is an
+//! error. Other ignored settings are only noted.
+
+use super::document::{DocumentSource, parse, parse_document};
+use crate::diagnostic::{ConfigNotice, Diagnostic};
+use crate::import_catalogue::provider_catalogue;
+use crate::layers::Layers;
+use crate::origin::ConfigLocation;
+use dynflare_import::{
+    ImportError, ImportFile, ImportFinding, ImportFindingKind, ImportOptions, ImportedConfig, SecretPlacement,
+};
+use std::ops::Range;
+use std::path::Path;
+use std::sync::Arc;
+
+/// The maximum number of ignored settings that the note names.
+const MAX_NAMED: usize = 5;
+
+/// Parses the text of a configuration file, which may belong to another client. Returns the location of the first
+/// secret that the file contains literally.
+pub(crate) fn parse_file(
+    name: &Arc<str>,
+    text: &str,
+    layers: &mut Layers,
+    errors: &mut Vec<Diagnostic>,
+    notes: &mut Vec<ConfigNotice>,
+) -> Option<ConfigLocation> {
+    if is_own_file(name, text) {
+        return parse(name, text, layers, errors);
+    }
+    let text = with_unix_line_ends(text);
+    let file = OtherFile { name, source: DocumentSource::new(name, &text), lines: line_ranges(&text) };
+    let found = match import(name, &text) {
+        Ok(imported) => match file.errors(&imported) {
+            found if found.is_empty() => {
+                notes.push(file.notice(&imported));
+                return file.parse_imported(&imported, layers, errors);
+            }
+            found => found,
+        },
+        // JSON cannot be a configuration of Dynflare.
+        Err(error) if error.is_unknown_client && !text.trim_start().starts_with('{') => {
+            return parse(name, &text, layers, errors);
+        }
+        Err(error) => vec![file.import_error(&error)],
+    };
+    errors.extend(found);
+    // The values without the rejected settings must not be used.
+    layers.has_syntax_error = true;
+    None
+}
+
+/// Whether the file exists and is recognized as the configuration of another client.
+pub fn belongs_to_other_client(path: &Path) -> bool {
+    let (Ok((text, _)), name) = (super::load(path), path.to_string_lossy()) else { return false };
+    let is_recognized = || match import(&name, &with_unix_line_ends(&text)) {
+        Ok(_) => true,
+        Err(error) => !error.is_unknown_client,
+    };
+    !is_own_file(&name, &text) && is_recognized()
+}
+
+/// Whether the file is in Dynflare's own format, possibly with mistakes.
+fn is_own_file(name: &str, text: &str) -> bool {
+    let has_own_extension =
+        Path::new(name).extension().is_some_and(|extension| extension.eq_ignore_ascii_case("toml"));
+    has_own_extension || text.trim().is_empty() || text.lines().any(is_own_line)
+}
+
+/// Whether only configurations of Dynflare contain such a line: the required key `version`, or the header of a table.
+fn is_own_line(line: &str) -> bool {
+    let line = line.trim();
+    let table = line.trim_start_matches('[').trim_start().split(['.', ']', ' ']).next().unwrap_or_default();
+    let is_own_table = || ["discovery", "notify", "providers", "serve", "sources", "uplink"].contains(&table);
+    line.starts_with('[') && is_own_table()
+        || line.split_once('=').is_some_and(|(key, _)| key.trim_end() == "version")
+}
+
+fn with_unix_line_ends(text: &str) -> String {
+    text.replace("\r\n", "\n").replace('\r', "\n")
+}
+
+/// The range of each line, without the spaces around its text.
+fn line_ranges(text: &str) -> Vec<Range<usize>> {
+    let mut end = 0;
+    let range = |line: &str| {
+        let text = line.trim();
+        let start = end + line.find(text).unwrap_or_default();
+        end += line.len();
+        start..start + text.len()
+    };
+    text.split_inclusive('\n').map(range).collect()
+}
+
+fn import(name: &str, text: &str) -> Result<ImportedConfig, ImportError> {
+    let file_name = Path::new(name).file_name().unwrap_or_default().to_string_lossy().into_owned();
+    let file = ImportFile { name: file_name, bytes: text.as_bytes().to_vec() };
+    dynflare_import::import(&[file], &ImportOptions::default(), &provider_catalogue())
+        .map_err(|(_, error)| error)
+}
+
+/// A file of another client.
+struct OtherFile<'f> {
+    name: &'f str,
+    source: DocumentSource,
+    lines: Vec<Range<usize>>,
+}
+
+impl OtherFile<'_> {
+    /// The range of a line, counted from 1.
+    fn line(&self, line: usize) -> Range<usize> {
+        line.checked_sub(1).and_then(|index| self.lines.get(index)).cloned().unwrap_or_default()
+    }
+
+    fn location(&self, line: usize) -> ConfigLocation {
+        ConfigLocation::indivisible(&self.source.text, self.line(line))
+    }
+
+    /// The command that converts the file.
+    fn import_command(&self) -> String {
+        format!("dynflare import {} --output dynflare.toml", self.name)
+    }
+
+    /// The error for a file that cannot be converted.
+    fn import_error(&self, error: &ImportError) -> Diagnostic {
+        let hint = if error.is_unknown_client {
+            Some(format!("convert it with `{} --from CLIENT`", self.import_command()))
+        } else {
+            error.hint.clone()
+        };
+        let diagnostic = match error.line {
+            Some(line) => Diagnostic::error(error.message.as_str(), &self.location(line)),
+            None => Diagnostic::without_location(format!(
+                "cannot read the configuration file `{}`: {}",
+                self.name, error.message
+            )),
+        };
+        diagnostic.with_optional_hint(hint)
+    }
+
+    /// The errors for settings that are not supported and could affect records or addresses.
+    fn errors(&self, imported: &ImportedConfig) -> Vec<Diagnostic> {
+        let mut findings: Vec<&ImportFinding> =
+            imported.findings.iter().filter(|finding| finding.affects_records).collect();
+        findings.sort_by_key(|finding| finding.line);
+        let error = |finding: &&ImportFinding| {
+            let setting = without_control_characters(&finding.setting);
+            let message = format!("cannot use `{setting}`: {}", finding.reason);
+            Diagnostic::error(message, &self.location(finding.line))
+        };
+        let mut errors: Vec<Diagnostic> = findings.iter().map(error).collect();
+        if let Some(last) = errors.last_mut() {
+            last.hint = Some(format!(
+                "change these settings, or convert the file with `{}` and edit the result",
+                self.import_command()
+            ));
+        }
+        errors
+    }
+
+    /// The note that the file belongs to another client, with the ignored settings.
+    fn notice(&self, imported: &ImportedConfig) -> ConfigNotice {
+        let clients: Vec<&str> = imported.tools.iter().flatten().map(|tool| tool.name()).collect();
+        let mut ignored: Vec<String> = Vec::new();
+        for finding in imported.findings.iter().filter(|finding| finding.kind < ImportFindingKind::Changed) {
+            let name = format!("`{}`", without_control_characters(finding.key()));
+            if !ignored.contains(&name) {
+                ignored.push(name);
+            }
+        }
+        let ignored = match ignored.len().checked_sub(MAX_NAMED) {
+            _ if ignored.is_empty() => String::new(),
+            Some(more @ 1..) => format!(", ignoring {} and {more} more", ignored[..MAX_NAMED].join(", ")),
+            Some(0) | None => format!(", ignoring {}", ignored.join(", ")),
+        };
+        let message = format!(
+            "using the settings of {} in `{}`{ignored}; to convert the file, run `{}`",
+            clients.join(" and "),
+            self.name,
+            self.import_command()
+        );
+        ConfigNotice::new_note(message, None)
+    }
+
+    /// Parses the converted configuration. Its values have the locations of the original ones.
+    fn parse_imported(
+        mut self,
+        imported: &ImportedConfig,
+        layers: &mut Layers,
+        errors: &mut Vec<Diagnostic>,
+    ) -> Option<ConfigLocation> {
+        let document = imported.configuration(&SecretPlacement::Inline);
+        let mut start = 0;
+        for (line, origin) in document.split_inclusive('\n').zip(&imported.origin_lines) {
+            let range = self.line(*origin);
+            self.source.converted_lines.push((start, range));
+            start += line.len();
+        }
+        parse_document(&document, &self.source, layers, errors)
+    }
+}
+
+fn without_control_characters(text: &str) -> String {
+    text.chars().filter(|character| !character.is_control()).collect()
+}

@@ -1,0 +1,141 @@
+//! Errors of the TOML parser in words for people who do not know TOML.
+
+use super::brackets::find_bracket_error;
+use crate::diagnostic::Diagnostic;
+use crate::origin::ConfigLocation;
+use std::ops::Range;
+
+const MISSING_COMMA: &str = "a comma is missing before this item";
+const LIST_HINT: &str = "separate the items of a list with commas";
+
+/// The beginning of the parser's message, our message, and what to do.
+const SYNTAX_ERRORS: &[(&str, &str, &str)] = &[
+    ("duplicate key", "duplicate key", "each setting and table can only appear once; remove one of them"),
+    ("invalid string, expected `\"`", "the closing quote is missing", "add `\"` after the text"),
+    ("invalid string, expected `'`", "the closing quote is missing", "add `'` after the text"),
+    ("missing comma between array elements", MISSING_COMMA, LIST_HINT),
+    (
+        "missing comma between key-value pairs",
+        "a comma is missing before this key",
+        "separate the keys in braces with commas",
+    ),
+    ("missing opening quote", "the opening quote is missing", "put the text in quotes, as in `\"text\"`"),
+    ("unexpected key or value", "unexpected text after the value", "write each setting on its own line"),
+    ("missing escaped value", "unknown character after `\\`", "write `\\\\` for a single backslash"),
+    ("key with no value", "`=` is missing", "write `NAME = VALUE`"),
+];
+
+/// The parser's messages about a text without quotes. It guesses the type of the value from its first character.
+const UNQUOTED: &[&str] = &[
+    "string values must be quoted",
+    "invalid boolean",
+    "invalid date",
+    "invalid exponent",
+    "invalid float",
+    "invalid fraction",
+    "invalid integer",
+    "invalid mantissa",
+    "invalid time",
+];
+
+const GENERAL_HINT: &str = "check the quotes, brackets and commas in this line and the one above";
+
+/// Converts an error of the parser at this position of the text. `to_location` returns the location of a range.
+pub(super) fn to_diagnostic(
+    parser_message: &str,
+    text: &str,
+    position: Range<usize>,
+    to_location: impl Fn(Range<usize>) -> ConfigLocation,
+) -> Diagnostic {
+    let line_start = text[..position.start].rfind('\n').map_or(0, |at| at + 1);
+    let line = text[line_start..].lines().next().unwrap_or_default();
+    // The parser only notices the missing quote where the rest of the text makes no sense.
+    let open_text = unclosed_text(text).filter(|open| open.start <= position.start);
+    if open_text.is_none()
+        && let Some(error) = find_bracket_error(text, position.start)
+    {
+        let message = format!("invalid syntax: {}", error.message);
+        return Diagnostic::error(message, &to_location(error.range)).with_hint(error.hint);
+    }
+    let (line, location) = match &open_text {
+        Some(open) => (&text[open.clone()], to_location(open.clone())),
+        None => (line, to_location(position)),
+    };
+    // Users need not know the kinds of strings in TOML.
+    let parser_message = parser_message.replace("basic string", "string").replace("literal string", "string");
+    let known = SYNTAX_ERRORS.iter().find(|(start, ..)| parser_message.starts_with(start));
+    let (message, hint) = if open_text.is_some() {
+        missing_quote(line)
+    } else if UNQUOTED.iter().any(|start| parser_message.starts_with(start)) {
+        match line.split_once('=').map(|(_, value)| value.trim()) {
+            Some("") => ("the value is missing", "write `NAME = VALUE`"),
+            Some("True" | "TRUE" | "False" | "FALSE") => {
+                ("the value has capital letters", "write `true` or `false`")
+            }
+            Some(_) | None => ("this text is not in quotes", "put it in quotes, as in `\"text\"`"),
+        }
+    } else if known.is_some_and(|(_, message, _)| *message == MISSING_COMMA)
+        && let Some(open) = unclosed_text(line)
+    {
+        // The next text in the same line begins where this one should end.
+        missing_quote(&line[open])
+    } else {
+        known.map_or((parser_message.as_str(), GENERAL_HINT), |(_, message, hint)| (*message, *hint))
+    };
+    // Word processors and web pages replace straight quotes.
+    let hint = if line.contains(['“', '”', '„', '‘', '’']) {
+        "replace the curly quotes in this line with straight ones (`\"`)"
+    } else {
+        hint
+    };
+    Diagnostic::error(format!("invalid syntax: {message}"), &location).with_hint(hint)
+}
+
+/// The message and the hint for a text without its closing quote.
+fn missing_quote(open_text: &str) -> (&'static str, &'static str) {
+    let hint = if open_text.starts_with('\'') { "add `'` after the text" } else { "add `\"` after the text" };
+    ("the closing quote is missing", hint)
+}
+
+/// The range of the first text in quotes that does not end in its line.
+fn unclosed_text(text: &str) -> Option<Range<usize>> {
+    let mut position = 0;
+    while let Some(found) = text[position..].find(['"', '\'', '#']) {
+        let start = position + found;
+        let rest = &text[start..];
+        let line_length = || rest.find(['\n', '\r']).unwrap_or(rest.len());
+        let quote = &rest[..1];
+        let length = if quote == "#" {
+            line_length()
+        } else if rest.starts_with(&quote.repeat(3)) {
+            // This text can have several lines. If it never ends, the parser reports that.
+            3 + text_length(&rest[3..], &quote.repeat(3))?
+        } else {
+            match text_length(&rest[1..], quote) {
+                Some(length) => 1 + length,
+                None => return Some(start..start + rest[..line_length()].trim_end().len()),
+            }
+        };
+        position = start + length;
+    }
+    None
+}
+
+/// The length of a text up to the end of its closing quote. A backslash escapes the next character, except between
+/// single quotes. Only a text between triple quotes can have several lines.
+pub(super) fn text_length(text: &str, end: &str) -> Option<usize> {
+    let mut is_escaped = false;
+    for (position, character) in text.char_indices() {
+        if end.len() == 1 && matches!(character, '\n' | '\r') {
+            return None;
+        }
+        if is_escaped {
+            is_escaped = false;
+        } else if character == '\\' && end.starts_with('"') {
+            is_escaped = true;
+        } else if text[position..].starts_with(end) {
+            return Some(position + end.len());
+        }
+    }
+    None
+}

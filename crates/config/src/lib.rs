@@ -1,0 +1,102 @@
+//! The configuration: defaults, file, environment and arguments, in this order.
+//!
+//! Every value keeps its origin, and one run reports all errors. Only this crate interprets environment
+//! variables, and it receives them as a value. The result is [`Settings`]: parsed, checked and complete.
+//!
+//! A list in a higher layer replaces the one below: with `-r` on the command line, only these records are
+//! used. Secrets are read last, and only those of accounts that a record uses. They are never shown: quotes
+//! from the file are masked ([`mask`]), and the values of keys that are not known to be harmless are
+//! [`Secret`]s from the beginning.
+//!
+//! [`Secret`]: dynflare_net::secret::Secret
+//!
+//! This crate is internal to Dynflare. Its interface can change in any version.
+
+mod accounts;
+pub mod calendar;
+mod cloudflare;
+mod cluster;
+mod credential_source;
+mod custom_api;
+mod default_paths;
+pub mod diagnostic;
+pub mod discovery;
+#[cfg(any(feature = "serve", feature = "setup"))]
+mod editor;
+mod effective;
+mod environment;
+mod exec;
+mod fields;
+mod file;
+mod general;
+#[cfg(feature = "setup")]
+mod import_catalogue;
+mod inherited;
+mod key;
+mod layers;
+mod load;
+mod mask;
+mod names;
+mod notify;
+mod options;
+pub mod origin;
+mod privacy;
+mod provider_support;
+mod proxies;
+pub mod record;
+mod record_policy;
+mod relative_path;
+mod rfc2136;
+pub mod round_setup;
+mod schedule;
+mod secret;
+mod secret_reader;
+#[cfg(feature = "setup")]
+mod separate_secrets;
+#[cfg_attr(not(feature = "serve"), path = "without_serve.rs")]
+pub mod serve;
+mod settings;
+mod source_settings;
+mod sources;
+mod systemd_credentials;
+mod table;
+pub mod update_url;
+mod uplinks;
+mod value;
+
+pub use accounts::{ACCOUNT_KEYS, AccountSettings, account_keys};
+pub use cluster::{ClusterSettings, cluster};
+pub use default_paths::{SECRETS_WATCHER, SERVICE_CREDENTIALS, SERVICE_STATE_DIR};
+pub use diagnostic::{ColourMode, ConfigNotice, Diagnostic, Severity};
+pub use discovery::{DISCOVERY_KEYS, DiscoverySettings, PlatformSettings};
+#[cfg(any(feature = "serve", feature = "setup"))]
+pub use editor::ConfigEditor;
+pub use effective::EffectiveSetting;
+pub use environment::{Environment, SETUP_LISTEN};
+#[cfg(feature = "setup")]
+pub use file::belongs_to_other_client;
+pub use file::default_config_paths;
+pub use general::{GeneralSettings, KEYS};
+#[cfg(feature = "setup")]
+pub use import_catalogue::provider_catalogue;
+pub use inherited::{InheritedSocket, inherited};
+pub use key::ConfigKey;
+pub use layers::ConfigArguments;
+pub use load::{FuzzInputKind, fuzz};
+pub use load::{SecretsToRead, load, load_text, state_dir};
+pub use options::{OPTIONS, RecordOption};
+pub use origin::{Origin, Setting};
+pub use privacy::AddressDisclosure;
+pub use proxies::ProxySettings;
+pub use record::RecordSettings;
+pub use secret::{NEW_SECRET_HINT, secret_from_argument, secret_from_prompt_answer, secret_from_variables};
+#[cfg(feature = "setup")]
+pub use separate_secrets::{SeparatedConfig, separate_secrets};
+pub use serve::ServeSettings;
+pub use settings::Settings;
+pub use source_settings::SOURCE_KEYS;
+pub use systemd_credentials::{secret_file_names, systemd_credentials};
+pub use uplinks::{ProviderCallRoute, UPLINK_KEYS, UplinkSettings};
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,119 @@
+//! Chooses the account of records that do not name one: the only account with credentials.
+
+use super::SettingsLoader;
+use crate::accounts;
+use crate::diagnostic::Diagnostic;
+use crate::environment::Environment;
+use crate::origin::ConfigInput;
+use crate::provider_support::requires_zone;
+use crate::record::RecordSettings;
+use dynflare_core::record_policy::FamilyRequirement;
+use dynflare_net::suggest;
+use dynflare_provider::registry::{self, AccountField, FieldRequirement, ProviderInfo};
+use std::collections::BTreeSet;
+
+impl SettingsLoader {
+    /// Completes records that are only a name: with the account, and with the types that its provider supports.
+    ///
+    /// Without a suitable account, their `account` stays empty. This is an error if `is_account_required`.
+    pub(super) fn complete_names(
+        &mut self,
+        records: &mut Vec<RecordSettings>,
+        environment: &Environment,
+        is_account_required: bool,
+    ) {
+        let without_account =
+            |record: &&mut RecordSettings| record.is_name_only() && record.account.is_empty();
+        if let Some(first) = records.iter_mut().find(without_account) {
+            match self.default_account(first, environment) {
+                Ok(account) => {
+                    for record in records.iter_mut().filter(without_account) {
+                        record.account.clone_from(&account);
+                    }
+                }
+                // Misplaced credentials are reported elsewhere.
+                Err(error) if is_account_required && !self.layers.has_misplaced_credentials => {
+                    self.errors.push(error);
+                }
+                Err(_) => {}
+            }
+        }
+        records.retain_mut(|record| {
+            let provider = accounts::provider_of(&record.account, &self.layers).ok().and_then(registry::find);
+            let Some(info) = provider.filter(|_| record.is_name_only()) else { return true };
+            if info.families().count() == 1 {
+                record.family_requirement = FamilyRequirement::Required;
+            }
+            info.types.contains(&record.key().rtype)
+        });
+    }
+
+    /// The only account that can update this record.
+    fn default_account(
+        &self,
+        record: &RecordSettings,
+        environment: &Environment,
+    ) -> Result<String, Diagnostic> {
+        let is_in_file = matches!(record.location.config_text().input, ConfigInput::File(_));
+        let mut names: BTreeSet<&str> = self.layers.providers.keys().map(String::as_str).collect();
+        // A file with accounts must mean the same everywhere, whichever variables other programs need.
+        if names.is_empty() || !is_in_file {
+            names.extend(self.accounts_from_variables(environment));
+        }
+        // Some services, such as Cloudflare's lists, have the same variables as their provider's DNS.
+        let finds_zones = |name: &&str| {
+            let provider = accounts::provider_of(name, &self.layers).ok().and_then(registry::find);
+            provider.is_some_and(|info| !requires_zone(info))
+        };
+        let suitable: Vec<&str> = names.iter().copied().filter(finds_zones).collect();
+        let candidates = if suitable.is_empty() { names.into_iter().collect() } else { suitable };
+        let name = record.text.split('?').next().unwrap_or_default().trim();
+        match candidates.as_slice() {
+            [account] => Ok((*account).to_owned()),
+            [] => {
+                let message = format!("cannot update {name} without the credentials of its DNS provider");
+                let hint = "for Cloudflare, set CLOUDFLARE_API_TOKEN; `dynflare providers` lists all others";
+                Err(Diagnostic::without_location(message).with_hint(hint))
+            }
+            accounts => {
+                let described: Vec<String> = accounts.iter().map(|account| self.described(account)).collect();
+                let list = suggest::list(&described, "and");
+                let message = format!("several accounts can update {name}: {list}");
+                let records: Vec<String> =
+                    accounts.iter().map(|account| format!("{account}:{name}")).collect();
+                let hint = format!(
+                    "write the account in front of the name: {}",
+                    suggest::quoted_alternatives(records.iter().map(String::as_str))
+                );
+                Err(Diagnostic::error(message, &record.location).with_hint(hint))
+            }
+        }
+    }
+
+    /// The quoted name of an account, with the name of its provider. Several services of a provider may have the same
+    /// credentials.
+    fn described(&self, account: &str) -> String {
+        let provider = accounts::provider_of(account, &self.layers).ok().and_then(registry::find);
+        let says_nothing_new = |name: &str| {
+            let letters = name.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_lowercase());
+            letters.eq(account.chars())
+        };
+        match provider.filter(|info| !says_nothing_new(info.name)) {
+            Some(info) => format!("`{account}` ({})", info.name),
+            None => format!("`{account}`"),
+        }
+    }
+
+    /// The built-in accounts whose credentials are in variables or arguments.
+    fn accounts_from_variables(&self, environment: &Environment) -> Vec<&'static str> {
+        let is_complete = |info: &&ProviderInfo| {
+            let is_set = |field: &AccountField| environment.has_credential(&field.variables(info.id));
+            let mut required =
+                info.fields.iter().filter(|field| field.requirement == FieldRequirement::Required);
+            info.fields.iter().any(is_set) && required.all(is_set)
+        };
+        let candidates = registry::with_variables(&environment.names());
+        let complete = candidates.into_iter().filter(is_complete).map(|info| info.id);
+        self.layers.credentials.keys().copied().chain(complete).collect()
+    }
+}

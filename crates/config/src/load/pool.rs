@@ -1,0 +1,97 @@
+//! Checks whether the pool can reach the quorum for the configured records.
+
+use super::SettingsLoader;
+use crate::diagnostic::Diagnostic;
+use crate::origin::Setting;
+use crate::privacy::AllowedOperators;
+use crate::record::RecordSettings;
+use crate::sources;
+use dynflare_core::address::Family;
+use dynflare_core::quantity::pluralize;
+use dynflare_core::quorum::{QuorumRules, VotingRight};
+use dynflare_core::record_policy::FamilyRequirement;
+use dynflare_source::Source;
+use std::collections::BTreeSet;
+
+impl SettingsLoader {
+    /// Reports a pool that cannot reach the quorum for either address family, or for a family that a record
+    /// requires.
+    ///
+    /// Without records, a pool of witnesses is valid, because nothing is decided.
+    pub(super) fn check_pool(
+        &mut self,
+        pool: &Setting<Vec<Source>>,
+        rules: &QuorumRules,
+        (records, allowed): (&[RecordSettings], Option<&AllowedOperators>),
+    ) {
+        let only_witnesses = pool.value.iter().all(|source| source.vote == VotingRight::Witness);
+        if only_witnesses && self.layers.values("records").next().is_none() {
+            return;
+        }
+        let voting_operators = |family: Family| {
+            let is_voting =
+                |source: &&Source| source.vote == VotingRight::Full && source.supports_family(family);
+            let operators = pool.value.iter().filter(is_voting).map(|source| source.operator.as_str());
+            operators.collect::<BTreeSet<_>>().len()
+        };
+        let quorum = rules.quorum();
+        let max_operators = voting_operators(Family::V4).max(voting_operators(Family::V6));
+        if max_operators < quorum {
+            let message =
+                format!("the quorum is {quorum}, but the pool has {}", operator_count(max_operators));
+            return self.refuse_pool(message, pool_hint(max_operators));
+        }
+        for family in Family::BOTH {
+            let operators = voting_operators(family);
+            // With `privacy`, a family without votes is reported elsewhere, with a more specific hint.
+            if operators >= quorum || (operators == 0 && allowed.is_some()) {
+                continue;
+            }
+            let requires_family = |record: &&RecordSettings| {
+                record.family_requirement == FamilyRequirement::Required
+                    && record.template.families().contains(&family)
+            };
+            let Some(record) = records.iter().find(requires_family) else { continue };
+            let key = record.key();
+            let (message, hint) = match operators {
+                0 => (
+                    format!("the pool has no voting source for {family}, which {key} requires"),
+                    format!("add a source that supports {family}; `dynflare sources` lists them"),
+                ),
+                _ => (
+                    format!(
+                        "the quorum is {quorum}, but the pool has {} for {family}, which {key} requires",
+                        operator_count(operators)
+                    ),
+                    pool_hint(operators),
+                ),
+            };
+            self.refuse_pool(message, hint);
+        }
+    }
+
+    fn refuse_pool(&mut self, message: String, hint: String) {
+        let location = sources::pool_location(&self.layers).or_else(|| self.layers.location("quorum"));
+        let location = location.or_else(|| self.layers.location("panel"));
+        self.errors.push(match location {
+            Some(location) => Diagnostic::error(message, location).with_hint(hint),
+            None => Diagnostic::without_location(message).with_hint(hint),
+        });
+    }
+}
+
+fn operator_count(operators: usize) -> String {
+    match operators {
+        0 => "no voting operators".to_owned(),
+        _ => format!("only {}", pluralize(operators, "voting operator")),
+    }
+}
+
+/// The hint for a pool with too few operators.
+fn pool_hint(operators: usize) -> String {
+    match operators {
+        0 => "add sources with `trust = \"vote\"`".to_owned(),
+        1 => "add sources of other operators, or set `quorum = 1` to trust a single one".to_owned(),
+        _ => format!("add sources of other operators, or set `panel = {operators}`"),
+    }
+}

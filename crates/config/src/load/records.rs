@@ -1,0 +1,283 @@
+//! Checks the records: each name occurs once, its account exists, and its provider supports the options.
+
+use super::{SecretsToRead, SettingsLoader};
+use crate::accounts;
+use crate::diagnostic::{ConfigNotice, Diagnostic};
+use crate::environment::Environment;
+use crate::layers::with_key_name;
+use crate::provider_support::check_provider_support;
+use crate::record::{self, RecordSettings};
+use crate::value::{ConfigValue, LocatedValue};
+use dynflare_core::desired::OwnerMark;
+use dynflare_core::record::{RecordType, RrSetKey};
+use dynflare_net::suggest;
+use dynflare_provider::update_url::CredentialReach;
+use dynflare_provider::{registry, update_url};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The hints for a record that was split at a comma.
+const COMMA_HINT: &str = "records are separated by commas; write a comma in an option as `%2C`";
+const PLUS_HINT: &str = "records are separated by commas; combine types with a plus: `A+AAAA`";
+
+impl SettingsLoader {
+    /// Returns the records of the topmost layer that has any. The records of the other layers are only
+    /// checked.
+    pub(super) fn records(
+        &mut self,
+        owner: &OwnerMark,
+        environment: &Environment,
+        secrets: SecretsToRead,
+    ) -> Vec<RecordSettings> {
+        let mut records = Vec::new();
+        let values: Vec<LocatedValue> = self.layers.values("records").cloned().collect();
+        for (position, layer) in values.iter().enumerate() {
+            let items = layer.items().unwrap_or_else(|error| {
+                self.errors.push(with_key_name("records", error));
+                Vec::new()
+            });
+            let mut records_of_layer = Vec::new();
+            for (index, item) in items.iter().enumerate() {
+                match read_record(item, owner) {
+                    Ok(parsed) => records_of_layer.extend(parsed),
+                    Err(errors) => {
+                        let previous = index.checked_sub(1).and_then(|previous| items[previous].text().ok());
+                        let hint = match &layer.value {
+                            ConfigValue::Untyped(_) if previous.is_some_and(|text| text.contains('?')) => {
+                                Some(COMMA_HINT)
+                            }
+                            ConfigValue::Untyped(_) if item.text().is_ok_and(is_cut_at_type) => {
+                                Some(PLUS_HINT)
+                            }
+                            _ => None,
+                        };
+                        let with_hint = |error: Diagnostic| error.with_optional_hint(hint.map(str::to_owned));
+                        self.errors.extend(errors.into_iter().map(with_hint));
+                    }
+                }
+            }
+            let is_used = position + 1 == values.len() && secrets.includes_records();
+            self.complete_names(&mut records_of_layer, environment, is_used);
+            self.check_records(&mut records_of_layer);
+            records = records_of_layer;
+        }
+        if owner.is_named() {
+            self.note_unmarked(&records);
+        }
+        records
+    }
+
+    /// Notes, once for each account, that `owner` has no effect because the provider has no comments.
+    fn note_unmarked(&mut self, records: &[RecordSettings]) {
+        let mut reported = BTreeSet::new();
+        for record in records {
+            let info = accounts::provider_of(&record.account, &self.layers).ok().and_then(registry::find);
+            let without_comments =
+                info.filter(|info| !info.attributes.contains(&registry::AttributeKind::Comment));
+            let Some(info) = without_comments.filter(|_| reported.insert(record.account.as_str())) else {
+                continue;
+            };
+            let message = format!(
+                "`owner` has no effect at {}, because its records have no comments: another instance that manages {} \
+                 would replace the address",
+                info.name,
+                record.key()
+            );
+            let hint = "use a different record name for each instance";
+            self.notes.push(ConfigNotice::new_note(message, Some(&record.location)).with_hint(hint));
+        }
+    }
+
+    /// Removes duplicates, and checks that each account exists and that its provider supports the record.
+    pub(super) fn check_records(&mut self, records: &mut Vec<RecordSettings>) {
+        let mut unique: Vec<RecordSettings> = Vec::new();
+        let mut positions: BTreeMap<(String, RrSetKey), usize> = BTreeMap::new();
+        let (mut item, mut first_error) = (None, 0);
+        for record in records.drain(..) {
+            if item.as_ref() != Some(&record.location) {
+                (item, first_error) = (Some(record.location.clone()), self.errors.len());
+            }
+            let provider = match accounts::provider_of(&record.account, &self.layers) {
+                Ok(provider) => Some(provider),
+                // The error was reported with its table, or when the account was chosen.
+                Err(_) if self.layers.providers.contains_key(&record.account) => None,
+                Err(_) if record.account.is_empty() => None,
+                Err(_) => {
+                    let error = self.no_account(&record);
+                    self.push_once(error, first_error);
+                    None
+                }
+            };
+            for error in
+                provider.map(|provider| check_provider_support(&record, provider)).unwrap_or_default()
+            {
+                self.push_once(error, first_error);
+            }
+            let position =
+                *positions.entry((record.account.clone(), record.key().clone())).or_insert(unique.len());
+            match unique.get(position) {
+                None => unique.push(record),
+                Some(first) if first.is_equivalent(&record) => {
+                    let message = format!("{} at {} is listed twice", record.key(), record.account);
+                    self.notes.push(ConfigNotice::new_note(message, Some(&record.location)));
+                }
+                Some(first) => {
+                    let message = format!(
+                        "{} at {} is listed twice with different settings",
+                        record.key(),
+                        record.account
+                    );
+                    let hint =
+                        format!("remove one of them; the first is `{}` ({})", first.text, first.origin);
+                    self.errors.push(Diagnostic::error(message, &record.location).with_hint(hint));
+                }
+            }
+        }
+        self.check_credentials(&unique);
+        self.note_closed_providers(&unique);
+        self.note_removed_by_updates(&unique);
+        self.note_nested_names(&unique);
+        *records = unique;
+    }
+
+    /// Adds an error, unless it was already added for another type of the same record, since `first_error`.
+    fn push_once(&mut self, error: Diagnostic, first_error: usize) {
+        if !self.errors[first_error..].contains(&error) {
+            self.errors.push(error);
+        }
+    }
+
+    /// Reports accounts whose credentials cannot update all of their records. Some providers would change the
+    /// type of the record that the credentials belong to.
+    fn check_credentials(&mut self, records: &[RecordSettings]) {
+        let mut accounts: BTreeMap<&str, Vec<&RecordSettings>> = BTreeMap::new();
+        for record in records {
+            accounts.entry(&record.account).or_default().push(record);
+        }
+        for (account, of_account) in accounts {
+            let Ok(provider) = accounts::provider_of(account, &self.layers) else { continue };
+            let table = self.layers.providers.get(account).filter(|_| provider == update_url::OWN.id);
+            let scope = table.and_then(|table| table.get("scope"));
+            let scope = match scope.map(LocatedValue::text) {
+                Some(Ok(word)) => CredentialReach::from_word(word).unwrap_or_default(),
+                Some(Err(_)) => continue,
+                None => update_url::credential_reach(provider),
+            };
+            let keys: Vec<_> = of_account.iter().map(|record| (record.key(), record.zone.as_ref())).collect();
+            let Some(noun) = update_url::excess_records(scope, &keys) else { continue };
+            let message = format!(
+                "the credentials of `{account}` are for one {noun}, but {} records use them",
+                of_account.len()
+            );
+            let hint = match of_account.as_slice() {
+                // The records of a single name: only the user knows which of them the credentials are for.
+                [first, second] if first.is_name_only() && first.location == second.location => {
+                    format!("write the type of the record: `{account}:auto:A:{}`", first.key().name)
+                }
+                _ => format!(
+                    "create an account for each {noun}, such as `[providers.{provider}-2]` with `type = \"{provider}\"` \
+                     and its own credentials, and begin the record with `{provider}-2:`"
+                ),
+            };
+            if let Some(last) = of_account.last() {
+                self.errors.push(Diagnostic::error(message, &last.location).with_hint(hint));
+            }
+        }
+    }
+
+    /// Notes, once for each account, that its provider was shut down.
+    fn note_closed_providers(&mut self, records: &[RecordSettings]) {
+        let mut reported = BTreeSet::new();
+        for record in records {
+            let provider = accounts::provider_of(&record.account, &self.layers).ok().and_then(registry::find);
+            let Some((info, date)) = provider.and_then(|info| Some((info, info.closed()?))) else { continue };
+            if reported.insert(record.account.as_str()) {
+                let message =
+                    format!("{} was shut down on {date}: {} cannot be updated", info.name, record.key());
+                let hint = "move the name to another provider, or remove the record";
+                self.notes.push(ConfigNotice::new_note(message, Some(&record.location)).with_hint(hint));
+            }
+        }
+    }
+
+    /// Notes, once for each account, what updates at its provider remove in addition to old addresses.
+    fn note_removed_by_updates(&mut self, records: &[RecordSettings]) {
+        let mut reported = BTreeSet::new();
+        for record in records {
+            let provider = accounts::provider_of(&record.account, &self.layers).ok().and_then(registry::find);
+            let Some((info, removed)) = provider.and_then(|info| Some((info, info.removed_by_updates()?)))
+            else {
+                continue;
+            };
+            if reported.insert(record.account.as_str()) {
+                let message = format!("each update at {} also removes {removed}", info.name);
+                self.notes.push(ConfigNotice::new_note(message, Some(&record.location)).before_changes());
+            }
+        }
+    }
+
+    /// Notes names that look absolute, but are relative to another zone: `seconddomain.com` in `firstdomain.com`.
+    fn note_nested_names(&mut self, records: &[RecordSettings]) {
+        let mut last_text = "";
+        for record in records {
+            let (text, name) = (record.text.as_str(), &record.key().name);
+            let written =
+                text.split([':', '?']).nth(3).unwrap_or_default().trim_end_matches('.').to_lowercase();
+            let Some(zone) = record.zone.as_ref().filter(|zone| !written.ends_with(zone.as_str())) else {
+                continue;
+            };
+            let Some(relative) = name.relative_to(zone).filter(|relative| relative.contains('.')) else {
+                continue;
+            };
+            let top_level = |name: &str| name.rsplit('.').next().unwrap_or_default().to_owned();
+            let is_usual = ["com", "net", "org"].contains(&top_level(relative).as_str());
+            if text != last_text && (is_usual || top_level(relative) == top_level(zone.as_str())) {
+                let message =
+                    format!("`{relative}` is relative to the zone `{zone}`: this record is `{name}`");
+                let hint = format!("if you mean `{relative}` itself, write its own zone");
+                self.notes.push(ConfigNotice::new_note(message, Some(&record.location)).with_hint(hint));
+            }
+            last_text = text;
+        }
+    }
+
+    fn no_account(&self, record: &RecordSettings) -> Diagnostic {
+        let name = &record.account;
+        let location = record.location.part(0..name.len());
+        let names = accounts::built_in().into_iter().chain(self.layers.providers.keys().map(String::as_str));
+        let hint = suggest::nearest(name, names).map_or_else(
+            || {
+                "run `dynflare providers` to list all providers, or define your own in a table `[providers.NAME]`"
+                    .to_owned()
+            },
+            |word| format!("did you mean `{word}`?"),
+        );
+        Diagnostic::error(format!("unknown provider or account `{name}`"), &location).with_hint(hint)
+    }
+}
+
+/// Whether a text begins or ends with a record type, like a part of a record that was split between two
+/// types.
+fn is_cut_at_type(text: &str) -> bool {
+    let fields: Vec<&str> = text.split(':').collect();
+    let is_type = |field: Option<&&str>| field.is_some_and(|field| field.parse::<RecordType>().is_ok());
+    fields.len() < 4 && (is_type(fields.first()) || is_type(fields.last()))
+}
+
+fn read_record(item: &LocatedValue, owner: &OwnerMark) -> Result<Vec<RecordSettings>, Vec<Diagnostic>> {
+    let ConfigValue::Table(entries) = &item.value else {
+        return record::parse_record_settings(item, &[], owner)
+            .map_err(|errors| errors.into_iter().map(|error| with_records_key(item, error)).collect());
+    };
+    let (record, options): (Vec<_>, Vec<_>) =
+        entries.iter().cloned().partition(|(key, _)| key.text().is_ok_and(|key| key == "record"));
+    let Some((_, record)) = record.first() else {
+        let hint = "add `record = \"PROVIDER:ZONE:TYPE:NAME\"`";
+        return Err(vec![Diagnostic::error("`record` is missing", &item.location).with_hint(hint)]);
+    };
+    record::parse_record_settings(record, &options, owner)
+}
+
+/// Adds the name of the setting to the error if the record is not a text.
+fn with_records_key(item: &LocatedValue, error: Diagnostic) -> Diagnostic {
+    if item.text().is_err() { with_key_name("records", error) } else { error }
+}

@@ -1,0 +1,324 @@
+//! Decides which parts of a configuration may be shown.
+//!
+//! A diagnostic quotes a line, which may contain a secret: as the value of a known or a misspelled key, next
+//! to another value, or in a file that is not TOML. Therefore this module does not rely on the parser. It
+//! scans the text by the rules of TOML, tolerates all errors, and only shows what is known to be harmless:
+//! names, punctuation, and the values of some keys, without the secrets that even these may contain
+//! ([`secret_detection`]). Everything else is hidden, including comments.
+
+mod secret_detection;
+
+pub(super) use secret_detection::{mask_message, mask_value, secret_like_words, secret_ranges};
+
+use super::discovery::DISCOVERY_KEYS;
+use super::general::KEYS;
+use super::options::OPTIONS;
+use super::source_settings::SOURCE_KEYS;
+use super::uplinks::UPLINK_KEYS;
+use super::{accounts, serve};
+use dynflare_notify::kinds::KINDS;
+use dynflare_provider::registry::FieldVisibility;
+use std::collections::BTreeMap;
+use std::iter;
+use std::ops::Range;
+use std::sync::LazyLock;
+
+/// All known keys, and whether their values may be shown. A key that is secret in one table is hidden in all of them,
+/// and so are unknown keys.
+static KEY_VISIBILITY: LazyLock<BTreeMap<&'static str, FieldVisibility>> = LazyLock::new(|| {
+    let keys = OPTIONS.iter().map(|option| option.key);
+    let others = ["on", "pointer", "record", "version"];
+    let options = keys.chain(others).map(|key| (key, FieldVisibility::Plain));
+    let tables =
+        [KEYS, DISCOVERY_KEYS, SOURCE_KEYS, UPLINK_KEYS].iter().chain(serve::TABLES).copied().flatten();
+    let tables = tables.chain(accounts::all_keys()).map(|key| (key.name, key.visibility));
+    let targets = KINDS.iter().flat_map(|kind| kind.fields).map(|field| (field.key, field.kind.visibility()));
+    let (secret, plain): (Vec<_>, Vec<_>) = options
+        .chain(tables)
+        .chain(targets)
+        .partition(|(_, visibility)| *visibility == FieldVisibility::Secret);
+    plain.into_iter().chain(secret).collect()
+});
+
+/// Whether the value of a key may be shown.
+pub(super) fn is_harmless(key: &str) -> bool {
+    KEY_VISIBILITY.get(key) == Some(&FieldVisibility::Plain)
+}
+
+/// Whether the value of a known key is hidden.
+pub(super) fn is_secret(key: &str) -> bool {
+    KEY_VISIBILITY.get(key) == Some(&FieldVisibility::Secret)
+}
+
+/// Whether the value of a key is read as plain text. The values of `body` and `command` are still hidden,
+/// because a request or a command line may contain a password.
+pub(super) fn is_text_key(key: &str) -> bool {
+    is_harmless(key) || matches!(key, "body" | "command")
+}
+
+/// Whether a table with this name contains secrets under any key.
+pub(super) fn is_secret_table(key: &str) -> bool {
+    matches!(key, "credentials" | "headers" | "secrets")
+}
+
+/// Whether the text only refers to a secret. `cmd:` is not included, because a command line may contain a
+/// secret itself.
+pub(super) fn is_reference(text: &str) -> bool {
+    ["file:", "env:", "credential:"].iter().any(|kind| text.starts_with(kind))
+}
+
+/// The ranges of `text` that must be hidden, in order. No range includes a line break, so that line numbers
+/// do not change.
+pub(super) fn hidden_ranges(text: &str) -> Vec<Range<usize>> {
+    let mut scanner = Scanner { text, position: 0, depth: 0, in_secret_table: false, visible: Vec::new() };
+    while scanner.position < text.len() {
+        scanner.statement();
+    }
+    let mut hidden = Vec::new();
+    let mut position = 0;
+    for visible in scanner.visible.into_iter().chain(iter::once(text.len()..text.len())) {
+        for line in text[position..visible.start].split_inclusive('\n') {
+            let start = position + line.len() - line.trim_start().len();
+            let end = start + line.trim().len();
+            if start < end {
+                hidden.push(start..end);
+            }
+            position += line.len();
+        }
+        position = visible.end;
+    }
+    hidden
+}
+
+/// The maximum nesting of brackets. The rest of a text with deeper nesting is hidden.
+const MAX_DEPTH: usize = 64;
+
+struct Scanner<'t> {
+    text: &'t str,
+    position: usize,
+    depth: usize,
+    /// Whether the current position is inside a table with secrets.
+    in_secret_table: bool,
+    /// The ranges that may be shown, in order.
+    visible: Vec<Range<usize>>,
+}
+
+impl<'t> Scanner<'t> {
+    fn remaining(&self) -> &'t str {
+        &self.text[self.position..]
+    }
+
+    fn next(&self) -> Option<char> {
+        self.remaining().chars().next()
+    }
+
+    fn skip(&mut self, mut is_skipped: impl FnMut(char) -> bool) {
+        self.position += self.remaining().find(|c| !is_skipped(c)).unwrap_or(self.remaining().len());
+    }
+
+    fn skip_blanks(&mut self) {
+        self.skip(|c| matches!(c, ' ' | '\t'));
+    }
+
+    /// Shows a range unless it is empty.
+    fn show(&mut self, range: Range<usize>) {
+        if !range.is_empty() {
+            self.visible.push(range);
+        }
+    }
+
+    /// Shows a range without the secrets that it contains.
+    fn show_text(&mut self, range: Range<usize>) {
+        let mut position = range.start;
+        for hidden in secret_ranges(&self.text[range.clone()]) {
+            self.show(position..range.start + hidden.start);
+            position = range.start + hidden.end;
+        }
+        self.show(position..range.end);
+    }
+
+    /// Skips and shows a character, if it is the next one.
+    fn accept(&mut self, character: char) -> bool {
+        let is_next = self.next() == Some(character);
+        if is_next {
+            self.show(self.position..self.position + character.len_utf8());
+            self.position += character.len_utf8();
+        }
+        is_next
+    }
+
+    /// Reads the header of a table, or a key and its value. The rest of the line is hidden.
+    fn statement(&mut self) {
+        self.skip(char::is_whitespace);
+        if self.accept('[') {
+            self.accept('[');
+            // Strings in brackets are a list without its key.
+            self.in_secret_table = !matches!(self.next(), Some('"' | '\'')) && self.name().1;
+            while self.accept(']') {}
+        } else if let Some(key) = self.key() {
+            self.value(&key);
+            self.skip_blanks();
+            // A bracket without its counterpart.
+            while self.accept(']') || self.accept('}') {}
+        }
+        self.skip(|c| !matches!(c, '\n' | '#'));
+        self.comment();
+    }
+
+    /// Skips and hides a comment: it may contain a disabled setting or a private note.
+    fn comment(&mut self) {
+        if self.accept('#') {
+            self.skip(|c| c != '\n');
+        }
+    }
+
+    /// Reads a dotted name. Returns its last part, and whether any part is the name of a table with secrets.
+    fn name(&mut self) -> (String, bool) {
+        let mut in_secret_table = false;
+        loop {
+            self.skip_blanks();
+            let start = self.position;
+            match self.next() {
+                Some(quote @ ('"' | '\'')) => self.skip_string(quote),
+                Some(_) | None => self.skip(|c| c.is_ascii_alphanumeric() || matches!(c, '_' | '-')),
+            }
+            self.show_text(start..self.position);
+            let part = self.text[start..self.position].trim_matches(['"', '\'']);
+            in_secret_table |= is_secret_table(part);
+            self.skip_blanks();
+            if !self.accept('.') {
+                return (part.to_owned(), in_secret_table);
+            }
+        }
+    }
+
+    /// Reads a key, including the `=` or, as in other formats, the `:` after it. Text without either is not a
+    /// key, and neither is an unknown name before a `:`. In these cases, at most a known name is shown.
+    fn key(&mut self) -> Option<String> {
+        let previous_length = self.visible.len();
+        let (name, in_secret_table) = self.name();
+        if self.next() != Some('=') && !is_harmless(&name) && !is_secret(&name) {
+            self.visible.truncate(previous_length);
+            return None;
+        }
+        let start = self.position;
+        self.skip(|c| matches!(c, '=' | ':' | ' ' | '\t'));
+        self.show(start..self.position);
+        let is_key = self.text[start..self.position].contains(['=', ':']);
+        is_key.then(|| if in_secret_table { "secrets".to_owned() } else { name })
+    }
+
+    fn value(&mut self, key: &str) {
+        let is_visible = !self.in_secret_table && is_harmless(key);
+        let start = self.position;
+        match self.next() {
+            Some(quote @ ('"' | '\'')) => {
+                self.skip_string(quote);
+                let end = self.position - 1;
+                let is_closed = start < end && self.text[..self.position].ends_with(quote);
+                // The quotes are shown, so that the structure of the line stays visible.
+                self.show(start..start + 1);
+                if is_closed {
+                    let content = &self.text[start + 1..end];
+                    // After an error, a string over several lines may include lines that do not belong to it.
+                    if (is_visible || is_reference(content)) && !content.contains('\n') {
+                        self.show_text(start + 1..end);
+                    }
+                    self.show(end..self.position);
+                }
+            }
+            Some('[') => self.items(('[', ']'), |scanner| scanner.value(key)),
+            Some('{') => {
+                let previous = self.in_secret_table;
+                self.in_secret_table = previous || is_secret_table(key);
+                self.items(('{', '}'), |scanner| match scanner.key() {
+                    Some(key) => scanner.value(&key),
+                    None => scanner.skip(|c| !matches!(c, ',' | '}' | '\n')),
+                });
+                self.in_secret_table = previous;
+            }
+            Some(_) | None => {
+                self.skip(|c| !c.is_whitespace() && !matches!(c, ',' | ']' | '}' | '#'));
+                if is_visible || matches!(&self.text[start..self.position], "true" | "false") {
+                    self.show_text(start..self.position);
+                }
+            }
+        }
+    }
+
+    /// Reads the items between brackets, which may span several lines.
+    fn items(&mut self, (opening, closing): (char, char), mut item: impl FnMut(&mut Self)) {
+        if self.depth == MAX_DEPTH {
+            self.position = self.text.len();
+            return;
+        }
+        self.accept(opening);
+        self.depth += 1;
+        loop {
+            let end = self.position;
+            self.skip(char::is_whitespace);
+            let Some(next) = self.next() else { break };
+            if self.starts_statement(closing) {
+                self.position = end;
+                break;
+            }
+            let start = self.position;
+            match next {
+                ',' => drop(self.accept(',')),
+                '#' => self.comment(),
+                _ if self.accept(closing) => break,
+                // The wrong bracket.
+                ']' | '}' => drop(self.accept(next)),
+                _ => item(self),
+            }
+            if self.position == start {
+                self.position += next.len_utf8();
+            }
+        }
+        self.depth -= 1;
+    }
+
+    /// Whether the next item is really the header of a table or a key. In this case, a bracket was not
+    /// closed, and a new statement begins.
+    fn starts_statement(&mut self, closing: char) -> bool {
+        let name = self.remaining().trim_start_matches('[');
+        if name.len() < self.remaining().len() {
+            let is_line_start = self.text[..self.position].trim_end_matches([' ', '\t']).ends_with('\n');
+            return is_line_start && name.starts_with(|c: char| c.is_ascii_alphabetic());
+        }
+        let (position, visible) = (self.position, self.visible.len());
+        let is_key = closing == ']' && self.key().is_some();
+        self.position = position;
+        self.visible.truncate(visible);
+        is_key
+    }
+
+    /// Skips a string of any of TOML's four kinds. If it is not closed, it ends with its line, or with the
+    /// text.
+    fn skip_string(&mut self, quote: char) {
+        let triple_quote: String = [quote; 3].iter().collect();
+        let (delimiter, is_multiline) = if self.remaining().starts_with(&triple_quote) {
+            (triple_quote, true)
+        } else {
+            (quote.to_string(), false)
+        };
+        self.position += delimiter.len();
+        while let Some(c) = self.remaining().chars().next() {
+            if self.remaining().starts_with(&delimiter) {
+                self.position += delimiter.len();
+                return;
+            }
+            if c == '\n' && !is_multiline {
+                return;
+            }
+            self.position += c.len_utf8();
+            if c == '\\' && quote == '"' {
+                self.position +=
+                    self.remaining().chars().next().filter(|c| *c != '\n').map_or(0, char::len_utf8);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,246 @@
+//! Creates what a round needs from the settings: adapters, sources, network and saved state.
+
+use crate::{AccountSettings, ProviderCallRoute, Settings};
+use dynflare_core::address::DetectedAddress;
+use dynflare_core::desired::AgreedAddresses;
+use dynflare_core::quorum::QuorumTimeouts;
+use dynflare_core::saved_state::SavedState;
+use dynflare_core::uplink::UplinkSelection;
+use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
+use dynflare_engine::round::{
+    DetectionHistory, DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode, Uplink,
+};
+use dynflare_engine::state_file::{self, LoadedState, StateFile};
+use dynflare_engine::{now, seed};
+use dynflare_net::{Network, NetworkSettings};
+use dynflare_provider::push::PushFamilyScope;
+use dynflare_provider::{
+    Adapter, RequestBudgets, cloudflare::Cloudflare, custom_api, exec::ExecAdapter, rest, rfc2136::Rfc2136,
+    update_url, update_url::UpdateUrlAdapter,
+};
+use dynflare_source::interface::local_network::LocalNetwork;
+use dynflare_source::{AddressFilters, Source};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// The network with the configured options, but without proxies: only requests to providers and notification targets
+/// use them.
+pub fn network(settings: &Settings) -> Network {
+    Network::new(NetworkSettings {
+        ca_files: settings.ca_files.iter().map(|file| file.value.clone()).collect(),
+        user_agent: concat!("dynflare/", env!("CARGO_PKG_VERSION"), " (+", env!("CARGO_PKG_REPOSITORY"), ")")
+            .to_owned(),
+    })
+    .with_unused_proxy(settings.proxies.name())
+}
+
+/// The adapters of the accounts that records use, by [`ManagedRecord::adapter_key`].
+fn adapters(
+    settings: &Settings,
+    records: &[ManagedRecord],
+    network: &Network,
+    budgets: &RequestBudgets,
+) -> BTreeMap<String, Adapter> {
+    let adapter = |record: &ManagedRecord| {
+        let uplink = record.provider_uplink.as_ref().and_then(|uplink| settings.uplinks.get(uplink));
+        let network =
+            uplink.map_or_else(|| network.clone(), |uplink| network.with_socket_binding(uplink.binding));
+        let network = network.with_request_counter(budgets.request_counter(&record.account));
+        Some((record.adapter_key(), open(settings, &record.account, &network, budgets)?))
+    };
+    let mut adapters = BTreeMap::new();
+    for record in records {
+        if !adapters.contains_key(&record.adapter_key()) {
+            adapters.extend(adapter(record));
+        }
+    }
+    adapters
+}
+
+/// The adapters of all accounts, over the system's default route.
+pub fn open_accounts(settings: &Settings, network: &Network) -> BTreeMap<String, Adapter> {
+    let budgets = RequestBudgets::new();
+    let names = settings.accounts.keys();
+    names.filter_map(|name| Some((name.clone(), open(settings, name, network, &budgets)?))).collect()
+}
+
+/// Ends the sessions at the providers. They limit the number of sessions, and each run starts its own.
+pub async fn close_accounts(accounts: &BTreeMap<String, Adapter>) {
+    for adapter in accounts.values() {
+        adapter.close().await;
+    }
+}
+
+/// The adapter of an account, which uses the account's proxy. Its requests get the time by which `deadline` is longer
+/// than usual. `None` if there is no such account.
+pub fn open(
+    settings: &Settings,
+    account: &str,
+    network: &Network,
+    budgets: &RequestBudgets,
+) -> Option<Adapter> {
+    let extra_time = settings.general.deadline.value.saturating_sub(QuorumTimeouts::default().deadline);
+    let network = &network.with_proxies(settings.proxies.for_account(account)).with_extra_time(extra_time);
+    Some(match settings.accounts.get(account)? {
+        AccountSettings::Cloudflare(settings) => {
+            Adapter::Records(Arc::new(Cloudflare::with_budgets(settings.clone(), network, budgets)))
+        }
+        AccountSettings::Exec(settings) => Adapter::RrSets(Arc::new(ExecAdapter::new(settings.clone()))),
+        AccountSettings::Http(settings) => custom_api::open(settings, network),
+        AccountSettings::Rfc2136(settings) => {
+            let adapter = Rfc2136::new(settings.clone(), network);
+            Adapter::RrSets(Arc::new(adapter.expect("the configuration has checked server and key")))
+        }
+        AccountSettings::CustomUpdateUrl(custom) => {
+            let adapter = UpdateUrlAdapter::new(custom.definition.clone(), &custom.account, network);
+            Adapter::Push(Arc::new(adapter.expect("the configuration has checked the account")))
+        }
+        AccountSettings::Fields(account) => {
+            let opened = update_url::open(account, network).and_then(Result::ok);
+            let opened = opened.or_else(|| rest::open(account, network, budgets, now));
+            opened.expect("the configuration accepts only complete accounts of known providers")
+        }
+    })
+}
+
+/// The setup of detections. `saved_state` contains the past results of the sources.
+pub fn detection_setup(settings: &Settings, network: &Network, saved_state: &SavedState) -> DetectionSetup {
+    let now = now();
+    let sources = Source::assign_priorities(settings.pool.value.clone(), &saved_state.tracks, now);
+    let uplinks = settings.uplinks.iter().map(|(name, settings)| {
+        (Arc::clone(name), Uplink { binding: settings.binding, hold_down: settings.hold_down })
+    });
+    DetectionSetup {
+        sources: sources.into(),
+        rules: settings.rules,
+        filters: AddressFilters {
+            allow: settings.general.allow.value.clone(),
+            deny: settings.general.deny.value.clone(),
+        },
+        network: network.clone(),
+        uplinks: uplinks.collect(),
+        seed: seed(),
+        review: ReviewSetup {
+            allow_vpn: settings.general.allow_vpn.value,
+            temporary_ipv6: settings.general.temporary_ipv6.value,
+            local_network: Some(Arc::new(LocalNetwork::read)),
+        },
+    }
+}
+
+/// What earlier runs have detected and published, for commands that detect the address without a round.
+pub fn detection_history(settings: &Settings) -> DetectionHistory {
+    DetectionHistory::new(&managed_records(settings), &read_saved_state(settings).saved_state)
+}
+
+/// The uplink for requests to the provider of a record: the record's uplink, if it has only one with
+/// `provider_calls`.
+fn provider_call_uplink(settings: &Settings, selection: &UplinkSelection) -> Option<Arc<str>> {
+    let [uplink] = selection.names() else { return None };
+    settings.uplinks.get(uplink).filter(|settings| settings.provider_calls == ProviderCallRoute::ByUplink)?;
+    Some(Arc::clone(uplink))
+}
+
+/// The records, in the order of the settings.
+fn managed_records(settings: &Settings) -> Vec<ManagedRecord> {
+    settings
+        .records
+        .iter()
+        .map(|record| ManagedRecord {
+            uplink_selection: record.uplink_selection.clone(),
+            provider_uplink: provider_call_uplink(settings, &record.uplink_selection),
+            up_to_date_rrset: None,
+            known_addresses: record
+                .has_ended()
+                .then(|| AgreedAddresses::new(DetectedAddress::NoAddress, DetectedAddress::NoAddress)),
+            policy: record.policy,
+            account: record.account.clone(),
+            zone: record.zone.clone(),
+            zone_id: record.zone_id.clone(),
+            template: record.template.clone(),
+            text: Some(record.text.as_str().into()),
+            family_requirement: record.family_requirement,
+        })
+        .collect()
+}
+
+/// The parts that all rounds of a configuration share.
+pub struct RoundSetup {
+    /// The records, in the order of the settings.
+    pub records: Vec<ManagedRecord>,
+    accounts: Arc<BTreeMap<String, Adapter>>,
+    credential_sources: Arc<BTreeMap<String, String>>,
+    network: Network,
+}
+
+impl RoundSetup {
+    /// Prepares the rounds. The whole process shares `budgets`, also after a reload.
+    pub fn new(settings: &Settings, budgets: &RequestBudgets) -> Self {
+        Self::with_network(network(settings), settings, budgets)
+    }
+
+    /// Like [`RoundSetup::new`], with an existing network.
+    pub fn with_network(network: Network, settings: &Settings, budgets: &RequestBudgets) -> Self {
+        let records = managed_records(settings);
+        let accounts = Arc::new(adapters(settings, &records, &network, budgets));
+        let credential_sources = Arc::new(settings.credential_sources.clone());
+        Self { records, accounts, credential_sources, network }
+    }
+
+    /// Whether a single request to the provider sets both addresses of a record's name.
+    pub fn sets_whole_names(&self, record: &ManagedRecord) -> bool {
+        match self.accounts.get(&record.adapter_key()) {
+            Some(Adapter::Push(push)) => push.limits().per_call != PushFamilyScope::OneFamily,
+            Some(Adapter::Records(_) | Adapter::RrSets(_)) | None => false,
+        }
+    }
+
+    /// The network of the rounds.
+    pub fn network(&self) -> &Network {
+        &self.network
+    }
+
+    /// Ends the sessions at the providers, after the last round.
+    pub async fn close(&self) {
+        close_accounts(&self.accounts).await;
+    }
+
+    /// A round for these records.
+    pub fn round(
+        &self,
+        settings: &Settings,
+        records: Vec<ManagedRecord>,
+        saved_state: SavedState,
+        mode: RoundMode,
+    ) -> Round {
+        Round {
+            accounts: Arc::clone(&self.accounts),
+            credential_sources: Arc::clone(&self.credential_sources),
+            records,
+            detection: detection_setup(settings, &self.network, &saved_state),
+            limits: settings.limits(),
+            saved_state,
+            now: now(),
+            mode,
+            interrupt: Interrupt::never(),
+            state_store: None,
+            late_results: None,
+            write_permit: None,
+            name_servers: settings
+                .general
+                .confirm
+                .value
+                .then(|| Confirmer::new(self.network.clone(), ConfirmationSettings::default())),
+        }
+    }
+}
+
+/// Loads the state of earlier runs, to save it again later.
+pub fn load_saved_state(settings: &Settings) -> LoadedState {
+    settings.state_dir.value.as_deref().map(StateFile::open).unwrap_or_default()
+}
+
+/// Loads the state of earlier runs for a command that changes nothing.
+pub fn read_saved_state(settings: &Settings) -> LoadedState {
+    settings.state_dir.value.as_deref().map(state_file::load_read_only).unwrap_or_default()
+}

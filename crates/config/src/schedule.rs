@@ -1,0 +1,124 @@
+//! When rounds begin: `interval`, or `schedule` with its time zone.
+
+use super::diagnostic::Diagnostic;
+use super::effective::EffectiveSetting;
+use super::environment::Environment;
+use super::layers::Layers;
+use super::origin::{ConfigInput, ConfigLocation, ConfigText, Setting};
+use super::value::{LocatedValue, show_duration};
+use crate::calendar::{CronSchedule, Schedule, ScheduleError, ScheduleTimeZone};
+use dynflare_net::suggest;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The value of `schedule` for no regular times.
+const EVENTS_ONLY: &str = "on events only";
+
+/// The minimum interval, which limits the load on the sources.
+const MIN_INTERVAL: Duration = Duration::from_secs(10);
+/// The maximum interval.
+const MAX_INTERVAL: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+
+/// Reads all settings of the schedule. The origin shows which key is used.
+pub(super) fn read(
+    layers: &Layers,
+    environment: &Environment,
+    errors: &mut Vec<Diagnostic>,
+) -> Setting<Schedule> {
+    let interval = layers.setting(
+        "interval",
+        None,
+        |value| value.duration(MIN_INTERVAL..=MAX_INTERVAL).map(Some),
+        errors,
+    );
+    let zone = layers.setting("schedule_timezone", None, |value| parse_time_zone(value).map(Some), errors);
+    // The system's time zone is only looked up for a schedule.
+    let time_zone = || match &zone.value {
+        Some(zone) => Ok(zone.clone()),
+        None => system_time_zone(environment),
+    };
+    let schedule =
+        layers.setting("schedule", None, |value| parse_schedule(value, &time_zone).map(Some), errors);
+    let no_effect_error = |key: &str, reason: &str| {
+        let location = layers.location(key)?;
+        let message = format!("`{key}` has no effect {reason}");
+        Some(Diagnostic::error(message, location).with_hint(format!("remove `{key}`")))
+    };
+    match (schedule.value, interval.value) {
+        (Some(value), _) => {
+            errors.extend(no_effect_error("interval", "together with `schedule`"));
+            if matches!(value, Schedule::EventsOnly) {
+                errors.extend(no_effect_error("schedule_timezone", "with `on events only`"));
+            }
+            Setting { value, origin: schedule.origin }
+        }
+        (None, every) => {
+            if layers.location("schedule").is_none() {
+                errors.extend(no_effect_error("schedule_timezone", "without `schedule`"));
+            }
+            Setting { value: every.map_or_else(Schedule::default, Schedule::Every), origin: interval.origin }
+        }
+    }
+}
+
+/// The rows in the output of `config`: the schedule as written, or the interval.
+pub(super) fn effective_settings(schedule: &Setting<Schedule>, layers: &Layers) -> Vec<EffectiveSetting> {
+    let row = |key: &'static str| {
+        let value = layers.values(key).last()?;
+        Some(EffectiveSetting::new(key, value.text().ok()?.trim(), &value.location.origin()))
+    };
+    match &schedule.value {
+        Schedule::Every(interval) => {
+            vec![EffectiveSetting::new("interval", show_duration(*interval), &schedule.origin)]
+        }
+        Schedule::Times(_) | Schedule::EventsOnly => {
+            [row("schedule"), row("schedule_timezone")].into_iter().flatten().collect()
+        }
+    }
+}
+
+fn parse_time_zone(value: &LocatedValue) -> Result<ScheduleTimeZone, Diagnostic> {
+    let text = value.text()?;
+    ScheduleTimeZone::parse(text.trim()).map_err(|error| to_diagnostic(error, value, text))
+}
+
+/// The time zone of the system, which `TZ` can set.
+fn system_time_zone(environment: &Environment) -> Result<ScheduleTimeZone, Diagnostic> {
+    let variable = environment.get("TZ");
+    ScheduleTimeZone::of_system(variable).map_err(|error| {
+        let text = ConfigText::new(ConfigInput::Variable("TZ".into()), variable.unwrap_or_default());
+        Diagnostic::error(error.message, &ConfigLocation::new(&text, error.at)).with_hint(error.hint)
+    })
+}
+
+fn parse_schedule(
+    value: &LocatedValue,
+    zone: &dyn Fn() -> Result<ScheduleTimeZone, Diagnostic>,
+) -> Result<Schedule, Diagnostic> {
+    let text = value.text()?;
+    let trimmed = text.trim();
+    if trimmed.is_empty() {
+        let message = format!("expected a cron expression or `{EVENTS_ONLY}`, found nothing");
+        return Err(Diagnostic::error(message, &value.location));
+    }
+    if trimmed.eq_ignore_ascii_case(EVENTS_ONLY) {
+        return Ok(Schedule::EventsOnly);
+    }
+    if value.duration(Duration::ZERO..=Duration::MAX).is_ok() {
+        let message = format!("expected a cron expression or `{EVENTS_ONLY}`, found a duration");
+        return Err(Diagnostic::error(message, &value.location)
+            .with_hint(format!("write `interval = \"{trimmed}\"`")));
+    }
+    CronSchedule::parse(trimmed, &zone()?).map(Arc::new).map(Schedule::Times).map_err(|error| {
+        let hint = suggest::nearest(trimmed, [EVENTS_ONLY])
+            .map(|suggestion| format!("did you mean `{suggestion}`?"));
+        to_diagnostic(error, value, text).with_optional_hint(hint)
+    })
+}
+
+/// Converts an error to a diagnostic with its exact location.
+fn to_diagnostic(error: ScheduleError, value: &LocatedValue, text: &str) -> Diagnostic {
+    let offset = text.len() - text.trim_start().len();
+    let range = offset + error.at.start..offset + error.at.end;
+    Diagnostic::error(error.message, &value.location.part(range)).with_hint(error.hint)
+}

@@ -1,0 +1,471 @@
+//! Reads secrets, and removes what was copied by mistake.
+//!
+//! A secret is written literally or as a reference: `file:PATH`, `env:NAME`, `cmd:PROGRAM ARGUMENT …` (no
+//! shell) or `credential:NAME` (a systemd credential). It is only read if an account needs it. Apart from
+//! characters that no header can contain, its format is not checked: formats change, and a check would reject
+//! valid secrets.
+
+use super::default_paths;
+use super::diagnostic::{ConfigNotice, Diagnostic};
+use super::environment::Environment;
+use super::origin::{ConfigInput, ConfigLocation, ConfigText};
+use super::relative_path::relative_path_notice;
+use super::rfc2136::parse_key_clause;
+use dynflare_core::encoding::{UNREADABLE, decode_text};
+use dynflare_net::secret::Secret;
+use dynflare_report::shell::chmod_command;
+use std::borrow::Cow;
+use std::io::{ErrorKind, Read};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::sync::mpsc;
+use std::time::{Duration, Instant};
+
+/// The maximum size of a secret's file or of a command's output, in bytes.
+const MAX_SIZE: u64 = 64 * 1024;
+
+/// The timeout of a command.
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The hint if a service of systemd cannot read a secret, because it has not been restarted since the secret was added.
+pub const NEW_SECRET_HINT: &str =
+    "run `sudo dynflare service install`, so that the service can read new secrets";
+
+/// A secret or a reference to it, as written in the configuration.
+#[derive(Clone, Debug)]
+pub(super) struct SecretReference {
+    /// The secret or the reference.
+    pub(super) text: Secret,
+    /// The format of the text.
+    pub(super) kind: SecretReferenceFormat,
+    /// Its location.
+    pub(super) location: ConfigLocation,
+    /// Its name in messages, such as "the token".
+    pub(super) noun: Cow<'static, str>,
+}
+
+/// The format of a [`SecretReference`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum SecretReferenceFormat {
+    /// The secret itself, or a reference with `file:`, `env:`, `cmd:` or `credential:`.
+    Value,
+    /// Like [`SecretReferenceFormat::Value`], for a complete header, which may begin with `Bearer`.
+    Header,
+    /// The path of a file with the secret.
+    Path,
+}
+
+/// Reads the secret that an argument refers to. A literal secret is an error, because every user of the
+/// machine could see it.
+pub fn secret_from_argument(
+    argument: &'static str,
+    text: &str,
+    environment: &Environment,
+) -> Result<(Secret, Vec<ConfigNotice>), Diagnostic> {
+    let is_reference =
+        ["file:", "env:", "cmd:", "credential:"].iter().any(|kind| text.trim().starts_with(kind));
+    let input = ConfigInput::Argument(argument.into());
+    if !is_reference {
+        let message = format!(
+            "`{argument}` requires a reference, because every user on this machine can see arguments"
+        );
+        let error = Diagnostic::error(message, &ConfigText::secret_location(input));
+        return Err(error.with_hint(format!("use `{argument} file:PATH`, `env:NAME` or `credential:NAME`")));
+    }
+    let location = ConfigLocation::new(&ConfigText::new(input, text), 0..text.len());
+    let reference = SecretReference {
+        text: Secret::new(text),
+        kind: SecretReferenceFormat::Value,
+        location,
+        noun: "the key".into(),
+    };
+    let mut notes = Vec::new();
+    reference.read(environment, &mut notes).map(|secret| (secret, notes))
+}
+
+/// Reads a secret from the user's input, which may also be a reference. Returns notes about what was removed
+/// from it. `from` is the name of the input in messages.
+pub fn secret_from_prompt_answer(
+    text: &Secret,
+    (noun, from): (&'static str, &str),
+    environment: &Environment,
+) -> Result<(Secret, Vec<ConfigNotice>), Diagnostic> {
+    let location = ConfigText::secret_location(ConfigInput::Argument(from.into()));
+    let reference = SecretReference {
+        text: text.clone(),
+        kind: SecretReferenceFormat::Value,
+        location,
+        noun: noun.into(),
+    };
+    let mut notes = Vec::new();
+    reference.read(environment, &mut notes).map(|secret| (secret, notes))
+}
+
+/// Reads a secret from the first of these variables that is set. With the suffix `_FILE`, a variable contains
+/// the path of a file. Also returns the name of the variable.
+pub fn secret_from_variables(
+    names: &[String],
+    noun: &'static str,
+    environment: &Environment,
+) -> Option<Result<(Secret, String), Diagnostic>> {
+    let (mut errors, mut notes) = (Vec::new(), Vec::new());
+    let names = names.iter().map(String::as_str);
+    let found = super::environment::credential(names, noun, environment, &mut errors, &mut notes);
+    match (found, errors.into_iter().next()) {
+        (_, Some(error)) => Some(Err(error)),
+        (None, None) => None,
+        (Some(reference), None) => {
+            let origin = reference.location.origin().to_string();
+            Some(reference.read(environment, &mut notes).map(|secret| (secret, origin)))
+        }
+    }
+}
+
+impl SecretReference {
+    /// Reads the secret, and removes what does not belong to it.
+    pub(super) fn read(
+        &self,
+        environment: &Environment,
+        notes: &mut Vec<ConfigNotice>,
+    ) -> Result<Secret, Diagnostic> {
+        let text = self.read_text(environment, notes)?;
+        self.clean(text.expose(), notes)
+    }
+
+    /// Reads the text to which this refers, without changes. It can have several lines.
+    pub(super) fn read_text(
+        &self,
+        environment: &Environment,
+        notes: &mut Vec<ConfigNotice>,
+    ) -> Result<Secret, Diagnostic> {
+        let text = self.text.expose().trim();
+        let (kind, target) = match (self.kind, text.split_once(':')) {
+            (SecretReferenceFormat::Path, _) => ("file", text),
+            (
+                SecretReferenceFormat::Value | SecretReferenceFormat::Header,
+                Some((kind @ ("file" | "env" | "cmd" | "credential"), target)),
+            ) => (kind, target.trim()),
+            (SecretReferenceFormat::Value | SecretReferenceFormat::Header, Some(_) | None) => {
+                return Ok(self.text.clone());
+            }
+        };
+        if target.is_empty() {
+            return Err(self.error(&format!("nothing follows `{kind}:`")));
+        }
+        match kind {
+            "env" => match environment.get(target) {
+                Some(text) => Ok(Secret::new(text)),
+                None => Err(self
+                    .error(&format!("the variable `{target}` is not set"))
+                    .with_hint("set it for this command, or save the secret in a file and use `file:PATH`")),
+            },
+            "cmd" => {
+                let program = Path::new(target.split_whitespace().next().unwrap_or_default());
+                // A name without a slash is searched in `PATH`.
+                if program.components().count() > 1 {
+                    notes.extend(relative_path_notice("cmd:", program, &self.location));
+                }
+                Ok(without_final_line_break(&self.run(target, COMMAND_TIMEOUT)?))
+            }
+            "credential" => {
+                if target.contains('/') || target == ".." {
+                    return Err(
+                        self.error(&format!("`{target}` is not a valid name of a systemd credential"))
+                    );
+                }
+                let path = match environment.get("CREDENTIALS_DIRECTORY") {
+                    Some(directory) => Path::new(directory).join(target),
+                    None => self.credential_source(target)?,
+                };
+                environment.note_opened_file(&path);
+                self.file(&path, environment, notes)
+            }
+            _ => {
+                let path = self.resolve(target, environment);
+                let path = passed_credential(&path, environment).unwrap_or(path);
+                environment.note_opened_file(&path);
+                self.file(&path, environment, notes)
+            }
+        }
+    }
+
+    fn error(&self, message: &str) -> Diagnostic {
+        Diagnostic::error(format!("cannot read {}: {message}", self.noun), &self.location)
+    }
+
+    /// The file with a systemd credential, for commands that do not run as a service: the one from which systemd
+    /// loads it, which the setup installs next to the configuration, or the one that the running service reads.
+    fn credential_source(&self, name: &str) -> Result<PathBuf, Diagnostic> {
+        let config = match &self.location.config_text().input {
+            ConfigInput::File(file) => Path::new(file.as_ref()),
+            ConfigInput::Variable(_) | ConfigInput::Argument(_) => {
+                return Err(self.error("only a systemd service can read it").with_hint(format!(
+                    "use `file:PATH` instead, or add `LoadCredential={name}:PATH` to the systemd unit"
+                )));
+            }
+        };
+        let installed = config.with_file_name(name);
+        let is_system_config = config == Path::new(default_paths::SYSTEM_CONFIG);
+        let loaded = is_system_config.then(|| Path::new(default_paths::SERVICE_CREDENTIALS).join(name));
+        for path in std::iter::once(&installed).chain(&loaded) {
+            match std::fs::File::open(path) {
+                Ok(_) => return Ok(path.clone()),
+                Err(error) if error.kind() == ErrorKind::PermissionDenied => {
+                    let message = format!("only root and the systemd service can read `{}`", path.display());
+                    return Err(self.error(&message).with_hint("run this command with `sudo`"));
+                }
+                Err(_) => {}
+            }
+        }
+        Err(self.error("only the systemd service can read it").with_hint(format!(
+            "save it as `{}` to use it in other commands; the service needs `LoadCredential={name}:PATH`",
+            installed.display()
+        )))
+    }
+
+    /// Resolves a path: `~/` is the home directory, and a relative path in the file is relative to the file's
+    /// directory.
+    pub(super) fn resolve(&self, path: &str, environment: &Environment) -> PathBuf {
+        if let (Some(relative), Some(home)) = (path.strip_prefix("~/"), environment.get("HOME")) {
+            return Path::new(home).join(relative);
+        }
+        match &self.location.config_text().input {
+            ConfigInput::File(file) => Path::new(file.as_ref()).parent().unwrap_or(Path::new("")).join(path),
+            ConfigInput::Variable(_) | ConfigInput::Argument(_) => PathBuf::from(path),
+        }
+    }
+
+    fn file(
+        &self,
+        path: &Path,
+        environment: &Environment,
+        notes: &mut Vec<ConfigNotice>,
+    ) -> Result<Secret, Diagnostic> {
+        let path_text = path.display();
+        let to_error = |error: std::io::Error| {
+            let message = self.error(&format!("`{path_text}`: {}", io_error_text(&error)));
+            let hint = match error.kind() {
+                ErrorKind::NotFound => Some(format!("save {} in this file, or correct the path", self.noun)),
+                // Services of systemd have this variable. The installation lists the secrets that the service may read.
+                ErrorKind::PermissionDenied if environment.get("NOTIFY_SOCKET").is_some() => {
+                    Some(NEW_SECRET_HINT.to_owned())
+                }
+                ErrorKind::PermissionDenied => {
+                    Some("run this command as the owner of the file, or with `sudo`".to_owned())
+                }
+                _ => None,
+            };
+            message.with_optional_hint(hint)
+        };
+        let file = std::fs::File::open(path).map_err(|error| {
+            // If there is no such file, a name without a directory may be the secret itself, so it is not
+            // shown.
+            if self.kind != SecretReferenceFormat::Path || path.components().nth(1).is_some() {
+                return to_error(error);
+            }
+            self.error("there is no file with this name").with_hint(
+                "write the path of the file, or set the variable without `_FILE` to the value itself",
+            )
+        })?;
+        if is_readable_by_all(&file) {
+            let message = format!("every user on this machine can read {} in `{path_text}`", self.noun);
+            let notice = ConfigNotice::new_note(message, Some(&self.location)).with_exposed_secret();
+            // The service can only read a private file that is passed to it. The installed units do this after a change.
+            let next_step = match &self.location.config_text().input {
+                ConfigInput::File(file)
+                    if Path::new(file.as_ref()) == Path::new(default_paths::SYSTEM_CONFIG)
+                        && Path::new(default_paths::SERVICE_STATE_DIR).symlink_metadata().is_ok()
+                        && !Path::new(default_paths::SECRETS_WATCHER).exists() =>
+                {
+                    ", and then `sudo dynflare service install`, so that the service can still read it"
+                }
+                _ => "",
+            };
+            notes.push(notice.with_hint(format!("run {}{next_step}", chmod_command("600", path))));
+        }
+        let mut bytes = Vec::new();
+        file.take(MAX_SIZE + 1).read_to_end(&mut bytes).map_err(to_error)?;
+        if bytes.len() as u64 > MAX_SIZE {
+            return Err(self.error(&format!("`{path_text}` is larger than 64 KiB")));
+        }
+        // Windows PowerShell writes UTF-16.
+        let text = String::from_utf8(bytes).unwrap_or_else(|error| decode_text(error.as_bytes()));
+        if text.contains(UNREADABLE) {
+            let error = self.error(&format!("`{path_text}` is not valid UTF-8"));
+            return Err(error.with_hint("save the file as UTF-8"));
+        }
+        if text.trim().is_empty() {
+            let error = self.error(&format!("`{path_text}` is empty"));
+            return Err(error.with_hint(format!("save {} in this file", self.noun)));
+        }
+        Ok(without_final_line_break(&text))
+    }
+
+    /// Runs a program without a shell, and returns its output.
+    pub(super) fn run(&self, command_line: &str, timeout: Duration) -> Result<String, Diagnostic> {
+        let mut words = command_line.split_whitespace();
+        let program = words.next().unwrap_or_default();
+        let to_error = |reason: String| self.error(&format!("the command `{program}` {reason}"));
+        let mut child = Command::new(program)
+            .args(words)
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::inherit())
+            .spawn()
+            .map_err(|error| to_error(format!("cannot be started: {}", io_error_text(&error))))?;
+        let output = child.stdout.take().expect("invariant: standard output is a pipe");
+        let (sender, receiver) = mpsc::channel();
+        std::thread::spawn(move || {
+            let mut text = String::new();
+            let result = output.take(MAX_SIZE).read_to_string(&mut text);
+            // After the timeout, the receiver no longer exists.
+            let _ = sender.send(result.map(|_| text));
+        });
+        let start = Instant::now();
+        let output = receiver.recv_timeout(timeout);
+        let status = loop {
+            // A program can close its output and continue to run.
+            match child.try_wait() {
+                Ok(None) if output.is_ok() && start.elapsed() < timeout => {
+                    std::thread::sleep(Duration::from_millis(1));
+                }
+                status => break status,
+            }
+        };
+        if !matches!(status, Ok(Some(_))) {
+            // This only fails if the program has just ended by itself.
+            let _ = child.kill().and_then(|()| child.wait());
+        }
+        let status = status
+            .map_err(|error| to_error(format!("has an unknown exit status: {}", io_error_text(&error))))?;
+        let (Ok(output), Some(status)) = (output, status) else {
+            let hint = "use a program that prints the secret and ends";
+            let message = format!("did not end within {} s and was stopped", timeout.as_secs_f32());
+            return Err(to_error(message).with_hint(hint));
+        };
+        let text = output.map_err(|_| to_error("did not print valid UTF-8".to_owned()))?;
+        if status.success() { Ok(text) } else { Err(to_error(format!("failed ({status})"))) }
+    }
+
+    /// Removes what was copied by mistake: spaces, line breaks, a byte order mark, quotes, `Bearer `.
+    fn clean(&self, text: &str, notes: &mut Vec<ConfigNotice>) -> Result<Secret, Diagnostic> {
+        let (clean, removed) = strip_decoration(text, self.kind);
+        if clean.is_empty() {
+            return Err(Diagnostic::error(format!("{} is empty", self.noun), &self.location));
+        }
+        if clean.chars().any(char::is_control) && parse_key_clause(clean).is_none() {
+            let message = format!("{} contains a line break or another control character", self.noun);
+            return Err(Diagnostic::error(message, &self.location));
+        }
+        if let Some((description, hint)) = describe_wrong_text(clean) {
+            let message = format!("this is {description}, not {}", self.noun);
+            return Err(Diagnostic::error(message, &self.location).with_hint(hint));
+        }
+        if !removed.is_empty() {
+            let message = format!("removed {} from {}", removed.join(" and "), self.noun);
+            notes.push(ConfigNotice::new_note(message, Some(&self.location)));
+        }
+        Ok(Secret::new(clean))
+    }
+}
+
+/// The systemd credential with the name of this file, if the service itself cannot read the file. So a configuration
+/// with `file:PATH` also works for a service with its own user.
+fn passed_credential(path: &Path, environment: &Environment) -> Option<PathBuf> {
+    let credential = Path::new(environment.get("CREDENTIALS_DIRECTORY")?).join(path.file_name()?);
+    let is_denied = std::fs::File::open(path).is_err_and(|error| error.kind() == ErrorKind::PermissionDenied);
+    (is_denied && credential.exists()).then_some(credential)
+}
+
+/// Removes the line break at the end of a file, which needs no note.
+fn without_final_line_break(text: &str) -> Secret {
+    Secret::new(text.strip_suffix('\n').unwrap_or(text))
+}
+
+/// Returns the clean text, and what was removed.
+fn strip_decoration(text: &str, kind: SecretReferenceFormat) -> (&str, Vec<&'static str>) {
+    let mut removed = Vec::new();
+    let mut note_removed = |description: &'static str| {
+        if !removed.contains(&description) {
+            removed.push(description);
+        }
+    };
+    let mut clean = text;
+    loop {
+        let previous = clean;
+        if let Some(remaining) = clean.strip_prefix('\u{feff}') {
+            note_removed("a byte order mark");
+            clean = remaining;
+        }
+        if clean.trim() != clean {
+            note_removed(if clean.trim_matches(' ') == clean.trim() { "spaces" } else { "line breaks" });
+            clean = clean.trim();
+        }
+        for quote in ['"', '\''] {
+            let unquoted = clean.strip_prefix(quote).and_then(|remaining| remaining.strip_suffix(quote));
+            if let Some(unquoted) = unquoted {
+                note_removed("quotes");
+                clean = unquoted;
+            }
+        }
+        if let Some((word, remaining)) = clean.split_once(' ')
+            && kind != SecretReferenceFormat::Header
+            && word.eq_ignore_ascii_case("bearer")
+        {
+            note_removed("`Bearer`");
+            clean = remaining;
+        }
+        if clean == previous {
+            return (clean, removed);
+        }
+    }
+}
+
+/// Describes a text that names a secret instead of being one, with a hint: a variable of a shell, or a line of
+/// another program's file. A password can look similar, such as `Monkey=123`, so only the usual names of
+/// credentials count.
+fn describe_wrong_text(text: &str) -> Option<(&'static str, &'static str)> {
+    let variable = text
+        .strip_prefix('$')
+        .map(|name| name.strip_prefix('{').and_then(|name| name.strip_suffix('}')).unwrap_or(name));
+    if variable.is_some_and(is_credential_name) {
+        return Some(("a variable", "write `env:NAME` to use the value of a variable"));
+    }
+    let (name, value) = text.split_once('=')?;
+    (is_credential_name(name.trim_end()) && !value.is_empty() && !value.starts_with('='))
+        .then_some(("a line `NAME = VALUE`", "keep only the value after the `=`"))
+}
+
+/// Whether a text is the name of a variable or setting with a credential, such as `CLOUDFLARE_API_TOKEN` or
+/// `dns_cloudflare_api_token`.
+fn is_credential_name(text: &str) -> bool {
+    let has_case =
+        |is_case: fn(&char) -> bool| text.chars().all(|c| is_case(&c) || c.is_ascii_digit() || c == '_');
+    let last_word = text.rsplit_once('_').map(|(_, word)| word.to_ascii_lowercase());
+    text.starts_with(|c: char| c.is_ascii_alphabetic())
+        && (has_case(char::is_ascii_lowercase) || has_case(char::is_ascii_uppercase))
+        && last_word.is_some_and(|word| ["key", "password", "secret", "token"].contains(&word.as_str()))
+}
+
+/// The error message of the system, without the error number.
+pub(super) fn io_error_text(error: &std::io::Error) -> String {
+    let text = error.to_string();
+    let text = text.split(" (os error").next().unwrap_or_default();
+    let mut characters = text.chars();
+    characters
+        .next()
+        .map(|first| first.to_lowercase().collect::<String>() + characters.as_str())
+        .unwrap_or_default()
+}
+
+#[cfg(unix)]
+pub(super) fn is_readable_by_all(file: &std::fs::File) -> bool {
+    use std::os::unix::fs::MetadataExt;
+    file.metadata().is_ok_and(|metadata| metadata.is_file() && metadata.mode() & 0o004 != 0)
+}
+
+/// Other systems have no such permission bits.
+#[cfg(not(unix))]
+pub(super) fn is_readable_by_all(_: &std::fs::File) -> bool {
+    false
+}

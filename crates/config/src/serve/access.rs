@@ -1,0 +1,293 @@
+//! The permissions in `[serve]`: accounts of the update endpoint, keys of the name server, and its
+//! secondaries.
+
+use super::{display_name, named_tables};
+use crate::diagnostic::Diagnostic;
+use crate::key::declare_keys;
+use crate::layers::{ConfigTable, with_key_name};
+use crate::names;
+use crate::origin::ConfigLocation;
+use crate::rfc2136;
+use crate::secret_reader::SecretReader;
+use crate::value::LocatedValue;
+use dynflare_core::address::HostIdError;
+use dynflare_core::name::DomainName;
+use dynflare_core::record::RecordType;
+use dynflare_nameserver::TsigHmacKey;
+use dynflare_net::secret::Secret;
+use dynflare_net::suggest;
+use dynflare_provider::rfc2136::settings::TsigKey;
+use dynflare_server::options::{DnsKeyOptions, NamePattern, ServeSecondarySettings};
+use std::collections::BTreeMap;
+use std::net::{IpAddr, SocketAddr};
+
+/// The record types that an account may set.
+const ADDRESS_TYPES: [RecordType; 2] = [RecordType::A, RecordType::Aaaa];
+
+declare_keys! {
+    /// The keys of an account of the update endpoint.
+    pub const SERVE_ACCOUNT_KEYS;
+    struct AccountTable;
+    fn read(table, errors, secrets: &mut SecretReader<'_>);
+
+    names: Vec<NamePattern> {
+        parse: |value| value.non_empty_list(|item| parse_pattern(item, DevicePolicy::Allowed)),
+        description: "names that the account can update; `*.lab.dyn.example.org` includes all names below \
+            `lab.dyn.example.org`, at most 10,000, except the names of this server and of its zones' name servers, \
+            which must be listed explicitly; `nas.dyn.example.org?host_id=::1234` is a device behind the router",
+    }
+    password: Secret {
+        parse: |value| secrets.read(value, "the hash of the password"),
+        visibility: Secret,
+        description: "argon2id hash of the password (a secret), created by `dynflare serve account add NAME`",
+    }
+    token: Secret {
+        parse: |value| secrets.read(value, "the hash of the token"),
+        visibility: Secret,
+        description: "hash of the token (a secret), for the provider `dynflare`",
+    }
+    types: Vec<RecordType> {
+        parse: |value| parse_types(value, ADDRESS_TYPES),
+        default: "A, AAAA",
+        description: "record types that the account can update: `A`, `AAAA` (default: both)",
+    }
+}
+
+declare_keys! {
+    /// The keys of a TSIG key of the name server.
+    pub const SERVE_KEY_KEYS;
+    struct KeyTable;
+    fn read(table, errors, secrets: &mut SecretReader<'_>);
+
+    key: Secret {
+        parse: |value| secrets.read(value, "the TSIG key"),
+        visibility: Secret,
+        description: "TSIG key (a secret): the output of `tsig-keygen`, or ALGORITHM:NAME:SECRET",
+    }
+    names: Vec<NamePattern> {
+        parse: |value| value.non_empty_list(|item| parse_pattern(item, DevicePolicy::Forbidden)),
+        description: "names that the key can update (RFC 2136), as for accounts, but without the limit of 10,000 \
+            names",
+    }
+    transfer: bool {
+        parse: LocatedValue::boolean,
+        default: "false",
+        description: "`true`: the key can transfer the zones",
+    }
+    types: Vec<RecordType> {
+        parse: |value| parse_types(value, RecordType::all()),
+        description: "record types that the key can update (default: all supported types)",
+    }
+}
+
+declare_keys! {
+    /// The keys of a secondary.
+    pub const SERVE_SECONDARY_KEYS;
+    struct SecondaryTable;
+    fn read(table, errors, keys: Option<&BTreeMap<String, DnsKeyOptions>>);
+
+    address: SocketAddr {
+        parse: parse_server,
+        description: "address for notifications about changes (NOTIFY), with `:PORT` if it is not 53; can transfer \
+            the zones",
+    }
+    signed_by: String {
+        parse: |value| parse_key_name(value, keys),
+        description: "key in `[serve.keys]` that signs notifications and zone transfers",
+    }
+}
+
+/// An account of the update endpoint.
+#[derive(Clone, Debug)]
+pub struct ServeAccountSettings {
+    /// Its location.
+    pub location: ConfigLocation,
+    /// The hash of its password.
+    pub password: Option<Secret>,
+    /// The hash of its token.
+    pub token: Option<Secret>,
+    /// The names it may set.
+    pub names: Vec<NamePattern>,
+    /// The types it may set.
+    pub types: Vec<RecordType>,
+}
+
+/// The tables `[serve.accounts.NAME]`.
+pub(super) fn accounts(
+    serve: &ConfigTable,
+    secrets: &mut SecretReader<'_>,
+    errors: &mut Vec<Diagnostic>,
+) -> BTreeMap<String, ServeAccountSettings> {
+    let mut accounts = BTreeMap::new();
+    for (name, table) in named_tables(serve, "accounts", SERVE_ACCOUNT_KEYS, errors) {
+        if !check_name("accounts", &name, &table, errors) {
+            continue;
+        }
+        let AccountTable { names, password, token, types } = AccountTable::read(&table, errors, secrets);
+        let hint = format!("run `dynflare serve account add {name}` and copy the lines that it prints");
+        if !table.has("password") && !table.has("token") {
+            errors
+                .push(table.error(format!("the account `{name}` has neither a password nor a token"), &hint));
+        }
+        for (key, secret, prefix) in [("password", &password, "$argon2id$"), ("token", &token, "sha256:")] {
+            // If secrets are not read, there is no hash to check.
+            if secrets.environment.is_some()
+                && secret.as_ref().is_some_and(|hash| !hash.expose().starts_with(prefix))
+            {
+                let message = format!("`{key}`: expected the hash of the {key}, not the {key} itself");
+                errors.push(Diagnostic::error(message, table.location_of(key)).with_hint(&hint));
+            }
+        }
+        if !table.has("names") {
+            let hint =
+                "add `names`, for example `names = [\"home.dyn.example.org\", \"*.lab.dyn.example.org\"]`";
+            errors.push(table.error(format!("the account `{name}` has no `names`"), hint));
+        }
+        let (names, types) = (names.unwrap_or_default(), types.value);
+        accounts
+            .insert(name, ServeAccountSettings { location: table.location, password, token, names, types });
+    }
+    accounts
+}
+
+/// The tables `[serve.keys.NAME]`.
+pub(super) fn keys(
+    serve: &ConfigTable,
+    secrets: &mut SecretReader<'_>,
+    errors: &mut Vec<Diagnostic>,
+) -> BTreeMap<String, DnsKeyOptions> {
+    let mut keys = BTreeMap::new();
+    for (name, table) in named_tables(serve, "keys", SERVE_KEY_KEYS, errors) {
+        if !check_name("keys", &name, &table, errors) {
+            continue;
+        }
+        let KeyTable { key, names, transfer, types } = KeyTable::read(&table, errors, secrets);
+        if !table.has("key") {
+            let hint = "copy the output of `tsig-keygen`, or write ALGORITHM:NAME:SECRET";
+            errors.push(table.error(format!("`[serve.keys.{name}]` has no `key`"), hint));
+        } else if !transfer.value && !table.has("names") {
+            let hint = "add `names` that it may update, or `transfer = true`";
+            errors.push(table.error(format!("the key `{name}` has no permissions"), hint));
+        }
+        // If secrets are not read, there is no key to check.
+        let Some(secret) = key.filter(|_| secrets.environment.is_some()) else { continue };
+        match rfc2136::parse_key(secret.expose(), table.location_of("key")) {
+            Ok(key) => {
+                secrets.secrets.push(key.secret.clone());
+                let (names, types) = (names.unwrap_or_default(), types.unwrap_or_default());
+                keys.insert(
+                    name,
+                    DnsKeyOptions { key: to_hmac_key(&key), names, types, transfer: transfer.value },
+                );
+            }
+            Err(error) => errors.push(with_key_name("key", error)),
+        }
+    }
+    keys
+}
+
+fn to_hmac_key(key: &TsigKey) -> TsigHmacKey {
+    let parts = DomainName::parse(&key.name).ok().zip(key.octets().ok());
+    let hmac_key = parts.and_then(|(name, octets)| TsigHmacKey::new(name, key.algorithm, &octets));
+    hmac_key.expect("invariant: a parsed key has a valid name and secret")
+}
+
+/// The tables `[serve.secondaries.NAME]`. `keys` is `None` if secrets are not read.
+pub(super) fn secondaries(
+    serve: &ConfigTable,
+    keys: Option<&BTreeMap<String, DnsKeyOptions>>,
+    errors: &mut Vec<Diagnostic>,
+) -> BTreeMap<String, ServeSecondarySettings> {
+    let mut secondaries = BTreeMap::new();
+    for (name, table) in named_tables(serve, "secondaries", SERVE_SECONDARY_KEYS, errors) {
+        let SecondaryTable { address, signed_by } = SecondaryTable::read(&table, errors, keys);
+        if !table.has("address") {
+            let hint = "add `address = \"192.0.2.54\"`, with `:PORT` if it is not 53";
+            errors
+                .push(table.error(format!("the secondary `{}` has no `address`", display_name(&name)), hint));
+        }
+        if let (Some(keys), Some(key)) = (keys, &signed_by)
+            && keys.get(key).is_some_and(|key| !key.transfer)
+        {
+            let hint = format!("add `transfer = true` to `[serve.keys.{key}]`");
+            errors.push(table.error(format!("the key `{key}` may not transfer zones"), hint));
+        }
+        secondaries.extend(address.map(|address| (name, ServeSecondarySettings { address, key: signed_by })));
+    }
+    secondaries
+}
+
+/// Parses the name of one of the keys, if they are known.
+fn parse_key_name(
+    value: &LocatedValue,
+    keys: Option<&BTreeMap<String, DnsKeyOptions>>,
+) -> Result<String, Diagnostic> {
+    let text = value.text()?.trim();
+    let Some(keys) = keys.filter(|keys| !keys.contains_key(text)) else { return Ok(text.to_owned()) };
+    let hint = suggest::nearest(text, keys.keys().map(String::as_str)).map_or_else(
+        || format!("add a table `[serve.keys.{}]` with `transfer = true`", display_name(text)),
+        |word| format!("did you mean `{word}`?"),
+    );
+    Err(Diagnostic::error(format!("unknown key `{text}`"), &value.location).with_hint(hint))
+}
+
+/// Parses an address with an optional port; the default is 53.
+fn parse_server(value: &LocatedValue) -> Result<SocketAddr, Diagnostic> {
+    let text = value.text()?.trim();
+    let with_port = text.parse::<SocketAddr>().ok();
+    with_port.or_else(|| text.parse::<IpAddr>().ok().map(|address| SocketAddr::new(address, 53))).ok_or_else(
+        || {
+            Diagnostic::error(format!("`{text}` is not the address of a name server"), &value.location)
+                .with_hint("write it like `192.0.2.54`, `192.0.2.54:5353` or `[2001:db8::54]:5353`")
+        },
+    )
+}
+
+/// Whether names may have host IDs, for devices behind a router.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum DevicePolicy {
+    Allowed,
+    Forbidden,
+}
+
+fn parse_pattern(item: &LocatedValue, devices: DevicePolicy) -> Result<NamePattern, Diagnostic> {
+    let text = item.text()?.trim();
+    let to_error = |message| Diagnostic::error(message, &item.location);
+    if let Some((name, option)) = text.split_once('?') {
+        let host_id = option.strip_prefix("host_id=").filter(|_| devices == DevicePolicy::Allowed);
+        let host_id = host_id.ok_or_else(|| to_error(format!("unknown option `{option}`")))?;
+        let host_id = host_id.parse().map_err(|error: HostIdError| to_error(error.to_string()))?;
+        return match names::parse_absolute(name).map_err(to_error)? {
+            name if name.is_wildcard() => Err(to_error("a wildcard cannot have a host ID".to_owned())),
+            name => Ok(NamePattern::Device(name, host_id)),
+        };
+    }
+    match text.strip_prefix("*.") {
+        Some(base) => names::parse_absolute(base).map(NamePattern::Subdomains).map_err(to_error),
+        None => match names::parse_absolute(text).map_err(to_error)? {
+            name if name.is_wildcard() => Err(to_error("a wildcard must have the form `*.NAME`".to_owned())),
+            name => Ok(NamePattern::Exact(name)),
+        },
+    }
+}
+
+fn parse_types(
+    value: &LocatedValue,
+    allowed: impl IntoIterator<Item = RecordType>,
+) -> Result<Vec<RecordType>, Diagnostic> {
+    let words: Vec<(&str, RecordType)> = allowed.into_iter().map(|rtype| (rtype.as_str(), rtype)).collect();
+    value.non_empty_list(|item| item.one_of(&words))
+}
+
+/// Checks that the name of a table is a simple word, because it is used in logs and on command lines.
+fn check_name(section: &str, name: &str, table: &ConfigTable, errors: &mut Vec<Diagnostic>) -> bool {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.' | '@');
+    if !name.is_empty() && name.len() <= 64 && name.chars().all(is_allowed) {
+        return true;
+    }
+    let message = format!(
+        "`{section}`: a name can only contain letters, digits, `-`, `_`, `.` and `@`, at most 64 characters"
+    );
+    errors.push(Diagnostic::error(message, &table.location));
+    false
+}

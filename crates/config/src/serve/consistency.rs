@@ -1,0 +1,145 @@
+//! Checks whether the settings in `[serve]` are consistent.
+
+use super::{ServeAccountSettings, ServeSettings};
+use crate::diagnostic::Diagnostic;
+use crate::layers::ConfigTable;
+use crate::origin::ConfigLocation;
+use dynflare_core::name::DomainName;
+use dynflare_server::options::{NamePattern, ServeTlsSettings};
+
+/// Reports all combinations that do not work.
+pub(super) fn check(serve: &ServeSettings, table: &ConfigTable, errors: &mut Vec<Diagnostic>) {
+    let mut report = |message: String, location: &ConfigLocation, hint: String| {
+        errors.push(Diagnostic::error(message, location).with_hint(hint));
+    };
+    if let Some(address) = serve.unprotected_listener() {
+        report(
+            format!("`listen`: passwords sent to {address} would not be encrypted"),
+            &table.location,
+            "add `[serve.tls]` with `acme = true`, or with `certificate` and `certificate_key`; if a proxy handles \
+             TLS, add it to `trusted_proxies`; or listen only on 127.0.0.1 and [::1]"
+                .to_owned(),
+        );
+    }
+    if let (Some(ServeTlsSettings::Acme(_)), None) = (&serve.tls, &serve.name) {
+        let location = table.location_of("tls");
+        let hint = "add `name` to `[serve]`, for example `name = \"ddns.example.org\"`";
+        report("a certificate requires the name of the server".to_owned(), location, hint.to_owned());
+    }
+    let local_zones: Vec<&DomainName> = serve.local_zones().map(|(zone, _, _)| zone).collect();
+    if let Some((zone, location)) = serve.local_zones().next().map(|(name, zone, _)| (name, &zone.location)) {
+        if serve.dns.value.is_empty() {
+            let hint = "add `dns = [\"[::]:53\"]` to `[serve]`";
+            report(
+                format!("the zone `{zone}` requires a name server, but `dns` is not set"),
+                location,
+                hint.to_owned(),
+            );
+        }
+        if serve.addresses.value.is_empty() {
+            let hint = "add `addresses = [\"…\"]` with the public addresses of this server to `[serve]`";
+            report(format!("the name server of `{zone}` has no address"), location, hint.to_owned());
+        }
+    } else if !serve.dns.value.is_empty() && serve.whoami.is_none() {
+        let hint = "add a zone with `provider = \"local\"`, set `whoami`, or remove `dns`";
+        report("`dns`: the name server has no zones".to_owned(), &table.location, hint.to_owned());
+    }
+    if let (Some((zone, settings, _)), true) = (serve.local_zones().next(), serve.database.is_some()) {
+        let hint = "use a name server that all instances can update, or remove `database`";
+        report(
+            format!(
+                "`database` cannot be used with `{zone}`, because `provider = \"local\"` stores it on this machine"
+            ),
+            &settings.location,
+            hint.to_owned(),
+        );
+    }
+    if serve.whoami.is_some() && serve.dns.value.is_empty() {
+        let hint = "add `dns = [\"[::]:53\"]`";
+        report("`whoami` requires `dns`".to_owned(), &table.location, hint.to_owned());
+    }
+    for (account, ServeAccountSettings { location, names, .. }) in &serve.accounts {
+        for pattern in names {
+            if serve.zone_of(pattern.base()).is_none() {
+                report(
+                    outside_zones_message(pattern, &format!("the account `{account}`")),
+                    location,
+                    zones_hint(serve),
+                );
+            }
+        }
+    }
+    for (name, key) in &serve.keys {
+        for pattern in &key.names {
+            if pattern.base().longest_zone(local_zones.iter().copied()).is_none() {
+                let hint = "use names in zones with `provider = \"local\"`";
+                report(
+                    outside_zones_message(pattern, &format!("the key `{name}`")),
+                    &table.location,
+                    hint.to_owned(),
+                );
+            }
+        }
+    }
+    if !serve.secondaries.is_empty() && local_zones.is_empty() {
+        let hint = "add a zone with `provider = \"local\"`";
+        report("`secondaries`: there is no zone to copy".to_owned(), &table.location, hint.to_owned());
+    }
+}
+
+impl ServeSettings {
+    /// Errors for name servers whose names are in a local zone, but have no address there. The server works without
+    /// these addresses, so only `dynflare check` reports the errors.
+    pub fn missing_addresses(&self) -> Vec<Diagnostic> {
+        let own_hosts = self.hosts_with_own_addresses();
+        let is_local = |host: &DomainName| self.zone_of(host).is_some_and(|zone| self.is_local_zone(zone));
+        let patterns = self.accounts.values().flat_map(|account| &account.names);
+        let patterns: Vec<&NamePattern> =
+            patterns.chain(self.keys.values().flat_map(|key| &key.names)).collect();
+        // A client can set the address only with an explicit permission.
+        let has_client = |host: &DomainName| {
+            let is_explicit = |pattern: &&NamePattern| !matches!(pattern, NamePattern::Subdomains(_));
+            patterns.iter().any(|pattern| is_explicit(pattern) && pattern.base() == host)
+        };
+        let mut errors = Vec::new();
+        for (zone, settings, local) in self.local_zones() {
+            for host in local.servers.iter().filter(|host| is_local(host)) {
+                if own_hosts.contains(host) || has_client(host) {
+                    continue;
+                }
+                let message = format!("the name server `{host}` of `{zone}` has no address");
+                let hint = format!(
+                    "use a name outside of your zones, or add an account or key with `names = [\"{host}\"]` that sets it"
+                );
+                errors.push(Diagnostic::error(message, &settings.location).with_hint(hint));
+            }
+        }
+        errors
+    }
+
+    fn is_local_zone(&self, zone: &DomainName) -> bool {
+        self.local_zones().any(|(local_zone, _, _)| local_zone == zone)
+    }
+}
+
+fn outside_zones_message(pattern: &NamePattern, subject: &str) -> String {
+    format!("{subject} may update `{pattern}`, which is not in a served zone")
+}
+
+fn zones_hint(serve: &ServeSettings) -> String {
+    if serve.zones.is_empty() {
+        return "add the zone: `[serve.zones.\"dyn.example.org\"]`".to_owned();
+    }
+    let names = serve.zones.keys().map(DomainName::as_str);
+    format!("the zones are {}", dynflare_net::suggest::quoted_list(names))
+}
+
+impl ServeSettings {
+    /// A listener that would receive unencrypted passwords from other machines, because it has neither TLS
+    /// nor a proxy in front of it.
+    pub fn unprotected_listener(&self) -> Option<std::net::SocketAddr> {
+        let is_protected = self.tls.is_some() || !self.trusted_proxies.value.is_empty();
+        let is_public = |address: &&std::net::SocketAddr| !address.ip().to_canonical().is_loopback();
+        self.listen.value.iter().find(is_public).copied().filter(|_| !is_protected)
+    }
+}

@@ -1,0 +1,51 @@
+//! The limits for connections and requests: `[serve.limits]`.
+
+use super::subtable;
+use crate::diagnostic::Diagnostic;
+use crate::key::declare_keys;
+use crate::layers::ConfigTable;
+use dynflare_server::options::ServeLimits;
+
+declare_keys! {
+    /// The keys of `[serve.limits]`.
+    pub const SERVE_LIMIT_KEYS;
+    struct LimitTable;
+    fn read(table, errors);
+
+    connections: u32 {
+        parse: |value| value.integer(1..=65_535),
+        description: "simultaneous connections to the web server (default: 1024)",
+    }
+    connections_per_address: u32 {
+        parse: |value| value.integer(1..=65_535),
+        description: "simultaneous connections from one IPv4 address or IPv6 /64 network (default: 32)",
+    }
+    dns_responses_per_second: u32 {
+        parse: |value| value.integer(1..=1_000_000),
+        description: "identical DNS responses per second to one network (default: 20)",
+    }
+    requests_per_minute: u32 {
+        parse: |value| value.integer(1..=1_000_000),
+        description: "requests per minute from one IPv4 address or IPv6 /64 network (default: 120)",
+    }
+    updates_per_minute: u32 {
+        parse: |value| value.integer(1..=1_000_000),
+        description: "updates per minute by one account (default: 60)",
+    }
+}
+
+pub(super) fn read(serve: &ConfigTable, errors: &mut Vec<Diagnostic>) -> ServeLimits {
+    let mut limits = ServeLimits::default();
+    let Some(table) = subtable(serve, "limits", SERVE_LIMIT_KEYS, errors) else { return limits };
+    let values = LimitTable::read(&table, errors);
+    for (limit, value) in [
+        (&mut limits.connections, values.connections),
+        (&mut limits.connections_per_address, values.connections_per_address),
+        (&mut limits.dns_responses_per_second, values.dns_responses_per_second),
+        (&mut limits.requests_per_minute, values.requests_per_minute),
+        (&mut limits.updates_per_minute, values.updates_per_minute),
+    ] {
+        *limit = value.unwrap_or(*limit);
+    }
+    limits
+}

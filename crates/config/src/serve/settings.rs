@@ -1,0 +1,176 @@
+//! The settings of `dynflare serve`: plain, checked values, with their locations for later errors.
+
+use super::access::{self, ServeAccountSettings};
+use super::zones::{self, LocalZoneSettings, ServeZoneSettings, ZoneBackend};
+use super::{limits, parse_name, tls};
+use crate::diagnostic::Diagnostic;
+use crate::key::declare_keys;
+use crate::layers::Layers;
+use crate::origin::ConfigLocation;
+use crate::secret_reader::SecretReader;
+use crate::value::LocatedValue;
+use dynflare_core::address::Prefix;
+use dynflare_core::name::DomainName;
+use dynflare_net::http_server::client_address::ForwardingMethod;
+use dynflare_net::secret::Secret;
+use dynflare_server::database::Database;
+use dynflare_server::options::{DnsKeyOptions, ServeLimits, ServeSecondarySettings, ServeTlsSettings};
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+
+declare_keys! {
+    /// The keys of `[serve]`, including its subtables.
+    pub const SERVE_KEYS;
+    /// The table `[serve]`.
+    #[derive(Clone, Debug)]
+    pub struct ServeSettings;
+    fn read(table, errors, layers: &Layers, secrets: &mut SecretReader<'_>);
+
+    accounts: BTreeMap<String, ServeAccountSettings> {
+        read: access::accounts(table, secrets, errors),
+        description: "accounts for updates: tables `[serve.accounts.NAME]`",
+    }
+    addresses: Vec<IpAddr> {
+        parse: parse_addresses,
+        default: "none",
+        description: "public addresses of this server, for the records of zones with `provider = \"local\"`",
+    }
+    client_from: ForwardingMethod {
+        parse: |value| value.one_of(ForwardingMethod::WORDS),
+        default: "x-forwarded-for",
+        description: "how trusted proxies report the client's address: `x-forwarded-for` (default), `forwarded`, \
+            `cf-connecting-ip` or `proxy-protocol`",
+    }
+    database: Secret {
+        parse: |value| read_database(value, secrets),
+        visibility: Secret,
+        description: "URL of a PostgreSQL database that several instances share (a secret), such as \
+            `postgres://dynflare:PASSWORD@db.example.org/dynflare`; TLS is required for other machines, unless the \
+            URL ends with `?sslmode=disable`",
+    }
+    dns: Vec<SocketAddr> {
+        parse: |value| value.socket_addresses(&["[::]:53"]),
+        default: "none",
+        description: "addresses of the name server (UDP and TCP), such as `[::]:53`",
+    }
+    echo_key: Secret {
+        parse: |value| secrets.read(value, "the key that signs echoes"),
+        visibility: Secret,
+        description: "key that signs echo responses (a secret); create one with `dynflare serve --echo --new-key`",
+    }
+    // This is shorter than for detected addresses, because clients know their own address. It only prevents two clients
+    // of one name from replacing each other's address all the time.
+    flap_window: Duration {
+        parse: |value| value.duration(Duration::ZERO..=Duration::from_secs(24 * 60 * 60)),
+        default: "1m",
+        description: "how long a name cannot return to its previous address (default: {default})",
+    }
+    keys: BTreeMap<String, DnsKeyOptions> {
+        read: access::keys(table, secrets, errors),
+        description: "TSIG keys for updates and zone transfers: tables `[serve.keys.NAME]`",
+    }
+    limits: ServeLimits {
+        read: limits::read(table, errors),
+        description: "limits for connections and requests: the table `[serve.limits]`",
+    }
+    listen: Vec<SocketAddr> {
+        parse: |value| value.socket_addresses(&["127.0.0.1:8053"]),
+        default: "127.0.0.1:8053, [::1]:8053",
+        description: "addresses of the web server for echo requests and updates (default: `127.0.0.1:8053` and \
+            `[::1]:8053`); addresses other than loopback require `[serve.tls]` or `trusted_proxies`; with \
+            `[serve.tls]`, port 80 only redirects to HTTPS",
+    }
+    name: DomainName {
+        parse: parse_name,
+        description: "name of this server, for its certificate and the name server records of its zones",
+    }
+    secondaries: BTreeMap<String, ServeSecondarySettings> {
+        read: access::secondaries(table, secrets.environment.map(|_| &keys), errors),
+        description: "secondary name servers that copy the zones: tables `[serve.secondaries.NAME]`",
+    }
+    status: Vec<SocketAddr> {
+        parse: |value| value.socket_addresses(&["127.0.0.1:9354"]),
+        default: "none",
+        description: "addresses for /healthz and /metrics, without authentication, such as `127.0.0.1:9354`",
+    }
+    stun: Vec<SocketAddr> {
+        parse: |value| value.socket_addresses(&["[::]:3478"]),
+        default: "none",
+        description: "addresses of the STUN server (UDP and TCP), such as `[::]:3478`",
+    }
+    tls: Option<ServeTlsSettings> {
+        read: tls::read(table, secrets, errors),
+        description: "certificate of the web server: the table `[serve.tls]`",
+    }
+    trusted_proxies: Vec<Prefix> {
+        parse: |value| value.items()?.iter().map(LocatedValue::parse).collect(),
+        default: "none",
+        description: "address blocks of the proxies that are trusted to report the client's address; only they can \
+            use plain HTTP",
+    }
+    whoami: DomainName {
+        parse: parse_name,
+        description: "name for which the name server returns the client's address",
+    }
+    zones: BTreeMap<DomainName, ServeZoneSettings> {
+        read: zones::read(table, name.as_ref(), layers, errors),
+        description: "zones whose names can be updated: tables `[serve.zones.\"NAME\"]`",
+    }
+}
+
+impl ServeSettings {
+    /// The zone that contains a name. If there are several, the longest.
+    pub fn zone_of(&self, name: &DomainName) -> Option<&DomainName> {
+        name.longest_zone(self.zones.keys())
+    }
+
+    /// The host names whose addresses are those of this server: its own name, and the first name server of each
+    /// zone.
+    pub fn hosts_with_own_addresses(&self) -> BTreeSet<&DomainName> {
+        let servers = self.local_zones().filter_map(|(_, _, local)| local.servers.first());
+        self.name.iter().chain(servers).collect()
+    }
+
+    /// The number of zones and accounts.
+    pub fn count_zones_and_accounts(&self) -> (usize, usize) {
+        (self.zones.len(), self.accounts.len())
+    }
+
+    /// The provider accounts that contain zones, each with the location of the zone.
+    pub(crate) fn accounts_of_zones(&self) -> impl Iterator<Item = (&str, &ConfigLocation)> {
+        self.zones.values().filter_map(|zone| match &zone.provider {
+            ZoneBackend::Local(_) => None,
+            ZoneBackend::Account(account) => Some((account.as_str(), &zone.location)),
+        })
+    }
+
+    /// The zones in this program's name server.
+    pub fn local_zones(&self) -> impl Iterator<Item = (&DomainName, &ServeZoneSettings, &LocalZoneSettings)> {
+        self.zones.iter().filter_map(|(name, zone)| match &zone.provider {
+            ZoneBackend::Local(local) => Some((name, zone, local)),
+            ZoneBackend::Account(_) => None,
+        })
+    }
+}
+
+/// Reads the URL of the database.
+fn read_database(value: &LocatedValue, secrets: &mut SecretReader<'_>) -> Result<Secret, Diagnostic> {
+    let url = secrets.read(value, "the URL of the database")?;
+    // If secrets are not read, there is no URL to check.
+    if secrets.environment.is_some() {
+        let password = Database::password_in(&url);
+        secrets
+            .secrets
+            .extend(password.map_err(|error| Diagnostic::error(error.to_string(), &value.location))?);
+    }
+    Ok(url)
+}
+
+fn parse_addresses(value: &LocatedValue) -> Result<Vec<IpAddr>, Diagnostic> {
+    let parse = |item: &LocatedValue| {
+        let text = item.text()?.trim();
+        text.parse().map_err(|_| Diagnostic::error(format!("`{text}` is not an IP address"), &item.location))
+    };
+    value.items()?.iter().map(parse).collect()
+}

@@ -1,0 +1,156 @@
+//! The settings for the rest of the program: parsed, checked, and with their origins.
+
+use super::accounts::AccountSettings;
+use super::diagnostic::Diagnostic;
+use super::discovery::DiscoverySettings;
+use super::effective::EffectiveSetting;
+use super::general::GeneralSettings;
+use super::mask;
+use super::origin::Setting;
+use super::proxies::ProxySettings;
+use super::record::RecordSettings;
+use super::serve::ServeSettings;
+use super::uplinks::UplinkSettings;
+use crate::calendar::Schedule;
+use dynflare_core::desired::OwnerMark;
+use dynflare_core::quorum::QuorumRules;
+use dynflare_core::safety::SafetyLimits;
+use dynflare_net::secret::Secret;
+use dynflare_provider::{cloudflare, rfc2136};
+use dynflare_source::Source;
+use dynflare_source::router::events::RouterEventMode;
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+/// The effective configuration.
+#[derive(Clone, Debug)]
+pub struct Settings {
+    /// The settings whose values do not depend on others.
+    pub general: GeneralSettings,
+    /// The records, in the order of the configuration, with one entry per account, name and type.
+    pub records: Vec<RecordSettings>,
+    /// The platforms whose services request names.
+    pub discovery: Option<DiscoverySettings>,
+    /// The accounts that the records use, by name.
+    pub accounts: BTreeMap<String, AccountSettings>,
+    /// For each account, a sentence that says where its credentials are set.
+    pub credential_sources: BTreeMap<String, String>,
+    /// The configured accounts that are not used, with their origins.
+    pub unused_accounts: Vec<Setting<String>>,
+    /// The named uplinks.
+    pub uplinks: BTreeMap<Arc<str>, UplinkSettings>,
+    /// The notification targets, by name.
+    pub notify: BTreeMap<String, dynflare_notify::NotificationSettings>,
+    /// The settings of `dynflare serve`.
+    pub serve: Option<ServeSettings>,
+    /// The sources that panels are drawn from.
+    pub pool: Setting<Vec<Source>>,
+    /// Panel, quorum, rule and deadline, in a valid combination.
+    pub rules: QuorumRules,
+    /// The number of operators that vote.
+    pub panel: Setting<usize>,
+    /// The number of operators that must agree.
+    pub quorum: Setting<usize>,
+    /// How the daemon learns from the router that its address has changed.
+    pub router_events: Setting<RouterEventMode>,
+    /// The mark of the records that Dynflare manages.
+    pub owner: Setting<OwnerMark>,
+    /// Certificate authorities to trust in addition to the system's: PEM files.
+    pub ca_files: Vec<Setting<PathBuf>>,
+    /// The proxies for requests to providers and notification targets.
+    pub proxies: ProxySettings,
+    /// The directory for the state that later runs need.
+    pub state_dir: Setting<Option<PathBuf>>,
+    /// When the daemon starts a round without another reason.
+    pub schedule: Setting<Schedule>,
+    /// The configuration file, or the paths that were tried if there is none.
+    pub(super) config_file: Result<PathBuf, Vec<PathBuf>>,
+    /// The configuration file and the files with secrets, as far as they were read.
+    pub(super) files: Vec<PathBuf>,
+    /// The secrets of sources and notification targets.
+    pub(super) other_secrets: Vec<Secret>,
+    pub(super) rows: Vec<EffectiveSetting>,
+}
+
+impl Settings {
+    /// Every secret that was read, so that it can be masked in all output.
+    pub fn secrets(&self) -> Vec<Secret> {
+        let account_secrets = |account: &AccountSettings| match account {
+            AccountSettings::Cloudflare(cloudflare::CloudflareSettings { credential, .. }) => {
+                match credential {
+                    cloudflare::CloudflareCredential::Token(token) => vec![token.clone()],
+                    cloudflare::CloudflareCredential::GlobalKey { email: _, key } => vec![key.clone()],
+                }
+            }
+            AccountSettings::Rfc2136(rfc2136::settings::Rfc2136Settings { key, .. }) => {
+                key.iter().map(|key| key.secret.clone()).collect()
+            }
+            // An external program manages its own secrets.
+            AccountSettings::Exec(_) => Vec::new(),
+            AccountSettings::CustomUpdateUrl(custom) => custom.secrets(),
+            AccountSettings::Fields(account) => account.secrets(),
+            AccountSettings::Http(settings) => settings.secrets.values().cloned().collect(),
+        };
+        let from_accounts = self.accounts.values().flat_map(account_secrets);
+        // Sources are identified by their URLs, and a path may contain a key.
+        let from_sources = self.pool.value.iter().flat_map(|source| mask::secret_like_words(&source.id));
+        from_accounts
+            .chain(from_sources)
+            .chain(self.proxies.secrets())
+            .chain(self.other_secrets.iter().cloned())
+            .collect()
+    }
+
+    /// The number of zones and accounts in `[serve]`, if there is such a table.
+    pub fn serve_zone_and_account_counts(&self) -> Option<(usize, usize)> {
+        self.serve.as_ref().map(ServeSettings::count_zones_and_accounts)
+    }
+
+    /// The files that these settings depend on: configuration, secrets, certificate authorities.
+    pub fn files(&self) -> Vec<PathBuf> {
+        let authorities = self.ca_files.iter().map(|file| file.value.clone());
+        self.files.iter().cloned().chain(authorities).collect()
+    }
+
+    /// The safety limits, with the address blocks of `allow` and `deny`.
+    pub fn limits(&self) -> SafetyLimits {
+        SafetyLimits {
+            deletions: self.general.max_deletions.value as usize,
+            changes_per_hour: self.general.max_changes_per_hour.value as usize,
+            allow: self.general.allow.value.clone(),
+            deny: self.general.deny.value.clone(),
+            flap_window: self.general.flap_window.value.as_secs(),
+        }
+    }
+
+    /// Whether the configuration leads to no records at all.
+    pub fn is_without_records(&self) -> bool {
+        self.records.is_empty() && self.discovery.is_none()
+    }
+
+    /// The error if no records are configured.
+    pub fn no_records(&self) -> Diagnostic {
+        let hint = match &self.config_file {
+            Ok(_) => "add `records = [\"home.example.org\"]` with your own name below `version = 1`",
+            Err(_) if cfg!(feature = "setup") => {
+                "run `dynflare init` to create one, or add a name to the command, such as `home.example.org`"
+            }
+            Err(_) => "add a name to the command, such as `home.example.org`, or set RECORDS",
+        };
+        let place = match &self.config_file {
+            Ok(path) => format!(" in {}", path.display()),
+            Err(paths) if paths.is_empty() => String::new(),
+            Err(paths) => {
+                let paths: Vec<String> = paths.iter().map(|path| path.display().to_string()).collect();
+                format!(", and there is no configuration file (tried {})", paths.join(", "))
+            }
+        };
+        Diagnostic::without_location(format!("no records are configured{place}")).with_hint(hint)
+    }
+
+    /// Every setting with its value and origin. Secrets are masked.
+    pub fn effective(&self) -> &[EffectiveSetting] {
+        &self.rows
+    }
+}

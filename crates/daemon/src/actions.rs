@@ -1,0 +1,62 @@
+//! The slow actions of the daemon: rounds, detections of the sentinel and loading the configuration.
+//!
+//! The loop starts these actions and never waits for them. Tests can replace them, to control their duration
+//! and result.
+
+use super::dependencies::{ConfigLoadResult, ConfigLoader};
+use super::trigger::Sentinel;
+use dynflare_core::scheduler::{DetectionPath, RoundCause};
+use dynflare_engine::round::{Round, RoundOutcome};
+use dynflare_net::BoxFuture;
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// The time limit for loading a configuration. A program that provides a secret has 10 s, and there may be
+/// several.
+const LOAD_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Implements the actions. Dropping a future cancels its action.
+pub trait DaemonActions: Send + Sync {
+    /// Runs a round. `cause` is the reason for it.
+    fn round(&self, round: Round, cause: RoundCause) -> BoxFuture<'static, RoundOutcome>;
+
+    /// Runs the last round, which deletes managed records.
+    fn withdraw(&self, round: Round) -> BoxFuture<'static, RoundOutcome>;
+
+    /// Asks one source for the address of a detection path. `None` if there is no usable answer.
+    fn ask(&self, sentinel: Arc<Sentinel>, path: DetectionPath) -> BoxFuture<'static, Option<IpAddr>>;
+
+    /// Loads the configuration.
+    fn load(&self, load: ConfigLoader) -> BoxFuture<'static, ConfigLoadResult>;
+}
+
+/// The actions of the real daemon.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct DefaultDaemonActions;
+
+impl DaemonActions for DefaultDaemonActions {
+    fn round(&self, round: Round, _: RoundCause) -> BoxFuture<'static, RoundOutcome> {
+        Box::pin(round.run())
+    }
+
+    fn withdraw(&self, round: Round) -> BoxFuture<'static, RoundOutcome> {
+        Box::pin(round.run())
+    }
+
+    fn ask(&self, sentinel: Arc<Sentinel>, path: DetectionPath) -> BoxFuture<'static, Option<IpAddr>> {
+        Box::pin(async move { sentinel.ask(&path).await.address })
+    }
+
+    fn load(&self, load: ConfigLoader) -> BoxFuture<'static, ConfigLoadResult> {
+        Box::pin(async move {
+            // A secret may come from a slow program, or from a file on an unreachable server.
+            let result = timeout(LOAD_TIMEOUT, tokio::task::spawn_blocking(move || load())).await;
+            let Ok(result) = result else {
+                return Err(format!("loading it took longer than {} s", LOAD_TIMEOUT.as_secs()).into());
+            };
+            result.unwrap_or_else(|_| Err("an internal error interrupted loading it".to_owned().into()))
+        })
+    }
+}

@@ -1,0 +1,88 @@
+//! The dependencies of the daemon, which the command line provides and tests can replace.
+
+use super::actions::DaemonActions;
+use super::lease::Replica;
+use super::service::ServiceManager;
+use super::trigger::{Trigger, WatcherStates};
+use dynflare_config::Settings;
+use dynflare_core::saved_state::SavedState;
+use dynflare_engine::confirm;
+use dynflare_engine::state_writer::StateWriter;
+use dynflare_report::clean::Cleaner;
+use dynflare_report::event::LogEvent;
+use dynflare_report::history_event::HistoryEvent;
+use dynflare_report::status::DaemonStatus;
+use std::sync::Arc;
+use tokio::sync::{mpsc, watch};
+
+/// A loaded configuration with messages for the user, or a one-line error.
+pub type ConfigLoadResult = Result<(Settings, Vec<String>), ConfigLoadError>;
+
+/// Why the configuration cannot be used.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ConfigLoadError {
+    /// All errors in one line.
+    pub reason: String,
+    /// What the user can do, if there is only one error.
+    pub hint: Option<String>,
+}
+
+impl From<String> for ConfigLoadError {
+    fn from(reason: String) -> Self {
+        Self { reason, hint: None }
+    }
+}
+
+/// Loads the configuration.
+pub type ConfigLoader = Arc<dyn Fn() -> ConfigLoadResult + Send + Sync>;
+
+/// Logs events that belong together, without the current secrets.
+pub type LogEventSink = Box<dyn Fn(&[LogEvent], &Cleaner)>;
+
+/// The start or the end of a round.
+#[derive(Clone, Debug)]
+pub enum RoundEvent {
+    /// A round has started.
+    Began,
+    /// A round has ended. Contains the new status.
+    Ended(Arc<DaemonStatus>),
+}
+
+/// Forwards events to the history and the notifications. Returns when they are in the history.
+pub type HistoryEventSink = Box<dyn FnMut(&[HistoryEvent], &Cleaner)>;
+
+/// The dependencies of the daemon.
+pub struct DaemonDependencies {
+    /// The slow actions.
+    pub actions: Box<dyn DaemonActions>,
+    /// Loads the configuration again.
+    pub load_config: ConfigLoader,
+    /// Logs events.
+    pub log_events: LogEventSink,
+    /// Forwards events to the history and the notifications.
+    pub publish_events: HistoryEventSink,
+    /// Applies a new configuration to the other parts of the process.
+    pub reconfigure: Box<dyn FnMut(&Settings)>,
+    /// Receives the start and end of each round.
+    pub notify_round: Box<dyn FnMut(&RoundEvent)>,
+    /// Returns the numbers of sent and failed notifications.
+    pub delivery_counts: Box<dyn Fn() -> [u64; 2]>,
+    /// Receives the triggers that start a round.
+    pub triggers: mpsc::Receiver<Trigger>,
+    /// The status of the triggers.
+    pub watcher_states: watch::Receiver<WatcherStates>,
+    /// The options for confirming changes. The time limit comes from the configuration.
+    pub confirmation_settings: confirm::ConfirmationSettings,
+    /// Notifies the service manager.
+    pub service: ServiceManager,
+    /// This process as one of several replicas. `None` if it is the only one.
+    pub replica: Option<Replica>,
+    /// The saved state of earlier runs.
+    pub saved_state: SavedState,
+    /// Writes the state file.
+    pub state_writer: Option<StateWriter>,
+    /// Returns the seconds since 1970-01-01 UTC.
+    pub wall_clock: fn() -> u64,
+    /// The random seed for jitter and backoff.
+    pub seed: u64,
+}

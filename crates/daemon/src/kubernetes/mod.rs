@@ -1,0 +1,194 @@
+//! Requests to the API server of the Kubernetes cluster in which this process runs.
+//!
+//! A client library would bring types for all resources. Only a few fields of a few resources are needed here, so they
+//! are read from JSON.
+
+use dynflare_config::ClusterSettings;
+use dynflare_net::http::{Client, HttpRequest, Method, header};
+use dynflare_net::streamed_response::{self, ServerAddress, StreamedResponse};
+use dynflare_net::{BaseUrl, ConnectionRoute, NetError, Network, RequestPhase};
+use dynflare_report::clean::Cleaner;
+use serde_json::Value;
+use std::path::PathBuf;
+use std::time::Duration;
+use thiserror::Error;
+
+/// The maximum size of a response. A list is requested in pages.
+const MAX_RESPONSE: usize = 64 * 1024 * 1024;
+
+/// The maximum size of one object. Kubernetes allows about 1.5 MiB.
+const MAX_CHANGE: usize = 4 * 1024 * 1024;
+
+/// The API server.
+pub(crate) struct ApiServer {
+    network: Network,
+    client: Client,
+    token_file: PathBuf,
+}
+
+/// Why a request to the API server failed.
+#[derive(Debug, Error)]
+pub(crate) enum ApiError {
+    /// The server could not be reached, or its answer could not be read.
+    #[error("{0}")]
+    Net(#[from] NetError),
+    /// The token of the service account cannot be read.
+    #[error("cannot read {}: {reason}", path.display())]
+    Token {
+        /// The file with the token.
+        path: PathBuf,
+        /// The error of the system.
+        reason: String,
+    },
+    /// The server refused the request.
+    #[error("the API server refused the request (HTTP {status}): {message}")]
+    Refused {
+        /// The HTTP status.
+        status: u16,
+        /// The server's explanation.
+        message: String,
+    },
+    /// The response is not what the API describes.
+    #[error("unexpected response from the API server: {0}")]
+    Response(String),
+}
+
+impl ApiError {
+    fn refused(status: u16, body: &[u8]) -> Self {
+        let message = serde_json::from_slice::<Value>(body).ok();
+        let message = message.and_then(|json| json["message"].as_str().map(str::to_owned));
+        let message = message.unwrap_or_else(|| String::from_utf8_lossy(body).into_owned());
+        Self::Refused { status, message: Cleaner::default().excerpt(&message) }
+    }
+
+    /// The HTTP status with which the server refused the request.
+    pub(crate) fn status(&self) -> Option<u16> {
+        match self {
+            Self::Refused { status, .. } => Some(*status),
+            Self::Net(_) | Self::Token { .. } | Self::Response(_) => None,
+        }
+    }
+}
+
+/// The changes of a list, as they happen (<https://kubernetes.io/docs/reference/using-api/api-concepts/>, "Efficient
+/// detection of changes"). Each is a JSON object in its own line.
+pub(crate) struct ChangeStream {
+    response: StreamedResponse,
+    /// The beginning of the next line.
+    buffer: Vec<u8>,
+}
+
+impl ChangeStream {
+    /// The next change. `None` after the server has ended the stream.
+    pub(crate) async fn next(&mut self) -> Result<Option<Value>, ApiError> {
+        let mut searched = 0;
+        loop {
+            if let Some(end) = self.buffer[searched..].iter().position(|byte| *byte == b'\n') {
+                let line: Vec<u8> = self.buffer.drain(..=searched + end).collect();
+                return serde_json::from_slice(&line)
+                    .map(Some)
+                    .map_err(|error| ApiError::Response(error.to_string()));
+            }
+            searched = self.buffer.len();
+            if searched > MAX_CHANGE {
+                return Err(ApiError::Response("an object is too large".to_owned()));
+            }
+            match self.response.next().await? {
+                Some(part) => self.buffer.extend_from_slice(&part),
+                None => return Ok(None),
+            }
+        }
+    }
+}
+
+impl ApiServer {
+    /// Prepares requests without connecting.
+    pub(crate) fn new(settings: &ClusterSettings, network: &Network) -> Result<Self, String> {
+        let base: BaseUrl =
+            settings.server.parse().map_err(|error| format!("{}: {error}", settings.server))?;
+        let network = network.with_ca_file(settings.ca_file.clone());
+        let client = Client::new(&network, base, ConnectionRoute::default());
+        Ok(Self { network, client, token_file: settings.token_file.clone() })
+    }
+
+    /// Reads an object or a list.
+    pub(crate) async fn get(&self, path: &str, timeout: Duration) -> Result<Value, ApiError> {
+        self.send(Method::GET, path, None, timeout).await
+    }
+
+    /// Creates an object in this list.
+    pub(crate) async fn create(
+        &self,
+        path: &str,
+        object: &Value,
+        timeout: Duration,
+    ) -> Result<Value, ApiError> {
+        self.send(Method::POST, path, Some(("application/json", object)), timeout).await
+    }
+
+    /// Changes some fields of an object (JSON Merge Patch, RFC 7396). If they contain `metadata.resourceVersion`, the
+    /// server refuses the change of any other version with the status 409.
+    pub(crate) async fn change(
+        &self,
+        path: &str,
+        fields: &Value,
+        timeout: Duration,
+    ) -> Result<Value, ApiError> {
+        self.send(Method::PATCH, path, Some(("application/merge-patch+json", fields)), timeout).await
+    }
+
+    async fn send(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<(&'static str, &Value)>,
+        timeout: Duration,
+    ) -> Result<Value, ApiError> {
+        let mut headers = vec![
+            (header::ACCEPT, header::HeaderValue::from_static("application/json")),
+            (header::AUTHORIZATION, self.authorization()?),
+        ];
+        headers.extend(body.map(|(kind, _)| (header::CONTENT_TYPE, header::HeaderValue::from_static(kind))));
+        let body = body.map(|(_, value)| value.to_string().into_bytes());
+        let request =
+            HttpRequest { method, path: path.to_owned(), headers, body, timeout, limit: MAX_RESPONSE };
+        let response = self.client.send(request).await?;
+        let json: Result<Value, _> = serde_json::from_slice(&response.body);
+        if !(200..300).contains(&response.status) {
+            return Err(ApiError::refused(response.status, &response.body));
+        }
+        json.map_err(|error| ApiError::Response(error.to_string()))
+    }
+
+    /// Follows the changes of a list. `path` contains the version of the list after which they begin.
+    pub(crate) async fn watch(&self, path: &str, timeout: Duration) -> Result<ChangeStream, ApiError> {
+        let server = ServerAddress::Url(self.client.base().clone());
+        let headers = [(header::AUTHORIZATION, self.authorization()?)];
+        let request = streamed_response::get(&self.network, &server, path, &headers);
+        let Ok(response) = tokio::time::timeout(timeout, request).await else {
+            let phase = RequestPhase::Exchange;
+            return Err(
+                NetError::TimedOut { to: self.client.base().authority(), phase, after: timeout }.into()
+            );
+        };
+        let response = response?;
+        let status = response.status;
+        if status == 200 {
+            return Ok(ChangeStream { response, buffer: Vec::new() });
+        }
+        let body = tokio::time::timeout(timeout, response.read_all(MAX_CHANGE)).await;
+        let body = body.ok().and_then(Result::ok).unwrap_or_default();
+        Err(ApiError::refused(status, &body))
+    }
+
+    /// The token, read each time because the cluster replaces it.
+    fn authorization(&self) -> Result<header::HeaderValue, ApiError> {
+        let unreadable = |reason: String| ApiError::Token { path: self.token_file.clone(), reason };
+        let token =
+            std::fs::read_to_string(&self.token_file).map_err(|error| unreadable(error.to_string()))?;
+        let value = header::HeaderValue::from_str(&format!("Bearer {}", token.trim()));
+        let mut value = value.map_err(|_| unreadable("it contains invalid characters".to_owned()))?;
+        value.set_sensitive(true);
+        Ok(value)
+    }
+}

@@ -1,0 +1,253 @@
+//! The task that reads, takes over and renews the lease.
+
+use super::object::{LeaseObject, LeaseStore};
+use super::{LeaseUpdate, SharedTenure, Tenure, now};
+use crate::kubernetes::ApiError;
+use dynflare_core::lease::{LeaseElection, LeaseRole, LeaseStep, RENEW_INTERVAL, RETRY_INTERVAL};
+use dynflare_core::pacing::MonotonicTime;
+use dynflare_report::status::LeaseStatus;
+use std::sync::{Arc, PoisonError};
+use std::time::Duration;
+use tokio::sync::{mpsc, oneshot, watch};
+use tokio::time::{Instant, sleep_until};
+
+/// The time between attempts if the server refuses them, for example because a permission is missing. It is longer, because
+/// this rarely changes soon. An overloaded server (status 429 or 500 and higher) may answer the next request.
+const REFUSED_INTERVAL: Duration = Duration::from_secs(5);
+
+/// What the daemon's loop requests.
+pub(super) enum LeaseRequest {
+    /// Store this state for the next writer. Ignored if the term has ended.
+    Save { term: u64, state: String, done: oneshot::Sender<()> },
+    /// End the task, and give up the lease if `releases`.
+    Leave { releases: bool, done: oneshot::Sender<()> },
+}
+
+/// The state of the task.
+pub(super) struct LeaseKeeper {
+    store: LeaseStore,
+    election: LeaseElection,
+    /// The lease as last read or written. It is kept if someone deletes it, because of its state.
+    object: Option<LeaseObject>,
+    /// The state to store with the next renewal, and the requests that wait for it.
+    unsaved: Option<String>,
+    waiting: Vec<oneshot::Sender<()>>,
+    /// The state at the beginning of the term.
+    inherited: Option<Arc<str>>,
+    tenure: SharedTenure,
+    requests: mpsc::UnboundedReceiver<LeaseRequest>,
+    updates: watch::Sender<LeaseUpdate>,
+    /// The state of the writer, as last read.
+    writer_state: watch::Sender<Option<Arc<str>>>,
+}
+
+impl LeaseKeeper {
+    /// Creates the task for the lease `name`. `identity` is the name of this replica in it.
+    pub(super) fn new(
+        store: LeaseStore,
+        (name, identity): (&str, String),
+        tenure: SharedTenure,
+        requests: mpsc::UnboundedReceiver<LeaseRequest>,
+        writer_state: watch::Sender<Option<Arc<str>>>,
+    ) -> (Self, watch::Receiver<LeaseUpdate>) {
+        let status = LeaseStatus {
+            name: name.to_owned(),
+            replica: replica_name(&identity),
+            since: dynflare_engine::now(),
+            ..LeaseStatus::default()
+        };
+        let update = LeaseUpdate { role: LeaseRole::Unknown, status, term: 0, inherited: None };
+        let (updates, receiver) = watch::channel(update);
+        let keeper = Self {
+            store,
+            election: LeaseElection::new(identity),
+            object: None,
+            unsaved: None,
+            waiting: Vec::new(),
+            inherited: None,
+            tenure,
+            requests,
+            updates,
+            writer_state,
+        };
+        (keeper, receiver)
+    }
+
+    /// Runs until this replica ends.
+    pub(super) async fn run(mut self) {
+        let mut due = Instant::now();
+        loop {
+            let request = tokio::select! {
+                biased;
+                request = self.requests.recv() => request,
+                () = sleep_until(due) => {
+                    let began = Instant::now();
+                    let result = self.step().await;
+                    due = began + self.interval(&result);
+                    self.publish(result.err());
+                    for done in self.waiting.drain(..) {
+                        let _ended = done.send(());
+                    }
+                    continue;
+                }
+            };
+            match request {
+                // Stored by a renewal as soon as there are no more requests. If that fails, the next one repeats it.
+                Some(LeaseRequest::Save { term, state, done }) => {
+                    if term == self.election.term() && self.election.write_until().is_some() {
+                        self.unsaved = Some(state);
+                        self.waiting.push(done);
+                        due = Instant::now();
+                    }
+                }
+                Some(LeaseRequest::Leave { releases, done }) => {
+                    if releases {
+                        self.release().await;
+                    }
+                    let _ended = done.send(());
+                    return;
+                }
+                None => return,
+            }
+        }
+    }
+
+    fn interval(&self, result: &Result<(), ApiError>) -> Duration {
+        match result {
+            Ok(()) if self.is_holder() => RENEW_INTERVAL,
+            Err(error) if matches!(error.status(), Some(400..=428 | 430..=499)) => REFUSED_INTERVAL,
+            Ok(()) | Err(_) => RETRY_INTERVAL,
+        }
+    }
+
+    fn is_holder(&self) -> bool {
+        self.election.known().is_some_and(|lease| lease.holder == self.election.identity())
+    }
+
+    /// Renews the lease, or reads it and takes it over if possible.
+    async fn step(&mut self) -> Result<(), ApiError> {
+        if self.is_holder() {
+            match self.renew().await {
+                // Someone has changed or deleted it.
+                Err(error) if is_outdated(&error) => {}
+                result => return result,
+            }
+        }
+        let object = self.store.read().await?;
+        let step = self.election.note_read(object.as_ref().map(|object| object.lease.clone()), now());
+        self.note_tenure();
+        if self.election.write_until().is_none() {
+            // The state of an ended term must not replace that of another replica.
+            self.unsaved = None;
+        }
+        if let Some(object) = &object {
+            self.object = Some(object.clone());
+            self.writer_state.send_if_modified(|known| {
+                let is_new = known.as_deref() != object.state.as_deref();
+                if is_new {
+                    *known = object.state.as_deref().map(Arc::from);
+                }
+                is_new
+            });
+        }
+        let identity = self.election.identity().to_owned();
+        let began = now();
+        let written = match (step, &object) {
+            (LeaseStep::Renew, _) => return self.renew().await,
+            (LeaseStep::TakeOver, Some(object)) => self.store.take_over(object, &identity).await,
+            (LeaseStep::Create, _) => {
+                let state = self.object.as_ref().and_then(|object| object.state.as_deref());
+                self.store.create(&identity, state).await
+            }
+            (LeaseStep::Wait | LeaseStep::TakeOver, _) => return Ok(()),
+        };
+        match written {
+            Ok(object) => self.note_written(object, began),
+            // Another replica was faster.
+            Err(error) if is_outdated(&error) => {}
+            Err(error) => return Err(error),
+        }
+        Ok(())
+    }
+
+    /// Renews the lease of this replica.
+    async fn renew(&mut self) -> Result<(), ApiError> {
+        let Some(version) = self.object.as_ref().map(|object| object.lease.version.clone()) else {
+            return Ok(());
+        };
+        let began = now();
+        let object = self.store.renew(&version, self.unsaved.as_deref()).await?;
+        self.unsaved = None;
+        self.note_written(object, began);
+        Ok(())
+    }
+
+    fn note_written(&mut self, object: LeaseObject, began: MonotonicTime) {
+        let term = self.election.term();
+        self.election.note_written(object.lease.clone(), began);
+        if self.election.term() != term {
+            self.inherited = object.state.as_deref().map(Arc::from);
+        }
+        self.object = Some(object);
+        self.note_tenure();
+    }
+
+    fn note_tenure(&self) {
+        let tenure = Tenure { term: self.election.term(), until: self.election.write_until() };
+        *self.tenure.lock().unwrap_or_else(PoisonError::into_inner) = tenure;
+    }
+
+    async fn release(&mut self) {
+        let is_valid = self.election.role(now()) == LeaseRole::Writer;
+        self.election.note_release();
+        self.note_tenure();
+        if let Some(version) =
+            self.object.as_ref().map(|object| object.lease.version.clone()).filter(|_| is_valid)
+        {
+            // If this fails, the lease expires.
+            let _released = self.store.release(&version, self.unsaved.as_deref()).await;
+        }
+    }
+
+    /// Reports the current role, if it has changed.
+    fn publish(&self, error: Option<ApiError>) {
+        let (role, term) = (self.election.role(now()), self.election.term());
+        let holder =
+            self.election.known().map(|lease| lease.holder.as_str()).filter(|holder| !holder.is_empty());
+        let writer = holder.filter(|_| role != LeaseRole::Unknown).map(replica_name);
+        let cause = error.filter(|_| role == LeaseRole::Unknown).map(|error| error.to_string());
+        self.updates.send_if_modified(|update| {
+            let status = &mut update.status;
+            if (update.role, update.term, &status.writer, &status.cause) == (role, term, &writer, &cause) {
+                return false;
+            }
+            if update.role != role {
+                status.since = dynflare_engine::now();
+            }
+            (status.writer, status.cause) = (writer, cause);
+            (update.role, update.term) = (role, term);
+            role_name(role).clone_into(&mut status.role);
+            update.inherited.clone_from(&self.inherited);
+            true
+        });
+    }
+}
+
+/// Whether the lease is no longer the one that was read.
+fn is_outdated(error: &ApiError) -> bool {
+    matches!(error.status(), Some(404 | 409))
+}
+
+/// The name of a replica without the part that distinguishes its processes.
+fn replica_name(identity: &str) -> String {
+    identity.rsplit_once('_').map_or(identity, |(name, _)| name).to_owned()
+}
+
+/// The name of a role in the status.
+fn role_name(role: LeaseRole) -> &'static str {
+    match role {
+        LeaseRole::Writer => "writer",
+        LeaseRole::Standby => "standby",
+        LeaseRole::Unknown => "unknown",
+    }
+}

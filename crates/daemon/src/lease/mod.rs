@@ -1,0 +1,274 @@
+//! One of several replicas writes the records: the one that holds a Kubernetes lease.
+//!
+//! `keeper` reads and renews the lease in its own task, as `dynflare_core::lease` decides. The daemon's loop learns about
+//! changes from [`Replica`]. A replica without the lease runs rounds that change nothing, so that it notices problems and
+//! knows the address when it becomes the writer.
+//!
+//! Each write needs a [`WritePermit`] of the current term. It is checked with a clock that counts suspend, so a machine
+//! that wakes up cannot write with its old lease. A virtual machine whose host has stopped all of its clocks cannot notice
+//! that.
+//!
+//! The replicas have separate state directories. What the next writer must know is therefore stored with the lease
+//! (`shared`): which records Dynflare has created, recent changes, and sent notifications.
+
+mod keeper;
+mod object;
+mod shared;
+mod state_text;
+
+use crate::kubernetes::ApiServer;
+use crate::trigger::clock::ClockReadings;
+use dynflare_config::ClusterSettings;
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::lease::LeaseRole;
+use dynflare_core::pacing::MonotonicTime;
+use dynflare_core::saved_state::SavedState;
+use dynflare_engine::round::WritePermit;
+use dynflare_net::Network;
+use dynflare_report::status::LeaseStatus;
+use keeper::{LeaseKeeper, LeaseRequest};
+use object::LeaseStore;
+pub(super) use shared::LeaseStateWriter;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use tokio::sync::{mpsc, oneshot, watch};
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+/// How long the start waits for the first answer. After that, the daemon starts without the lease.
+const START_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// How long the shutdown waits for the last change of the lease.
+const LEAVE_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The current time on a clock that counts suspend.
+fn now() -> MonotonicTime {
+    let clocks = ClockReadings::now();
+    let time = clocks.with_suspend.unwrap_or(clocks.without_suspend);
+    MonotonicTime::from_millis(u64::try_from(time).unwrap_or(0))
+}
+
+/// Until when this replica may write, and in which term.
+#[derive(Clone, Copy, Debug, Default)]
+struct Tenure {
+    term: u64,
+    until: Option<MonotonicTime>,
+}
+
+type SharedTenure = Arc<Mutex<Tenure>>;
+
+/// The permission to write in one term.
+struct LeasePermit {
+    tenure: SharedTenure,
+    term: u64,
+}
+
+impl WritePermit for LeasePermit {
+    fn refusal(&self) -> Option<Fault> {
+        let tenure = *self.tenure.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_valid = tenure.term == self.term && tenure.until.is_some_and(|until| now() < until);
+        (!is_valid).then(|| lease_fault("it has expired"))
+    }
+}
+
+/// The fault of a record that this replica must not write.
+fn lease_fault(cause: &str) -> Fault {
+    Fault::new(FaultClass::Unavailable, format!("this replica has no valid Kubernetes lease: {cause}"))
+        .with_hint(
+            "check the connection to the Kubernetes API server, unless another replica writes the record",
+        )
+}
+
+/// What the keeper reports after each change.
+#[derive(Clone, Debug)]
+struct LeaseUpdate {
+    role: LeaseRole,
+    status: LeaseStatus,
+    term: u64,
+    /// The state of the previous writer at the beginning of the term, as stored.
+    inherited: Option<Arc<str>>,
+}
+
+/// This process as one of several replicas.
+pub struct Replica {
+    requests: mpsc::UnboundedSender<LeaseRequest>,
+    updates: watch::Receiver<LeaseUpdate>,
+    /// The last update that the loop has processed.
+    current: LeaseUpdate,
+    /// The last term for which the loop has adopted the state of the previous writer.
+    adopted_term: u64,
+    /// The state of the writer, as stored.
+    writer_state: watch::Receiver<Option<Arc<str>>>,
+    tenure: SharedTenure,
+    _keeper: JoinSet<()>,
+}
+
+/// A change that affects the loop.
+pub(super) struct ReplicaChange {
+    /// The text for the log.
+    pub(super) text: String,
+    /// Whether all records must be checked again.
+    pub(super) needs_round: bool,
+    /// Stores the state, if a new term has begun. Contains that of the previous writer.
+    pub(super) new_term: Option<LeaseStateWriter>,
+}
+
+impl Replica {
+    /// Starts to compete for the lease `name`. Waits shortly for the first answer, so that the first round of a single
+    /// replica already writes.
+    pub async fn start(name: &str, cluster: &ClusterSettings, network: &Network) -> Result<Self, String> {
+        let server = ApiServer::new(cluster, network)?;
+        let random = getrandom::u32().unwrap_or_else(|_| std::process::id());
+        let (requests, receiver) = mpsc::unbounded_channel();
+        let tenure = SharedTenure::default();
+        let (state_sender, writer_state) = watch::channel(None);
+        let (keeper, mut updates) = LeaseKeeper::new(
+            LeaseStore::new(server, &cluster.namespace, name),
+            (name, format!("{}_{random:08x}", cluster.pod)),
+            Arc::clone(&tenure),
+            receiver,
+            state_sender,
+        );
+        let current = updates.borrow().clone();
+        let mut task = JoinSet::new();
+        task.spawn(keeper.run());
+        if let Ok(Ok(())) = timeout(START_TIMEOUT, updates.changed()).await {
+            // The loop processes it like any later update.
+            updates.mark_changed();
+        }
+        Ok(Self { requests, updates, current, adopted_term: 0, writer_state, tenure, _keeper: task })
+    }
+
+    /// Waits for the next change.
+    pub(super) async fn changed(&mut self) {
+        if self.updates.changed().await.is_err() {
+            std::future::pending::<()>().await;
+        }
+    }
+
+    /// Adopts the latest update. Returns what the loop must do.
+    pub(super) fn adopt_update(&mut self) -> Option<ReplicaChange> {
+        let update = self.updates.borrow_and_update().clone();
+        let previous = std::mem::replace(&mut self.current, update);
+        let LeaseUpdate { role, status, term, inherited } = &self.current;
+        // A term can begin with another role, if the lease has expired before the loop learns about it.
+        let is_new_term = self.adopted_term != *term && *role == LeaseRole::Writer;
+        if is_new_term {
+            self.adopted_term = *term;
+        }
+        let shown =
+            |role: LeaseRole, status: &LeaseStatus| (role, status.writer.clone(), status.cause.is_some());
+        let is_same = shown(previous.role, &previous.status) == shown(*role, status);
+        if is_same && !is_new_term {
+            return None;
+        }
+        let name = &status.name;
+        let text = match role {
+            LeaseRole::Writer => format!("this replica writes the records now (lease `{name}`)"),
+            LeaseRole::Standby => {
+                let writer = status.writer.as_deref().unwrap_or("another replica");
+                format!("standby: `{writer}` writes the records (lease `{name}`)")
+            }
+            LeaseRole::Unknown => {
+                let cause = status.cause.as_deref().unwrap_or("no answer from the API server");
+                format!("this replica changes no records, because it cannot use the lease `{name}`: {cause}")
+            }
+        };
+        let new_term =
+            is_new_term.then(|| LeaseStateWriter::new(self.requests.clone(), *term, inherited.as_deref()));
+        Some(ReplicaChange { text, needs_round: is_new_term || previous.role != *role, new_term })
+    }
+
+    /// Whether this replica may write.
+    pub(super) fn is_writer(&self) -> bool {
+        self.current.role == LeaseRole::Writer
+    }
+
+    /// Whether another replica writes the records and sends the notifications.
+    pub(super) fn is_standby(&self) -> bool {
+        self.current.role == LeaseRole::Standby
+    }
+
+    /// The state of the replica that writes, if it is another one.
+    pub(super) fn writer_state(&self) -> Option<SavedState> {
+        let state = self.writer_state.borrow().clone().filter(|_| self.is_standby())?;
+        state_text::decode(&state).ok()
+    }
+
+    /// The permission for the writes of a round that starts now.
+    pub(super) fn permit(&self) -> Arc<dyn WritePermit> {
+        Arc::new(LeasePermit { tenure: Arc::clone(&self.tenure), term: self.current.term })
+    }
+
+    /// The fault of a record that needs an update while the writer is unknown.
+    pub(super) fn unknown_writer_fault(&self) -> Fault {
+        lease_fault(
+            self.current.status.cause.as_deref().unwrap_or("the Kubernetes API server has not answered"),
+        )
+    }
+
+    /// The status for reports.
+    pub(super) fn status(&self) -> LeaseStatus {
+        self.current.status.clone()
+    }
+
+    /// Ends the work of this replica after its last state was stored. `releases` means that another replica can take over
+    /// the lease at once, because all writes have ended.
+    pub(super) async fn leave(self, releases: bool) {
+        let (done, receiver) = oneshot::channel();
+        if self.requests.send(LeaseRequest::Leave { releases, done }).is_ok() {
+            // Otherwise, the lease expires.
+            let _in_time = timeout(LEAVE_TIMEOUT, receiver).await;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_term_adopts_the_state_of_the_previous_writer_once() {
+        let update = |role, term| LeaseUpdate { role, term, status: LeaseStatus::default(), inherited: None };
+        let first = update(LeaseRole::Unknown, 0);
+        let (sender, updates) = watch::channel(first.clone());
+        let mut replica = Replica {
+            requests: mpsc::unbounded_channel().0,
+            updates,
+            current: first,
+            adopted_term: 0,
+            writer_state: watch::channel(None).1,
+            tenure: SharedTenure::default(),
+            _keeper: JoinSet::new(),
+        };
+        for (role, term, expected) in [
+            (LeaseRole::Writer, 1, true),
+            (LeaseRole::Unknown, 1, false),
+            (LeaseRole::Writer, 1, false),
+            // The lease has expired before the loop has learned that the term began.
+            (LeaseRole::Unknown, 2, false),
+            (LeaseRole::Writer, 2, true),
+            (LeaseRole::Writer, 3, true),
+        ] {
+            sender.send_replace(update(role, term));
+            let change = replica.adopt_update();
+            let adopts = change.is_some_and(|change| change.new_term.is_some());
+            assert_eq!(adopts, expected, "{role:?} in term {term}");
+        }
+    }
+
+    #[test]
+    fn a_permit_ends_with_the_lease_and_is_not_valid_in_a_later_term() {
+        let tenure = SharedTenure::default();
+        let permit = LeasePermit { tenure: Arc::clone(&tenure), term: 1 };
+        let is_valid = |term, until| {
+            *tenure.lock().expect("no other thread") = Tenure { term, until };
+            permit.refusal().is_none()
+        };
+        let (past, future) = (now(), now() + Duration::from_secs(60));
+        assert!(is_valid(1, Some(future)));
+        assert!(!is_valid(1, Some(past)), "the lease has expired");
+        assert!(!is_valid(1, None), "it was released");
+        assert!(!is_valid(2, Some(future)), "another replica may have written in between");
+    }
+}

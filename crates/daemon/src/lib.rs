@@ -1,0 +1,49 @@
+//! The daemon of `dynflare run`.
+//!
+//! `dynflare_core::scheduler` decides what happens next. [`run`](run()) is the loop that executes it, [`trigger`]
+//! watches for changes, and [`service`] notifies the service manager. `status_tracker` creates the status report for
+//! the control socket, the status pages and `dynflare status`. The caller provides the [`DaemonDependencies`]. A single
+//! run is not a daemon, but [`evaluate_single_run`] evaluates it in the same way.
+//!
+//! This crate is internal to Dynflare. Its interface can change in any version.
+
+mod actions;
+mod clock;
+mod confirmation;
+mod dependencies;
+pub mod discovery;
+mod kubernetes;
+mod last_attempts;
+mod lease;
+pub mod page;
+mod record_details;
+mod run;
+pub mod service;
+mod shared_state;
+mod single_run;
+pub mod status_server;
+mod status_tracker;
+mod translate;
+pub mod trigger;
+
+pub use actions::{DaemonActions, DefaultDaemonActions};
+pub use dependencies::{
+    ConfigLoadError, ConfigLoadResult, ConfigLoader, DaemonDependencies, HistoryEventSink, LogEventSink,
+    RoundEvent,
+};
+use dynflare_config::Settings;
+use dynflare_report::status::DaemonStatus;
+pub use lease::Replica;
+pub use single_run::{SingleRunOutcome, evaluate_single_run};
+use std::future::Future;
+use std::sync::Arc;
+use tokio::sync::watch;
+
+/// Creates the daemon, which runs until it is stopped, and a receiver for its status reports.
+pub fn run(
+    settings: Settings,
+    dependencies: DaemonDependencies,
+) -> (impl Future<Output = ()>, watch::Receiver<Arc<DaemonStatus>>) {
+    let (daemon, status) = run::Daemon::new(settings, dependencies);
+    (daemon.run(), status)
+}

@@ -1,0 +1,126 @@
+//! How the last detection of each address went: the answers of the services, and the durations.
+
+use super::overview::{family_and_uplink, missing_address};
+use super::{PageContent, text, value};
+use dynflare_core::quantity::pluralize;
+use dynflare_report::history_event::StoredBallot;
+use dynflare_report::status::{AddressStatus, DaemonStatus, DetectionSummary};
+use maud::{Markup, html};
+use std::collections::BTreeSet;
+
+/// Whether the connection does not have this address family. Either a source has reported that, or no service
+/// could be reached and no record fails because of it.
+pub(super) fn is_missing(status: &DaemonStatus, address: &AddressStatus) -> bool {
+    let other_type = if address.family == 6 { "A" } else { "AAAA" };
+    let is_needed = || {
+        let mut records = status.records.iter();
+        records.any(|record| record.state == "not-agreed" && record.record.rtype != other_type)
+    };
+    match address.verdict.as_str() {
+        "none" => true,
+        "unknown" => !address.ballots.iter().any(StoredBallot::is_opinion) && !is_needed(),
+        _ => false,
+    }
+}
+
+/// The answers and durations for one address, the one with this index.
+pub(super) fn render_detection(page: PageContent<'_>, address: &AddressStatus, index: usize) -> Markup {
+    if is_missing(page.status, address) {
+        return html! { p.quiet { (missing_address(address)) } };
+    }
+    let id = format!("detection-{index}");
+    let title = format!("{id}-title");
+    html! {
+        details id=(id) {
+            summary id=(title) { "Services for " (family_and_uplink(address)) span.quiet { (summarize_answers(address)) } }
+            table role="table" aria-labelledby=(title) {
+                thead role="rowgroup" {
+                    tr role="row" {
+                        th.service role="columnheader" scope="col" { "Service" }
+                        th role="columnheader" scope="col" { "Answer" }
+                        th.number role="columnheader" scope="col" { "Duration" }
+                    }
+                }
+                tbody role="rowgroup" { @for ballot in sorted_by_duration(&address.ballots) { (render_answer(ballot)) } }
+            }
+            @if address.panel > 0 {
+                p.quiet { "An address is accepted if " (address.quorum) " of " (address.panel) " services agree." }
+            }
+            (render_durations(&address.recent))
+        }
+    }
+}
+
+/// The answers as a clause: `3 agree, 1 disagrees, 1 failed`.
+fn summarize_answers(status: &AddressStatus) -> String {
+    let agreed = status.address.filter(|_| status.verdict == "agreed").map(|address| address.to_string());
+    let count = |is_counted: &dyn Fn(&StoredBallot) -> bool| {
+        let counted = status.ballots.iter().filter(|ballot| is_counted(ballot));
+        counted.map(|ballot| ballot.operator.as_str()).collect::<BTreeSet<_>>().len()
+    };
+    let agreeing = count(&|ballot| agreed.as_ref() == Some(&ballot.said));
+    let others = count(&|ballot| ballot.is_opinion() && agreed.as_ref() != Some(&ballot.said));
+    let failed = count(&|ballot| !ballot.is_opinion());
+    let verb =
+        |count: usize, verb: &str| if count == 1 { format!("1 {verb}s") } else { format!("{count} {verb}") };
+    let mut parts = match (&agreed, others) {
+        (Some(_), 0) => vec![verb(agreeing, "agree")],
+        (Some(_), _) => vec![verb(agreeing, "agree"), verb(others, "disagree")],
+        (None, 0) => Vec::new(),
+        (None, _) if status.verdict == "detour" => {
+            vec![format!("{} through a VPN or proxy", pluralize(others, "answer"))]
+        }
+        (None, _) => vec![format!("{} without agreement", pluralize(others, "answer"))],
+    };
+    if failed > 0 {
+        parts.push(format!("{failed} failed"));
+    }
+    parts.join(", ")
+}
+
+fn sorted_by_duration(ballots: &[StoredBallot]) -> Vec<&StoredBallot> {
+    let mut sorted: Vec<&StoredBallot> = ballots.iter().collect();
+    sorted.sort_by_key(|ballot| (!ballot.is_opinion(), ballot.took_ms));
+    sorted
+}
+
+fn render_answer(ballot: &StoredBallot) -> Markup {
+    html! {
+        tr role="row" {
+            th.service role="rowheader" scope="row" {
+                (text(&ballot.operator))
+                @if !ballot.source.eq_ignore_ascii_case(&ballot.operator) { " " span.quiet { (text(&ballot.source)) } }
+            }
+            td.answer role="cell" {
+                @if ballot.is_opinion() { (value(&ballot.said)) } @else { "Failed: " (text(&ballot.said)) }
+            }
+            td.number role="cell" { @match ballot.took_ms { Some(duration) => (format_millis(duration)), None => "–" } }
+        }
+    }
+}
+
+/// The durations of the last detections in figures.
+fn render_durations(recent: &[DetectionSummary]) -> Markup {
+    let mut durations: Vec<u64> =
+        recent.iter().filter(|detection| detection.agreed).map(|detection| detection.took_ms).collect();
+    durations.sort_unstable();
+    let failed = recent.len() - durations.len();
+    html! {
+        @if let (Some(median), Some(slowest)) = (durations.get(durations.len() / 2), durations.last()) {
+            p.quiet {
+                "Duration of the last " (pluralize(recent.len(), "check")) ": median " (format_millis(*median)) ", slowest " (format_millis(*slowest))
+                @if failed > 0 { ", " (failed) " without agreement" }
+                "."
+            }
+        }
+    }
+}
+
+/// Formats a duration in milliseconds: `84 ms`, `1.2 s`, `37 s`.
+pub(super) fn format_millis(milliseconds: u64) -> String {
+    match milliseconds {
+        0..=999 => format!("{milliseconds} ms"),
+        1000..=9999 => format!("{}.{} s", milliseconds / 1000, milliseconds % 1000 / 100),
+        _ => format!("{} s", milliseconds / 1000),
+    }
+}

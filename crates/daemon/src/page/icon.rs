@@ -1,0 +1,53 @@
+//! The icons of the page. Each has its own shape, so that its meaning does not depend on the colour.
+
+use maud::{Markup, html};
+
+/// An icon for a state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum StatusIcon {
+    /// Up to date.
+    Good,
+    /// A problem.
+    Bad,
+    /// No result yet.
+    Waiting,
+}
+
+impl StatusIcon {
+    /// The CSS class that colours it.
+    pub(super) fn class(self) -> &'static str {
+        match self {
+            Self::Good => "good",
+            Self::Bad => "bad",
+            Self::Waiting => "waiting",
+        }
+    }
+
+    /// The filled outline, and the lines on it.
+    fn paths(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Good => ("M8 .5a7.5 7.5 0 1 0 0 15a7.5 7.5 0 1 0 0-15z", "M4.6 8.3 7 10.7 11.4 5.9"),
+            Self::Bad => ("M8 1.5 15 14.3H1z", "M8 6v4M8 11.8v.4"),
+            Self::Waiting => ("M8 .5a7.5 7.5 0 1 0 0 15a7.5 7.5 0 1 0 0-15z", "M8 4.2V8.3L10.6 10"),
+        }
+    }
+
+    /// The icon as a picture. It is decorative, because there is always text next to it.
+    pub(super) fn render(self) -> Markup {
+        let (outline, lines) = self.paths();
+        html! {
+            svg.icon.(self.class()) viewBox="0 0 16 16" aria-hidden="true" { path d=(outline) {} path.lines d=(lines) {} }
+        }
+    }
+}
+
+/// The icon for the browser's tab.
+pub fn favicon(is_fine: bool) -> &'static str {
+    if is_fine {
+        "data:image/svg+xml,%3Csvg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'%3E%3Ccircle cx='8' cy='8' \
+         r='7' fill='%2311734b'/%3E%3Cpath d='M4.5 8.2 7 10.7l4.5-5' fill='none' stroke='white' stroke-width='2'/%3E%3C/svg%3E"
+    } else {
+        "data:image/svg+xml,%3Csvg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'%3E%3Cpath d='M8 1 15.5 15H.5Z' \
+         fill='%23b42318'/%3E%3Cpath d='M8 6v4.5M8 11.8v1.6' stroke='white' stroke-width='1.8'/%3E%3C/svg%3E"
+    }
+}

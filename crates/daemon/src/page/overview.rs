@@ -1,0 +1,198 @@
+//! The top of the page: the current address, whether the records are up to date, and the last change.
+
+use super::icon::StatusIcon;
+use super::problems::PageProblem;
+use super::{PageContent, ago, capitalize, detection, records, text, value};
+use dynflare_core::quantity::pluralize;
+use dynflare_report::history_event::HistoryEventDetails;
+use dynflare_report::status::{AddressStatus, DaemonStatus, RecordCondition};
+use dynflare_report::time_format::format_until;
+use maud::{Markup, html};
+
+/// The state of the page, for the title.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum OverallStatus {
+    /// The first check has not ended yet.
+    Starting,
+    UpToDate,
+    /// Some records are not up to date yet, but none has a problem.
+    Updating,
+    /// The addresses of some records have disappeared. This is only a problem if it lasts.
+    AddressGone,
+    /// The number of problems.
+    Problems(usize),
+}
+
+impl OverallStatus {
+    pub(super) fn new(status: &DaemonStatus, problems: usize) -> Self {
+        use RecordCondition::{AddressGone, EndsSoon, Skipped, UpToDate};
+        let is_each = |expected: &[RecordCondition]| {
+            status.records.iter().all(|record| expected.contains(&record.condition()))
+        };
+        if problems > 0 {
+            Self::Problems(problems)
+        } else if status.round.is_none() {
+            Self::Starting
+        } else if is_each(&[UpToDate, Skipped]) {
+            Self::UpToDate
+        } else if is_each(&[UpToDate, Skipped, AddressGone, EndsSoon]) {
+            Self::AddressGone
+        } else {
+            Self::Updating
+        }
+    }
+
+    pub(super) fn title(self) -> String {
+        match self {
+            Self::Starting => "Starting".to_owned(),
+            Self::UpToDate => "Up to date".to_owned(),
+            Self::Updating => "Updating".to_owned(),
+            Self::AddressGone => "Address is gone".to_owned(),
+            Self::Problems(problems) => pluralize(problems, "problem"),
+        }
+    }
+}
+
+/// The complete section.
+pub(super) fn render_overview(
+    page: PageContent<'_>,
+    state: OverallStatus,
+    problems: &[PageProblem<'_>],
+) -> Markup {
+    if state == OverallStatus::Starting {
+        return render_start(page.status);
+    }
+    let (missing, known): (Vec<_>, Vec<_>) =
+        page.status.addresses.iter().partition(|address| detection::is_missing(page.status, address));
+    let has_uplinks = known.iter().any(|address| address.uplink.is_some());
+    let (icon, summary) = summarize(page.status, state, problems);
+    html! {
+        section.card.overview #overview aria-labelledby="overview-title" {
+            div {
+                h2 #overview-title { @if known.len() > 1 { "Public addresses" } @else { "Public address" } }
+                @if !known.is_empty() {
+                    dl.addresses.labelled[has_uplinks] {
+                        @for address in known { (render_address(address, has_uplinks)) }
+                    }
+                }
+                @for address in missing { p.quiet { (missing_address(address)) } }
+            }
+            div {
+                p.state.(icon.class()) { (icon.render()) (summary) }
+                @if let OverallStatus::Problems(_) = state { p { a.badge href="#problems" { (state.title()) } } }
+                p.last-change {
+                    @match last_change(page) { Some(at) => { "Last change " (ago(page, at)) }, None => "No changes yet" }
+                }
+                p.quiet { (render_checks(page)) }
+                @if let Some(lease) = &page.status.lease { p.quiet { (capitalize(&text(&lease.description()))) } }
+            }
+        }
+    }
+}
+
+/// What happens until the first check has ended.
+fn render_start(status: &DaemonStatus) -> Markup {
+    let names: Vec<String> = status.records.iter().map(records::format_name).collect();
+    html! {
+        section.card.overview #starting aria-labelledby="starting-title" {
+            div {
+                h2 #starting-title { "Dynflare is starting" }
+                p.state.waiting { (StatusIcon::Waiting.render()) "Checking the public address" }
+                p.last-change { "Dynflare asks several services for the address of this connection. This usually takes a few seconds." }
+                @if !names.is_empty() { p.quiet { "Then it updates " (records::shorten_list(&names)) "." } }
+            }
+        }
+    }
+}
+
+fn render_address(status: &AddressStatus, has_label: bool) -> Markup {
+    html! {
+        div.ipv4[status.family == 4] {
+            dt.unseen[!has_label] { (family_and_uplink(status)) }
+            dd {
+                @match status.address {
+                    Some(address) => (value(&address.to_string())),
+                    None => span.quiet { "Unknown" },
+                }
+                @if status.verdict != "agreed" { " " span.quiet.note { "not confirmed by the last check" } }
+            }
+        }
+    }
+}
+
+/// `IPv4`, or `IPv4 over fibre` if there are several uplinks.
+pub(super) fn family_and_uplink(status: &AddressStatus) -> String {
+    let uplink = status.uplink.as_ref().map(|uplink| format!(" over {}", text(uplink)));
+    format!("IPv{}{}", status.family, uplink.unwrap_or_default())
+}
+
+/// The line for an address family that the connection does not have.
+pub(super) fn missing_address(status: &AddressStatus) -> String {
+    let connection = status.uplink.as_ref().map(|uplink| format!("over {}", text(uplink)));
+    format!("No IPv{} {}", status.family, connection.as_deref().unwrap_or("on this connection"))
+}
+
+/// The headline: whether the names are up to date, or a problem that concerns all of them.
+fn summarize(
+    status: &DaemonStatus,
+    state: OverallStatus,
+    problems: &[PageProblem<'_>],
+) -> (StatusIcon, String) {
+    let conditions = status.name_conditions().into_iter();
+    let active: Vec<_> = conditions.filter(|condition| *condition != RecordCondition::Skipped).collect();
+    let total = active.len();
+    let count = |is_counted: fn(&RecordCondition) -> bool| {
+        active.iter().filter(|condition| is_counted(condition)).count()
+    };
+    let not_up_to_date = |icon, number: usize| {
+        let text = match (number, total) {
+            (_, 1) => "The name is not up to date".to_owned(),
+            (1, _) => format!("1 of {total} names is not up to date"),
+            _ => format!("{number} of {total} names are not up to date"),
+        };
+        (icon, text)
+    };
+    let failing = count(|condition| condition.is_problem());
+    if failing > 0 {
+        return not_up_to_date(StatusIcon::Bad, failing);
+    }
+    if let Some(problem) = problems.first() {
+        return (StatusIcon::Bad, problem.title.to_owned());
+    }
+    match (count(|condition| *condition != RecordCondition::UpToDate), total) {
+        (0, 0) => (StatusIcon::Waiting, "No names to update".to_owned()),
+        (0, 1) => (StatusIcon::Good, "The name is up to date".to_owned()),
+        (0, _) => (StatusIcon::Good, format!("All {total} names are up to date")),
+        (_, 1) if state == OverallStatus::AddressGone => {
+            (StatusIcon::Waiting, "The name has lost its address".to_owned())
+        }
+        (1, _) if state == OverallStatus::AddressGone => {
+            (StatusIcon::Waiting, format!("1 of {total} names has lost its address"))
+        }
+        (gone, _) if state == OverallStatus::AddressGone => {
+            (StatusIcon::Waiting, format!("{gone} of {total} names have lost their address"))
+        }
+        (waiting, _) => not_up_to_date(StatusIcon::Waiting, waiting),
+    }
+}
+
+/// The time of the last change of any record.
+fn last_change(page: PageContent<'_>) -> Option<u64> {
+    let is_change = |details: &HistoryEventDetails| matches!(details, HistoryEventDetails::Changed { .. });
+    let from_history = page.events.iter().filter(|event| is_change(&event.details)).map(|event| event.at);
+    from_history.chain(page.status.records.iter().filter_map(|record| record.changed)).max()
+}
+
+/// The last and the next check.
+fn render_checks(page: PageContent<'_>) -> Markup {
+    let status = page.status;
+    let next = match &status.next {
+        _ if status.in_round => "checking now".to_owned(),
+        Some(next) => format_until(next.at, page.now)
+            .map_or_else(|| "checking now".to_owned(), |time| format!("next {time}")),
+        None => "next when the network changes".to_owned(),
+    };
+    html! {
+        @match &status.round { Some(round) => { "Last check " (ago(page, round.at)) ", " (next) }, None => (capitalize(&next)) }
+    }
+}

@@ -1,0 +1,119 @@
+//! The problems, each with its solution.
+
+use super::icon::StatusIcon;
+use super::{PageContent, ago, capitalize, detection, prose, records, text};
+use dynflare_core::quantity::pluralize;
+use dynflare_report::status::RecordStatus;
+use dynflare_report::status::text::next_attempt;
+use dynflare_report::words::group;
+use maud::{Markup, html};
+
+/// A problem. Records that fail for the same reason share one.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct PageProblem<'a> {
+    /// The headline of the page, unless a record is not up to date.
+    pub(super) title: &'static str,
+    /// The affected records.
+    records: Vec<&'a RecordStatus>,
+    cause: String,
+    /// What the user can do.
+    solution: Option<String>,
+}
+
+/// All problems, with the most general first.
+pub(super) fn find_problems(page: PageContent<'_>) -> Vec<PageProblem<'_>> {
+    let status = page.status;
+    let mut problems: Vec<PageProblem<'_>> = Vec::new();
+    if let Some((lease, cause)) = status.lease.as_ref().and_then(|lease| Some((lease, lease.cause.as_ref()?)))
+    {
+        problems.push(PageProblem {
+            title: "This replica cannot update the records",
+            cause: format!("it cannot use the lease {}: {cause}", lease.name),
+            ..PageProblem::default()
+        });
+    }
+    if !status.addresses.is_empty()
+        && status.addresses.iter().all(|address| detection::is_missing(status, address))
+    {
+        problems.push(PageProblem {
+            title: "No public address",
+            cause: "this machine has no public address, or cannot reach the Internet".to_owned(),
+            solution: Some("check the connection; Dynflare continues when it is back".to_owned()),
+            ..PageProblem::default()
+        });
+    }
+    let of_records = status.records.iter().flat_map(|record| {
+        record.problems().map(move |(cause, hint)| ((&record.record.account, cause, hint), record))
+    });
+    problems.extend(group(of_records).into_iter().map(|((_, cause, hint), records)| PageProblem {
+        title: "Updated with a warning",
+        records,
+        cause: cause.to_owned(),
+        solution: hint.map(str::to_owned),
+    }));
+    if let (true, Err(reason)) = (problems.is_empty(), status.health(page.now)) {
+        problems.push(PageProblem {
+            title: "The records have not been checked recently",
+            cause: reason,
+            solution: Some("run `dynflare doctor` to find the cause".to_owned()),
+            ..PageProblem::default()
+        });
+    }
+    if let Some(reason) = &status.config_mistake {
+        let hint = status.config_hint.as_deref().unwrap_or("correct the file");
+        let solution = format!("{hint}; until then, the previous configuration stays active");
+        let problem = PageProblem {
+            title: "The new configuration is invalid",
+            cause: reason.clone(),
+            solution: Some(solution),
+            ..PageProblem::default()
+        };
+        problems.insert(0, problem);
+    }
+    problems
+}
+
+/// The section with all problems, or an empty element in its place.
+pub(super) fn render_problems(page: PageContent<'_>, problems: &[PageProblem<'_>]) -> Markup {
+    if problems.is_empty() {
+        return html! { div #problems {} };
+    }
+    html! {
+        section #problems aria-labelledby="problems-title" {
+            h2 #problems-title { "Problems" }
+            @for problem in problems { (render_problem(page, problem)) }
+        }
+    }
+}
+
+fn render_problem(page: PageContent<'_>, problem: &PageProblem<'_>) -> Markup {
+    let records = &problem.records;
+    let next_try = records.iter().filter_map(|record| record.next_try).min();
+    html! {
+        article.problem {
+            h3 { (StatusIcon::Bad.render()) span { (render_title(problem)) } }
+            p { (prose(&capitalize(&problem.cause))) }
+            @if let Some(solution) = &problem.solution { p.solution { b { "Solution: " } (prose(solution)) } }
+            @if let Some(since) = records.iter().filter(|record| record.warnings.is_empty()).map(|record| record.since).min() {
+                p.quiet {
+                    "Started " (ago(page, since))
+                    @if let Some(next) = next_try { ", " (next_attempt(next, page.now)) }
+                }
+            }
+        }
+    }
+}
+
+fn render_title(problem: &PageProblem<'_>) -> Markup {
+    match problem.records.as_slice() {
+        [] => html! { (problem.title) },
+        [record] => html! { (records::format_name(record)) " at " (text(&record.record.account)) },
+        [first, ..] => {
+            let names: Vec<String> =
+                problem.records.iter().map(|record| records::format_name(record)).collect();
+            html! {
+                (pluralize(names.len(), "record")) " at " (text(&first.record.account)) ": " (records::shorten_list(&names))
+            }
+        }
+    }
+}

@@ -1,0 +1,107 @@
+//! The table of records.
+
+use super::icon::StatusIcon;
+use super::{PageContent, ago, capitalize, text, value};
+use dynflare_report::status::confirmation_text;
+use dynflare_report::status::{RecordCondition, RecordStatus};
+use dynflare_report::words;
+use maud::{Markup, html};
+
+/// The complete section.
+pub(super) fn render_records(page: PageContent<'_>) -> Markup {
+    let (skipped, active): (Vec<_>, Vec<_>) = page
+        .status
+        .shown_records()
+        .into_iter()
+        .partition(|record| record.condition() == RecordCondition::Skipped);
+    // The account is only useful if there are several.
+    let account = active.first().map(|first| &first.record.account);
+    let has_one_account = active.iter().all(|record| Some(&record.record.account) == account);
+    html! {
+        section #records aria-labelledby="records-title" {
+            h2 #records-title {
+                "Records"
+                @if let (true, Some(account)) = (has_one_account, account) { " " small { "at " (text(account)) } }
+            }
+            @if !active.is_empty() {
+                table role="table" aria-labelledby="records-title" {
+                    thead role="rowgroup" {
+                        tr role="row" {
+                            th.name role="columnheader" scope="col" { "Name" }
+                            th.type role="columnheader" scope="col" { "Type" }
+                            th role="columnheader" scope="col" { "Value" }
+                            @if !has_one_account { th.account role="columnheader" scope="col" { "Provider" } }
+                            th.status role="columnheader" scope="col" { "Status" }
+                            th.changed role="columnheader" scope="col" { "Last change" }
+                        }
+                    }
+                    tbody role="rowgroup" { @for record in active { (render_row(page, record, !has_one_account)) } }
+                }
+            }
+            @if !skipped.is_empty() {
+                p.quiet { "Skipped (no address): " (shorten_list(&skipped.into_iter().map(format_name).collect::<Vec<_>>())) }
+            }
+        }
+    }
+}
+
+fn render_row(page: PageContent<'_>, record: &RecordStatus, with_account: bool) -> Markup {
+    let (icon, state) = describe_state(record);
+    html! {
+        tr role="row" {
+            th.name role="rowheader" scope="row" {
+                (text(&record.record.name))
+                @if let Some(service) = &record.service { " " small.quiet { (text(&service.title)) } }
+            }
+            td.type role="cell" { (text(&record.record.rtype)) }
+            td.values role="cell" {
+                @match record.values.as_deref() {
+                    None | Some([]) => span.quiet { "none" },
+                    Some(values) => {
+                        @for record in values { (value(record)) " " }
+                        @if record.proxied { small.quiet { "proxied" } }
+                    }
+                }
+            }
+            @if with_account { td.account role="cell" { (text(&record.record.account)) } }
+            td.status role="cell" {
+                span.state.(icon.class()) { (icon.render()) (state) }
+                @if let Some(confirmation) = &record.confirmation && confirmation.is_incomplete() {
+                    " " span.quiet { (capitalize(&text(&confirmation_text(confirmation)))) }
+                }
+            }
+            td.changed role="cell" { @match record.changed { Some(at) => (ago(page, at)), None => span.quiet { "not changed yet" } } }
+        }
+    }
+}
+
+fn describe_state(record: &RecordStatus) -> (StatusIcon, &'static str) {
+    match record.condition() {
+        RecordCondition::UpToDate => (StatusIcon::Good, "Up to date"),
+        RecordCondition::Skipped => (StatusIcon::Waiting, "No address"),
+        RecordCondition::AddressGone => (StatusIcon::Waiting, "Address is gone"),
+        RecordCondition::EndsSoon => (StatusIcon::Waiting, "Will be deleted"),
+        RecordCondition::NotChecked => (StatusIcon::Waiting, "Not checked yet"),
+        RecordCondition::AwaitsProvider => (StatusIcon::Waiting, "Waiting for the provider"),
+        RecordCondition::AwaitsWriter => (StatusIcon::Waiting, "Waiting for another replica"),
+        RecordCondition::NotConfigured => (StatusIcon::Waiting, "Not in this configuration"),
+        RecordCondition::Different => (StatusIcon::Bad, "Not up to date"),
+        RecordCondition::Outdated => (StatusIcon::Bad, "Outdated"),
+        RecordCondition::Failing => (StatusIcon::Bad, "Failing"),
+    }
+}
+
+/// The name and type of a record.
+pub(super) fn format_name(record: &RecordStatus) -> String {
+    format!("{} {}", text(&record.record.name), text(&record.record.rtype))
+}
+
+/// Shortens a list of names: `a, b and 3 more`.
+pub(super) fn shorten_list(names: &[String]) -> String {
+    match names {
+        [first, second, _, others @ ..] if !others.is_empty() => {
+            format!("{first}, {second} and {} more", others.len() + 1)
+        }
+        names => words::join_and(names),
+    }
+}

@@ -1,0 +1,92 @@
+//! Reloads the configuration in the background and applies it if it is valid.
+
+use super::{BackgroundOutcome, Daemon, interval, sentinel, services};
+use crate::dependencies::{ConfigLoadError, ConfigLoadResult};
+use crate::translate;
+use dynflare_config::RecordSettings;
+use dynflare_config::round_setup::RoundSetup;
+use dynflare_core::record::AccountRrSetKey;
+use dynflare_core::scheduler::DaemonEvent;
+use dynflare_report::clean::Cleaner;
+use dynflare_report::event::LogEvent;
+use dynflare_report::history_event::RecordIdentity;
+use dynflare_report::problem::{ListLength, list_records};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+impl Daemon {
+    /// Starts to load the configuration.
+    pub(super) fn load(&mut self) {
+        if !std::mem::take(&mut self.reload.is_config_changed) {
+            self.replace_services();
+            return;
+        }
+        self.dependencies.service.reloading();
+        let (load, sender) = (Arc::clone(&self.dependencies.load_config), self.background_sender.clone());
+        let result = self.dependencies.actions.load(load);
+        self.background.spawn(async move {
+            let _ended = sender.send(BackgroundOutcome::Loaded(Box::new(result.await)));
+        });
+    }
+
+    /// Applies the loaded configuration, or reports the error.
+    pub(super) fn apply_loaded_config(&mut self, result: ConfigLoadResult) -> DaemonEvent {
+        self.dependencies.service.ready();
+        let was_requested = std::mem::take(&mut self.reload.is_requested);
+        match result {
+            Err(ConfigLoadError { reason, hint }) => {
+                self.tracker.config_hint = hint;
+                let previous = self.tracker.config_mistake.replace(reason.clone());
+                // The scheduler reports a new error, so only a repeated one is logged here.
+                if was_requested && previous.as_ref() == Some(&reason) {
+                    self.report(&LogEvent::Notice(format!("the configuration is still invalid: {reason}")));
+                }
+                DaemonEvent::Loaded(Err(reason))
+            }
+            Ok((mut settings, notices)) => {
+                self.tracker.config_mistake = None;
+                self.cleaner = Cleaner::new(settings.secrets());
+                (self.dependencies.reconfigure)(&settings);
+                for notice in notices {
+                    self.report(&LogEvent::Notice(notice));
+                }
+                self.check_lease_setting(&settings);
+                self.repeat_service_reports(&settings);
+                self.add_services(&mut settings);
+                if let Some(notice) = removed_records_notice(&self.settings.records, &settings.records) {
+                    self.report(&LogEvent::Notice(notice));
+                }
+                let previous = std::mem::replace(&mut self.setup, RoundSetup::new(&settings, &self.budgets));
+                self.background.spawn(async move { previous.close().await });
+                self.sentinel = Arc::new(sentinel(&settings, &self.setup));
+                self.settings = settings;
+                let now = self.clock.now().wall;
+                self.tracker.set_records(&self.setup.records, now);
+                self.last_attempts.retain(&self.setup.records);
+                self.tracker.services = services::statuses(&self.settings);
+                self.tracker.interval = interval(&self.settings);
+                self.report(&LogEvent::Lifecycle("the configuration was reloaded".to_owned()));
+                DaemonEvent::Loaded(Ok(Box::new(translate::scheduler_settings(&self.settings, &self.setup))))
+            }
+        }
+    }
+}
+
+/// Reminds the user of records that the new configuration no longer contains. After the next change of the address, they
+/// would point at another customer of the Internet provider.
+fn removed_records_notice(old: &[RecordSettings], new: &[RecordSettings]) -> Option<String> {
+    let kept: BTreeSet<_> = new.iter().map(RecordSettings::key).collect();
+    let removed = old.iter().filter(|record| record.service.is_none() && !kept.contains(record.key()));
+    let removed: Vec<RecordIdentity> = removed
+        .map(|record| AccountRrSetKey { account: record.account.clone(), key: record.key().clone() })
+        .map(|record_key| RecordIdentity::from(&record_key))
+        .collect();
+    if removed.is_empty() {
+        return None;
+    }
+    let records = list_records(&removed.iter().collect::<Vec<_>>(), ListLength::Short);
+    let (verb, object) = if removed.len() == 1 { ("is", "it") } else { ("are", "them") };
+    Some(format!(
+        "{records} {verb} no longer updated; if you do not need {object}, delete {object} at the provider"
+    ))
+}

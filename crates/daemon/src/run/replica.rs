@@ -1,0 +1,93 @@
+//! The loop as one of several replicas: which rounds may write, and what happens when another replica takes over.
+
+use super::Daemon;
+use crate::Replica;
+use dynflare_config::Settings;
+use dynflare_core::saved_state::SavedState;
+use dynflare_core::scheduler::{DaemonEvent, RoundTrigger};
+use dynflare_engine::round::{Round, RoundMode};
+use dynflare_report::event::{ApplyProgress, LogEvent, RecordEvent, RecordOutcome};
+
+impl Daemon {
+    /// Whether another replica writes the records and sends the notifications.
+    pub(super) fn is_standby(&self) -> bool {
+        self.dependencies.replica.as_ref().is_some_and(Replica::is_standby)
+    }
+
+    /// What a round does with the required changes.
+    pub(super) fn round_mode(&self) -> RoundMode {
+        let is_writer = self.dependencies.replica.as_ref().is_none_or(Replica::is_writer);
+        if is_writer { RoundMode::Apply } else { RoundMode::Plan }
+    }
+
+    /// The state for a new round. While another replica writes, its state shows what it has sent to providers that do not
+    /// return their records.
+    pub(super) fn state_for_round(&self) -> SavedState {
+        let mut state = self.state.get().clone();
+        if let Some(mut shared) = self.dependencies.replica.as_ref().and_then(Replica::writer_state) {
+            // This replica observes the services itself.
+            shared.services = std::mem::take(&mut state.services);
+            state.adopt_shared_part(shared);
+        }
+        state
+    }
+
+    /// Limits the writes of a round to the current term.
+    pub(super) fn limit_to_term(&self, round: &mut Round) {
+        round.write_permit = self.dependencies.replica.as_ref().map(Replica::permit);
+    }
+
+    /// Reacts to a change of the lease.
+    pub(super) fn note_replica_change(&mut self) -> Option<DaemonEvent> {
+        let change = self.dependencies.replica.as_mut()?.adopt_update()?;
+        self.report(&LogEvent::Lifecycle(change.text));
+        if let Some(lease) = change.new_term {
+            let grace = self.settings.discovery.as_ref().map_or(0, |discovery| discovery.grace);
+            self.state.begin_term(lease, grace);
+            let settings = self.settings.clone();
+            self.repeat_service_reports(&settings);
+            let now = self.clock.now();
+            self.scheduler.take_over(&self.state.get().troubles, now);
+            // Another replica may have changed the records.
+            self.tracker.forget_up_to_date_values();
+            if self.settings.discovery.is_some() {
+                self.scheduler.note_services_changed(now);
+            }
+        }
+        change.needs_round.then_some(DaemonEvent::Noticed(RoundTrigger::WriterChanged))
+    }
+
+    /// Reports that another lease in a new configuration has no effect yet.
+    pub(super) fn check_lease_setting(&self, settings: &Settings) {
+        let current = self.dependencies.replica.as_ref().map(|replica| replica.status().name);
+        if settings.general.lease.value != current {
+            self.report(&LogEvent::Notice(
+                "restart the daemon to apply the changed setting `lease`".to_owned(),
+            ));
+        }
+    }
+
+    /// If a record needs an update and no replica is known to make it, this is a failure.
+    pub(super) fn check_writer(&self, event: &mut RecordEvent) {
+        let replica = self.dependencies.replica.as_ref();
+        let unknown = replica.filter(|replica| !replica.is_writer() && !replica.is_standby());
+        if let (RecordOutcome::Pending(..), Some(replica)) = (&event.outcome, unknown) {
+            event.outcome = RecordOutcome::Failed(replica.unknown_writer_fault(), ApplyProgress::Nothing);
+        }
+    }
+
+    /// Logs problems with the state that replicas share.
+    pub(super) fn report_lease_warning(&self) {
+        if let Some(warning) = self.state.take_lease_warning() {
+            self.report(&LogEvent::Notice(warning));
+        }
+    }
+
+    /// Gives up the lease at the end, unless a provider may still be processing an update. The next writer must then
+    /// wait until the lease expires.
+    pub(super) async fn leave(&mut self, has_open_writes: bool) {
+        if let Some(replica) = self.dependencies.replica.take() {
+            replica.leave(!has_open_writes).await;
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! The shutdown of the daemon: deletes managed records if configured, and reports outcomes that are still
+//! unknown.
+
+use super::{BackgroundOutcome, Daemon};
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::record_policy::CleanupPolicy;
+use dynflare_engine::round::{ManagedRecord, Round, RoundMode, RoundOutcome};
+use dynflare_report::event::{LogEvent, RecordEvent, RecordOutcome};
+use dynflare_report::history;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
+use dynflare_report::words;
+use std::sync::Arc;
+
+#[cfg(test)]
+mod tests;
+
+impl Daemon {
+    /// Cancels the running round. The provider may still apply its changes.
+    pub(super) fn drop_round(&mut self) {
+        let Some(running) = self.running.take() else { return };
+        if !running.task.is_finished() && !self.is_standby() {
+            let records = running.records.iter().map(|record| self.setup.records[*record].clone());
+            self.unconfirmed = records.collect();
+        }
+        running.task.abort();
+    }
+
+    /// Stops waiting for providers that have not responded. Their outcomes are unknown.
+    fn close_late_results(&mut self) {
+        if self.late_results.is_closed() {
+            return;
+        }
+        self.late_results.close();
+        if self.is_standby() {
+            return;
+        }
+        let open = (0..self.setup.records.len()).filter(|record| self.scheduler.is_awaiting_answer(*record));
+        self.unconfirmed.extend(open.map(|record| self.setup.records[record].clone()));
+    }
+
+    /// Starts the round that deletes managed records.
+    pub(super) fn withdraw(&mut self) {
+        self.state.refresh();
+        let records = self.setup.records.clone();
+        let state = self.state.get().clone();
+        let round = self.setup.round(&self.settings, records, state, RoundMode::Apply).for_shutdown();
+        self.close_late_results();
+        let store = self.state.new_round_store();
+        self.withdrawing = round.iter().flat_map(|round| round.records.clone()).collect();
+        let task = round.map(|round| {
+            let state_store = Arc::new(store.clone());
+            self.dependencies.actions.withdraw(Round { state_store: Some(state_store), ..round })
+        });
+        let sender = self.background_sender.clone();
+        self.background.spawn(async move {
+            let outcome = match task {
+                Some(task) => {
+                    let mut outcome = task.await;
+                    // The state may have changed since the start of the round.
+                    store.merge(std::mem::take(&mut outcome.saved_state));
+                    Some(Box::new(outcome))
+                }
+                None => None,
+            };
+            let _ended = sender.send(BackgroundOutcome::Withdrawn(outcome));
+        });
+    }
+
+    /// Processes the result of that round.
+    pub(super) fn finish_withdrawal(&mut self, outcome: Option<Box<RoundOutcome>>) {
+        self.withdrawing.clear();
+        let Some(outcome) = outcome else { return };
+        let (now, mut changes) = (self.clock.now().wall, Vec::new());
+        for event in outcome.records {
+            // If no record existed, a change in progress may still create it.
+            if !matches!(event.outcome, RecordOutcome::Unchanged(_)) {
+                let other = |record: &ManagedRecord| {
+                    record.account != event.account || *record.template.key() != event.key
+                };
+                self.unconfirmed.retain(other);
+            }
+            changes.extend(history::unreported_changes(&event, &mut self.state.get(), now, &self.cleaner));
+            for text in words::undeleted_values(&event, &self.cleaner) {
+                self.report(&LogEvent::Notice(text));
+            }
+            self.report_record(event);
+        }
+        self.publish_events(&changes);
+    }
+
+    /// Reports the records whose state is unknown when the time is up. Returns whether there are any.
+    pub(super) fn report_unfinished(&mut self) -> bool {
+        self.close_late_results();
+        let has_open_writes = !self.withdrawing.is_empty() || !self.unconfirmed.is_empty();
+        let (withdrawing, mut unconfirmed) =
+            (std::mem::take(&mut self.withdrawing), std::mem::take(&mut self.unconfirmed));
+        unconfirmed.retain(|one| {
+            withdrawing.iter().all(|other| other.account_rrset_key() != one.account_rrset_key())
+        });
+        for managed in withdrawing {
+            let cause = "could not confirm the deletion: the provider did not answer in time, and the record may still exist";
+            self.report_possible_leftover(managed, cause);
+        }
+        for managed in unconfirmed {
+            if managed.policy.on_stop == CleanupPolicy::Delete {
+                let cause = "could not confirm the last update: the provider did not answer in time, and the record may still exist";
+                self.report_possible_leftover(managed, cause);
+            } else {
+                let record = RecordIdentity::from(&managed.account_rrset_key());
+                let text = "could not confirm the last update: the provider did not answer";
+                self.report(&LogEvent::Notice(format!("{record}: {text}")));
+            }
+        }
+        has_open_writes
+    }
+
+    /// Reports a record that may still exist. No one will retry this, so it is also sent as a notification.
+    fn report_possible_leftover(&mut self, managed: ManagedRecord, cause: &str) {
+        let at = self.clock.now().wall;
+        let event = RecordEvent {
+            zone: managed.zone,
+            ..RecordEvent::new(
+                managed.account,
+                managed.template.key().clone(),
+                RecordOutcome::Unconfirmed(Fault::new(FaultClass::Unconfirmed, cause)),
+            )
+        };
+        let details = HistoryEventDetails::Failing { times: 1, since: at, cause: cause.to_owned() };
+        self.publish_events(&[HistoryEvent {
+            at,
+            record: Some(RecordIdentity::of(&event)),
+            details,
+            ballots: Vec::new(),
+        }]);
+        self.report_record(event);
+    }
+}

@@ -1,0 +1,90 @@
+//! Converts between the types of the program and those of the scheduler. The scheduler identifies records by
+//! their index.
+
+use dynflare_config::Settings;
+use dynflare_config::round_setup::RoundSetup;
+use dynflare_core::quorum::Opinion;
+use dynflare_core::record_policy::CleanupPolicy;
+use dynflare_core::scheduler::{
+    AttemptOutcome, DetectionPath, ScheduledRecord, SchedulerSettings, SchedulerTiming,
+};
+use dynflare_engine::round::ManagedRecord;
+use dynflare_report::detection::{DetectionReport, TemporaryAddress};
+use dynflare_report::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// The settings of the scheduler.
+pub(super) fn scheduler_settings(settings: &Settings, setup: &RoundSetup) -> SchedulerSettings {
+    let scheduled_record = |managed: &ManagedRecord| ScheduledRecord {
+        place: managed.account_rrset_key(),
+        lines: detection_paths_of_record(managed),
+        together: setup.sets_whole_names(managed),
+    };
+    SchedulerSettings {
+        records: setup.records.iter().map(scheduled_record).collect(),
+        timing: timing(settings, &setup.records),
+    }
+}
+
+/// The detection paths that determine the values of a record.
+pub(super) fn detection_paths_of_record(managed: &ManagedRecord) -> BTreeSet<DetectionPath> {
+    let paths = |uplink: Option<&Arc<str>>| {
+        let uplink = uplink.cloned();
+        managed
+            .template
+            .families()
+            .into_iter()
+            .map(move |family| DetectionPath { family, uplink: uplink.clone() })
+    };
+    let names = managed.uplink_selection.names();
+    if names.is_empty() {
+        paths(None).collect()
+    } else {
+        names.iter().flat_map(|name| paths(Some(name))).collect()
+    }
+}
+
+fn timing(settings: &Settings, records: &[ManagedRecord]) -> SchedulerTiming {
+    let deletes_on_stop = records.iter().any(|managed| managed.policy.on_stop == CleanupPolicy::Delete);
+    SchedulerTiming {
+        regular: settings.schedule.value.to_regular_schedule(),
+        audit: settings.general.audit_interval.value,
+        sentinel: settings.general.sentinel.value,
+        failing_after: settings.general.failing_after.value,
+        on_stop: if deletes_on_stop { CleanupPolicy::Delete } else { CleanupPolicy::Keep },
+    }
+}
+
+/// Converts the outcome of a record.
+pub(super) fn attempt_outcome(event: &RecordEvent) -> AttemptOutcome {
+    match &event.outcome {
+        RecordOutcome::Unchanged(_) => match event.knowledge_origin {
+            KnowledgeOrigin::Provider => AttemptOutcome::Right,
+            KnowledgeOrigin::EarlierRound => AttemptOutcome::AsBefore,
+        },
+        RecordOutcome::Changed(..) => AttemptOutcome::Changed,
+        RecordOutcome::Absent(_) => AttemptOutcome::Absent,
+        RecordOutcome::LeftOver(..) | RecordOutcome::Grace(..) => AttemptOutcome::LeftOver,
+        RecordOutcome::NotAgreed(_) => AttemptOutcome::NotAgreed,
+        RecordOutcome::Refused(_) => AttemptOutcome::Refused,
+        RecordOutcome::Guarded(refusal) => AttemptOutcome::Guarded(refusal.wait()),
+        // A daemon applies its plans, unless another replica writes the records.
+        RecordOutcome::Pending(..) => AttemptOutcome::LeftToWriter,
+        RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) => {
+            AttemptOutcome::Failed(fault.class, fault.retry_after)
+        }
+    }
+}
+
+/// What the sources agree on, which is also the answer that the sentinel expects. This can be an address that is not
+/// published: a temporary one, or that of a detour. `None` if there was no agreement.
+pub(super) fn agreed_opinion(report: &DetectionReport) -> Option<(DetectionPath, Opinion)> {
+    let opinion = match report.temporary {
+        Some(TemporaryAddress::Replaced(seen)) => Opinion::Address(seen),
+        Some(TemporaryAddress::Chosen | TemporaryAddress::WithoutPermanent) | None => {
+            report.verdict().outcome.agreed()?
+        }
+    };
+    Some((report.path(), opinion))
+}

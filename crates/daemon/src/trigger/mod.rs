@@ -1,0 +1,281 @@
+//! The triggers that start a round besides the schedule.
+//!
+//! Each trigger is a task that watches one thing and reports changes. The scheduler decides how long to wait
+//! for further changes and what to do. A trigger only starts a round: the address is always determined by the
+//! quorum, never by the trigger. [`TriggerWatchers`] starts and restarts the tasks and reports their status.
+//! [`Sentinel`] is not a task, because the loop calls it when the scheduler requests it.
+
+pub mod clock;
+mod files;
+mod interfaces;
+mod router;
+pub mod sentinel;
+mod services;
+mod signals;
+mod watcher;
+
+pub use dynflare_source::router::events::RouterEventMode;
+pub use sentinel::Sentinel;
+pub use services::ServiceReport;
+pub use signals::install_early_handlers;
+
+use dynflare_config::PlatformSettings;
+use dynflare_core::address::Family;
+use dynflare_net::Network;
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use tokio::sync::{mpsc, watch};
+use tokio::task::JoinSet;
+use watcher::{WatcherExit, WatcherReporter, supervise};
+
+/// A reported change.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Trigger {
+    /// Addresses, interfaces or routes of this machine have changed.
+    Interfaces,
+    /// The router reported a new external address or a restart. Contains the address, if known.
+    Router(Option<IpAddr>),
+    /// The machine was suspended.
+    Resumed,
+    /// The clock was set.
+    ClockSet,
+    /// The user requested a round, with `dynflare kick` or SIGUSR1.
+    Kick,
+    /// The configuration must be reloaded, because it changed on disk or the process received SIGHUP.
+    Reload(ReloadCause),
+    /// The services of a platform such as Docker. They may be the same as before.
+    Services(Arc<ServiceReport>),
+    /// The process must end: SIGTERM or SIGINT.
+    Stop,
+}
+
+/// Why the configuration is reloaded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ReloadCause {
+    /// A file has changed.
+    File,
+    /// The user requested it.
+    Requested,
+}
+
+/// The answer to a question of the sentinel, from one source.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SentinelAnswer {
+    /// The address family.
+    pub family: Family,
+    /// The uplink. `None` stands for the system's default route.
+    pub uplink: Option<Arc<str>>,
+    /// The address. `None` if there was no usable answer.
+    pub address: Option<IpAddr>,
+}
+
+/// Sends triggers to the loop.
+pub type TriggerSender = mpsc::Sender<Trigger>;
+
+/// Whether a trigger is active, or the reason in one line why not.
+pub type WatcherState = Result<(), String>;
+
+/// The triggers by name, as shown by `dynflare status`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum TriggerKind {
+    /// The sites of Caddy.
+    Caddy,
+    /// The configuration files.
+    Config,
+    /// The containers of Docker or Podman.
+    Docker,
+    /// This machine's interfaces, addresses and routes.
+    Interfaces,
+    /// Signals.
+    Kick,
+    /// The objects of a Kubernetes cluster.
+    Kubernetes,
+    /// The clocks.
+    Resume,
+    /// Announcements and UPnP events of the router.
+    Router,
+    /// Questions to single sources between rounds.
+    Sentinel,
+    /// The routers of Traefik.
+    Traefik,
+}
+
+impl TriggerKind {
+    /// Whether it reports services, and not changes of the network or of this process.
+    pub fn is_platform(self) -> bool {
+        matches!(self, Self::Caddy | Self::Docker | Self::Kubernetes | Self::Traefik)
+    }
+
+    /// The name in the output.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Caddy => "caddy",
+            Self::Config => "config",
+            Self::Docker => "docker",
+            Self::Interfaces => "interfaces",
+            Self::Kick => "kick",
+            Self::Kubernetes => "kubernetes",
+            Self::Resume => "resume",
+            Self::Router => "router",
+            Self::Sentinel => "sentinel",
+            Self::Traefik => "traefik",
+        }
+    }
+}
+
+impl Trigger {
+    /// The watcher that sends this trigger, if it reports a change. [`Self::Services`] may not.
+    pub fn kind(&self) -> Option<TriggerKind> {
+        match self {
+            Self::Interfaces => Some(TriggerKind::Interfaces),
+            Self::Router(_) => Some(TriggerKind::Router),
+            Self::Resumed | Self::ClockSet => Some(TriggerKind::Resume),
+            Self::Kick | Self::Reload(ReloadCause::Requested) => Some(TriggerKind::Kick),
+            Self::Reload(ReloadCause::File) => Some(TriggerKind::Config),
+            Self::Services(_) | Self::Stop => None,
+        }
+    }
+}
+
+/// What to watch.
+#[derive(Clone, Debug)]
+pub struct WatchTargets {
+    /// The network settings for requests to the router.
+    pub network: Network,
+    /// The configuration files. May be empty.
+    pub files: Vec<PathBuf>,
+    /// How to learn about changes from the router.
+    pub router: RouterEventMode,
+}
+
+/// The status of the triggers that were started.
+pub type WatcherStates = BTreeMap<TriggerKind, WatcherState>;
+
+/// The running watchers. Dropping this ends them.
+#[derive(Debug)]
+pub struct TriggerWatchers {
+    sender: TriggerSender,
+    states: watch::Sender<WatcherStates>,
+    network_changes: watch::Sender<()>,
+    running: BTreeMap<TriggerKind, JoinSet<()>>,
+    router_stop: watch::Sender<bool>,
+    targets: WatchTargets,
+    /// The platforms whose services are watched, with the interval between their reports.
+    platforms: BTreeMap<TriggerKind, (PlatformSettings, Duration)>,
+}
+
+/// The time limit for unsubscribing from the router at the end.
+const UNSUBSCRIBE_TIMEOUT: Duration = Duration::from_secs(1);
+
+impl TriggerWatchers {
+    /// Starts all watchers. Needs a tokio runtime.
+    pub fn start(targets: WatchTargets, sender: TriggerSender) -> Self {
+        let mut watchers = Self::new(targets, sender);
+        watchers.run(TriggerKind::Interfaces, interfaces::watch);
+        watchers.run(TriggerKind::Resume, clock::watch);
+        watchers.run_files();
+        watchers.run_router();
+        watchers
+    }
+
+    /// Starts the watchers for `dynflare serve`: signals and these files. Needs a tokio runtime.
+    pub fn of_files(network: Network, files: Vec<PathBuf>, sender: TriggerSender) -> Self {
+        let mut watchers = Self::new(WatchTargets { network, files, router: RouterEventMode::Off }, sender);
+        watchers.run_files();
+        watchers
+    }
+
+    /// Replaces the list of watched files.
+    pub fn set_files(&mut self, files: Vec<PathBuf>) {
+        self.reconfigure(WatchTargets { files, ..self.targets.clone() });
+    }
+
+    fn new(targets: WatchTargets, sender: TriggerSender) -> Self {
+        let states = watch::Sender::new(WatcherStates::new());
+        let mut watchers = Self {
+            sender,
+            states,
+            network_changes: watch::Sender::new(()),
+            running: BTreeMap::new(),
+            router_stop: watch::Sender::new(false),
+            targets,
+            platforms: BTreeMap::new(),
+        };
+        // This must happen first: a signal without a handler ends the process.
+        let signals = Mutex::new(signals::ProcessSignals::register().ok());
+        watchers.run(TriggerKind::Kick, move |reporter| {
+            let registered = signals.lock().unwrap_or_else(PoisonError::into_inner).take();
+            signals::watch(reporter, registered)
+        });
+        watchers
+    }
+
+    fn run_router(&mut self) {
+        self.router_stop = watch::Sender::new(false);
+        let (network, events) = (self.targets.network.clone(), self.targets.router);
+        let stop = self.router_stop.subscribe();
+        self.run(TriggerKind::Router, move |reporter| {
+            router::watch(reporter, network.clone(), events, stop.clone())
+        });
+    }
+
+    fn run_files(&mut self) {
+        let files = self.targets.files.clone();
+        self.run(TriggerKind::Config, move |reporter| files::watch(reporter, files.clone()));
+    }
+
+    /// Applies a changed configuration. Only the affected watchers are restarted.
+    pub fn reconfigure(&mut self, targets: WatchTargets) {
+        let previous = std::mem::replace(&mut self.targets, targets);
+        if previous.files != self.targets.files {
+            self.run_files();
+        }
+        if previous.router != self.targets.router {
+            let (old, stop) = (self.running.remove(&TriggerKind::Router), self.router_stop.clone());
+            // The old watcher unsubscribes while the new one starts.
+            tokio::spawn(stop_router_watcher(old, stop));
+            self.run_router();
+        }
+    }
+
+    /// The status of the triggers, with notifications of changes. A trigger that has not finished starting is
+    /// missing.
+    pub fn states(&self) -> watch::Receiver<WatcherStates> {
+        self.states.subscribe()
+    }
+
+    /// Ends all watchers within a second, and cancels the subscription at the router.
+    pub async fn stop(mut self) {
+        let router = self.running.remove(&TriggerKind::Router);
+        self.running.clear();
+        if self.targets.router == RouterEventMode::Subscribe {
+            stop_router_watcher(router, self.router_stop).await;
+        }
+    }
+
+    fn run<W>(&mut self, name: TriggerKind, watcher: impl Fn(WatcherReporter) -> W + Send + 'static)
+    where
+        W: Future<Output = WatcherExit> + Send + 'static,
+    {
+        let reporter = WatcherReporter::new(
+            name,
+            self.sender.clone(),
+            self.states.clone(),
+            self.network_changes.clone(),
+        );
+        let mut task = JoinSet::new();
+        task.spawn(supervise(reporter, watcher));
+        self.running.insert(name, task);
+    }
+}
+
+/// Stops the watcher of the router and waits up to a second for its end.
+async fn stop_router_watcher(task: Option<JoinSet<()>>, stop: watch::Sender<bool>) {
+    stop.send_replace(true);
+    if let Some(mut task) = task {
+        let _in_time = tokio::time::timeout(UNSUBSCRIBE_TIMEOUT, task.join_next()).await;
+    }
+}

@@ -1,0 +1,399 @@
+//! The sentinel: a cheap question to one source between rounds. Its answer is only compared with the agreed
+//! address.
+//!
+//! Each question goes to another operator, to its cheapest source, over UDP if possible. A built-in operator
+//! is asked at most once in five minutes for each detection path. If all were asked too recently, no question
+//! is sent. Each question uses a new socket, because an existing entry in the router's translation table may
+//! keep an outdated address. Sources that read this machine or its router are not asked, because they have
+//! triggers of their own. Tunnels are too expensive.
+//!
+//! Some networks block UDP. If a question over UDP has no answer after a second, another operator is asked over TCP, and
+//! so are all operators for the next hour.
+
+use super::{SentinelAnswer, WatcherState};
+use dynflare_config::{AddressDisclosure, Origin, Setting};
+use dynflare_core::address::Family;
+use dynflare_core::quorum::{Opinion, QuorumTimeouts, check_address};
+use dynflare_engine::round::{DetectionPath, DetectionSetup, Uplink};
+use dynflare_net::Network;
+use dynflare_source::table::SOURCES;
+use dynflare_source::{AddressFilters, BuiltInSource, Source, SourceQuestion, detection, time_limits};
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::pin::pin;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// The minimum interval between two questions to a built-in operator for one detection path: the default
+/// interval of rounds.
+const MIN_INTERVAL: Duration = Duration::from_secs(5 * 60);
+
+/// How long to wait for an answer over UDP before a source is asked over TCP as well.
+const UDP_WAIT: Duration = Duration::from_secs(1);
+
+/// How long UDP is avoided after it has failed.
+const UDP_PAUSE: Duration = Duration::from_secs(60 * 60);
+
+/// Selects and asks the sources.
+#[derive(Debug)]
+pub struct Sentinel {
+    operators: Vec<OperatorSources>,
+    network: Network,
+    filters: AddressFilters,
+    uplinks: BTreeMap<Arc<str>, Uplink>,
+    /// When each operator was last asked for each detection path.
+    last_asked: Mutex<BTreeMap<(DetectionPath, usize), Instant>>,
+    /// When a question over UDP last had no answer, for each detection path.
+    udp_failures: Mutex<BTreeMap<DetectionPath, Instant>>,
+    min_interval: Duration,
+    times: QuorumTimeouts,
+}
+
+/// Which sources may be selected.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Transports {
+    All,
+    WithoutUdp,
+}
+
+/// An operator with its sources, the cheapest first.
+#[derive(Debug)]
+struct OperatorSources {
+    sources: Vec<Source>,
+    built_in: bool,
+}
+
+impl Sentinel {
+    /// Creates a sentinel that asks the remote sources in `setup`, which should come from [`sources`].
+    /// The seed determines which operator is first.
+    pub fn new(setup: &DetectionSetup) -> Self {
+        let remote = |source: &&Source| source.is_remote() && source.kind() != "tunnel";
+        let mut operators: Vec<OperatorSources> = Vec::new();
+        for source in setup.sources.iter().filter(remote) {
+            let has_same_operator =
+                |operator: &&mut OperatorSources| operator.sources[0].operator == source.operator;
+            if let Some(operator) = operators.iter_mut().find(has_same_operator) {
+                operator.sources.push(source.clone());
+            } else {
+                let built_in = !source.is_own() && SOURCES.iter().any(|row| row.operator == source.operator);
+                operators.push(OperatorSources { sources: vec![source.clone()], built_in });
+            }
+        }
+        for operator in &mut operators {
+            operator.sources.sort_by_key(cost);
+        }
+        // Different installations start with different operators.
+        let first = usize::try_from(setup.seed % (operators.len().max(1) as u64)).unwrap_or_default();
+        operators.rotate_left(first);
+        Self {
+            operators,
+            network: setup.network.clone(),
+            filters: setup.filters.clone(),
+            uplinks: setup.uplinks.clone(),
+            last_asked: Mutex::default(),
+            udp_failures: Mutex::default(),
+            min_interval: MIN_INTERVAL,
+            times: setup.rules.times(),
+        }
+    }
+
+    /// Whether a source can be asked for this family.
+    pub fn check_family(&self, family: Family) -> WatcherState {
+        let has_source = |operator: &OperatorSources| operator.source(family, Transports::All).is_some();
+        let no_source = || format!("no source in the pool can be asked over {family} between checks");
+        if self.operators.iter().any(has_source) { Ok(()) } else { Err(no_source()) }
+    }
+
+    /// Asks one source for this detection path, with the time limit of a detection. The address is `None` if there is no
+    /// acceptable answer, or if no source may be asked now.
+    pub async fn ask(&self, path: &DetectionPath) -> SentinelAnswer {
+        let address = match (self.network(path), self.choose(path)) {
+            (Some(network), Some(source)) if uses_udp(source) => {
+                self.ask_over_udp(source, path, &network).await
+            }
+            (Some(network), Some(source)) => self.ask_source(source, path.family, &network).await,
+            (Some(_) | None, _) => None,
+        };
+        SentinelAnswer { family: path.family, uplink: path.uplink.clone(), address }
+    }
+
+    /// The network settings for the uplink of a detection path. `None` if the uplink does not exist.
+    fn network(&self, path: &DetectionPath) -> Option<Network> {
+        match &path.uplink {
+            None => Some(self.network.clone()),
+            Some(name) => Some(self.network.with_socket_binding(self.uplinks.get(name)?.binding)),
+        }
+    }
+
+    /// Selects the next source, and avoids UDP if it has failed recently.
+    fn choose(&self, path: &DetectionPath) -> Option<&Source> {
+        let failed_at = self.udp_failures.lock().unwrap_or_else(PoisonError::into_inner).get(path).copied();
+        let is_paused = failed_at.is_some_and(|failed_at| failed_at.elapsed() < UDP_PAUSE);
+        let without_udp = is_paused.then(|| self.choose_among(path, Transports::WithoutUdp)).flatten();
+        without_udp.or_else(|| self.choose_among(path, Transports::All))
+    }
+
+    /// Selects the operator that was asked least recently, with its cheapest source, and marks it as asked.
+    fn choose_among(&self, path: &DetectionPath, transports: Transports) -> Option<&Source> {
+        let mut last_asked = self.last_asked.lock().unwrap_or_else(PoisonError::into_inner);
+        let now = Instant::now();
+        let last = |index: usize| last_asked.get(&(path.clone(), index)).copied();
+        let is_available = |index: usize, operator: &OperatorSources| {
+            !operator.built_in || last(index).is_none_or(|last| now.duration_since(last) >= self.min_interval)
+        };
+        let candidates = self.operators.iter().enumerate();
+        let candidates = candidates.filter_map(|(index, operator)| {
+            Some((index, operator, operator.source(path.family, transports)?))
+        });
+        let (index, _, source) = candidates
+            .filter(|(index, operator, _)| is_available(*index, operator))
+            .min_by_key(|(index, _, source)| (last(*index), cost(source)))?;
+        last_asked.insert((path.clone(), index), now);
+        Some(source)
+    }
+
+    /// Asks a source over UDP, and another one over TCP if it fails or is late. Returns the first address.
+    async fn ask_over_udp(&self, source: &Source, path: &DetectionPath, network: &Network) -> Option<IpAddr> {
+        let mut over_udp = pin!(self.ask_source(source, path.family, network));
+        let is_pending = match tokio::time::timeout(UDP_WAIT, &mut over_udp).await {
+            Ok(Some(address)) => return Some(address),
+            Ok(None) => false,
+            Err(_) => true,
+        };
+        self.udp_failures.lock().unwrap_or_else(PoisonError::into_inner).insert(path.clone(), Instant::now());
+        let over_tcp = async {
+            self.ask_source(self.choose_among(path, Transports::WithoutUdp)?, path.family, network).await
+        };
+        tokio::select! {
+            Some(address) = over_udp, if is_pending => Some(address),
+            Some(address) = over_tcp => Some(address),
+            else => None,
+        }
+    }
+
+    async fn ask_source(&self, source: &Source, family: Family, network: &Network) -> Option<IpAddr> {
+        let details = Mutex::default();
+        let route = detection::route(family, network.socket_binding());
+        let filters = &self.filters;
+        let network = &network.with_connection_log(time_limits::connection_log(self.times));
+        let timeout = self.times.source_timeout;
+        let question = SourceQuestion { family, route, network, timeout, filters, details: &details };
+        // Enforces the time limit even if the source does not.
+        let result = network.timeout(timeout, source.ask(question)).await;
+        match result {
+            Ok(Ok(Opinion::Address(address))) => {
+                let has_family = Family::of(address) == family;
+                let is_allowed = check_address(address, &filters.allow, &filters.deny).is_ok();
+                (has_family && is_allowed).then_some(address)
+            }
+            Ok(Ok(Opinion::NoAddress) | Err(_)) | Err(_) => None,
+        }
+    }
+}
+
+impl OperatorSources {
+    /// The cheapest source for the family.
+    fn source(&self, family: Family, transports: Transports) -> Option<&Source> {
+        let is_allowed = |source: &Source| transports == Transports::All || !uses_udp(source);
+        self.sources.iter().find(|source| source.supports_family(family) && is_allowed(source))
+    }
+}
+
+fn uses_udp(source: &Source) -> bool {
+    cost(source) == 0
+}
+
+/// The relative cost of a question: lowest for UDP, highest for TLS handshakes.
+fn cost(source: &Source) -> u8 {
+    match source.kind() {
+        "stun" | "dns-udp" => 0,
+        "stun-tcp" | "dns-tcp" => 1,
+        "stun-tls" | "dot" => 2,
+        _ => 3,
+    }
+}
+
+/// The sources for the sentinel: the pool and, if the user has neither changed it nor limited privacy, the
+/// cheap built-in sources outside of it. Their answers can be forged on the way, but the sentinel makes no
+/// decision.
+pub fn sources(pool: &Setting<Vec<Source>>, privacy: AddressDisclosure) -> Vec<Source> {
+    let mut found = pool.value.clone();
+    if (&pool.origin, privacy) == (&Origin::Default, AddressDisclosure::Open) {
+        let additional = SOURCES.iter().filter(|row| !row.in_default_pool).map(BuiltInSource::source);
+        found.extend(additional.filter(uses_udp));
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use dynflare_core::quorum::QuorumRules;
+    use dynflare_engine::round::ReviewSetup;
+    use dynflare_net::{BoxFuture, NetworkSettings};
+    use dynflare_source::{Engine, SourceError};
+    use std::collections::{BTreeSet, HashMap};
+
+    fn sentinel(sources: Vec<Source>) -> Sentinel {
+        Sentinel::new(&DetectionSetup {
+            sources: sources.into(),
+            rules: QuorumRules::default(),
+            filters: AddressFilters::default(),
+            network: Network::new(NetworkSettings::default()),
+            uplinks: BTreeMap::new(),
+            seed: 7,
+            review: ReviewSetup::default(),
+        })
+    }
+
+    fn line(family: Family) -> DetectionPath {
+        DetectionPath { family, uplink: None }
+    }
+
+    fn usual() -> Vec<Source> {
+        let pool = Setting { value: Source::default_pool(), origin: Origin::Default };
+        assert_eq!(
+            sources(&pool, AddressDisclosure::ProviderOnly).len(),
+            pool.value.len(),
+            "no other source may be asked"
+        );
+        sources(&pool, AddressDisclosure::Open)
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_built_in_operator_is_asked_at_most_once_in_five_minutes() {
+        let sentinel = sentinel(usual());
+        for family in Family::BOTH {
+            let mut last: HashMap<String, Instant> = HashMap::new();
+            let mut count = 0;
+            // Questions for one day.
+            for _ in 0..2880 {
+                if let Some(source) = sentinel.choose(&line(family)) {
+                    count += 1;
+                    assert!(source.supports_family(family));
+                    let before = last.insert(source.operator.clone(), Instant::now());
+                    assert!(
+                        before.is_none_or(|before| before.elapsed() >= MIN_INTERVAL),
+                        "{}",
+                        source.operator
+                    );
+                }
+                tokio::time::advance(Duration::from_secs(30)).await;
+            }
+            assert_eq!(count, 2880, "there are enough operators for a question every 30 s");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_small_built_in_pool_is_asked_rarely_and_an_own_server_each_time() {
+        let one = SOURCES.iter().find(|row| row.id == "ipify").expect("a built-in source").source();
+        let few = sentinel(vec![one]);
+        assert!(few.choose(&line(Family::V4)).is_some());
+        tokio::time::advance(Duration::from_secs(299)).await;
+        assert!(few.choose(&line(Family::V4)).is_none());
+        assert!(few.choose(&line(Family::V6)).is_some(), "another detection path");
+        tokio::time::advance(Duration::from_secs(1)).await;
+        assert!(few.choose(&line(Family::V4)).is_some());
+        let own = Source::parse_spec("url:https://ip.example.org/").expect("a source");
+        let own = sentinel(vec![own]);
+        assert!((0..9).all(|_| own.choose(&line(Family::V4)).is_some()));
+    }
+
+    #[test]
+    fn every_operator_is_asked_once_before_repeating_and_cheap_ones_come_first() {
+        let sentinel = sentinel(usual());
+        let mut seen = BTreeSet::new();
+        let mut costs = Vec::new();
+        while let Some(source) = sentinel.choose(&line(Family::V4)) {
+            assert!(seen.insert(source.operator.clone()), "{} twice", source.operator);
+            costs.push(cost(source));
+        }
+        let all: BTreeSet<String> = usual()
+            .into_iter()
+            .filter(|source| source.supports_family(Family::V4))
+            .map(|source| source.operator)
+            .collect();
+        assert_eq!(seen, all);
+        assert!(costs.is_sorted() && costs.contains(&0));
+    }
+
+    const ADDRESS: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(203, 0, 113, 7));
+
+    /// A service that answers after these seconds of name resolution. Over UDP, it never answers.
+    #[derive(Debug)]
+    struct BehindFirewall(&'static str, u64);
+
+    impl Engine for BehindFirewall {
+        fn kind(&self) -> &'static str {
+            self.0
+        }
+
+        fn supports_family(&self, _: Family) -> bool {
+            true
+        }
+
+        fn is_remote(&self) -> bool {
+            true
+        }
+
+        fn ask<'a>(&'a self, question: SourceQuestion<'a>) -> BoxFuture<'a, Result<Opinion, SourceError>> {
+            Box::pin(async move {
+                question.network.note_lookup("ip.example.net");
+                tokio::time::sleep(Duration::from_secs(self.1)).await;
+                question.network.note_lookup_end();
+                if matches!(self.0, "stun" | "dns-udp") {
+                    std::future::pending::<()>().await;
+                }
+                Ok(Opinion::Address(ADDRESS))
+            })
+        }
+    }
+
+    /// The usual operators behind a firewall that blocks UDP.
+    fn behind_firewall(lookup_seconds: u64) -> Sentinel {
+        let fake = |source: Source| {
+            Source::new(&source.id, BehindFirewall(source.kind(), lookup_seconds))
+                .with_operator(source.operator)
+        };
+        let mut sentinel = sentinel(usual().into_iter().map(fake).collect());
+        sentinel.filters.allow.push("203.0.113.0/24".parse().expect("a prefix"));
+        sentinel
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn every_question_has_an_answer_if_udp_is_blocked() {
+        let sentinel = behind_firewall(0);
+        let mut delayed = Vec::new();
+        // Questions for more than two hours.
+        for question in 0..260 {
+            let start = Instant::now();
+            assert_eq!(sentinel.ask(&line(Family::V4)).await.address, Some(ADDRESS), "question {question}");
+            delayed.extend(Some(start.elapsed()).filter(|delay| !delay.is_zero()));
+            tokio::time::sleep_until(start + Duration::from_secs(30)).await;
+        }
+        assert_eq!(delayed, [UDP_WAIT; 3], "UDP is tried once an hour");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn waits_for_a_second_name_server() {
+        assert_eq!(behind_firewall(6).ask(&line(Family::V4)).await.address, Some(ADDRESS));
+    }
+
+    #[tokio::test]
+    async fn sources_on_this_machine_are_not_asked() {
+        let sources = ["interface", "router", "static:192.0.2.1", "file:/nowhere"];
+        let sentinel = sentinel(sources.map(|spec| Source::parse_spec(spec).expect("a source")).to_vec());
+        assert!(sentinel.check_family(Family::V4).is_err());
+        let answer = sentinel.ask(&line(Family::V4)).await;
+        assert_eq!(answer, SentinelAnswer { family: Family::V4, uplink: None, address: None });
+    }
+
+    #[tokio::test]
+    async fn an_unknown_uplink_has_no_address() {
+        let source = Source::parse_spec("url:http://127.0.0.1:9/").expect("a source");
+        let path = DetectionPath { family: Family::V4, uplink: Some("wan2".into()) };
+        let answer = sentinel(vec![source]).ask(&path).await;
+        assert_eq!((answer.uplink.as_deref(), answer.address), (Some("wan2"), None));
+    }
+}

@@ -1,0 +1,205 @@
+//! Confirms that a change has arrived: asks every authoritative server of the zone until all return the new
+//! values.
+//!
+//! The system's resolvers find the servers (`servers`, `resolvers`). They are not asked for the values,
+//! because they may have cached the old ones (`ask`). Secondary servers copy a change after the primary has
+//! notified them (RFC 1996), so each server is asked repeatedly until the deadline.
+//!
+//! The result is logged and shown, and does not affect the health of the daemon. Records for which the
+//! provider answers with its own addresses (proxied ones) cannot be confirmed this way; see
+//! [`Confirmation::by_api`].
+
+mod ask;
+mod confirmation;
+mod lookup;
+mod resolvers;
+mod servers;
+mod tally;
+
+pub use resolvers::Resolvers;
+
+use ask::{ConfirmationProbe, ExpectedValues};
+pub use confirmation::Confirmation;
+use dynflare_core::name::DomainName;
+use dynflare_core::record::RrSetKey;
+use dynflare_net::Network;
+use servers::{ServerSearchOutcome, ZoneServerFinder};
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use tally::ServerConfirmations;
+use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep, timeout_at};
+
+/// The pause after the first query. Each following pause is twice as long.
+const FIRST_DELAY: Duration = Duration::from_millis(100);
+
+/// The longest pause between two queries.
+const MAX_DELAY: Duration = Duration::from_secs(5);
+
+/// How changes are confirmed.
+#[derive(Clone, Debug)]
+pub struct ConfirmationSettings {
+    /// How long servers are asked, counted from the call of [`Confirmer::confirm`].
+    pub deadline: Duration,
+    /// The resolvers that find the servers of the zone.
+    pub resolvers: Resolvers,
+    /// The port of authoritative servers.
+    pub port: u16,
+}
+
+impl Default for ConfirmationSettings {
+    /// A minute, the system's resolvers, port 53.
+    fn default() -> Self {
+        Self { deadline: Duration::from_secs(60), resolvers: Resolvers::System, port: 53 }
+    }
+}
+
+/// The state of a record that the servers must return.
+#[derive(Clone, Debug)]
+pub struct ConfirmationRequest {
+    /// The zone, whose NS records name the servers.
+    pub zone: DomainName,
+    /// Name and type.
+    pub key: RrSetKey,
+    /// Values that must exist, in presentation form. Other values may exist as well, because other clients
+    /// may manage them.
+    pub values: Vec<String>,
+    /// Values that must no longer exist. If this and `values` are both empty, the record must have no values
+    /// at all.
+    pub removed_values: Vec<String>,
+    /// Servers that are asked in addition to those in the NS records of the zone, such as the server of an
+    /// RFC 2136 account, which may be a hidden primary. A server that only answers signed queries is left
+    /// out.
+    pub extra_servers: Vec<SocketAddr>,
+}
+
+/// Confirms changes.
+#[derive(Clone, Debug)]
+pub struct Confirmer {
+    network: Network,
+    options: ConfirmationSettings,
+}
+
+/// A message from a task of a confirmation.
+enum TaskMessage {
+    Servers(ServerSearchOutcome),
+    Answer(usize, ask::ConfirmationAnswer),
+}
+
+impl Confirmer {
+    /// Creates a confirmer. Opens no connection.
+    pub fn new(network: Network, options: ConfirmationSettings) -> Self {
+        Self { network, options }
+    }
+
+    fn finder(&self, zone: DomainName) -> ZoneServerFinder {
+        ZoneServerFinder {
+            zone,
+            resolvers: self.options.resolvers.clone(),
+            port: self.options.port,
+            binding: self.network.socket_binding(),
+        }
+    }
+
+    /// Asks until every server returns the new values, or until the deadline. Times in the result count from
+    /// the call, which should directly follow the write. `progress` receives every intermediate result. The
+    /// final one is returned.
+    ///
+    /// The future can be dropped at any time.
+    pub async fn confirm(
+        &self,
+        request: ConfirmationRequest,
+        mut progress: impl FnMut(&Confirmation) + Send,
+    ) -> Confirmation {
+        let ConfirmationRequest { zone, key, values, removed_values: removed, extra_servers } = request;
+        let mut confirmations = ServerConfirmations::new(Instant::now());
+        let deadline = Instant::now() + self.options.deadline;
+        let expected = match ExpectedValues::new(zone.clone(), key, &values, &removed) {
+            Ok(expected) => Arc::new(expected),
+            Err(reason) => return confirmations.not_possible_result(reason),
+        };
+        let (sender, mut messages) = unbounded_channel();
+        let mut tasks = JoinSet::new();
+        let binding = self.network.socket_binding();
+        let start_probe = |server: SocketAddr, extra: bool, index: usize| {
+            let probe = ConfirmationProbe { server, extra, binding, expected: Arc::clone(&expected) };
+            watch(probe, index, sender.clone())
+        };
+        for server in extra_servers {
+            if let Some(index) = confirmations.add_server(server, None) {
+                tasks.spawn(start_probe(server, true, index));
+            }
+        }
+        tasks.spawn(search(self.finder(zone), sender.clone()));
+        progress(&confirmations.report_progress());
+        while !confirmations.is_complete() {
+            let Some(message) = next(&mut messages, deadline).await else { break };
+            match message {
+                TaskMessage::Answer(index, answer) => {
+                    confirmations.note_answer(index, answer, Instant::now());
+                }
+                TaskMessage::Servers(outcome) => {
+                    for (server, name) in confirmations.note_search(outcome) {
+                        if let Some(index) = confirmations.add_server(server, Some(name)) {
+                            tasks.spawn(start_probe(server, false, index));
+                        }
+                    }
+                }
+            }
+            if confirmations.has_changed() && !confirmations.is_complete() {
+                progress(&confirmations.report_progress());
+            }
+        }
+        confirmations.result()
+    }
+}
+
+/// The next message, or `None` after the deadline.
+async fn next(messages: &mut UnboundedReceiver<TaskMessage>, deadline: Instant) -> Option<TaskMessage> {
+    timeout_at(deadline, messages.recv()).await.ok().flatten()
+}
+
+/// Asks one server until it returns the new values.
+async fn watch(probe: ConfirmationProbe, index: usize, messages: UnboundedSender<TaskMessage>) {
+    let mut pauses = Pauses::default();
+    loop {
+        let answer = probe.ask().await;
+        let is_confirmed = answer == ask::ConfirmationAnswer::Confirmed;
+        // Sending fails if the confirmation has ended.
+        if messages.send(TaskMessage::Answer(index, answer)).is_err() || is_confirmed {
+            return;
+        }
+        pauses.next().await;
+    }
+}
+
+/// Searches for the servers of the zone until a search succeeds, or finds that there are none.
+async fn search(finder: ZoneServerFinder, messages: UnboundedSender<TaskMessage>) {
+    let mut pauses = Pauses::default();
+    loop {
+        let outcome = finder.search().await;
+        let is_final = !matches!(outcome, ServerSearchOutcome::Failed(_));
+        if messages.send(TaskMessage::Servers(outcome)).is_err() || is_final {
+            return;
+        }
+        pauses.next().await;
+    }
+}
+
+/// Pauses that double up to [`MAX_DELAY`].
+struct Pauses(Duration);
+
+impl Default for Pauses {
+    fn default() -> Self {
+        Self(FIRST_DELAY)
+    }
+}
+
+impl Pauses {
+    async fn next(&mut self) {
+        sleep(self.0).await;
+        self.0 = MAX_DELAY.min(self.0 * 2);
+    }
+}

@@ -1,0 +1,161 @@
+//! Collects the answers of the servers, and determines the state of the confirmation.
+
+use super::Confirmation;
+use super::ask::ConfirmationAnswer;
+use super::servers::ServerSearchOutcome;
+use std::net::SocketAddr;
+use tokio::time::Instant;
+
+/// The servers and their answers.
+pub(super) struct ServerConfirmations {
+    start: Instant,
+    servers: Vec<CountedServer>,
+    search: Option<ServerSearchOutcome>,
+    /// The last reported state.
+    reported: Option<Confirmation>,
+}
+
+struct CountedServer {
+    address: SocketAddr,
+    name: Option<String>,
+    answer: Option<ConfirmationAnswer>,
+    confirmed_at: Option<Instant>,
+}
+
+impl ServerConfirmations {
+    pub(super) fn new(start: Instant) -> Self {
+        Self { start, servers: Vec::new(), search: None, reported: None }
+    }
+
+    /// Adds a server and returns its index, or `None` if it was added before.
+    pub(super) fn add_server(&mut self, address: SocketAddr, name: Option<String>) -> Option<usize> {
+        if let Some(existing) = self.servers.iter_mut().find(|existing| existing.address == address) {
+            existing.name = existing.name.take().or(name);
+            return None;
+        }
+        self.servers.push(CountedServer { address, name, answer: None, confirmed_at: None });
+        Some(self.servers.len() - 1)
+    }
+
+    pub(super) fn note_answer(&mut self, index: usize, answer: ConfirmationAnswer, now: Instant) {
+        let server = &mut self.servers[index];
+        server.confirmed_at = (answer == ConfirmationAnswer::Confirmed).then_some(now);
+        server.answer = Some(answer);
+    }
+
+    /// Notes the result of a search, and returns the servers that it has found.
+    pub(super) fn note_search(&mut self, search: ServerSearchOutcome) -> Vec<(SocketAddr, String)> {
+        let servers = match &search {
+            ServerSearchOutcome::Found(servers) => servers.clone(),
+            ServerSearchOutcome::NoServers(_) | ServerSearchOutcome::Failed(_) => Vec::new(),
+        };
+        self.search = Some(search);
+        servers
+    }
+
+    /// Whether the result is final before the deadline.
+    pub(super) fn is_complete(&self) -> bool {
+        match self.search {
+            None | Some(ServerSearchOutcome::Failed(_)) => false,
+            Some(ServerSearchOutcome::NoServers(_)) if self.servers.is_empty() => true,
+            Some(ServerSearchOutcome::NoServers(_) | ServerSearchOutcome::Found(_)) => {
+                self.relevant_servers().all(|server| server.confirmed_at.is_some())
+            }
+        }
+    }
+
+    /// The servers that this machine can ask. If it can ask none of them, all are returned, because then the
+    /// machine's network is probably down.
+    fn relevant_servers(&self) -> impl Iterator<Item = &CountedServer> {
+        let is_relevant = |server: &CountedServer| server.answer != Some(ConfirmationAnswer::Unreachable);
+        let any = self.servers.iter().any(is_relevant);
+        self.servers.iter().filter(move |server| !any || is_relevant(server))
+    }
+
+    fn confirmation(&self, state: &str, reason: Option<String>) -> Confirmation {
+        let to_u32 = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
+        let confirmed = self.relevant_servers().filter(|server| server.confirmed_at.is_some()).count();
+        Confirmation {
+            servers: to_u32(self.relevant_servers().count()),
+            right: to_u32(confirmed),
+            took_ms: None,
+            state: state.to_owned(),
+            why: reason,
+        }
+    }
+
+    /// The current state, for a report.
+    pub(super) fn report_progress(&mut self) -> Confirmation {
+        let confirmation = self.confirmation("waiting", self.failure_reason());
+        self.reported = Some(confirmation.clone());
+        confirmation
+    }
+
+    /// Whether the state has changed since the last report.
+    pub(super) fn has_changed(&self) -> bool {
+        self.reported.as_ref() != Some(&self.confirmation("waiting", self.failure_reason()))
+    }
+
+    /// The final state.
+    pub(super) fn result(&self) -> Confirmation {
+        if self.relevant_servers().next().is_none() {
+            return self.confirmation("not-possible", self.failure_reason());
+        }
+        if !self.is_complete() {
+            return self.confirmation("partly", self.failure_reason());
+        }
+        let last =
+            self.relevant_servers().filter_map(|server| server.confirmed_at).max().unwrap_or(self.start);
+        let duration = u64::try_from((last - self.start).as_millis()).unwrap_or(u64::MAX);
+        Confirmation { took_ms: Some(duration), ..self.confirmation("confirmed", None) }
+    }
+
+    /// The state if a confirmation is not possible.
+    pub(super) fn not_possible_result(&self, reason: String) -> Confirmation {
+        self.confirmation("not-possible", Some(reason))
+    }
+
+    /// Why the change is not confirmed: the first server without the new values, and the number of others.
+    fn failure_reason(&self) -> Option<String> {
+        let mut unconfirmed = self.relevant_servers().filter(|server| server.confirmed_at.is_none());
+        let Some(first) = unconfirmed.next() else {
+            return match &self.search {
+                None => Some("the zone's name servers are not known yet".to_owned()),
+                Some(ServerSearchOutcome::Found(_)) => None,
+                Some(ServerSearchOutcome::NoServers(reason) | ServerSearchOutcome::Failed(reason)) => {
+                    Some(reason.clone())
+                }
+            };
+        };
+        let others = match unconfirmed.count() {
+            0 => String::new(),
+            others => format!(", and {others} more"),
+        };
+        Some(format!("{} {}{others}", first.label(), first.reason()))
+    }
+}
+
+impl CountedServer {
+    fn label(&self) -> String {
+        match &self.name {
+            Some(name) => format!("{name} ({})", self.address.ip()),
+            None => self.address.to_string(),
+        }
+    }
+
+    fn reason(&self) -> String {
+        match &self.answer {
+            None => "has not answered yet".to_owned(),
+            Some(ConfirmationAnswer::Confirmed) => "returns the new values".to_owned(),
+            Some(ConfirmationAnswer::Different) => "does not return the new values".to_owned(),
+            Some(ConfirmationAnswer::Delegated(zone)) => format!(
+                "delegates {zone}, so this record has no effect; update the zone {zone} itself, or delete its NS records"
+            ),
+            Some(ConfirmationAnswer::NotAuthoritative) => "is not authoritative for the zone".to_owned(),
+            Some(ConfirmationAnswer::Refused(code)) => format!("refused the query ({code})"),
+            Some(ConfirmationAnswer::Invalid) => "returned an invalid response".to_owned(),
+            Some(ConfirmationAnswer::Failed(reason)) => format!("cannot be queried: {reason}"),
+            Some(ConfirmationAnswer::Unreachable) => "cannot be reached from this machine".to_owned(),
+        }
+    }
+}

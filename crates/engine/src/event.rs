@@ -1,0 +1,205 @@
+//! The results of a round for each record. They contain data, and no text for users.
+
+use super::detection::DetectionReport;
+use dynflare_core::address::Family;
+use dynflare_core::desired::DesiredRrSet;
+use dynflare_core::fault::Fault;
+use dynflare_core::name::DomainName;
+pub use dynflare_core::plan::Steps;
+use dynflare_core::plan::{PlanEffect, PlanNote, PlanRefusal, RecordChange};
+use dynflare_core::record::{AccountRrSetKey, RecordAttributes, RrSetKey};
+use dynflare_core::record_policy::GraceState;
+use dynflare_core::safety;
+use dynflare_core::service_names::ServiceRequest;
+use std::sync::Arc;
+
+/// The outcome of a record.
+#[derive(Clone, Debug)]
+pub struct RecordEvent {
+    /// The account name in the configuration.
+    pub account: String,
+    /// The name and type.
+    pub key: RrSetKey,
+    /// The zone, if known.
+    pub zone: Option<DomainName>,
+    /// The outcome.
+    pub outcome: RecordOutcome,
+    /// Remarks from planning.
+    pub notes: Vec<PlanNote>,
+    /// The detections of the addresses.
+    pub detections: Vec<Arc<DetectionReport>>,
+    /// The desired state, if known.
+    pub desired: Option<DesiredRrSet>,
+    /// What the record contained before the update, if known.
+    pub existing: Option<ExistingValues>,
+    /// The record as the user wrote it, if known.
+    pub record_text: Option<Arc<str>>,
+    /// Whether the provider was asked.
+    pub knowledge_origin: KnowledgeOrigin,
+    /// The seconds until the next attempt, if there is an automatic one.
+    pub next_try: Option<u64>,
+    /// The service that requests the name. `None` for a configured record.
+    pub service: Option<ServiceRequest>,
+}
+
+impl RecordEvent {
+    /// The outcome of a record after asking its provider, without further information.
+    pub fn new(account: impl Into<String>, key: RrSetKey, outcome: RecordOutcome) -> Self {
+        Self {
+            account: account.into(),
+            key,
+            zone: None,
+            outcome,
+            notes: Vec::new(),
+            detections: Vec::new(),
+            desired: None,
+            existing: None,
+            record_text: None,
+            knowledge_origin: KnowledgeOrigin::Provider,
+            next_try: None,
+            service: None,
+        }
+    }
+
+    /// The key in the saved state.
+    pub fn account_rrset_key(&self) -> AccountRrSetKey {
+        AccountRrSetKey { account: self.account.clone(), key: self.key.clone() }
+    }
+
+    /// Whether the provider's proxy answers for the record now. `None` if this is unknown.
+    pub fn is_proxied(&self) -> Option<bool> {
+        let after_change = |change: &RecordChange| match change {
+            RecordChange::Update { record, attributes, .. } => {
+                attributes.proxied.or(record.attributes.proxied)
+            }
+            RecordChange::Create { attributes, .. } => attributes.proxied,
+            RecordChange::Delete { .. } => None,
+        };
+        let changes =
+            if let RecordOutcome::Changed(steps, _) = &self.outcome { steps.changes() } else { &[] };
+        changes.iter().filter_map(after_change).max().or(self.existing.as_ref().map(|found| found.is_proxied))
+    }
+}
+
+/// What a record contained when it was read.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ExistingValues {
+    /// The values, without texts of another kind.
+    pub values: Vec<String>,
+    /// Whether the provider's proxy answers for one of them.
+    pub is_proxied: bool,
+}
+
+/// The attributes of existing records that these steps change.
+pub fn changed_attributes(steps: &Steps) -> Option<RecordAttributes> {
+    if let Some(step) = steps.replace() {
+        let stays = !step.expect.values.is_empty() && !step.values.is_empty();
+        let is_changed = stays && step.expect.ttl.is_some_and(|ttl| ttl != step.ttl);
+        return is_changed.then(|| RecordAttributes { ttl: Some(step.ttl), ..RecordAttributes::default() });
+    }
+    steps.changes().iter().find_map(|change| match change {
+        RecordChange::Update { attributes, .. } if !attributes.is_empty() => Some(attributes.clone()),
+        RecordChange::Update { .. } | RecordChange::Create { .. } | RecordChange::Delete { .. } => None,
+    })
+}
+
+/// How it is known that a record is up to date.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum KnowledgeOrigin {
+    /// The provider was asked, or the name servers if it does not return records.
+    Provider,
+    /// The provider was asked earlier, and the desired state has not changed.
+    EarlierRound,
+}
+
+/// The outcome of a record.
+#[derive(Clone, Debug)]
+pub enum RecordOutcome {
+    /// It was already up to date. Contains the values.
+    Unchanged(Vec<String>),
+    /// It was updated.
+    Changed(Steps, PlanEffect),
+    /// It would be updated (`plan`, `--dry-run`).
+    Pending(Steps, PlanEffect),
+    /// It was skipped, because the machine has no address of this family and none is required.
+    Absent(Family),
+    /// It was skipped like [`Self::Absent`], but still has these managed values. They are outdated and are
+    /// kept.
+    LeftOver(Family, Vec<String>, GraceState),
+    /// The machine certainly has no address of this family. The managed values are deleted after this many
+    /// seconds unless an address reappears.
+    Grace(Family, u64),
+    /// There was no agreement on an address.
+    NotAgreed(Family),
+    /// The existing records do not allow an update.
+    Refused(PlanRefusal),
+    /// A safety check prevents the update.
+    Guarded(safety::SafetyRefusal),
+    /// The update failed.
+    Failed(Fault, ApplyProgress),
+    /// It is unclear whether the update succeeded. Listing the records again did not confirm it.
+    Unconfirmed(Fault),
+}
+
+/// What a failed update has changed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ApplyProgress {
+    /// Nothing.
+    Nothing,
+    /// Some of the changes were applied.
+    Partial,
+}
+
+impl RecordOutcome {
+    /// The identifier for machine-readable output.
+    pub fn as_str(&self) -> &'static str {
+        match self {
+            Self::Unchanged(_) => "unchanged",
+            Self::Changed(..) => "changed",
+            Self::Pending(..) => "pending",
+            Self::Absent(_) | Self::LeftOver(_, _, GraceState::NotYet) => "absent",
+            Self::LeftOver(..) => "left-over",
+            Self::Grace(..) => "grace",
+            Self::NotAgreed(_) => "not-agreed",
+            Self::Refused(_) => "refused",
+            Self::Guarded(_) => "guarded",
+            Self::Failed(..) => "failed",
+            Self::Unconfirmed(_) => "unconfirmed",
+        }
+    }
+
+    /// The effect on the exit code.
+    pub fn severity(&self) -> OutcomeSeverity {
+        match self {
+            // Outdated values that are kept are the user's choice, so they are not a failure.
+            Self::Unchanged(_) | Self::Absent(_) | Self::LeftOver(..) | Self::Grace(..) => {
+                OutcomeSeverity::UpToDate
+            }
+            Self::Changed(..) => OutcomeSeverity::Updated,
+            Self::Pending(..) => OutcomeSeverity::Pending,
+            Self::NotAgreed(_) => OutcomeSeverity::NotAgreed,
+            Self::Guarded(_) | Self::Unconfirmed(_) => OutcomeSeverity::FailedTemporarily,
+            Self::Failed(fault, _) if fault.class.policy().is_temporary() => {
+                OutcomeSeverity::FailedTemporarily
+            }
+            Self::Failed(..) | Self::Refused(_) => OutcomeSeverity::Failed,
+        }
+    }
+}
+
+/// The effect of an outcome on the exit code.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OutcomeSeverity {
+    /// Everything was up to date, and nothing was written.
+    UpToDate,
+    /// The record was updated.
+    Updated,
+    /// The record would be updated.
+    Pending,
+    /// No address was agreed on, and the record was kept.
+    NotAgreed,
+    /// The update failed, but may succeed later.
+    FailedTemporarily,
+    /// The update failed and will only succeed after a change by the user.
+    Failed,
+}

@@ -1,0 +1,102 @@
+//! Handles records for an address family that this machine does not have: their outcome and the grace period.
+
+use super::RoundContext;
+use super::detections::RunningDetections;
+use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
+use dynflare_core::address::Family;
+use dynflare_core::record::{AccountRrSetKey, RrSetKey};
+use dynflare_core::record_policy::FamilyRequirement;
+
+impl RoundContext {
+    /// Ends the grace period, because the record has an address or its state is unknown.
+    pub(super) fn note_present(&self, index: usize) {
+        if self.round.mode.writes() {
+            let mut memory = self.state();
+            memory.end_absence(&self.round.records[index].account_rrset_key());
+        }
+    }
+
+    /// Notes that there is certainly no address for a record.
+    pub(super) fn note_absent(&self, index: usize) {
+        if self.round.mode.writes() {
+            let managed = &self.round.records[index];
+            let (record_key, grace) = (managed.account_rrset_key(), managed.policy.grace);
+            self.state().note_absence(&record_key, self.round.now, grace);
+        }
+    }
+
+    /// Notes that a record without an address has no managed values left.
+    pub(super) fn note_removed(&self, index: usize) {
+        if self.round.mode.writes() {
+            self.state().note_values_current(&self.round.records[index].account_rrset_key());
+        }
+    }
+
+    /// Whether the source pool can detect addresses of this family.
+    pub(super) fn can_detect(&self, family: Family) -> bool {
+        self.round.detection.detection_context().check_source_count(family).is_ok()
+    }
+
+    /// Skips the records that only fail because their provider does, and that have neither a value nor an address. The
+    /// other record of the name reports the failure.
+    pub(super) async fn skip_unneeded(
+        &self,
+        events: &mut [(usize, RecordEvent)],
+        detections: &RunningDetections,
+    ) {
+        for (index, event) in events {
+            let managed = &self.round.records[*index];
+            let is_optional = managed.family_requirement == FamilyRequirement::IfPresent
+                && matches!(event.outcome, RecordOutcome::Failed(_, ApplyProgress::Nothing))
+                && self.state().managed_values(&managed.account_rrset_key()).is_empty();
+            let Some(family) = event.key.rtype.family().filter(|_| is_optional) else { continue };
+            let (own, others): (Vec<_>, Vec<_>) =
+                detections.wait_for_all().await.into_iter().partition(|report| report.family() == family);
+            if own.iter().all(|report| report.is_absent()) && others.iter().any(|report| !report.is_absent())
+            {
+                (event.outcome, event.detections) = (RecordOutcome::Absent(family), own);
+            }
+        }
+    }
+
+    /// Whether only the other address record of the name has values.
+    fn has_only_other_family(&self, event: &RecordEvent) -> bool {
+        let has_values = |family: Family| {
+            let key = RrSetKey { name: event.key.name.clone(), rtype: family.into() };
+            !self.state().managed_values(&AccountRrSetKey { account: event.account.clone(), key }).is_empty()
+        };
+        matches!(event.outcome, RecordOutcome::Absent(family) if !has_values(family))
+            && Family::BOTH.into_iter().any(has_values)
+    }
+
+    /// Determines the final outcome of a record without an address, once it is known whether another family has
+    /// one.
+    pub(super) fn check_absence(&self, index: usize, event: &mut RecordEvent, offline: bool) {
+        // Without any address, the machine is offline. Missing addresses are then a failure, not the desired
+        // state. But if the record would be deleted without an address, the notes explain why it was not.
+        // A family that the name never had stays skipped.
+        if let RecordOutcome::Absent(family) | RecordOutcome::LeftOver(family, ..) = event.outcome
+            && offline
+            && event.notes.is_empty()
+            && !self.has_only_other_family(event)
+            && event.detections.iter().any(|report| report.family() == family)
+        {
+            event.outcome = RecordOutcome::NotAgreed(family);
+        }
+        let (managed, now, writes) = (&self.round.records[index], self.round.now, self.round.mode.writes());
+        let (record_key, grace) = (managed.account_rrset_key(), managed.policy.grace);
+        let mut memory = self.state();
+        match &mut event.outcome {
+            RecordOutcome::LeftOver(_, _, grace_state) if writes => {
+                *grace_state = memory.note_values_outdated(&record_key, now, grace);
+            }
+            RecordOutcome::LeftOver(_, _, grace_state) => {
+                *grace_state = memory.clone().note_values_outdated(&record_key, now, grace);
+            }
+            // The record was already without values.
+            RecordOutcome::Absent(_) => {}
+            _ if writes => memory.note_values_current(&record_key),
+            _ => {}
+        }
+    }
+}

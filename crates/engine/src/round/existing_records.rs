@@ -1,0 +1,86 @@
+//! The records of a zone as the provider has returned them.
+
+use crate::event::ExistingValues;
+use dynflare_core::decision::ExistingAddress;
+use dynflare_core::desired::RecordTemplate;
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::name::DomainName;
+use dynflare_core::plan::ObservedRecords;
+use dynflare_core::record::{Record, RrSet, RrSetKey};
+use std::collections::BTreeMap;
+
+/// The existing records of the zone with the requested names and types.
+pub(super) enum ExistingRecords {
+    /// By name, because each decision only depends on the records with one name.
+    Records(Result<BTreeMap<DomainName, Vec<Record>>, Fault>),
+    RrSets(BTreeMap<RrSetKey, Result<RrSet, Fault>>),
+    /// The provider does not return records, so only the saved state is available.
+    Unavailable,
+}
+
+impl ExistingRecords {
+    /// The existing records with this name and type. `None` if the provider does not return records.
+    pub(super) fn observed(&self, key: &RrSetKey) -> Option<Result<ObservedRecords<'_>, Fault>> {
+        Some(match self {
+            Self::Records(records) => match records {
+                Ok(records) => {
+                    Ok(ObservedRecords::Records(records.get(&key.name).map_or(&[], Vec::as_slice)))
+                }
+                Err(fault) => Err(fault.clone()),
+            },
+            Self::RrSets(sets) => match sets.get(key) {
+                Some(set) => set.as_ref().map(ObservedRecords::RrSet).map_err(Fault::clone),
+                None => Err(Fault::new(FaultClass::Unexpected, "the record was not read")),
+            },
+            Self::Unavailable => return None,
+        })
+    }
+
+    /// The values of a record. `None` if they were not read.
+    pub(super) fn values(&self, template: &RecordTemplate) -> Option<ExistingValues> {
+        let mut existing = ExistingValues::default();
+        match self.observed(template.key())?.ok()? {
+            ObservedRecords::Records(records) => {
+                for record in records.iter().filter(|record| record.key == *template.key()) {
+                    existing.values.push(record.content.clone());
+                    existing.is_proxied |= record.attributes.proxied == Some(true);
+                }
+            }
+            ObservedRecords::RrSet(set) => existing.values.clone_from(&set.values),
+            ObservedRecords::Accepted { .. } => return None,
+        }
+        let kind = template.empty_rrset();
+        existing.values.retain(|value| kind.matches_template(value));
+        existing.values.sort();
+        Some(existing)
+    }
+
+    /// The known address records of a name.
+    pub(super) fn addresses(&self, name: &DomainName) -> Vec<ExistingAddress<'_>> {
+        let mut addresses = Vec::new();
+        match self {
+            Self::Records(records) => {
+                for record in records.iter().filter_map(|records| records.get(name)).flatten() {
+                    let comment = record.attributes.comment.as_deref();
+                    addresses.push(ExistingAddress { key: &record.key, content: &record.content, comment });
+                }
+            }
+            Self::RrSets(sets) => {
+                for set in
+                    sets.values().filter_map(|set| set.as_ref().ok()).filter(|set| set.key.name == *name)
+                {
+                    let address = |content| ExistingAddress { key: &set.key, content, comment: None };
+                    addresses.extend(set.values.iter().map(String::as_str).map(address));
+                }
+            }
+            Self::Unavailable => {}
+        }
+        addresses.retain(|address| address.key.rtype.family().is_some());
+        addresses
+    }
+
+    /// Whether the provider did not accept the identifier of the zone.
+    pub(super) fn is_zone_unknown(&self) -> bool {
+        matches!(self, Self::Records(Err(Fault { class: FaultClass::NoSuchZone | FaultClass::Denied, .. })))
+    }
+}

@@ -1,0 +1,329 @@
+//! Runs a round: detects the addresses, compares them with the records and updates them.
+//!
+//! Detecting addresses and listing records start at the same time. Each zone runs in a separate task and only
+//! waits for the address families that its records need. Problems with IPv4 therefore never affect AAAA
+//! records, and a panic in a provider's adapter only affects its own records. This module coordinates the
+//! steps. All decisions about addresses and records are in `dynflare_core`.
+
+mod absence;
+mod breakers;
+mod detections;
+mod dns_check;
+mod evidence;
+mod existing_records;
+mod interrupt;
+mod isolated_tasks;
+mod late_results;
+mod managed_record;
+mod mode;
+mod new_names;
+mod push;
+mod reconcile;
+mod review;
+mod state_store;
+mod write_permit;
+mod zone;
+mod zone_lookup;
+
+use crate::confirm::Confirmer;
+use crate::detection::DetectionReport;
+use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
+pub use breakers::OpenBreaker;
+use detections::RunningDetections;
+pub use detections::{DetectionPath, DetectionSetup, Uplink};
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::name::DomainName;
+use dynflare_core::plan::RefreshState;
+use dynflare_core::record_policy::CleanupPolicy;
+use dynflare_core::safety::SafetyLimits;
+use dynflare_core::saved_state::SavedState;
+use dynflare_core::uplink::UplinkHistory;
+use dynflare_provider::push::PushFamilyScope;
+use dynflare_provider::{Adapter, ProviderZone};
+use evidence::UplinkSelector;
+pub use interrupt::{Interrupt, Interrupter};
+use isolated_tasks::IsolatedTasks;
+pub use late_results::LateResultSender;
+pub use managed_record::ManagedRecord;
+pub use mode::RoundMode;
+pub use review::{DetectionHistory, LocalNetworkReader, ReviewSetup};
+pub use state_store::StateStore;
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, Mutex};
+pub use write_permit::WritePermit;
+use zone_lookup::ZonePermits;
+
+/// The input of a round.
+pub struct Round {
+    /// The records.
+    pub records: Vec<ManagedRecord>,
+    /// The adapters of the provider accounts, by [`ManagedRecord::adapter_key`].
+    pub accounts: Arc<BTreeMap<String, Adapter>>,
+    /// For each account, a sentence that says where its credentials are set, for hints.
+    pub credential_sources: Arc<BTreeMap<String, String>>,
+    /// The settings for address detection.
+    pub detection: DetectionSetup,
+    /// The limits of the safety checks.
+    pub limits: SafetyLimits,
+    /// The saved state of earlier rounds.
+    pub saved_state: SavedState,
+    /// The current time, in seconds since 1970.
+    pub now: u64,
+    /// Whether to apply the changes.
+    pub mode: RoundMode,
+    /// Interrupts the detections.
+    pub interrupt: Interrupt,
+    /// Saves the state during the round. Without it, a crash loses the changes to the state.
+    pub state_store: Option<Arc<dyn StateStore>>,
+    /// Receives late results of slow providers. Without it, the round waits for all providers.
+    pub late_results: Option<LateResultSender>,
+    /// The permission to write. Without it, writing is always permitted.
+    pub write_permit: Option<Arc<dyn WritePermit>>,
+    /// Asks the name servers whether the last updates at write-only providers are still in effect, and whether a zone
+    /// delegates a new name. Without it, the former is assumed, and the latter is not.
+    pub name_servers: Option<Confirmer>,
+}
+
+/// The result of a round.
+pub struct RoundOutcome {
+    /// The outcome of each record, in the order of the input. Records whose outcome [`Round::late_results`]
+    /// will receive are missing.
+    pub records: Vec<RecordEvent>,
+    /// The results of the detections, IPv4 first.
+    pub detections: Vec<Arc<DetectionReport>>,
+    /// The state for the next round.
+    pub saved_state: SavedState,
+    /// Sources that have failed so often that they are now asked last for a while.
+    pub open_breakers: Vec<OpenBreaker>,
+}
+
+/// The shared data of a running round.
+struct RoundContext {
+    round: Round,
+    state: Mutex<SavedState>,
+    /// The results of earlier rounds for each uplink.
+    uplink_history: UplinkHistory,
+    /// The index of the first record with each account and name.
+    first_records: BTreeMap<(String, DomainName), usize>,
+    /// How often saving the state was requested.
+    save_requests: AtomicU64,
+    /// Locked while the state is being saved, so that an older state never replaces a newer one. Contains how many of
+    /// the requests are done.
+    save_lock: tokio::sync::Mutex<u64>,
+    /// Limits how many zones of an account are updated at the same time.
+    zone_permits: ZonePermits,
+    /// How many searches for the correct zone of a record had no result.
+    failed_zone_searches: tokio::sync::Mutex<usize>,
+}
+
+impl RoundContext {
+    /// Whether the provider need not be asked about a record unless its desired values change.
+    fn is_settled(&self, index: usize) -> bool {
+        let managed = &self.round.records[index];
+        managed.up_to_date_rrset.is_some()
+            && self.refresh_state(managed, &self.state()) == RefreshState::NotDue
+    }
+
+    /// The adapter for requests to an account.
+    fn adapter(&self, key: &str) -> &Adapter {
+        self.round.accounts.get(key).expect("invariant: every record has an adapter")
+    }
+
+    /// The data for selecting uplinks.
+    fn uplink_selector<'a>(&'a self, detections: &'a RunningDetections) -> UplinkSelector<'a> {
+        UplinkSelector {
+            detections,
+            setup: &self.round.detection,
+            history: &self.uplink_history,
+            now: self.round.now,
+        }
+    }
+
+    /// Saves what the detections showed about uplinks and sources.
+    fn note_detections(
+        &self,
+        running: &RunningDetections,
+        detections: &[Arc<DetectionReport>],
+    ) -> Vec<OpenBreaker> {
+        let mut opened = Vec::new();
+        let mut state = self.state();
+        for managed in &self.round.records {
+            self.uplink_selector(running).remember(managed, &mut state);
+        }
+        for report in detections {
+            opened.extend(breakers::note(&mut state.tracks, report, self.round.now));
+            review::note_route(state.routes_mut(), report, self.round.now);
+            if let Some(uplink) = report.uplink.as_ref().filter(|_| !report.is_held() || !report.has_result())
+            {
+                let address = report.address();
+                if address.is_none() && !report.agreed_networks().is_empty() {
+                    state.uplinks.note_network_only(uplink, report.family(), self.round.now);
+                } else {
+                    state.uplinks.note(uplink, report.family(), address, self.round.now);
+                }
+            }
+        }
+        opened
+    }
+
+    fn event(&self, index: usize, zone: Option<&ProviderZone>, outcome: RecordOutcome) -> RecordEvent {
+        let managed = &self.round.records[index];
+        let explain = |fault| {
+            let source = self.round.credential_sources.get(&managed.account);
+            with_credential_source(fault, source.map(String::as_str))
+        };
+        let outcome = match outcome {
+            RecordOutcome::Failed(fault, progress) => RecordOutcome::Failed(explain(fault), progress),
+            RecordOutcome::Unconfirmed(fault) => RecordOutcome::Unconfirmed(explain(fault)),
+            other => other,
+        };
+        RecordEvent {
+            zone: zone.map(|zone| zone.name.clone()).or_else(|| managed.zone.clone()),
+            record_text: managed.text.clone(),
+            ..RecordEvent::new(managed.account.clone(), managed.template.key().clone(), outcome)
+        }
+    }
+
+    fn failed_event(&self, index: usize, fault: Fault) -> (usize, RecordEvent) {
+        (index, self.event(index, None, RecordOutcome::Failed(fault, ApplyProgress::Nothing)))
+    }
+
+    /// The outcome of records whose task panicked. It is unknown what was already written.
+    fn aborted_events(&self, indices: &[usize], fault: &Fault) -> zone::IndexedRecordEvents {
+        let outcome = || match self.round.mode {
+            RoundMode::Apply | RoundMode::Withdraw => RecordOutcome::Unconfirmed(fault.clone()),
+            RoundMode::Plan => RecordOutcome::Failed(fault.clone(), ApplyProgress::Nothing),
+        };
+        indices.iter().map(|index| (*index, self.event(*index, None, outcome()))).collect()
+    }
+}
+
+/// Adds to the hint of rejected credentials where they are set. `source` is a sentence of the configuration.
+pub fn with_credential_source(fault: Fault, source: Option<&str>) -> Fault {
+    let Some(source) = source.filter(|_| fault.class == FaultClass::Denied) else { return fault };
+    let hint = format!("{}; {source}", fault.hint.as_deref().unwrap_or(fault.class.remedy()));
+    fault.with_hint(hint)
+}
+
+/// Records that are processed together: those of one zone, or of an account whose zones must be looked up.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct RecordGroup {
+    /// The key of the adapter.
+    account: String,
+    zone: Option<DomainName>,
+    zone_id: Option<String>,
+}
+
+impl Round {
+    /// Converts this to the last round before the process ends, which deletes managed records with `on_stop =
+    /// delete`. `None` if there are none.
+    pub fn for_shutdown(mut self) -> Option<Self> {
+        self.records.retain(|managed| managed.policy.on_stop == CleanupPolicy::Delete);
+        self.records.iter_mut().for_each(|managed| managed.up_to_date_rrset = None);
+        self.mode = RoundMode::Withdraw;
+        (!self.records.is_empty()).then_some(self)
+    }
+
+    /// Removes Dynflare's own waiting times, because the user wants the current address now. Those that a provider
+    /// requires stay, and so does the time before a record is deleted.
+    pub fn skip_waiting_times(&mut self) {
+        (self.limits.flap_window, self.limits.changes_per_hour) = (0, usize::MAX);
+        self.detection.uplinks.values_mut().for_each(|uplink| uplink.hold_down = std::time::Duration::ZERO);
+    }
+
+    /// The addresses that the records had after the last round.
+    fn published_addresses(&self, state: &SavedState) -> Vec<IpAddr> {
+        let values =
+            self.records.iter().flat_map(|managed| state.managed_values(&managed.account_rrset_key()));
+        values.filter_map(|value| value.parse().ok()).collect()
+    }
+
+    /// Runs the round.
+    pub async fn run(mut self) -> RoundOutcome {
+        let mut state = std::mem::take(&mut self.saved_state);
+        if self.mode.writes() {
+            state.zones.prune(self.now);
+        }
+        let mut first_records = BTreeMap::new();
+        for (index, managed) in self.records.iter().enumerate() {
+            first_records.entry(managed.account_and_name()).or_insert(index);
+        }
+        let mut groups: BTreeMap<RecordGroup, Vec<usize>> = BTreeMap::new();
+        for (index, managed) in self.records.iter().enumerate() {
+            let ManagedRecord { mut zone, mut zone_id, .. } = managed.clone();
+            let mut account = managed.adapter_key();
+            if let Some(Adapter::Push(push)) = self.accounts.get(&account) {
+                // One call can contain names of several zones.
+                (zone, zone_id) = (None, None);
+                if push.limits().per_call != PushFamilyScope::OneFamily {
+                    // Both address families of a name need the same adapter, even if they use different
+                    // uplinks.
+                    account = self.records[first_records[&managed.account_and_name()]].adapter_key();
+                }
+            }
+            groups.entry(RecordGroup { account, zone, zone_id }).or_default().push(index);
+        }
+        let mut groups: Vec<(RecordGroup, Vec<usize>)> = groups.into_iter().collect();
+        groups.sort_by_cached_key(|(_, indices)| zone_lookup::oldest_write(&self.records, indices, &state));
+        let zone_permits = zone_lookup::zone_permits(&self.accounts);
+        let needs: Vec<_> = match self.mode {
+            RoundMode::Apply | RoundMode::Plan => {
+                self.records.iter().flat_map(evidence::required_address_parts).collect()
+            }
+            RoundMode::Withdraw => Vec::new(),
+        };
+        let published = self.published_addresses(&state);
+        let sources = self.detection.sources.iter().cloned();
+        self.detection.sources = sources.map(|source| source.with_published_addresses(&published)).collect();
+        let history = Arc::new(DetectionHistory::new(&self.records, &state));
+        let (detections, detection_tasks) = self.detection.prepare(&needs, &history, &self.interrupt);
+        let earlier = state.uplinks.clone();
+        let context = Arc::new(RoundContext {
+            round: self,
+            state: Mutex::new(state),
+            uplink_history: earlier,
+            first_records,
+            save_requests: AtomicU64::default(),
+            save_lock: tokio::sync::Mutex::default(),
+            zone_permits,
+            failed_zone_searches: tokio::sync::Mutex::default(),
+        });
+        context.announce_zone_lookups(&groups);
+
+        let mut tasks = IsolatedTasks::start(groups.into_iter().map(|(group, indices)| {
+            let task = zone::update_group(Arc::clone(&context), group, indices.clone(), detections.clone());
+            (indices, task)
+        }));
+        // The providers come first, because updating a record needs more round trips than detecting the address.
+        for task in detection_tasks {
+            tokio::spawn(task);
+        }
+        let mut records = late_results::collect_in_time(&context, &mut tasks, &detections).await;
+        let running = detections;
+        let detections = running.wait_for_all().await;
+        let opened = match context.round.mode {
+            RoundMode::Apply => context.note_detections(&running, &detections),
+            RoundMode::Plan | RoundMode::Withdraw => Vec::new(),
+        };
+        let offline = detections.iter().all(|report| report.is_absent());
+        for (index, event) in &mut records {
+            context.check_absence(*index, event, offline);
+        }
+        if !detections.is_empty() && detections.iter().all(|report| report.is_absent() || report.is_silent())
+        {
+            context.note_outage();
+        }
+        let state = context.state().clone();
+        let remaining =
+            (0..context.round.records.len()).filter(|index| !records.contains_key(index)).collect();
+        late_results::follow(context, tasks, remaining, offline);
+        RoundOutcome {
+            records: records.into_values().collect(),
+            detections,
+            saved_state: state,
+            open_breakers: opened,
+        }
+    }
+}

@@ -1,0 +1,339 @@
+//! Updates records at a provider that does not return them. The saved state shows what was sent, and the
+//! provider's responses show when to stop.
+//!
+//! An update with an unclear response is sent again in a later round, because repeating it is harmless. An
+//! update that was refused is suspended, and the provider's minimum interval is respected.
+
+mod suspensions;
+
+use super::existing_records::ExistingRecords;
+use super::isolated_tasks;
+use super::reconcile::{RecordTarget, ZoneReconciler};
+use super::write_permit::while_permitted;
+use super::zone::IndexedRecordEvents;
+use crate::event::{ApplyProgress, KnowledgeOrigin, RecordEvent, RecordOutcome};
+use dynflare_core::address::Family;
+use dynflare_core::decision::UpdateDecision;
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::plan::{PlanNote, PlannedChange, PushReason, PushStep, RefreshState, Steps};
+use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
+use dynflare_core::record_policy::RecordPolicy;
+use dynflare_core::saved_state::{LastPush, PushCertainty, SavedState, SettingsFingerprint};
+use dynflare_provider::Adapter;
+use dynflare_provider::push::{
+    PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError,
+};
+use std::collections::BTreeSet;
+use std::sync::{Arc, PoisonError};
+use std::time::Duration;
+
+/// A record whose update is being sent.
+struct PendingPush {
+    index: usize,
+    planned: PlannedChange,
+    step: PushStep,
+    /// The previous update.
+    previous: Option<LastPush>,
+    /// Since when the provider has refused the update, if this is a retry.
+    refused_since: Option<u64>,
+}
+
+impl ZoneReconciler<'_> {
+    fn push(&self) -> &Arc<dyn PushAdapter> {
+        self.context.push_adapter(self.adapter).expect("invariant: the provider does not return records")
+    }
+
+    /// Updates records whose values are known.
+    pub(super) async fn reconcile_push(
+        &self,
+        targets: Vec<RecordTarget>,
+        undecided: &BTreeSet<RrSetKey>,
+    ) -> IndexedRecordEvents {
+        self.lift_suspensions();
+        let mut events = IndexedRecordEvents::new();
+        let mut pushes: Vec<PendingPush> = Vec::new();
+        let decided: Vec<(RecordTarget, UpdateDecision)> = targets
+            .into_iter()
+            .map(|target| {
+                let decision = self.decide(&ExistingRecords::Unavailable, &target, None);
+                (target, decision.expect("invariant: nothing is read from these providers"))
+            })
+            .collect();
+        // A record that a safety check blocks keeps its previous value, which is included in the call for the
+        // other family.
+        let (blocked, others): (Vec<_>, Vec<_>) =
+            decided.iter().partition(|(_, decision)| matches!(decision, UpdateDecision::Block(_)));
+        let blocked: BTreeSet<RrSetKey> =
+            blocked.into_iter().map(|(target, _)| target.desired.key.clone()).collect();
+        let is_there = |key: &&RrSetKey| self.state().published(&self.account_rrset_key(key)).is_some();
+        // A record that is deleted later is not included either.
+        let others =
+            others.into_iter().filter(|(_, decision)| !matches!(decision, UpdateDecision::DeleteLater(_)));
+        let others = others.map(|(target, _)| &target.desired.key);
+        let together: BTreeSet<RrSetKey> = others.chain(blocked.iter().filter(is_there)).cloned().collect();
+        for (target, decision) in decided {
+            let index = target.index;
+            match self.prepare_push(target, decision, (&together, undecided)) {
+                Ok(push) => pushes.push(push),
+                Err(event) => events.push((index, *event)),
+            }
+        }
+        if pushes.is_empty() {
+            return events;
+        }
+        self.begin_retries(&mut pushes);
+        for push in &mut pushes {
+            let record_key = self.account_rrset_key(&push.step.key);
+            push.previous = self.state().last_push(&record_key);
+            self.state().note_push(&record_key, self.context.round.now);
+        }
+        self.context.save_state().await;
+        let results = self.send(&pushes, &blocked).await;
+        for (push, result) in pushes.into_iter().zip(results) {
+            events.push((push.index, self.pushed(push, result)));
+        }
+        self.context.save_results().await;
+        events
+    }
+
+    /// The update that a record needs, if it can be sent now. Otherwise, the event that explains why not.
+    fn prepare_push(
+        &self,
+        target: RecordTarget,
+        decision: UpdateDecision,
+        (together, undecided): (&BTreeSet<RrSetKey>, &BTreeSet<RrSetKey>),
+    ) -> Result<PendingPush, Box<RecordEvent>> {
+        let index = target.index;
+        let to_event = |outcome| Box::new(self.event(index, outcome));
+        let UpdateDecision::Change(mut planned) = decision else {
+            let mut event = self.event_without_write(target, decision);
+            if matches!(event.outcome, RecordOutcome::Unchanged(_)) {
+                event.knowledge_origin = KnowledgeOrigin::EarlierRound;
+            }
+            return Err(Box::new(event));
+        };
+        let Steps::Push(step) = planned.steps.clone() else { unreachable!("planned as a push") };
+        let failed = |fault| to_event(RecordOutcome::Failed(fault, ApplyProgress::Nothing));
+        if let Some(fault) = self.suspension_fault(&step.key.name) {
+            let mut event = failed(fault);
+            event.knowledge_origin = KnowledgeOrigin::EarlierRound;
+            return Err(event);
+        }
+        if let Some((family, other)) =
+            self.replaces_unknown_values(&step).filter(|(_, key)| !together.contains(key))
+        {
+            if undecided.contains(&other) {
+                return Err(to_event(RecordOutcome::NotAgreed(family)));
+            }
+            planned.notes.push(PlanNote::Replaces(family));
+        }
+        if !self.context.round.mode.writes() {
+            let mut event = to_event(RecordOutcome::Pending(planned.steps, planned.effect));
+            event.notes = planned.notes;
+            return Err(event);
+        }
+        match self.cooldown_fault(&step.key) {
+            Some(_) if step.reason.can_wait() => {
+                let mut event = to_event(RecordOutcome::Unchanged(step.values));
+                event.knowledge_origin = KnowledgeOrigin::EarlierRound;
+                event.notes = planned.notes;
+                Err(event)
+            }
+            Some(fault) => Err(failed(fault)),
+            None => Ok(PendingPush { index, planned, step, previous: None, refused_since: None }),
+        }
+    }
+
+    /// The values that the account last accepted for a record. Values that another account accepted, or the
+    /// same one with other settings, do not count.
+    pub(super) fn accepted_values<'m>(
+        &self,
+        state: &'m SavedState,
+        record_key: &AccountRrSetKey,
+    ) -> Option<&'m [String]> {
+        let seal = state.accepting_account(record_key)?;
+        state.published(record_key).filter(|_| self.settings_digest(seal.salt, None) == seal.mark)
+    }
+
+    /// The address family whose unknown value an update may delete, because one call replaces both families.
+    fn replaces_unknown_values(&self, step: &PushStep) -> Option<(Family, RrSetKey)> {
+        let (family, key) = other_family(&step.key)?;
+        let (state, record_key) = (self.state(), self.account_rrset_key(&key));
+        let unclear = state.last_push(&record_key).is_some_and(|sent| sent.outcome == PushCertainty::No);
+        // An earlier call has already replaced the unknown value.
+        let known = step.reason != PushReason::First || self.accepted_values(&state, &record_key).is_some();
+        let is_whole_name = self.push().limits().per_call == PushFamilyScope::WholeName;
+        (is_whole_name && (unclear || !known)).then_some((family, key))
+    }
+
+    async fn send(
+        &self,
+        pushes: &[PendingPush],
+        blocked: &BTreeSet<RrSetKey>,
+    ) -> Vec<Result<PushOutcome, PushUpdateError>> {
+        let other_values = |key: &RrSetKey| {
+            let (state, record_key) = (self.state(), self.account_rrset_key(key));
+            let known = if blocked.contains(key) {
+                state.published(&record_key)
+            } else {
+                self.accepted_values(&state, &record_key)
+            };
+            known.map(<[String]>::to_vec)
+        };
+        let steps: Vec<PushUpdate> = pushes
+            .iter()
+            .map(|push| PushUpdate {
+                zone: self.context.round.records[push.index].zone.clone(),
+                key: push.step.key.clone(),
+                values: push.step.values.clone(),
+                other_family_values: other_family(&push.step.key)
+                    .and_then(|(_, key)| other_values(&key))
+                    .unwrap_or_default(),
+            })
+            .collect();
+        let adapter = Arc::clone(self.push());
+        let work = async move { adapter.push(&steps).await };
+        let work = while_permitted(self.context.round.write_permit.clone(), work);
+        let all = |error: PushUpdateError| pushes.iter().map(|_| Err(error.clone())).collect();
+        let results = match isolated_tasks::run_one(work).await {
+            Ok(Ok(results)) => results,
+            Ok(Err(fault)) if fault.class == FaultClass::Unconfirmed => {
+                all(PushUpdateError::retryable(fault))
+            }
+            // The permission had ended before the first request.
+            Ok(Err(fault)) => all(PushUpdateError::unsent(fault)),
+            Err(fault) => all(PushUpdateError::retryable(Fault { class: FaultClass::Unconfirmed, ..fault })),
+        };
+        let rest = || Err(PushUpdateError::unconfirmed("the result of this change is unknown"));
+        results.into_iter().chain(std::iter::repeat_with(rest)).take(pushes.len()).collect()
+    }
+
+    /// Processes the response to an update.
+    fn pushed(&self, push: PendingPush, result: Result<PushOutcome, PushUpdateError>) -> RecordEvent {
+        let PendingPush { index, planned, step, previous: earlier, refused_since } = push;
+        let (record_key, now) = (self.account_rrset_key(&step.key), self.context.round.now);
+        let salt = self.context.round.detection.seed;
+        let seal = SettingsFingerprint { salt, mark: self.settings_digest(salt, None) };
+        let mut event = match result {
+            Ok(PushOutcome::Unchanged) if !step.is_refresh() => {
+                let mut state = self.state();
+                state.note_accepted_push(&record_key, &step.values, now, seal);
+                state.note_push_reason(&record_key, &step.reason, now);
+                // The provider has accepted the same update from a run that was interrupted.
+                if earlier.is_some_and(|earlier| earlier.outcome == PushCertainty::No) {
+                    state.note_change(&record_key, &planned.effect, now);
+                }
+                drop(state);
+                self.event(index, RecordOutcome::Unchanged(step.values))
+            }
+            Ok(PushOutcome::Updated | PushOutcome::Unchanged) => {
+                let mut state = self.state();
+                state.note_accepted_push(&record_key, &step.values, now, seal);
+                state.note_push_reason(&record_key, &step.reason, now);
+                state.note_change(&record_key, &planned.effect, now);
+                self.event(index, RecordOutcome::Changed(planned.steps, planned.effect))
+            }
+            Err(error) => {
+                let open = error.may_have_been_taken();
+                if !error.may_have_been_sent {
+                    self.state().note_push_not_sent(&record_key, earlier);
+                } else if !open {
+                    self.state().note_push_refused(&record_key, earlier);
+                }
+                let fault = self.note_refusal(index, &step.key.name, error, refused_since);
+                if open {
+                    let mut event = self.event(index, RecordOutcome::Unconfirmed(fault));
+                    event.knowledge_origin = KnowledgeOrigin::EarlierRound;
+                    event
+                } else {
+                    self.event(index, RecordOutcome::Failed(fault, ApplyProgress::Nothing))
+                }
+            }
+        };
+        event.notes = planned.notes;
+        event
+    }
+
+    /// A fingerprint of the account's settings. For a single name, it includes the zone of the record.
+    fn settings_digest(&self, salt: u64, record: Option<usize>) -> [u8; 3] {
+        let zone = record.and_then(|index| self.context.round.records[index].zone.as_ref());
+        let salted = zone.map_or(salt, |zone| {
+            // FNV-1a is sufficient: the hash only has to differ for different zones.
+            zone.as_str().bytes().fold(salt ^ 0xcbf2_9ce4_8422_2325, |hash, octet| {
+                (hash ^ u64::from(octet)).wrapping_mul(0x0100_0000_01b3)
+            })
+        });
+        self.push().settings_digest(salted)
+    }
+
+    /// Reports an update that would come too soon after the previous one.
+    fn cooldown_fault(&self, key: &RrSetKey) -> Option<Fault> {
+        let PushLimits { cooldown, per_call, .. } = self.push().limits();
+        let state = self.state();
+        let sent = |key: &RrSetKey| state.last_push(&self.account_rrset_key(key)).map(|sent| sent.at);
+        let together = other_family(key).filter(|_| per_call != PushFamilyScope::OneFamily);
+        let last = sent(key).max(together.and_then(|(_, other)| sent(&other)))?;
+        // If the time is in the future, the clock was set back, and the interval is unknown.
+        let age = Duration::from_secs(self.context.round.now.checked_sub(last)?);
+        let remaining = cooldown.checked_sub(age).filter(|remaining| !remaining.is_zero())?;
+        let what = format!(
+            "the last update was {} s ago, but the provider requires {} s between two updates; nothing was sent",
+            age.as_secs(),
+            cooldown.as_secs()
+        );
+        Some(Fault::new(FaultClass::RateLimited, what).with_retry_after(Some(remaining)))
+    }
+}
+
+/// The same name in the other address family.
+fn other_family(key: &RrSetKey) -> Option<(Family, RrSetKey)> {
+    let other = match key.rtype.family()? {
+        Family::V4 => Family::V6,
+        Family::V6 => Family::V4,
+    };
+    Some((other, RrSetKey { name: key.name.clone(), rtype: RecordType::from(other) }))
+}
+
+impl super::RoundContext {
+    /// The adapter of an account, if its provider does not return records.
+    pub(super) fn push_adapter(&self, key: &str) -> Option<&Arc<dyn PushAdapter>> {
+        match self.adapter(key) {
+            Adapter::Push(push) => Some(push),
+            Adapter::Records(_) | Adapter::RrSets(_) => None,
+        }
+    }
+
+    pub(super) fn push_limits(&self, key: &str) -> Option<PushLimits> {
+        self.push_adapter(key).map(|push| push.limits())
+    }
+
+    /// Whether unchanged values must be written again, as configured by the user or required by the provider.
+    pub(super) fn refresh_state(&self, managed: &super::ManagedRecord, state: &SavedState) -> RefreshState {
+        let has_values = managed.up_to_date_rrset.as_ref().is_none_or(|rrset| !rrset.values.is_empty());
+        let after = self.policy(managed).refresh_after.filter(|_| has_values);
+        RefreshState::of(after, state.last_written(&managed.account_rrset_key()), self.round.now)
+    }
+
+    /// The policy of a record, with the refresh interval that the provider requires.
+    pub(super) fn policy(&self, managed: &super::ManagedRecord) -> RecordPolicy {
+        let by_provider = self.push_limits(&managed.adapter_key()).and_then(|limits| limits.refresh);
+        let refresh_after = managed.policy.refresh_after.or(by_provider.map(|after| after.as_secs()));
+        RecordPolicy { refresh_after, ..managed.policy }
+    }
+
+    /// Notes that this machine is offline. Another one may update its names meanwhile, and these providers do not show
+    /// that.
+    pub(super) fn note_outage(&self) {
+        if self.round.mode.writes() {
+            let mut state = self.state();
+            for managed in &self.round.records {
+                state.note_push_outdated(&managed.account_rrset_key());
+            }
+        }
+    }
+
+    /// Locks the state of the round.
+    pub(super) fn state(&self) -> std::sync::MutexGuard<'_, SavedState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

@@ -1,0 +1,597 @@
+//! Updates the records of one zone whose addresses are known: creates a plan, runs the safety checks, applies
+//! the changes and verifies the result.
+//!
+//! If it is unclear whether a write succeeded, the records are listed again. Missing changes are applied once
+//! more, and after that in a later round.
+
+use super::existing_records::ExistingRecords;
+use super::isolated_tasks;
+use super::new_names::new_names;
+use super::write_permit::while_permitted;
+use super::zone::IndexedRecordEvents;
+use super::{Round, RoundContext, RoundMode};
+use crate::event::{ApplyProgress, RecordEvent, RecordOutcome, changed_attributes};
+use dynflare_core::address::Family;
+use dynflare_core::decision::{self, DecisionInput, RemovalCause, UpdateDecision};
+use dynflare_core::desired::{DesiredRrSet, DriftPolicy, TakeoverPolicy};
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::name::DomainName;
+use dynflare_core::plan::{KnownValues, ObservedRecords, PlannedChange, RecordChange, RrSetReplacement};
+use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSet, RrSetKey};
+use dynflare_core::record_policy::{CleanupPolicy, GraceState, RecordPolicy};
+use dynflare_core::safety::{self, SafetyLimits};
+use dynflare_core::saved_state::{PastChange, SavedState};
+use dynflare_core::uplink::UplinkSelection;
+use dynflare_provider::{Adapter, ProviderZone, RecordFilter, RrSetAdapter};
+use std::collections::{BTreeMap, BTreeSet};
+use std::convert::identity;
+use std::sync::{Arc, MutexGuard};
+
+/// The maximum number of attempts per round for a record with unclear results.
+const MAX_ATTEMPTS: usize = 2;
+
+/// The zone and its context.
+pub(super) struct ZoneReconciler<'a> {
+    pub(super) context: &'a Arc<RoundContext>,
+    /// The account name in the saved state.
+    pub(super) account: &'a str,
+    /// The key of its adapter.
+    pub(super) adapter: &'a str,
+    /// `None` if the provider only knows names, not zones.
+    pub(super) zone: Option<&'a ProviderZone>,
+    /// What the name servers return for records of a write-only provider, as far as they were asked.
+    pub(super) in_dns: BTreeMap<RrSetKey, RrSet>,
+}
+
+/// The values that a record should have.
+pub(super) struct RecordTarget {
+    pub(super) index: usize,
+    pub(super) desired: DesiredRrSet,
+    /// The address family that the machine certainly does not have, if the record has no values for this
+    /// reason.
+    pub(super) absent: Option<Family>,
+}
+
+/// A record that is being updated.
+struct PendingRecord {
+    target: RecordTarget,
+    /// The changes of the last attempt, and the fault that left its result unclear.
+    failed_attempt: Option<(PlannedChange, Fault)>,
+}
+
+/// A record whose changes are about to be made.
+struct PlannedRecord {
+    pending: PendingRecord,
+    change: PlannedChange,
+    /// The values in the saved state that earlier writes did not intend.
+    new_values: Vec<String>,
+}
+
+impl ZoneReconciler<'_> {
+    pub(super) fn account_rrset_key(&self, key: &RrSetKey) -> AccountRrSetKey {
+        AccountRrSetKey { account: self.account.to_owned(), key: key.clone() }
+    }
+
+    pub(super) fn state(&self) -> MutexGuard<'_, SavedState> {
+        self.context.state()
+    }
+
+    /// Creates an event about a record of this zone.
+    pub(super) fn event(&self, index: usize, outcome: RecordOutcome) -> RecordEvent {
+        self.context.event(index, self.zone, outcome)
+    }
+
+    /// Lists the existing records with these names and types.
+    pub(super) async fn list(&self, indices: &[usize]) -> ExistingRecords {
+        let keys = |index: &usize| {
+            let template = &self.context.round.records[*index].template;
+            let RrSetKey { name, rtype } = template.key().clone();
+            // Whether a name belongs to others depends on its records of both types.
+            let others = Family::BOTH.map(RecordType::from).into_iter();
+            let others = others.filter(|_| template.takeover() == TakeoverPolicy::Forbidden);
+            others.chain([rtype]).map(|rtype| RrSetKey { name: name.clone(), rtype }).collect::<Vec<_>>()
+        };
+        self.list_keys(indices.iter().flat_map(keys).collect()).await
+    }
+
+    async fn list_keys(&self, mut keys: Vec<RrSetKey>) -> ExistingRecords {
+        keys.sort();
+        keys.dedup();
+        let listing = self.read(keys.clone()).await;
+        if self.context.round.mode.writes() {
+            let mut is_missing = false;
+            for key in &keys {
+                if let Some(Ok(observed)) = listing.observed(key) {
+                    is_missing |= self.state().note_observed(&self.account_rrset_key(key), observed);
+                }
+            }
+            if is_missing {
+                self.context.save_state().await;
+            }
+        }
+        listing
+    }
+
+    async fn read(&self, keys: Vec<RrSetKey>) -> ExistingRecords {
+        match self.context.adapter(self.adapter) {
+            Adapter::Records(adapter) => {
+                let (adapter, zone) = (Arc::clone(adapter), self.required_zone());
+                let work = async move { adapter.list_records(&zone, RecordFilter::Keys(&keys)).await };
+                let listed = isolated_tasks::run_one(work).await.and_then(identity);
+                ExistingRecords::Records(listed.map(|records| {
+                    let mut by_name: BTreeMap<DomainName, Vec<Record>> = BTreeMap::new();
+                    for record in records {
+                        by_name.entry(record.key.name.clone()).or_default().push(record);
+                    }
+                    by_name
+                }))
+            }
+            Adapter::RrSets(adapter) => {
+                let pieces = keys.into_iter().map(|key| {
+                    let (adapter, zone) = (Arc::clone(adapter), self.required_zone());
+                    let requested = key.clone();
+                    (key, async move { adapter.get(&zone, &requested).await })
+                });
+                let sets = isolated_tasks::run_all(pieces).await.into_iter();
+                ExistingRecords::RrSets(sets.map(|(key, set)| (key, set.and_then(identity))).collect())
+            }
+            Adapter::Push(_) => ExistingRecords::Unavailable,
+        }
+    }
+
+    fn required_zone(&self) -> ProviderZone {
+        self.zone.expect("invariant: these providers require a zone").clone()
+    }
+
+    /// Updates records whose values are known. The values of the `undecided` ones are currently unknown.
+    pub(super) async fn reconcile(
+        &self,
+        listing: &ExistingRecords,
+        targets: Vec<RecordTarget>,
+        undecided: &BTreeSet<RrSetKey>,
+    ) -> IndexedRecordEvents {
+        if matches!(listing, ExistingRecords::Unavailable) {
+            return self.reconcile_push(targets, undecided).await;
+        }
+        let todo = targets.into_iter().map(|target| PendingRecord { target, failed_attempt: None }).collect();
+        let mut events = IndexedRecordEvents::new();
+        let mut open = self.try_once(listing, todo, &mut events).await;
+        for remaining in (0..MAX_ATTEMPTS).rev() {
+            if open.is_empty() {
+                break;
+            }
+            let keys = open.iter().map(|pending| pending.target.desired.key.clone()).collect();
+            let listing = self.list_keys(keys).await;
+            if remaining > 0 {
+                open = self.try_once(&listing, open, &mut events).await;
+            } else {
+                self.check_result(&listing, std::mem::take(&mut open), &mut events);
+            }
+        }
+        events
+    }
+
+    /// Plans, checks and applies the changes once. Returns the records with unclear results.
+    async fn try_once(
+        &self,
+        listing: &ExistingRecords,
+        todo: Vec<PendingRecord>,
+        events: &mut IndexedRecordEvents,
+    ) -> Vec<PendingRecord> {
+        let mut planned: Vec<PlannedRecord> = Vec::new();
+        let decide = |pending: PendingRecord| {
+            let attempt = pending.failed_attempt.as_ref().map(|(change, _)| change);
+            let decision = self.decide(listing, &pending.target, attempt);
+            (pending, decision)
+        };
+        let decided: Vec<_> = todo.into_iter().map(decide).collect();
+        let new_names = new_names(decided.iter().filter_map(|(_, decision)| decision.as_ref().ok()));
+        let new_names = self.examine(new_names).await;
+        for (pending, decision) in decided {
+            let index = pending.target.index;
+            match decision.map(|decision| new_names.reconsider(decision)) {
+                Ok(UpdateDecision::Change(change)) if self.context.round.mode.writes() => {
+                    planned.push(PlannedRecord { pending, change, new_values: Vec::new() });
+                }
+                decision => events.push((index, self.event_after_reading(pending, decision))),
+            }
+        }
+        self.note_planned(&mut planned).await;
+        let results = self.apply(&planned).await;
+        let mut any_done = false;
+        let mut open = Vec::new();
+        for (planned, result) in planned.into_iter().zip(results) {
+            let PlannedRecord { mut pending, change, new_values } = planned;
+            let (index, key) = (pending.target.index, &pending.target.desired.key);
+            match result {
+                ApplyOutcome::Done => {
+                    any_done = true;
+                    let known = change.after.clone();
+                    events.push((index, self.changed_event(&pending.target, change, &known)));
+                }
+                ApplyOutcome::Failed(fault, _) if fault.class.policy().relist => {
+                    pending.failed_attempt = Some((change, fault));
+                    open.push(pending);
+                }
+                ApplyOutcome::Failed(fault, is_done) => {
+                    self.state().forget_intended(&self.account_rrset_key(key), &new_values);
+                    let is_partial = is_done.contains(&true);
+                    if is_partial {
+                        any_done = true;
+                        self.note_known(key, &change.after_some(&is_done));
+                    }
+                    let fault = self.give_up_rejected_options(&pending.target, &change, fault);
+                    // An earlier attempt may have already applied a part of the changes.
+                    let was_partial =
+                        pending.failed_attempt.is_some_and(|(before, _)| before.steps != change.steps);
+                    let progress = if is_partial || was_partial {
+                        ApplyProgress::Partial
+                    } else {
+                        ApplyProgress::Nothing
+                    };
+                    events.push((index, self.event(index, RecordOutcome::Failed(fault, progress))));
+                }
+            }
+        }
+        if any_done {
+            self.context.save_results().await;
+        }
+        open
+    }
+
+    /// Makes sure that changed options which the provider rejects do not prevent later updates of the address. The
+    /// next check reports them as a difference.
+    fn give_up_rejected_options(&self, target: &RecordTarget, change: &PlannedChange, fault: Fault) -> Fault {
+        let has_changed_options =
+            target.desired.on_drift == DriftPolicy::Leave && changed_attributes(&change.steps).is_some();
+        if fault.class != FaultClass::Invalid || !has_changed_options {
+            return fault;
+        }
+        self.note_options(target);
+        let hint = fault.hint.as_deref().unwrap_or(fault.class.remedy());
+        let hint = format!("{hint}; the next check updates the record without the changed options");
+        fault.with_hint(hint)
+    }
+
+    /// Saves the new values before they are written, if nothing else will show that Dynflare manages them.
+    async fn note_planned(&self, planned: &mut [PlannedRecord]) {
+        let mut any = false;
+        for PlannedRecord { pending, change, new_values } in planned {
+            if !change.unmarked.is_empty() {
+                let record_key = self.account_rrset_key(&pending.target.desired.key);
+                *new_values = self.state().note_planned(&record_key, change);
+                any = true;
+            }
+        }
+        if any {
+            self.context.save_state().await;
+        }
+    }
+
+    /// Determines the outcome of unclear writes from the existing records.
+    fn check_result(
+        &self,
+        listing: &ExistingRecords,
+        open: Vec<PendingRecord>,
+        events: &mut IndexedRecordEvents,
+    ) {
+        for pending in open {
+            let index = pending.target.index;
+            let attempt = pending.failed_attempt.as_ref().map(|(change, _)| change);
+            let decision = self.decide(listing, &pending.target, attempt);
+            let event = match (decision, &pending.failed_attempt) {
+                (
+                    Ok(UpdateDecision::Change(_) | UpdateDecision::DeleteLater(_) | UpdateDecision::Block(_)),
+                    Some((_, fault)),
+                ) => self.event(index, RecordOutcome::Unconfirmed(fault.clone())),
+                (decision, _) => self.event_after_reading(pending, decision),
+            };
+            events.push((index, event));
+        }
+    }
+
+    /// The event of a record that was read and is not written now.
+    fn event_after_reading(
+        &self,
+        PendingRecord { target, failed_attempt }: PendingRecord,
+        decision: Result<UpdateDecision, Fault>,
+    ) -> RecordEvent {
+        let outcome = match (decision, failed_attempt) {
+            // The last attempt has succeeded.
+            (Ok(UpdateDecision::Keep(kept)), Some((change, _))) => {
+                return self.changed_event(&target, change, &kept.current);
+            }
+            (Ok(decision), _) => {
+                if let UpdateDecision::Keep(kept) = &decision {
+                    self.note_found(&target.desired.key, &kept.current);
+                    self.note_options(&target);
+                }
+                return self.event_without_write(target, decision);
+            }
+            (Err(_), Some((_, fault))) => RecordOutcome::Unconfirmed(fault),
+            (Err(fault), None) => RecordOutcome::Failed(fault, ApplyProgress::Nothing),
+        };
+        self.event(target.index, outcome)
+    }
+
+    /// The event of a record that is not written now.
+    pub(super) fn event_without_write(&self, target: RecordTarget, decision: UpdateDecision) -> RecordEvent {
+        let index = target.index;
+        let (outcome, notes) = match decision {
+            UpdateDecision::Keep(kept) => (self.kept_outcome(target, kept.current), kept.notes),
+            UpdateDecision::Change(change) => {
+                (RecordOutcome::Pending(change.steps, change.effect), change.notes)
+            }
+            UpdateDecision::DeleteLater(seconds) => {
+                let family =
+                    target.absent.expect("invariant: only records without an address are deleted later");
+                (RecordOutcome::Grace(family, seconds), Vec::new())
+            }
+            UpdateDecision::Refuse(refusal) => (RecordOutcome::Refused(refusal), Vec::new()),
+            UpdateDecision::Block(refusal) => (RecordOutcome::Guarded(refusal), Vec::new()),
+        };
+        RecordEvent { notes, ..self.event(index, outcome) }
+    }
+
+    /// The outcome of a record that is not changed. Without an address, the managed values that Dynflare did
+    /// not create are outdated.
+    fn kept_outcome(&self, target: RecordTarget, known: KnownValues) -> RecordOutcome {
+        // A client of `dynflare serve` can request a deletion although this machine has an address.
+        let is_requested = self.is_requested(target.index);
+        match target.absent {
+            Some(family) if !is_requested && !known.managed.is_empty() => {
+                RecordOutcome::LeftOver(family, known.managed, GraceState::NotYet)
+            }
+            Some(_) | None => RecordOutcome::Unchanged(target.desired.values),
+        }
+    }
+
+    /// The managed values that a record still has. If the provider does not show that, the saved state does.
+    pub(super) fn remaining_values(
+        &self,
+        listing: &ExistingRecords,
+        index: usize,
+        family: Family,
+    ) -> Vec<String> {
+        let desired = self.context.round.records[index].template.empty_rrset();
+        let target = RecordTarget { index, desired, absent: Some(family) };
+        let keep = RecordPolicy { on_no_address: CleanupPolicy::Keep, ..self.policy(index) };
+        match self.decide_with(listing, &target, None, keep) {
+            Ok(UpdateDecision::Keep(kept)) => kept.current.managed,
+            Ok(_) | Err(_) => self.state().managed_values(&self.account_rrset_key(&target.desired.key)),
+        }
+    }
+
+    fn policy(&self, index: usize) -> RecordPolicy {
+        self.context.policy(&self.context.round.records[index])
+    }
+
+    /// Decides what happens to a record. Fails if it could not be read.
+    pub(super) fn decide(
+        &self,
+        listing: &ExistingRecords,
+        target: &RecordTarget,
+        last_attempt: Option<&PlannedChange>,
+    ) -> Result<UpdateDecision, Fault> {
+        self.decide_with(listing, target, last_attempt, self.policy(target.index))
+    }
+
+    fn decide_with(
+        &self,
+        listing: &ExistingRecords,
+        target: &RecordTarget,
+        last_attempt: Option<&PlannedChange>,
+        policy: RecordPolicy,
+    ) -> Result<UpdateDecision, Fault> {
+        let RecordTarget { index, desired, absent } = target;
+        let state = self.state();
+        let key = self.account_rrset_key(&desired.key);
+        let observed = match listing.observed(&desired.key) {
+            Some(observed) => observed?,
+            None => ObservedRecords::Accepted {
+                values: self.accepted_values(&state, &key),
+                in_dns: self.in_dns.get(&desired.key),
+            },
+        };
+        let existing = listing.addresses(&desired.key.name);
+        if let Some(refusal) = decision::refuse_shared_name(self.account, desired, &existing, &state) {
+            return Ok(UpdateDecision::Refuse(refusal));
+        }
+        let is_stopping = self.context.round.mode == RoundMode::Withdraw;
+        let removal =
+            if is_stopping { Some(RemovalCause::Stop) } else { absent.map(|_| RemovalCause::NoAddress) };
+        let input = DecisionInput {
+            key: &key,
+            observed,
+            desired,
+            removal,
+            state: &state,
+            policy,
+            limits: &self.limits(*index, desired, state.changes(&key)),
+            last_attempt,
+            now: self.context.round.now,
+        };
+        Ok(if self.is_requested(*index) {
+            decision::decide(&input)
+        } else {
+            decision::decide_with_changed_options(&input)
+        })
+    }
+
+    /// Whether the values of a record are requested, for example by a client of `dynflare serve`, and not detected.
+    fn is_requested(&self, index: usize) -> bool {
+        self.context.round.records[index].known_addresses.is_some()
+    }
+
+    /// The limits of the safety checks for one record.
+    fn limits(&self, index: usize, desired: &DesiredRrSet, recent: &[PastChange]) -> SafetyLimits {
+        let Round { records, limits, .. } = &self.context.round;
+        // Switching between uplinks is intended, and is limited by their hold-down time instead.
+        let in_turn =
+            matches!(&records[index].uplink_selection, UplinkSelection::InTurn(names) if names.len() > 1);
+        // A detected address may return once. The window of `dynflare serve` is short, and applies to every return.
+        let is_first_return =
+            !self.is_requested(index) && !safety::has_returned(desired.key.rtype, recent, limits.flap_window);
+        let flap_window = if in_turn || is_first_return { 0 } else { limits.flap_window };
+        let limits = SafetyLimits { flap_window, ..limits.clone() };
+        if desired.values.is_empty() {
+            limits.for_record_deletion(records[index].value_count())
+        } else {
+            limits
+        }
+    }
+
+    async fn apply(&self, planned: &[PlannedRecord]) -> Vec<ApplyOutcome> {
+        match self.context.adapter(self.adapter) {
+            Adapter::Records(adapter) => {
+                let changes: Vec<&[RecordChange]> =
+                    planned.iter().map(|planned| planned.change.steps.changes()).collect();
+                let flat = changes.concat();
+                if flat.is_empty() {
+                    return Vec::new();
+                }
+                let (adapter, zone) = (Arc::clone(adapter), self.required_zone());
+                let work = async move { adapter.apply(&zone, &flat).await };
+                let work = while_permitted(self.context.round.write_permit.clone(), work);
+                let (reported, rest) = match isolated_tasks::run_one(work).await {
+                    Ok(Ok(reported)) => (reported, missing_result()),
+                    Ok(Err(fault)) => (Vec::new(), fault),
+                    Err(fault) => (Vec::new(), unconfirmed(fault)),
+                };
+                let mut results = reported.into_iter().chain(std::iter::repeat_with(|| Err(rest.clone())));
+                changes.iter().map(|changes| ApplyOutcome::of(results.by_ref().take(changes.len()))).collect()
+            }
+            Adapter::RrSets(adapter) => {
+                if let Some(results) = self.apply_together(adapter, planned).await {
+                    return results;
+                }
+                let pieces = planned.iter().enumerate().map(|(position, planned)| {
+                    let step: Option<RrSetReplacement> = planned.change.steps.replace().cloned();
+                    let (adapter, zone) = (Arc::clone(adapter), self.required_zone());
+                    let work = async move {
+                        match &step {
+                            Some(step) => adapter.replace(&zone, step).await,
+                            None => Ok(()),
+                        }
+                    };
+                    (position, while_permitted(self.context.round.write_permit.clone(), work))
+                });
+                let mut results = isolated_tasks::run_all(pieces).await;
+                results.sort_by_key(|(position, _)| *position);
+                let result = |result: Result<Result<_, Fault>, Fault>| {
+                    result.map_err(unconfirmed).and_then(identity).and_then(identity)
+                };
+                results.into_iter().map(|(_, one)| ApplyOutcome::of(std::iter::once(result(one)))).collect()
+            }
+            Adapter::Push(_) => unreachable!("pushed, not applied"),
+        }
+    }
+
+    /// Applies all changes in one call, if the provider supports that.
+    async fn apply_together(
+        &self,
+        adapter: &Arc<dyn RrSetAdapter>,
+        planned: &[PlannedRecord],
+    ) -> Option<Vec<ApplyOutcome>> {
+        let steps: Vec<RrSetReplacement> =
+            planned.iter().filter_map(|planned| planned.change.steps.replace().cloned()).collect();
+        if steps.is_empty() {
+            return None;
+        }
+        let (adapter, zone) = (Arc::clone(adapter), self.required_zone());
+        let work = async move {
+            match adapter.replace_all(&zone, &steps) {
+                Some(reported) => Some(reported.await),
+                None => None,
+            }
+        };
+        let work = while_permitted(self.context.round.write_permit.clone(), work);
+        let (reported, rest) = match isolated_tasks::run_one(work).await {
+            Ok(Ok(reported)) => (reported?, missing_result()),
+            Ok(Err(fault)) => (Vec::new(), fault),
+            Err(fault) => (Vec::new(), unconfirmed(fault)),
+        };
+        let results = reported.into_iter().chain(std::iter::repeat_with(|| Err(rest.clone())));
+        Some(results.take(planned.len()).map(|result| ApplyOutcome::of(std::iter::once(result))).collect())
+    }
+
+    /// The event of a record whose changes were made. `known` contains the managed values that it has now.
+    fn changed_event(
+        &self,
+        target: &RecordTarget,
+        change: PlannedChange,
+        known: &KnownValues,
+    ) -> RecordEvent {
+        let key = &target.desired.key;
+        self.note_known(key, known);
+        self.note_options(target);
+        self.state().note_change(&self.account_rrset_key(key), &change.effect, self.context.round.now);
+        let event = self.event(target.index, RecordOutcome::Changed(change.steps, change.effect));
+        RecordEvent { notes: change.notes, ..event }
+    }
+
+    /// Saves the options of a record that has values, so that later changes of them are applied.
+    fn note_options(&self, RecordTarget { index, desired, .. }: &RecordTarget) {
+        if self.context.round.mode.writes() && !desired.values.is_empty() && !self.is_requested(*index) {
+            self.state().note_options(&self.account_rrset_key(&desired.key), &desired.attributes);
+        }
+    }
+
+    /// Saves the managed values after reading them, if they have changed.
+    fn note_found(&self, key: &RrSetKey, known: &KnownValues) {
+        let record_key = self.account_rrset_key(key);
+        // After reading the records, intended values are either confirmed or dropped.
+        let is_saved = {
+            let state = self.state();
+            state.published(&record_key) == Some(known.managed.as_slice())
+                && state.managed_values(&record_key) == known.managed
+        };
+        if !is_saved {
+            if self.context.round.mode.writes() {
+                self.state().note_found_change(&record_key, &known.managed, self.context.round.now);
+            }
+            self.note_known(key, known);
+        }
+    }
+
+    /// Saves the managed values.
+    fn note_known(&self, key: &RrSetKey, known: &KnownValues) {
+        let record_key = self.account_rrset_key(key);
+        let mut state = self.state();
+        let nothing = known.managed.is_empty() && state.managed_values(&record_key).is_empty();
+        if !nothing && self.context.round.mode.writes() {
+            state.note_known(&record_key, known, self.context.round.now);
+        }
+    }
+}
+
+/// The result of the changes for one record.
+enum ApplyOutcome {
+    Done,
+    /// Contains whether each change was made.
+    Failed(Fault, Vec<bool>),
+}
+
+impl ApplyOutcome {
+    /// Combines the results. A fault that requires listing the records again takes precedence over a final
+    /// one.
+    fn of(results: impl Iterator<Item = Result<(), Fault>>) -> Self {
+        let results: Vec<_> = results.collect();
+        let is_done = results.iter().map(Result::is_ok).collect();
+        let faults = results.into_iter().filter_map(Result::err);
+        match faults.min_by_key(|fault| !fault.class.policy().relist) {
+            Some(fault) => Self::Failed(fault, is_done),
+            None => Self::Done,
+        }
+    }
+}
+
+/// After a panic during a write, its result is unknown and the records must be listed again.
+fn unconfirmed(fault: Fault) -> Fault {
+    Fault { class: FaultClass::Unconfirmed, ..fault }
+}
+
+/// The fault for a change that the adapter's response does not mention.
+fn missing_result() -> Fault {
+    Fault::new(FaultClass::Unconfirmed, "the result of this change is unknown")
+}

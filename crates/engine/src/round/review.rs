@@ -1,0 +1,197 @@
+//! Reviews the result of a vote with what only this machine knows. All services can agree on an address that should not
+//! be published: that of a VPN or a transparent proxy, or a temporary IPv6 address.
+
+use super::evidence::required_detection_paths;
+use super::{DetectionPath, ManagedRecord};
+use crate::detection::{DetectionReport, DetourFinding, TemporaryAddress};
+use dynflare_core::address::{Family, Prefix};
+use dynflare_core::detour::{Detour, DetourDecision, PublishedMatch, RouteHistory};
+use dynflare_core::quorum::AddressPart;
+use dynflare_core::saved_state::SavedState;
+use dynflare_net::BoxFuture;
+use dynflare_source::AddressFilters;
+use dynflare_source::interface::local_network::LocalNetwork;
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+use std::sync::Arc;
+
+/// Returns the current state of this machine's network, like [`LocalNetwork::read`].
+pub type LocalNetworkReader = Arc<dyn Fn() -> BoxFuture<'static, LocalNetwork> + Send + Sync>;
+
+/// The settings for the review.
+#[derive(Clone, Default)]
+pub struct ReviewSetup {
+    /// Whether the address of a VPN or a transparent proxy is published.
+    pub allow_vpn: bool,
+    /// Whether a temporary IPv6 address is published instead of the permanent one.
+    pub temporary_ipv6: bool,
+    /// Called before and after each detection. Without it, the machine has no VPN and no temporary addresses.
+    pub local_network: Option<LocalNetworkReader>,
+}
+
+/// What earlier rounds have detected and published.
+#[derive(Clone, Debug, Default)]
+pub struct DetectionHistory {
+    routes: RouteHistory,
+    /// The addresses of each record that has any, with the path on which they are detected.
+    published: Vec<(DetectionPath, Vec<IpAddr>)>,
+    /// The paths of records that have no other uplink.
+    sole_paths: BTreeSet<DetectionPath>,
+}
+
+impl DetectionHistory {
+    /// The history of these records.
+    pub fn new(records: &[ManagedRecord], state: &SavedState) -> Self {
+        let mut published = Vec::new();
+        for managed in records {
+            let values = state.managed_values(&managed.account_rrset_key());
+            for path in required_detection_paths(managed) {
+                let addresses = values.iter().filter_map(|value| value.parse().ok());
+                let addresses: Vec<IpAddr> =
+                    addresses.filter(|address| Family::of(*address) == path.family).collect();
+                published.extend((!addresses.is_empty()).then_some((path, addresses)));
+            }
+        }
+        let without_alternative =
+            records.iter().filter(|managed| managed.uplink_selection.names().len() <= 1);
+        let sole_paths = without_alternative.flat_map(required_detection_paths).collect();
+        Self { routes: state.routes().clone(), published, sole_paths }
+    }
+
+    /// The published addresses of each record on this path.
+    fn records(&self, path: &DetectionPath) -> impl Iterator<Item = &[IpAddr]> {
+        self.published
+            .iter()
+            .filter(move |(other, _)| other == path)
+            .map(|(_, addresses)| addresses.as_slice())
+    }
+
+    /// Compares the result of a detection with the published addresses. For IPv6, the network is sufficient.
+    fn compare(&self, report: &DetectionReport) -> PublishedMatch {
+        let path = report.path();
+        let whole = report
+            .address()
+            .and_then(|address| Prefix::covering(address, if address.is_ipv6() { 64 } else { 32 }).ok());
+        let networks: Vec<Prefix> =
+            report.agreed_networks().into_iter().map(|(network, _)| network).chain(whole).collect();
+        let is_detected = |address: &IpAddr| networks.iter().any(|network| network.contains(*address));
+        if self.records(&path).next().is_none() {
+            let has_others = self.published.iter().any(|(other, _)| other.uplink == path.uplink);
+            if has_others { PublishedMatch::OtherFamily } else { PublishedMatch::Nothing }
+        } else if self.records(&path).all(|addresses| addresses.iter().any(is_detected)) {
+            PublishedMatch::Same
+        } else {
+            PublishedMatch::Different
+        }
+    }
+}
+
+impl ReviewSetup {
+    /// The current state of this machine's network.
+    pub(super) async fn read_network(&self) -> LocalNetwork {
+        match &self.local_network {
+            Some(read) => read().await,
+            None => LocalNetwork::default(),
+        }
+    }
+
+    /// Finds a detour and decides about it. `networks` are the states before and after the detection, because a VPN
+    /// may start or end in between.
+    pub(super) fn find_detour(
+        &self,
+        report: &DetectionReport,
+        networks: [&LocalNetwork; 2],
+        history: &DetectionHistory,
+    ) -> Option<DetourFinding> {
+        let vpns = |family: Family| networks.map(|network| network.vpn_interfaces.get(&family));
+        // An uplink does not use the route that a VPN changes.
+        let [before, after] = if report.uplink.is_none() { vpns(report.family()) } else { [None, None] };
+        let (published, is_stable) = (history.compare(report), before == after);
+        // A VPN can turn off a family on all interfaces. But if one of several uplinks is missing, the others take over.
+        if report.is_absent() && history.sole_paths.contains(&report.path()) {
+            let mut vpns = Family::BOTH.into_iter().flat_map(vpns).flatten().cloned().map(Detour::Vpn);
+            let detour =
+                vpns.find(|vpn| !self.allow_vpn && history.routes.may_block_family(vpn, published))?;
+            return Some(DetourFinding { detour, decision: DetourDecision::Hold, published, is_stable });
+        }
+        let detour = detour_of_result(report, after.or(before))?;
+        let decision = if self.allow_vpn {
+            DetourDecision::Allow
+        } else {
+            history.routes.decide(&report.path(), &detour, published)
+        };
+        Some(DetourFinding { detour, decision, published, is_stable })
+    }
+
+    /// Replaces a temporary address by the permanent one, if services have reported it. Other sources report an address
+    /// that the user has chosen.
+    pub(super) fn replace_temporary_address(
+        &self,
+        report: &mut DetectionReport,
+        parts: &[AddressPart],
+        (network, filters): (&LocalNetwork, &AddressFilters),
+        history: &DetectionHistory,
+    ) {
+        let Some(address) = report.address().filter(|address| network.is_temporary(*address)) else { return };
+        let is_from_services =
+            report.verdict().agreeing().all(|ballot| report.source(ballot.source).is_remote());
+        if self.temporary_ipv6 || !is_from_services {
+            report.temporary = Some(TemporaryAddress::Chosen);
+            return;
+        }
+        let published = history.records(&report.path()).collect::<Vec<_>>().concat();
+        if let Some(permanent) = network.permanent_address(address, &published, filters) {
+            report.detection.replace_address(address, permanent);
+            report.temporary = Some(TemporaryAddress::Replaced(address));
+        } else if parts.is_empty() || parts.contains(&AddressPart::Whole) {
+            report.temporary = Some(TemporaryAddress::WithoutPermanent);
+        }
+    }
+}
+
+/// The detour through which the agreed address or network was detected. `vpn` is the interface that leads to the
+/// Internet. There is none if a source confirms the result that the user has chosen, or that is in the local network.
+fn detour_of_result(report: &DetectionReport, vpn: Option<&String>) -> Option<Detour> {
+    let verdict = report.verdict();
+    let networks = verdict.networks.iter().map(|(length, _)| AddressPart::Network(*length));
+    let ballots = networks.chain([AddressPart::Whole]).flat_map(|part| verdict.agreeing_on_part(part));
+    let mut detour = None;
+    for ballot in ballots {
+        let details = &report.detection.answers.iter().find(|answer| answer.source == ballot.source)?.details;
+        let found = match details.server.and_then(Detour::of_server) {
+            Some(proxy) => Some(proxy),
+            None if !report.source(ballot.source).is_remote() => {
+                Some(Detour::Vpn(details.vpn_interface.clone()?))
+            }
+            None if details.server.is_some_and(is_in_local_network) => return None,
+            // A transparent proxy also forwards connections to services that have no name.
+            None => vpn.cloned().map(Detour::Vpn),
+        };
+        // If there are both, the choice must not depend on the order of the answers.
+        if !matches!(detour, Some(Detour::TransparentProxy(_))) {
+            detour = found.or(detour);
+        }
+    }
+    detour
+}
+
+/// Whether a server is on this machine or in its network, such as the status page of the router.
+fn is_in_local_network(server: IpAddr) -> bool {
+    match server {
+        IpAddr::V4(server) => server.is_private() || server.is_loopback() || server.is_link_local(),
+        IpAddr::V6(server) => {
+            server.is_unique_local() || server.is_loopback() || server.is_unicast_link_local()
+        }
+    }
+}
+
+/// Saves on which way the address was detected.
+pub(super) fn note_route(routes: &mut RouteHistory, report: &DetectionReport, now: u64) {
+    match &report.detour {
+        None if report.has_result() => routes.note_direct(&report.path(), now),
+        Some(DetourFinding { detour, decision, published, is_stable: true }) => {
+            routes.note_detour(&report.path(), (detour, *published), *decision, now);
+        }
+        Some(_) | None => {}
+    }
+}

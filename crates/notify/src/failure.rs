@@ -1,0 +1,27 @@
+//! Describes a notification that was not delivered.
+
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_report::clean::Cleaner;
+use dynflare_report::words::fault_cause;
+
+/// The error message for a notification that was not delivered.
+pub fn error_text(name: &str, kind: &str, fault: &Fault, cleaner: &Cleaner) -> String {
+    let cause = fault_cause(fault, cleaner);
+    let hint = fault.hint.as_ref().map(|hint| format!("\n  hint: {hint}")).unwrap_or_default();
+    format!("error: {}\n  cause: {cause}{hint}", delivery_failure(name, kind, fault))
+}
+
+/// The same message in one line, for a log.
+pub fn log_line(name: &str, kind: &str, fault: &Fault, cleaner: &Cleaner) -> String {
+    let cause = fault_cause(fault, cleaner);
+    let hint = fault.hint.as_ref().map(|hint| format!("; {}", cleaner.clean(hint))).unwrap_or_default();
+    format!("{}: {cause}{hint}", delivery_failure(name, kind, fault))
+}
+
+fn delivery_failure(name: &str, kind: &str, fault: &Fault) -> String {
+    if fault.class == FaultClass::Unconfirmed {
+        format!("could not confirm that {name} ({kind}) received the notification")
+    } else {
+        format!("cannot notify {name} ({kind})")
+    }
+}

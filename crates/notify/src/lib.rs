@@ -1,0 +1,254 @@
+//! Sends notifications to people and programs.
+//!
+//! This crate manages the targets: their kinds and requests ([`kinds`]), the wording ([`message`]), and the
+//! retries ([`retry`]). Each target is a task with a short queue ([`queue`]), so that it delays neither other
+//! targets nor the caller: [`Notifier::notify`] only adds to the queues. `dynflare_core` decides which events
+//! there are, one per incident and record, for the daemon and for a single run. People get one message for all
+//! records with the same cause. The results are returned as [`TargetDeliveryReport`]s, which the caller can show
+//! or count.
+//!
+//! Most kinds need a single HTTP request, and are only a row of a table. The others have a file each: `mail`,
+//! `mqtt` and `program`.
+//!
+//! This crate is internal to Dynflare. Its interface can change in any version.
+
+pub mod channel;
+mod delivery_task;
+pub mod failure;
+mod http;
+pub mod kinds;
+mod mail;
+pub mod message;
+mod mqtt;
+pub mod program;
+mod queue;
+pub mod retry;
+pub mod settings;
+mod swappable_channel;
+pub mod template;
+
+pub use channel::{RecordHealth, RecordHealthState, RoundHealth};
+pub use delivery_task::{DeliveryCounts, DeliveryOutcome, TargetDeliveryReport};
+pub use message::NotificationMessage;
+pub use settings::NotificationSettings;
+
+use channel::{NotificationJob, Ping};
+use delivery_task::DeliveryTask;
+use dynflare_core::fault::Fault;
+use dynflare_net::Network;
+use dynflare_report::clean::Cleaner;
+use dynflare_report::history_event::HistoryEvent;
+use kinds::ChannelPurpose;
+use queue::NotificationQueue;
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use swappable_channel::SwappableChannel;
+use tokio::sync::mpsc;
+use tokio::task::{AbortHandle, JoinSet};
+use tokio::time::Instant;
+
+/// How long [`Notifier::stop`] waits for the queued jobs.
+pub const STOP_TIMEOUT: Duration = Duration::from_millis(1_500);
+
+/// How long [`Notifier::finish`] waits for the queued jobs. An HTTP request takes ten seconds at most, and
+/// after a quick failure there is time for one or two more attempts.
+pub const PATIENCE: Duration = Duration::from_secs(15);
+
+/// The capacity for unread reports. Further results are only counted.
+const REPORT_QUEUE: usize = 64;
+
+/// The maximum number of events for one record in one round: a change and a recovery.
+const EVENTS_PER_RECORD: usize = 2;
+
+/// The notification targets with their queues.
+#[derive(Debug)]
+pub struct Notifier {
+    targets: Vec<Entry>,
+    tasks: JoinSet<()>,
+    cleaner: Cleaner,
+    outcomes: mpsc::Sender<TargetDeliveryReport>,
+    /// By name, including targets that were removed.
+    counts: BTreeMap<Arc<str>, Arc<Mutex<DeliveryCounts>>>,
+}
+
+#[derive(Debug)]
+struct Entry {
+    name: Arc<str>,
+    settings: NotificationSettings,
+    queue: Arc<NotificationQueue>,
+    channel: Arc<SwappableChannel>,
+    task: AbortHandle,
+}
+
+impl Notifier {
+    /// Starts a task for each target. This requires a tokio runtime.
+    ///
+    /// The receiver gets the results of all jobs. They need not be read.
+    pub fn start(
+        targets: &BTreeMap<String, NotificationSettings>,
+        network: &Network,
+        cleaner: Cleaner,
+    ) -> (Self, mpsc::Receiver<TargetDeliveryReport>) {
+        let (outcomes, receiver) = mpsc::channel(REPORT_QUEUE);
+        let (tasks, counts) = (JoinSet::new(), BTreeMap::new());
+        let mut notifier = Self { targets: Vec::new(), tasks, cleaner: Cleaner::default(), outcomes, counts };
+        notifier.reconfigure(targets, network, cleaner);
+        (notifier, receiver)
+    }
+
+    /// Applies another configuration. Queued jobs for an unchanged target stay in its queue. Those for a
+    /// removed or changed target are sent without retries.
+    pub fn reconfigure(
+        &mut self,
+        targets: &BTreeMap<String, NotificationSettings>,
+        network: &Network,
+        cleaner: Cleaner,
+    ) {
+        self.cleaner = cleaner;
+        let mut old_targets = std::mem::take(&mut self.targets);
+        for (name, settings) in targets {
+            let is_same = |entry: &Entry| *entry.name == **name && entry.settings.is_same_target(settings);
+            let entry = if let Some(index) = old_targets.iter().position(is_same) {
+                let entry = old_targets.swap_remove(index);
+                // The network settings may have changed, and certificates are read again.
+                entry.channel.replace(settings, &settings.network(network));
+                Entry { settings: settings.clone(), ..entry }
+            } else {
+                self.start_target(name, settings, network)
+            };
+            self.targets.push(entry);
+        }
+        for removed in &old_targets {
+            removed.queue.close(Instant::now());
+        }
+        while self.tasks.try_join_next().is_some() {}
+    }
+
+    fn start_target(&mut self, name: &str, settings: &NotificationSettings, network: &Network) -> Entry {
+        let name: Arc<str> = name.into();
+        let queue = Arc::new(NotificationQueue::default());
+        let channel = Arc::new(SwappableChannel::new(channel::open(settings, &settings.network(network))));
+        let target = DeliveryTask {
+            name: Arc::clone(&name),
+            channel: Box::new(Arc::clone(&channel)),
+            queue: Arc::clone(&queue),
+            counts: Arc::clone(self.counts.entry(Arc::clone(&name)).or_default()),
+            outcomes: self.outcomes.clone(),
+        };
+        let task = self.tasks.spawn(target.run());
+        Entry { name, settings: settings.clone(), queue, channel, task }
+    }
+
+    /// Reserves room in the queues for all events of a round with this number of records.
+    pub fn reserve_capacity(&self, records: usize) {
+        self.targets.iter().for_each(|entry| entry.queue.reserve_capacity(EVENTS_PER_RECORD * records));
+    }
+
+    /// Queues events for the targets that want them, and returns immediately.
+    pub fn notify(&self, events: &[HistoryEvent]) {
+        let for_programs = OnceCell::new();
+        for Entry { settings, queue, .. } in &self.targets {
+            let wants_event = |event: &&HistoryEvent| settings.wants(event.details.kind());
+            if settings.receives_single_records() {
+                let messages = for_programs.get_or_init(|| {
+                    let message = |event| Arc::new(NotificationMessage::of(event, &self.cleaner));
+                    events.iter().map(message).collect::<Vec<_>>()
+                });
+                let wanted = events.iter().zip(messages).filter(|(event, _)| wants_event(event));
+                wanted.for_each(|(_, message)| queue.push(NotificationJob::Message(Arc::clone(message))));
+            } else {
+                let wanted: Vec<&HistoryEvent> = events.iter().filter(wants_event).collect();
+                for message in NotificationMessage::for_causes(&wanted, &self.cleaner) {
+                    queue.push_or_combine(message);
+                }
+            }
+        }
+    }
+
+    /// Queues the ping for the start of a round, for services that measure its duration.
+    pub fn round_started(&self) {
+        self.ping(&Ping::Started);
+    }
+
+    /// Queues the ping for the end of a round. It replaces the pings that are still in the queue.
+    pub fn round_ended(&self, health: &RoundHealth) {
+        self.ping(&match health {
+            RoundHealth::Healthy => Ping::Succeeded,
+            RoundHealth::Failed(cause) => Ping::Failed(self.cleaner.clean(cause)),
+        });
+    }
+
+    /// Queues the state of all records for targets that store it (MQTT), and replaces an older job of this
+    /// kind. The targets only send changes, so this can be called after every round.
+    pub fn notify_record_health(&self, records: &[RecordHealth]) {
+        let mut targets = self.targets.iter().filter(|entry| entry.settings.keeps_state()).peekable();
+        if targets.peek().is_none() {
+            return;
+        }
+        let records: Arc<[RecordHealth]> = records.into();
+        targets.for_each(|entry| entry.queue.push(NotificationJob::RecordStates(Arc::clone(&records))));
+    }
+
+    fn ping(&self, ping: &Ping) {
+        let targets =
+            self.targets.iter().filter(|entry| entry.settings.kind.purpose == ChannelPurpose::Pings);
+        targets.for_each(|entry| entry.queue.push(NotificationJob::Ping(ping.clone())));
+    }
+
+    /// The number of deliveries by target, including targets that were removed.
+    pub fn delivery_counts(&self) -> Vec<(&str, DeliveryCounts)> {
+        self.counts.iter().map(|(name, counts)| (name.as_ref(), delivery_task::read_counts(counts))).collect()
+    }
+
+    /// Delivers the queued jobs within [`STOP_TIMEOUT`], and ends: the process was asked to stop. Failed jobs
+    /// are not repeated.
+    pub async fn stop(self) {
+        self.end(Instant::now(), STOP_TIMEOUT).await;
+    }
+
+    /// Like [`Notifier::stop`], for a process that ends by itself. It has [`PATIENCE`], and repeats failed
+    /// jobs in this time. Returns the targets that are not finished by then.
+    pub async fn finish(self) -> Vec<Arc<str>> {
+        self.end(Instant::now() + PATIENCE, PATIENCE).await
+    }
+
+    async fn end(mut self, deadline: Instant, limit: Duration) -> Vec<Arc<str>> {
+        self.targets.iter().for_each(|entry| entry.queue.close(deadline));
+        let tasks = async { while self.tasks.join_next().await.is_some() {} };
+        // The remaining jobs are not delivered, because the process has to end.
+        let _ = tokio::time::timeout(limit, tasks).await;
+        self.targets.into_iter().filter(|entry| !entry.task.is_finished()).map(|entry| entry.name).collect()
+    }
+}
+
+/// Sends a test message to all targets at the same time, without retries. Returns the results in the order of
+/// the targets.
+pub async fn test(
+    targets: &BTreeMap<String, NotificationSettings>,
+    network: &Network,
+    now: u64,
+) -> Vec<(String, Result<(), Fault>)> {
+    let message = Arc::new(NotificationMessage::test(now));
+    let mut tasks = JoinSet::new();
+    for (name, settings) in targets {
+        let (name, channel) = (name.clone(), channel::open(settings, &settings.network(network)));
+        let job = match settings.kind.purpose {
+            ChannelPurpose::Events => NotificationJob::Message(Arc::clone(&message)),
+            ChannelPurpose::Pings => NotificationJob::Ping(Ping::Test),
+        };
+        tasks.spawn(async move { (name, channel.send(&job).await) });
+    }
+    let mut results: BTreeMap<String, Result<(), Fault>> = BTreeMap::new();
+    while let Some(result) = tasks.join_next().await {
+        results.extend(result.ok());
+    }
+    let internal_error = || {
+        Err(Fault::new(
+            dynflare_core::fault::FaultClass::Unexpected,
+            "an internal error interrupted the delivery",
+        ))
+    };
+    targets.keys().map(|name| (name.clone(), results.remove(name).unwrap_or_else(internal_error))).collect()
+}

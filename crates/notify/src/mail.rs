@@ -1,0 +1,350 @@
+//! A target that is a mailbox: it gets one e-mail per event, sent through the user's mail server.
+//!
+//! The library formats the e-mail and implements SMTP. Dynflare opens the connection itself, so that the same
+//! trust store and the same fallback between address families apply as everywhere else.
+
+use super::channel::{NotificationChannel, NotificationJob, NotificationResendEffect};
+use super::message::{NotificationMessage, Urgency};
+use super::settings::NotificationSettings;
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_net::BoxFuture;
+use dynflare_net::idn;
+use dynflare_net::{
+    ConnectionRoute, Endpoint, NetError, Network, RequestEffect, RequestPhase, TransportSecurity,
+};
+use dynflare_report::words::join_and;
+use lettre::message::Mailbox;
+use lettre::message::header::{ContentType, HeaderName, HeaderValue, MIME_VERSION_1_0};
+use lettre::transport::smtp::Error as SmtpError;
+use lettre::transport::smtp::authentication::{Credentials, Mechanism};
+use lettre::transport::smtp::client::AsyncSmtpConnection;
+use lettre::transport::smtp::commands::{Data, Mail, Rcpt};
+use lettre::transport::smtp::extension::{ClientId, Extension, MailParameter};
+use lettre::{Address, Message as Mime};
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, UNIX_EPOCH};
+use stream::SmtpStream;
+use tokio::time::{Instant, timeout_at};
+
+mod stream;
+
+/// The timeout of one attempt. Mail servers often delay their greeting (RFC 5321 §4.5.3.2 allows minutes).
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// How long to wait for the server's goodbye. The e-mail is already accepted or rejected then.
+const QUIT_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The login mechanisms, in order of preference.
+const MECHANISMS: [Mechanism; 2] = [Mechanism::Plain, Mechanism::Login];
+
+/// Checks that a text is `address` or `Name <address>`.
+pub(super) fn check_mailbox(text: &str) -> Result<(), String> {
+    parse_mailbox(text).map(|_| ()).ok_or_else(|| {
+        "expected an e-mail address, such as `me@example.org` or `Me <me@example.org>`".to_owned()
+    })
+}
+
+/// Parses `address` or `Name <address>`. The domain is converted to ASCII, because only few mail servers accept it
+/// in another form (RFC 6531).
+fn parse_mailbox(text: &str) -> Option<Mailbox> {
+    let Mailbox { name, email } = text.parse().ok()?;
+    let email = Address::new(email.user(), idn::to_ascii(email.domain())?).ok()?;
+    Some(Mailbox::new(name, email))
+}
+
+/// Sends e-mails through a mail server.
+pub(super) struct MailChannel {
+    settings: NotificationSettings,
+    network: Network,
+    /// The recipients of the last message that may have received it. The next attempt does not repeat it for them.
+    delivered: Arc<Mutex<DeliveredMail>>,
+}
+
+/// The identifier of a message, and the recipients that may have received it.
+#[derive(Debug, Default)]
+struct DeliveredMail {
+    message_id: String,
+    recipients: BTreeSet<Address>,
+    /// Why it is unknown whether some of them have received it.
+    doubt: Option<Fault>,
+}
+
+impl MailChannel {
+    pub(super) fn new(settings: &NotificationSettings, network: &Network) -> Self {
+        Self { settings: settings.clone(), network: network.clone(), delivered: Arc::default() }
+    }
+
+    fn text(&self, key: &str) -> String {
+        self.settings.text(key).unwrap_or_default()
+    }
+
+    /// The sender and the recipients.
+    fn mailboxes(&self) -> Result<(Mailbox, Vec<Mailbox>), Fault> {
+        let parse = |key: &str, text: &str| {
+            let message = format!("cannot create the e-mail: `{key}` is not an e-mail address");
+            parse_mailbox(text).ok_or_else(|| Fault::new(FaultClass::Invalid, message))
+        };
+        let recipients = self.settings.text_list("to").iter().map(|to| parse("to", to));
+        Ok((parse("from", &self.text("from"))?, recipients.collect::<Result<_, _>>()?))
+    }
+
+    /// Formats the e-mail (RFC 5322), and marks it as automatic (RFC 3834).
+    fn mime(message: &NotificationMessage, from: &Mailbox, recipients: &[Mailbox]) -> Result<Mime, Fault> {
+        let id = format!("<{}@{}>", message.id, from.email.domain());
+        let mut mail = Mime::builder()
+            .from(from.clone())
+            .subject(&message.title)
+            .message_id(Some(id))
+            .date(UNIX_EPOCH + Duration::from_secs(message.at))
+            .raw_header(header("Auto-Submitted", "auto-generated"));
+        if message.urgency == Urgency::Urgent {
+            mail = mail.raw_header(header("Importance", "high"));
+        }
+        let mail = recipients.iter().fold(mail, |mail, recipient| mail.to(recipient.clone()));
+        let mail = mail.header(MIME_VERSION_1_0).header(ContentType::TEXT_PLAIN);
+        mail.body(format!("{}\n", message.sentences()))
+            .map_err(|error| Fault::new(FaultClass::Invalid, format!("cannot create the e-mail: {error}")))
+    }
+
+    async fn deliver(&self, message: &NotificationMessage) -> Result<(), Fault> {
+        let (from, recipients) = self.mailboxes()?;
+        let mail = Self::mime(message, &from, &recipients)?;
+        let (security, default_port) = match self.text("security").as_str() {
+            "tls" => (SmtpSecurity::Tls, 465),
+            "none" => (SmtpSecurity::Plain, 25),
+            _ => (SmtpSecurity::StartTls, 587),
+        };
+        let server = Endpoint::parse(&self.text("server"), default_port)
+            .map_err(|error| Fault::new(FaultClass::Invalid, error.to_string()))?;
+        let deadline = Instant::now() + TIMEOUT;
+        let mut phase = RequestPhase::Connect;
+        let login = timeout_at(deadline, self.log_in(&server, security, &from, &mut phase)).await;
+        let mut smtp = login.unwrap_or_else(|_| Err(self.timeout_fault(&server, phase)))?;
+        let result = self.submit(&mut smtp, &server, &mail, &message.id, deadline).await;
+        // The e-mail is either accepted or rejected now, so errors at the end of the connection do not matter.
+        let _ended = tokio::time::timeout(QUIT_TIMEOUT, smtp.quit()).await;
+        result
+    }
+
+    fn timeout_fault(&self, server: &Endpoint, phase: RequestPhase) -> Fault {
+        server.timeout_error(&self.network, phase, TIMEOUT).into_fault(RequestEffect::Read)
+    }
+
+    /// Connects to the server, and logs in if there is a password.
+    async fn log_in(
+        &self,
+        server: &Endpoint,
+        security: SmtpSecurity,
+        from: &Mailbox,
+        phase: &mut RequestPhase,
+    ) -> Result<AsyncSmtpConnection, Fault> {
+        // This machine may have no public name.
+        let name = ClientId::Domain(from.email.domain().to_owned());
+        let stream = self.connect(server, security, &name, phase).await?;
+        *phase = RequestPhase::Exchange;
+        let connection = AsyncSmtpConnection::connect_with_transport(Box::new(stream), &name).await;
+        let mut smtp = connection.map_err(|error| fault(&error, server))?;
+        if let (Some(user), Some(password)) = (self.settings.text("username"), self.settings.text("password"))
+        {
+            let login = smtp.auth(&MECHANISMS, &Credentials::new(user, password)).await;
+            login.map_err(|error| login_fault(fault(&error, server)))?;
+        }
+        Ok(smtp)
+    }
+
+    /// Sends the e-mail to all recipients that have not received it yet. If the server rejects some of them, the
+    /// others still get it (RFC 5321 §3.3), and the result is an error that names the rejected ones.
+    async fn submit(
+        &self,
+        smtp: &mut AsyncSmtpConnection,
+        server: &Endpoint,
+        mail: &Mime,
+        message_id: &str,
+        deadline: Instant,
+    ) -> Result<(), Fault> {
+        let recipients = mail.envelope().to();
+        let remaining = self.remaining_recipients(recipients, message_id);
+        // Without the text, the server delivers nothing. After an error, the next attempt can therefore repeat all.
+        let prepared = timeout_at(deadline, prepare(smtp, server, mail, remaining)).await;
+        let (accepted, rejected) =
+            prepared.unwrap_or_else(|_| Err(self.timeout_fault(server, RequestPhase::Exchange)))?;
+        if !accepted.is_empty() {
+            let doubt = match timeout_at(deadline, smtp.message(&mail.formatted())).await {
+                Ok(Ok(_)) => None,
+                Ok(Err(error)) if error.is_permanent() || error.is_transient() => {
+                    return Err(fault(&error, server));
+                }
+                // The response is missing or incomplete.
+                Ok(Err(_)) | Err(_) => {
+                    let message = format!("could not confirm that {server} accepted the message");
+                    Some(Fault::new(FaultClass::Unconfirmed, message))
+                }
+            };
+            let mut delivered = self.delivered();
+            delivered.recipients.extend(accepted);
+            delivered.doubt = doubt.or(delivered.doubt.take());
+        }
+        let doubt = self.delivered().doubt.clone();
+        rejection_fault(rejected, recipients.len(), doubt.is_some()).or(doubt).map_or(Ok(()), Err)
+    }
+
+    fn delivered(&self) -> MutexGuard<'_, DeliveredMail> {
+        self.delivered.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The recipients that have not received this message yet.
+    fn remaining_recipients(&self, all: &[Address], message_id: &str) -> Vec<Address> {
+        let mut delivered = self.delivered();
+        if delivered.message_id != message_id {
+            *delivered = DeliveredMail { message_id: message_id.to_owned(), ..DeliveredMail::default() };
+        }
+        all.iter().filter(|recipient| !delivered.recipients.contains(recipient)).cloned().collect()
+    }
+
+    /// Opens a connection. The server has not sent its greeting yet.
+    async fn connect(
+        &self,
+        server: &Endpoint,
+        smtp_security: SmtpSecurity,
+        name: &ClientId,
+        phase: &mut RequestPhase,
+    ) -> Result<SmtpStream, Fault> {
+        let to_fault = |error: NetError| error.into_fault(RequestEffect::Read);
+        let security = match smtp_security {
+            SmtpSecurity::StartTls => {
+                let tcp = server.connect_tcp(&self.network, ConnectionRoute::default(), phase).await;
+                let tcp = tcp.map_err(to_fault)?;
+                let tcp = stream::request_starttls(tcp, &name.to_string(), server).await?;
+                *phase = RequestPhase::TlsHandshake;
+                let tls = self
+                    .network
+                    .trust_store()
+                    .handshake(tcp, server.certificate_name(), &[])
+                    .await
+                    .map_err(to_fault)?;
+                return Ok(SmtpStream::after_starttls(Box::new(tls)));
+            }
+            SmtpSecurity::Tls => TransportSecurity::Tls,
+            SmtpSecurity::Plain => TransportSecurity::Plain,
+        };
+        let connection = server.connect(&self.network, ConnectionRoute::default(), security, phase).await;
+        connection.map(SmtpStream::new).map_err(to_fault)
+    }
+}
+
+/// The requested security of the connection.
+#[derive(Clone, Copy)]
+enum SmtpSecurity {
+    StartTls,
+    Tls,
+    Plain,
+}
+
+/// A rejected recipient, with the reason.
+type RejectedRecipient = (Address, Fault);
+
+/// Sends everything up to the text of the e-mail: the sender and these recipients. Returns the accepted and the
+/// rejected ones. If none is accepted, the server does not expect the text.
+async fn prepare(
+    smtp: &mut AsyncSmtpConnection,
+    server: &Endpoint,
+    mail: &Mime,
+    recipients: Vec<Address>,
+) -> Result<(Vec<Address>, Vec<RejectedRecipient>), Fault> {
+    let to_fault = |error: SmtpError| fault(&error, server);
+    let sender = mail.envelope().from();
+    let is_ascii = sender.into_iter().chain(mail.envelope().to()).all(|address| address.user().is_ascii());
+    // A server without this extension rejects the addresses that need it (RFC 6531 §3.1).
+    let supports_utf8 = smtp.server_info().supports_feature(Extension::SmtpUtfEight);
+    let options = if is_ascii || !supports_utf8 { vec![] } else { vec![MailParameter::SmtpUtfEight] };
+    smtp.command(Mail::new(sender.cloned(), options)).await.map_err(to_fault)?;
+    let (mut accepted, mut rejected) = (Vec::new(), Vec::new());
+    for recipient in recipients {
+        match smtp.command(Rcpt::new(recipient.clone(), Vec::new())).await {
+            Ok(_) => accepted.push(recipient),
+            Err(error) if error.is_permanent() || error.is_transient() => {
+                rejected.push((recipient, to_fault(error)));
+            }
+            Err(error) => return Err(to_fault(error)),
+        }
+    }
+    if !accepted.is_empty() {
+        smtp.command(Data).await.map_err(to_fault)?;
+    }
+    Ok((accepted, rejected))
+}
+
+/// The fault for the rejected ones of `count` recipients. If one of them may be accepted later, the message is sent
+/// again. `is_in_doubt` means that it is unknown whether the others have received it.
+fn rejection_fault(rejected: Vec<RejectedRecipient>, count: usize, is_in_doubt: bool) -> Option<Fault> {
+    let addresses: Vec<String> = rejected.iter().map(|(recipient, _)| recipient.to_string()).collect();
+    let faults = rejected.into_iter().map(|(_, fault)| fault);
+    let fault = faults.max_by_key(|fault| fault.class == FaultClass::Unavailable)?;
+    if count == 1 {
+        return Some(fault);
+    }
+    let mut message = format!("the mail server rejected {}", join_and(&addresses));
+    if addresses.len() < count {
+        message.push_str(if is_in_doubt {
+            "; could not confirm that the other recipients got the message"
+        } else {
+            "; the other recipients got the message"
+        });
+    }
+    Some(Fault { what: message, ..fault })
+}
+
+/// The fault if the server is too slow before it has received the text of the e-mail.
+fn header(name: &'static str, value: &str) -> HeaderValue {
+    HeaderValue::new(HeaderName::new_from_ascii_str(name), value.to_owned())
+}
+
+/// Converts an error of the library. The server has rejected the e-mail, or has not received its text yet.
+fn fault(error: &SmtpError, server: &Endpoint) -> Fault {
+    let status = error.status().map(|code| code.to_string());
+    let message = std::error::Error::source(error).map(ToString::to_string);
+    let fault = if error.is_permanent() {
+        Fault::new(FaultClass::Invalid, "the mail server rejected the message")
+    } else if error.is_transient() {
+        Fault::new(FaultClass::Unavailable, "the mail server does not accept messages at the moment")
+    } else if error.is_client() {
+        Fault::new(FaultClass::Invalid, "the mail server does not support a required feature")
+    } else if error.is_response() {
+        Fault::new(FaultClass::Unexpected, format!("{server} does not respond with SMTP"))
+            .with_hint("check `server` and `security`")
+    } else {
+        return NetError::ConnectionClosed { to: server.to_string() }.into_fault(RequestEffect::Read);
+    };
+    let fault = status.into_iter().fold(fault, |fault, status| fault.with_status(format!("SMTP {status}")));
+    message.into_iter().fold(fault, Fault::with_reply)
+}
+
+/// Converts an error during the login.
+fn login_fault(fault: Fault) -> Fault {
+    if fault.class != FaultClass::Invalid {
+        return fault;
+    }
+    let message = "the mail server rejected the login".to_owned();
+    Fault { class: FaultClass::Denied, what: message, ..fault }
+        .with_hint("check `username`, `password` and `security`")
+}
+
+impl NotificationChannel for MailChannel {
+    fn send<'a>(&'a self, job: &'a NotificationJob) -> BoxFuture<'a, Result<(), Fault>> {
+        Box::pin(async move {
+            match job {
+                NotificationJob::Message(message) => self.deliver(message).await,
+                NotificationJob::Ping(_) | NotificationJob::RecordStates(_) => Ok(()),
+            }
+        })
+    }
+
+    fn resend_effect(&self, _job: &NotificationJob) -> NotificationResendEffect {
+        NotificationResendEffect::Duplicate
+    }
+
+    fn reopen(&self, settings: &NotificationSettings, network: &Network) -> Box<dyn NotificationChannel> {
+        Box::new(Self { delivered: Arc::clone(&self.delivered), ..Self::new(settings, network) })
+    }
+}

@@ -1,0 +1,144 @@
+//! The titles and sentences of messages, for one record or several ones.
+
+use dynflare_core::quantity::format_rounded_duration;
+use dynflare_net::http_date;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
+use dynflare_report::problem::{ListLength, list_records};
+use dynflare_report::words::{group, join_and, pluralize};
+
+/// The maximum number of lines about changes. If records have different addresses, each needs its own.
+const MAX_LINES: usize = 5;
+
+/// The records of a message as the subject of a sentence.
+struct Subject {
+    /// In a few words: `home.example.org A`, or `4 records`.
+    short: String,
+    /// With all names, unless there are many: `home.example.org A and home.example.org AAAA at cloudflare`.
+    full: String,
+    is_plural: bool,
+}
+
+impl Subject {
+    fn of(events: &[&HistoryEvent]) -> Self {
+        let records: Vec<&RecordIdentity> = events.iter().filter_map(|event| event.record.as_ref()).collect();
+        let short = match records.as_slice() {
+            [] => "dynflare".to_owned(),
+            [record] => record.name_and_type(),
+            records => pluralize(records.len(), "record"),
+        };
+        let full = if records.is_empty() { short.clone() } else { list_records(&records, ListLength::Short) };
+        Self { short, full, is_plural: records.len() > 1 }
+    }
+
+    /// The form of the verb.
+    fn verb(&self, singular: &'static str, plural: &'static str) -> &'static str {
+        if self.is_plural { plural } else { singular }
+    }
+}
+
+/// The title and the text of a message. Its events have the same kind, and the same cause if they have one.
+pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
+    let events: Vec<&HistoryEvent> = events.iter().collect();
+    let subject = Subject::of(&events);
+    let Subject { short, full, .. } = &subject;
+    let Some(first) = events.first() else { return Default::default() };
+    match &first.details {
+        HistoryEventDetails::Changed { .. } => (format!("{short} changed"), changes(&events)),
+        HistoryEventDetails::Options { change, .. } => {
+            (format!("{short} changed"), format!("{full}: {change}"))
+        }
+        HistoryEventDetails::Warning { cause, .. } => {
+            (format!("{short} {} your attention", subject.verb("needs", "need")), format!("{full}: {cause}"))
+        }
+        HistoryEventDetails::Failing { cause, .. } => {
+            let (repetition, since) = failures(&events);
+            let text = format!(
+                "{full} {} failed{repetition} since {}: {cause}",
+                subject.verb("has", "have"),
+                http_date::format_utc_minutes(since)
+            );
+            (format!("{short} {} failing", subject.verb("is", "are")), text)
+        }
+        HistoryEventDetails::Refused { cause } => {
+            let needs = subject.verb("needs", "need");
+            let was = subject.verb("was", "were");
+            (
+                format!("{short} {needs} your attention"),
+                format!("{full} {was} not updated and {needs} your attention: {cause}"),
+            )
+        }
+        HistoryEventDetails::Recovered { .. } => {
+            let (is, duration) = (subject.verb("is", "are"), outage(&events));
+            (
+                format!("{short} {is} up to date again"),
+                format!("{full} {is} up to date again after {duration}"),
+            )
+        }
+        HistoryEventDetails::Config { cause } => (
+            "dynflare's new configuration is invalid".to_owned(),
+            format!("the new configuration is invalid; the previous one stays active: {cause}"),
+        ),
+        HistoryEventDetails::ConfigRight => (
+            "dynflare's configuration is valid again".to_owned(),
+            "the configuration is valid again and active".to_owned(),
+        ),
+    }
+}
+
+/// The changes, one line for each pair of previous and new values.
+fn changes(events: &[&HistoryEvent]) -> String {
+    let values = |event: &&HistoryEvent| match &event.details {
+        HistoryEventDetails::Changed { from, to } => (from.clone(), to.clone()),
+        _ => Default::default(),
+    };
+    let groups = group(events.iter().map(|event| (values(event), *event)));
+    let shown = if groups.len() > MAX_LINES { MAX_LINES - 1 } else { groups.len() };
+    let mut lines: Vec<String> =
+        groups[..shown].iter().map(|(values, events)| change(values, events)).collect();
+    let others: usize = groups[shown..].iter().map(|(_, events)| events.len()).sum();
+    if others > 0 {
+        lines.push(format!("{others} more records changed"));
+    }
+    lines.join("\n")
+}
+
+/// The change of records with the same previous and new values.
+fn change((from, to): &(Option<Vec<String>>, Vec<String>), events: &[&HistoryEvent]) -> String {
+    let subject = Subject::of(events);
+    let (full, is) = (&subject.full, subject.verb("is", "are"));
+    let were = subject.verb("it was", "they were");
+    match (from.as_deref(), to.as_slice()) {
+        (None, to) => format!("{full} {is} now {}", join_and(to)),
+        (Some([]), to) => format!("{full} {is} now {}; there was none before", join_and(to)),
+        (Some(from), []) => {
+            format!("{full} {} removed; {were} {}", subject.verb("was", "were"), join_and(from))
+        }
+        (Some(from), to) => format!("{full} {is} now {}; {were} {}", join_and(to), join_and(from)),
+    }
+}
+
+/// How often the records have failed, as a part of a sentence, and the time of the first failure.
+fn failures(events: &[&HistoryEvent]) -> (String, u64) {
+    let failures = events.iter().filter_map(|event| match &event.details {
+        HistoryEventDetails::Failing { times, since, .. } => Some((*times, *since)),
+        _ => None,
+    });
+    let failures: Vec<(u32, u64)> = failures.collect();
+    let times = failures.first().map_or(0, |(times, _)| *times);
+    let is_same = failures.iter().all(|(other, _)| *other == times);
+    let repetition = if is_same && times > 1 { format!(" {times} times in a row") } else { String::new() };
+    (repetition, failures.iter().map(|(_, since)| *since).min().unwrap_or_default())
+}
+
+/// How long the records have failed: `3 hours`, or `up to 3 hours` if the durations differ by more than a tenth.
+fn outage(events: &[&HistoryEvent]) -> String {
+    let durations = events.iter().filter_map(|event| match &event.details {
+        HistoryEventDetails::Recovered { since } => Some(event.at.saturating_sub(*since)),
+        _ => None,
+    });
+    let durations: Vec<u64> = durations.collect();
+    let longest = durations.iter().copied().max().unwrap_or_default();
+    let shortest = durations.iter().copied().min().unwrap_or_default();
+    let up_to = if shortest < longest - longest / 10 { "up to " } else { "" };
+    format!("{up_to}{}", format_rounded_duration(longest))
+}

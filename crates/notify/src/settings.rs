@@ -1,0 +1,166 @@
+//! The settings of one target: its kind, the events that it receives, and the values of its fields.
+
+use super::kinds::{
+    ChannelField, ChannelFieldRequirement, ChannelKind, ChannelPurpose, ChannelTransport,
+    SINGLE_RECORD_PLACES,
+};
+use super::template;
+use dynflare_net::secret::Secret;
+use dynflare_net::{Network, ProxyRules};
+use hyper::header::{HeaderName, HeaderValue};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub use dynflare_report::history_event::HistoryEventKind as NewsKind;
+
+/// The settings of one target.
+#[derive(Clone, Debug)]
+pub struct NotificationSettings {
+    /// Its kind.
+    pub kind: &'static ChannelKind,
+    /// The kinds of events that it receives.
+    pub event_kinds: Vec<NewsKind>,
+    /// The values of its fields, by key. They are already checked.
+    pub values: BTreeMap<&'static str, ChannelFieldValue>,
+    /// The proxies for requests. `None` uses those of the network.
+    pub proxies: Option<Arc<ProxyRules>>,
+    /// The environment variables that programs do not get.
+    pub excluded_variables: Vec<String>,
+}
+
+/// The value of a field.
+#[derive(Clone, Debug)]
+pub enum ChannelFieldValue {
+    /// A text.
+    Text(String),
+    /// A secret.
+    Secret(Secret),
+    /// A whole number.
+    Number(i64),
+    /// Several texts.
+    List(Vec<String>),
+    /// Headers of HTTP requests; their values are marked as sensitive.
+    Headers(Vec<(HeaderName, HeaderValue)>),
+    /// A duration.
+    Duration(Duration),
+}
+
+impl PartialEq for ChannelFieldValue {
+    fn eq(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Text(value), Self::Text(other)) => value == other,
+            (Self::Secret(value), Self::Secret(other)) => value.expose() == other.expose(),
+            (Self::Number(value), Self::Number(other)) => value == other,
+            (Self::List(value), Self::List(other)) => value == other,
+            (Self::Headers(value), Self::Headers(other)) => value == other,
+            (Self::Duration(value), Self::Duration(other)) => value == other,
+            _ => false,
+        }
+    }
+}
+
+impl NotificationSettings {
+    /// A target that receives all events and has no values yet.
+    pub fn new(kind: &'static ChannelKind) -> Self {
+        Self {
+            kind,
+            event_kinds: NewsKind::ALL.into(),
+            values: BTreeMap::new(),
+            proxies: None,
+            excluded_variables: Vec::new(),
+        }
+    }
+
+    /// Sets a value.
+    #[must_use]
+    pub fn with_value(mut self, key: &'static str, value: ChannelFieldValue) -> Self {
+        self.values.insert(key, value);
+        self
+    }
+
+    /// The network for requests to this target.
+    pub(super) fn network(&self, network: &Network) -> Network {
+        let proxies = self.proxies.as_ref().map(Arc::clone);
+        proxies.map_or_else(|| network.clone(), |proxies| network.with_proxies(proxies))
+    }
+
+    /// Whether it receives events of this kind.
+    pub fn wants(&self, kind: NewsKind) -> bool {
+        self.kind.purpose == ChannelPurpose::Events && self.event_kinds.contains(&kind)
+    }
+
+    /// Whether it needs a message for each record, because programs process the messages. Otherwise, it receives one
+    /// message for all records with the same cause.
+    pub(super) fn receives_single_records(&self) -> bool {
+        match &self.kind.transport {
+            ChannelTransport::Program | ChannelTransport::Mqtt => true,
+            ChannelTransport::Mail => false,
+            ChannelTransport::Http(_) => {
+                // A request with this method has no body.
+                let is_get = self.text("method").as_deref() == Some("GET");
+                let templates = [self.text("webhook_url"), self.text("body").filter(|_| !is_get)];
+                let is_for_programs = |template: String| {
+                    template::placeholders(&template).any(|name| SINGLE_RECORD_PLACES.contains(&name))
+                };
+                templates.into_iter().flatten().any(is_for_programs)
+            }
+        }
+    }
+
+    /// Whether both are the same target, regardless of the events that they receive.
+    pub(super) fn is_same_target(&self, other: &Self) -> bool {
+        self.kind.name == other.kind.name && self.values == other.values
+    }
+
+    /// Whether it stores the state of every record.
+    pub(super) fn keeps_state(&self) -> bool {
+        self.kind.keeps_state
+    }
+
+    fn field(&self, key: &str) -> Option<&'static ChannelField> {
+        self.kind.fields.iter().find(|field| field.key == key)
+    }
+
+    /// The text of a field, or its default, if there is one.
+    ///
+    /// The text may be a secret.
+    pub(super) fn text(&self, key: &str) -> Option<String> {
+        match self.values.get(key) {
+            Some(ChannelFieldValue::Text(text)) => Some(text.clone()),
+            Some(ChannelFieldValue::Secret(secret)) => Some(secret.expose().to_owned()),
+            Some(ChannelFieldValue::Number(number)) => Some(number.to_string()),
+            Some(
+                ChannelFieldValue::List(_) | ChannelFieldValue::Headers(_) | ChannelFieldValue::Duration(_),
+            ) => None,
+            None => match self.field(key)?.requirement {
+                ChannelFieldRequirement::Default(text) => Some(text.to_owned()),
+                ChannelFieldRequirement::Required | ChannelFieldRequirement::Optional(_) => None,
+            },
+        }
+    }
+
+    /// The texts of a field.
+    pub(super) fn text_list(&self, key: &str) -> &[String] {
+        match self.values.get(key) {
+            Some(ChannelFieldValue::List(items)) => items,
+            Some(_) | None => &[],
+        }
+    }
+
+    /// The headers from the configuration.
+    pub(super) fn headers(&self) -> &[(HeaderName, HeaderValue)] {
+        match self.values.get("headers") {
+            Some(ChannelFieldValue::Headers(headers)) => headers,
+            Some(_) | None => &[],
+        }
+    }
+
+    /// The duration in a field, or `default` if it is not set.
+    pub(super) fn duration(&self, key: &str, default: Duration) -> Duration {
+        match self.values.get(key) {
+            Some(ChannelFieldValue::Duration(duration)) => *duration,
+            Some(_) | None => default,
+        }
+    }
+}

@@ -1,0 +1,26 @@
+//! The output of a command as a list of blocks. The command line prints them, wrapped at the width of the terminal.
+
+/// A part of the output.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Block {
+    /// Lines for standard output.
+    Text(String),
+    /// An error or a note, for standard error.
+    Problem(String),
+    /// Rows of cells for standard output. Without headings, they look like lines of text.
+    Table(Vec<&'static str>, Vec<Vec<String>>),
+}
+
+impl Block {
+    /// The block as text without colours. The cells of a table are separated by ` | `.
+    pub fn plain(&self) -> String {
+        let row = |row: &Vec<String>| row.join(" | ");
+        super::style::plain(&match self {
+            Self::Text(text) | Self::Problem(text) => text.clone(),
+            Self::Table(headings, rows) => {
+                let headings = Some(headings.join(" | ")).filter(|headings| !headings.is_empty());
+                headings.into_iter().chain(rows.iter().map(row)).collect::<Vec<_>>().join("\n")
+            }
+        })
+    }
+}

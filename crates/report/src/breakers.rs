@@ -1,0 +1,112 @@
+//! Describes the circuit breakers of the sources, as text and as JSON.
+
+use super::clean::Cleaner;
+use super::time_format::format_ago;
+use super::words::{fault_cause, format_wait, pluralize};
+use dynflare_core::address::Family;
+use dynflare_core::breaker::{BreakerState, PATIENCE, SourceBreaker};
+pub use dynflare_engine::round::OpenBreaker;
+use serde_json::{Value, json};
+
+/// Formats when something last happened: `37 s ago`, `5 days ago`, `never`.
+pub fn ago(at: Option<u64>, now: u64) -> String {
+    at.map_or_else(|| "never".to_owned(), |at| format_ago(at, now))
+}
+
+/// Formats the state of a source: `active`, `paused for 12 min: 3 failures in a row`.
+pub fn describe_breaker(breaker: &SourceBreaker, now: u64) -> String {
+    match (breaker.state(now), reason(breaker)) {
+        (BreakerState::Open(until), Some(reason)) => {
+            format!("paused for {}: {reason}", format_wait(until.saturating_sub(now)))
+        }
+        (BreakerState::Open(until), None) => format!("paused for {}", format_wait(until.saturating_sub(now))),
+        (BreakerState::OnTrial, Some(reason)) => format!("on trial after a pause: {reason}"),
+        (BreakerState::OnTrial, None) => "on trial after a pause".to_owned(),
+        (BreakerState::Closed, Some(reason)) => format!("active, {reason}"),
+        (BreakerState::Closed, None) => "active".to_owned(),
+    }
+}
+
+/// The warning about a source whose breaker has opened. It is only logged once.
+pub fn describe_open_breaker(breaker: &OpenBreaker, cleaner: &Cleaner) -> String {
+    let OpenBreaker { source, family, failures, pause_seconds: pause, fault } = breaker;
+    format!(
+        "the source {source} failed {} in a row over {family}, so it is asked last for {}: {}",
+        pluralize(*failures as usize, "time"),
+        format_wait(*pause),
+        fault_cause(fault, cleaner)
+    )
+}
+
+/// The reason for avoiding the source.
+fn reason(breaker: &SourceBreaker) -> Option<String> {
+    let failures = || format!("{} in a row", pluralize(breaker.failures as usize, "failure"));
+    match breaker.failures {
+        0 => None,
+        // With so few failures, only a request by the source itself can have opened the breaker.
+        1.. if breaker.until.is_some() && breaker.failures < PATIENCE => {
+            Some("requested by the service (Retry-After)".to_owned())
+        }
+        1.. => Some(failures()),
+    }
+}
+
+/// Formats the breaker for one family. Times are in seconds since 1970.
+pub fn value(family: Family, breaker: &SourceBreaker, now: u64) -> Value {
+    let until = match breaker.state(now) {
+        BreakerState::Open(until) => Some(until),
+        BreakerState::OnTrial | BreakerState::Closed => None,
+    };
+    json!({
+        "family": family.as_str(),
+        "last_asked": breaker.asked,
+        "last_success": breaker.answered,
+        "last_success_seconds_ago": breaker.answered.map(|at| now.saturating_sub(at)),
+        "dissents": breaker.dissents,
+        "failures_in_a_row": breaker.failures,
+        "breaker": breaker.state(now).as_str(),
+        "resting_until": until,
+        "why": reason(breaker),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use dynflare_core::breaker::SourceRequestOutcome;
+
+    fn after(events: &[SourceRequestOutcome]) -> SourceBreaker {
+        let mut breaker = SourceBreaker::default();
+        for event in events {
+            breaker.note(*event, 1_000_000);
+        }
+        breaker
+    }
+
+    #[test]
+    fn describes_a_breaker_with_its_reason_and_remaining_time() {
+        for (events, elapsed, expected) in [
+            (&[][..], 0, "active"),
+            (&[SourceRequestOutcome::Failed], 0, "active, 1 failure in a row"),
+            (&[SourceRequestOutcome::Failed; 3], 60, "paused for 4 min: 3 failures in a row"),
+            (&[SourceRequestOutcome::Failed; 3], 300, "on trial after a pause: 3 failures in a row"),
+            (
+                &[SourceRequestOutcome::AskedForRest(90)],
+                20,
+                "paused for 70 s: requested by the service (Retry-After)",
+            ),
+            (
+                &[
+                    SourceRequestOutcome::Failed,
+                    SourceRequestOutcome::Failed,
+                    SourceRequestOutcome::Failed,
+                    SourceRequestOutcome::Answered,
+                ],
+                0,
+                "active",
+            ),
+        ] {
+            assert_eq!(describe_breaker(&after(events), 1_000_000 + elapsed), expected, "{events:?}");
+        }
+    }
+}

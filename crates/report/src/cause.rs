@@ -1,0 +1,269 @@
+//! Explains why a record is not up to date, and what the user can do.
+
+use super::clean::Cleaner;
+use super::detection::{DetectionReport, TemporaryAddress};
+use super::event::{RecordEvent, RecordOutcome};
+use super::words::{
+    fault_cause, guard_cause, join_and, join_some, pluralize, refusal_cause, refusal_hint, values,
+};
+use dynflare_core::address::Family;
+use dynflare_core::detour::{Detour, DetourDecision};
+use dynflare_core::quorum::{Opinion, QuorumOutcome};
+use dynflare_core::record_policy::GraceState;
+
+/// The reason, with a suggestion.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Explanation {
+    /// The reason in one line.
+    pub cause: String,
+    /// A suggestion for the user, as an imperative.
+    pub hint: Option<String>,
+}
+
+/// Explains why a record is not up to date, for the status report and notifications. `None` if it is.
+pub fn explain(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explanation> {
+    let explanation = explain_outcome(event, cleaner)?;
+    let cause = match &event.outcome {
+        RecordOutcome::Unconfirmed(_) => format!("could not confirm the update: {}", explanation.cause),
+        _ => explanation.cause,
+    };
+    Some(Explanation { cause, ..explanation })
+}
+
+/// The same explanation for a message that already says what could not be done.
+pub fn explain_outcome(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explanation> {
+    let explanation = match &event.outcome {
+        RecordOutcome::Unchanged(_)
+        | RecordOutcome::Changed(..)
+        | RecordOutcome::Absent(_)
+        | RecordOutcome::LeftOver(_, _, GraceState::NotYet)
+        | RecordOutcome::Grace(..) => return None,
+        RecordOutcome::LeftOver(family, values, _) => left_over_reason(event, *family, values, cleaner),
+        RecordOutcome::Pending(..) => Explanation { cause: "a change is pending".to_owned(), hint: None },
+        RecordOutcome::NotAgreed(family) => not_agreed_reason(event, *family, cleaner),
+        RecordOutcome::Refused(refusal) => Explanation {
+            cause: refusal_cause(refusal, cleaner),
+            hint: Some(refusal_hint(refusal, event.desired.as_ref())),
+        },
+        RecordOutcome::Guarded(refusal) => guard_cause(refusal),
+        RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) => {
+            // Without a hint from the provider, an error that does not go away still needs one.
+            let remedy = (!fault.class.policy().is_temporary()).then(|| fault.class.remedy().to_owned());
+            Explanation { cause: fault_cause(fault, cleaner), hint: fault.hint.clone().or(remedy) }
+        }
+    };
+    let clean = |text: String| cleaner.clean(&text);
+    Some(Explanation { cause: clean(explanation.cause), hint: explanation.hint.map(clean) })
+}
+
+/// Explains why a record has no address of a family.
+pub fn absence_reason(record: &RecordEvent, family: Family) -> String {
+    let mut of_family = record.detections.iter().filter(|detection| detection.family() == family).peekable();
+    if of_family.peek().is_none() {
+        format!("no source in `pool` supports {family}")
+    } else if of_family.any(|detection| detection.detection.has_no_route()) {
+        format!("no {family} route")
+    } else {
+        format!("this machine has no {family} address")
+    }
+}
+
+/// Explains which outdated values remain after an address family has disappeared, with a suggestion.
+pub fn left_over_reason(
+    record: &RecordEvent,
+    family: Family,
+    left_over: &[String],
+    cleaner: &Cleaner,
+) -> Explanation {
+    let hint = format!("if {family} does not come back, delete the record at the provider");
+    let cause = format!("{} is outdated: {}", values(left_over, cleaner), absence_reason(record, family));
+    Explanation { cause, hint: Some(hint) }
+}
+
+/// Explains why a record has no agreed address, with a suggestion.
+fn not_agreed_reason(record: &RecordEvent, family: Family, cleaner: &Cleaner) -> Explanation {
+    // The record's own address is known, but that of the other family is also needed.
+    if record.desired.is_some() {
+        let hint =
+            format!("if the name should have no {family} address, configure only `{}`", record.key.rtype);
+        let cause = format!(
+            "an update at this provider replaces both addresses of the name, and the {family} address is unknown"
+        );
+        return Explanation { cause, hint: Some(hint) };
+    }
+    let of_family = || record.detections.iter().filter(|detection| detection.family() == family);
+    if let Some(held) = of_family().find(|detection| detection.is_held()) {
+        return Explanation { cause: disagreement(held, cleaner), hint: detection_hint(held) };
+    }
+    let causes: Vec<String> = of_family().map(|detection| disagreement(detection, cleaner)).collect();
+    let cause = if causes.is_empty() {
+        "an internal error interrupted the address detection".to_owned()
+    } else {
+        causes.join("; ")
+    };
+    let hint = of_family().find_map(|detection| detection_hint(detection));
+    let hint =
+        hint.unwrap_or_else(|| "run `dynflare detect -v` to see the answer of each service".to_owned());
+    Explanation { cause, hint: Some(hint) }
+}
+
+/// Why the result is not published although the sources may agree. `None` unless it [is held](DetectionReport::is_held).
+pub fn hold_reason(report: &DetectionReport) -> Option<Explanation> {
+    let detour = &report.detour.as_ref().filter(|_| report.is_held())?.detour;
+    let (family, remedy) = (report.family(), detour_remedy(detour));
+    if let (Detour::Vpn(interface), false) = (detour, report.has_result()) {
+        return Some(Explanation {
+            cause: format!(
+                "{family} is missing, probably because the VPN on the interface `{interface}` blocks it"
+            ),
+            hint: Some(format!(
+                "turn off the VPN; if {family} should count as missing, set `allow_vpn = true`"
+            )),
+        });
+    }
+    let subject = report
+        .address()
+        .map_or_else(|| format!("the {family} network"), |address| format!("the address {address}"));
+    Some(Explanation {
+        cause: detour_cause(&subject, detour),
+        hint: Some(format!("{remedy}; to publish this address, set `allow_vpn = true`")),
+    })
+}
+
+/// Why the user may not want the result that is published. The text stays the same as long as the reason does, and
+/// is not cleaned.
+pub fn address_warning(report: &DetectionReport) -> Option<Explanation> {
+    let subject = report.uplink.as_ref().map_or_else(
+        || format!("the {} address", report.family()),
+        |uplink| format!("the {} address of {uplink}", report.family()),
+    );
+    let (cause, hint) = match (&report.detour, report.temporary) {
+            (Some(finding), _) if finding.decision == DetourDecision::Warn => (
+                detour_cause(&subject, &finding.detour),
+                format!("if you want to publish it, set `allow_vpn = true`; otherwise, {}", detour_remedy(&finding.detour)),
+            ),
+            (_, Some(TemporaryAddress::WithoutPermanent)) if !report.is_held() => (
+                format!("{subject} is temporary, because the interface has no permanent one in the same prefix"),
+                "let the system create a permanent address, too (RFC 7217); to keep publishing temporary ones, set \
+                 `temporary_ipv6 = true`"
+                    .to_owned(),
+            ),
+            _ => return None,
+        };
+    Some(Explanation { cause, hint: Some(hint) })
+}
+
+fn detour_cause(subject: &str, detour: &Detour) -> String {
+    match detour {
+        Detour::Vpn(interface) => format!(
+            "{subject} is probably that of your VPN, because the connection goes through the interface `{interface}`"
+        ),
+        Detour::TransparentProxy(block) => format!(
+            "{subject} is probably that of a transparent proxy, because services are reached at addresses in {block}"
+        ),
+    }
+}
+
+fn detour_remedy(detour: &Detour) -> &'static str {
+    match detour {
+        Detour::Vpn(_) => "turn off the VPN, or define an uplink for the normal interface",
+        Detour::TransparentProxy(_) => "exclude this machine from the proxy and from its name server",
+    }
+}
+
+/// Suggests what to do if a detection has no result because of a detour or of failed services.
+pub fn detection_hint(detection: &DetectionReport) -> Option<String> {
+    if let Some(reason) = hold_reason(detection) {
+        return reason.hint;
+    }
+    failure_hint(detection).map(str::to_owned).or_else(|| blocked_services_hint(detection))
+}
+
+/// Suggests what to do if too few services answered, and none contradicted: the network may block the others.
+fn blocked_services_hint(detection: &DetectionReport) -> Option<String> {
+    let (verdict, mut failures) = (detection.verdict(), detection.failures());
+    // The network cannot have blocked a source on this machine, or one that has answered with an address.
+    failures.retain(|(source, _)| {
+        source.is_remote() && !detection.answer_details(source).is_some_and(|details| details.is_refused)
+    });
+    let has_too_few = matches!(verdict.outcome, QuorumOutcome::TooFew | QuorumOutcome::Unknown);
+    if !has_too_few || failures.is_empty() {
+        return None;
+    }
+    let names = join_some(&failures.iter().map(|(source, _)| source.id.as_str()).collect::<Vec<_>>());
+    if detection.is_silent() {
+        return Some(format!(
+            "check the Internet connection, and whether your network blocks {names}; you can add other services to `pool`"
+        ));
+    }
+    let voters = detection.opinions().first().map_or(0, |(_, operators)| operators.len());
+    let setting = if (2..verdict.quorum).contains(&voters) {
+        format!("set `quorum = {voters}`")
+    } else {
+        "add other services to `pool`".to_owned()
+    };
+    Some(format!("your network may block {names}: allow them, or {setting}"))
+}
+
+/// The hint of the first failed service, if no service answered.
+fn failure_hint(detection: &DetectionReport) -> Option<&str> {
+    let failures = detection.failures();
+    let (_, fault) = failures.first().filter(|_| detection.is_silent())?;
+    fault.hint.as_deref()
+}
+
+/// Explains why a detection has no result, with its uplink.
+fn disagreement(detection: &DetectionReport, cleaner: &Cleaner) -> String {
+    let prefix = detection.uplink.as_ref().map(|uplink| format!("{uplink}: ")).unwrap_or_default();
+    prefix + &why_not_agreed(detection, cleaner)
+}
+
+/// Explains why a detection has no result.
+pub fn why_not_agreed(detection: &DetectionReport, cleaner: &Cleaner) -> String {
+    if let Some(reason) = hold_reason(detection) {
+        return reason.cause;
+    }
+    let verdict = detection.verdict();
+    let family = detection.family();
+    let list = |opinions: Vec<(Opinion, Vec<&str>)>| {
+        let answers =
+            opinions.into_iter().map(|(opinion, names)| format!("{opinion} from {}", join_and(&names)));
+        answers.collect::<Vec<_>>().join(", ")
+    };
+    let required = match detection.failures().len() {
+        0 => format!("{} must agree", verdict.quorum),
+        failed => format!("{} must agree, {failed} failed", verdict.quorum),
+    };
+    match verdict.outcome {
+        QuorumOutcome::Agreed(_) => format!("this machine has no {family} address"),
+        QuorumOutcome::Split => {
+            format!(
+                "the services disagree about the {family} address: {} ({required})",
+                list(detection.opinions())
+            )
+        }
+        QuorumOutcome::TooFew if verdict.ballots.len() >= verdict.quorum => format!(
+            "all services that reported the {family} address belong together: {} ({required})",
+            list(detection.opinions())
+        ),
+        QuorumOutcome::TooFew => {
+            format!(
+                "too few services reported the {family} address: {} ({required})",
+                list(detection.opinions())
+            )
+        }
+        QuorumOutcome::Unknown => match (detection.non_voting_answers(), detection.failures().as_slice()) {
+            (witnesses, _) if !witnesses.is_empty() => format!(
+                "only sources without a vote reported the {family} address: {} ({required})",
+                list(witnesses)
+            ),
+            (_, [(source, fault), ..]) => format!(
+                "no service reported an {family} address; {} failed ({}: {})",
+                pluralize(detection.failures().len(), "service"),
+                source.id,
+                fault_cause(fault, cleaner)
+            ),
+            (_, []) => format!("no service reported an {family} address"),
+        },
+    }
+}

@@ -1,0 +1,104 @@
+//! The results of the address detection as text.
+
+use super::block::Block;
+use super::cause::{Explanation, detection_hint, why_not_agreed};
+use super::clean::Cleaner;
+use super::detection::{DetectionReport, SourceOutcome, SourceReport};
+use super::style::Style;
+use super::words::fault_cause;
+use crate::cause::address_warning;
+use crate::cause::hold_reason;
+use dynflare_core::quorum::{Opinion, QuorumOutcome};
+
+/// The result for one address family: `IPv4: 203.0.113.7 (5 of 7 services agree)`, or why there is none. A reason
+/// against publishing it follows.
+pub fn detection_text(report: &DetectionReport, cleaner: &Cleaner) -> String {
+    let result = result_text(report, cleaner);
+    let (heading, Explanation { cause, hint }) = match (hold_reason(report), address_warning(report)) {
+        (Some(reason), _) => ("not published", reason),
+        (None, Some(warning)) => ("warning", warning),
+        (None, None) => return result,
+    };
+    let hint = hint.map(|hint| format!("\n  hint: {}", cleaner.clean(&hint))).unwrap_or_default();
+    format!("{result}\n  {}: {}{hint}", Style::Warning.paint(heading), cleaner.clean(&cause))
+}
+
+fn result_text(report: &DetectionReport, cleaner: &Cleaner) -> String {
+    let (label, family) = (report.label(), report.family());
+    if report.detection.has_no_route() {
+        return format!("{label}: none (no {family} route)");
+    }
+    if report.verdict().outcome == QuorumOutcome::Agreed(Opinion::NoAddress) {
+        return format!("{label}: none (this machine has no {family} address)");
+    }
+    if report.source_outcomes().is_empty() {
+        return format!("{label}: not checked (no source in `pool` supports {family})");
+    }
+    if let Some(address) = address_text(report) {
+        return format!("{label}: {address}");
+    }
+    let unknown = Style::Bad.paint("unknown");
+    let hint = detection_hint(report).map(|hint| format!("\n  hint: {}", cleaner.clean(&hint)));
+    let cause = cleaner.clean(&why_not_agreed(report, cleaner));
+    format!("{label}: {unknown}\n  cause: {cause}{}", hint.unwrap_or_default())
+}
+
+/// The detected address: `203.0.113.7 (5 of 7 services agree)`. `None` if there is none or it is unknown.
+pub fn address_text(report: &DetectionReport) -> Option<String> {
+    match (report.verdict().outcome, report.agreed_networks().first()) {
+        (QuorumOutcome::Agreed(Opinion::Address(address)), _) => {
+            let additional =
+                report.additional_addresses().into_iter().map(|address| format!(" and {address}"));
+            let additional = additional.collect::<Vec<_>>().concat();
+            Some(format!("{}{additional} ({})", Style::Strong.paint(address), agreement(report)))
+        }
+        (_, Some((network, operators))) => {
+            let operators = operators.join(", ");
+            Some(format!("{} (network only, reported by {operators})", Style::Strong.paint(network)))
+        }
+        (_, None) => None,
+    }
+}
+
+/// How many of the services that were asked agree. A single source is named.
+fn agreement(report: &DetectionReport) -> String {
+    let (mut asked, mut agreeing) = (0, Vec::new());
+    for SourceReport { source, outcome, .. } in report.source_outcomes() {
+        match outcome {
+            SourceOutcome::Answered(opinion) if Some(opinion) == report.verdict().outcome.agreed() => {
+                agreeing.push(source.id.as_str());
+                asked += 1;
+            }
+            SourceOutcome::Answered(_) | SourceOutcome::Failed(_) => asked += 1,
+            SourceOutcome::NotNeeded => {}
+        }
+    }
+    match agreeing.as_slice() {
+        [source] => format!("reported by {source}"),
+        agreeing if agreeing.len() == asked => format!("{asked} services agree"),
+        agreeing => format!("{} of {asked} services agree", agreeing.len()),
+    }
+}
+
+/// The answers of all services, and the notes about them.
+pub fn answer_blocks(reports: &[&DetectionReport], cleaner: &Cleaner) -> Vec<Block> {
+    let row = |label: &str, SourceReport { source, outcome, took_ms }: SourceReport<'_>| {
+        let reply = match outcome {
+            SourceOutcome::Answered(opinion) => opinion.to_string(),
+            SourceOutcome::Failed(fault) => fault_cause(fault, cleaner),
+            SourceOutcome::NotNeeded => "no longer needed".to_owned(),
+        };
+        let duration = took_ms.map(|duration| format!("{duration} ms")).unwrap_or_default();
+        vec![label.to_owned(), source.id.clone(), source.operator.clone(), duration, reply]
+    };
+    let rows_of = |report: &&DetectionReport| {
+        let label = report.label();
+        report.source_outcomes().into_iter().map(|reply| row(&label, reply)).collect::<Vec<_>>()
+    };
+    let rows: Vec<Vec<String>> = reports.iter().flat_map(rows_of).collect();
+    let notes = reports.iter().flat_map(|report| report.notes());
+    let notes: Vec<String> = notes.map(|note| format!("note: {}", cleaner.excerpt(&note))).collect();
+    let table = Block::Table(vec!["family", "service", "operator", "time", "answer"], rows.clone());
+    let table = Some(table).filter(|_| !rows.is_empty());
+    table.into_iter().chain((!notes.is_empty()).then(|| Block::Text(notes.join("\n")))).collect()
+}

@@ -1,0 +1,151 @@
+//! Groups the events of a check for the log: records with the same problem share a text.
+
+use super::clean::Cleaner;
+use super::event::{LogEvent, RecordEvent};
+use super::history_event::{HistoryEventDetails, RecordIdentity};
+use super::human::{DetailLevel, StandardStream, render};
+use super::problem::{ListLength, RecordProblem, list_records};
+use super::words::group;
+
+/// What the events of a group have in common.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum GroupKey {
+    /// The problem of a record, and whether it was already reported.
+    Problem(RecordProblem, bool),
+    /// The description of an incident's start or end.
+    Incident(String),
+    /// The event is alone.
+    Single(usize),
+}
+
+impl GroupKey {
+    fn of(position: usize, event: &LogEvent, cleaner: &Cleaner) -> Self {
+        let problem = |record| RecordProblem::of(record, cleaner);
+        let key = match event {
+            LogEvent::Record(record) => problem(record).map(|problem| Self::Problem(problem, false)),
+            LogEvent::RepeatedProblem(record) => problem(record).map(|problem| Self::Problem(problem, true)),
+            // A warning has its own hint.
+            LogEvent::Incident(event) if matches!(event.details, HistoryEventDetails::Warning { .. }) => None,
+            LogEvent::Incident(event) if event.record.is_some() => {
+                Some(Self::Incident(event.details.sentence(event.at)))
+            }
+            LogEvent::Incident(_) | LogEvent::Notice(_) | LogEvent::Lifecycle(_) => None,
+        };
+        key.unwrap_or(Self::Single(position))
+    }
+}
+
+/// Groups events that share a text, in their order.
+pub fn group_events<'e>(events: &'e [LogEvent], cleaner: &Cleaner) -> Vec<Vec<&'e LogEvent>> {
+    let keys = events.iter().enumerate().map(|(position, event)| GroupKey::of(position, event, cleaner));
+    group(keys.zip(events)).into_iter().map(|(_, events)| events).collect()
+}
+
+/// Formats the events of a group like [`render`], with the names of all records.
+pub fn render_group(
+    events: &[&LogEvent],
+    detail: DetailLevel,
+    cleaner: &Cleaner,
+) -> Option<(StandardStream, String)> {
+    let first = events.first()?;
+    let (stream, text) = render(first, detail, cleaner)?;
+    if events.len() == 1 {
+        return Some((stream, text));
+    }
+    let records: Vec<RecordIdentity> = events.iter().filter_map(|event| record(event)).collect();
+    let text = match first {
+        LogEvent::Record(event) | LogEvent::RepeatedProblem(event) => {
+            RecordProblem::of(event, cleaner)?.text(&records, ListLength::Complete)
+        }
+        LogEvent::Incident(event) => {
+            let records: Vec<&RecordIdentity> = records.iter().collect();
+            format!("{}: {}", list_records(&records, ListLength::Complete), event.details.sentence(event.at))
+        }
+        LogEvent::Notice(_) | LogEvent::Lifecycle(_) => text,
+    };
+    Some((stream, cleaner.mask_secrets(&text)))
+}
+
+fn record(event: &LogEvent) -> Option<RecordIdentity> {
+    match event {
+        LogEvent::Record(event) | LogEvent::RepeatedProblem(event) => Some(RecordIdentity::of(event)),
+        LogEvent::Incident(event) => event.record.clone(),
+        LogEvent::Notice(_) | LogEvent::Lifecycle(_) => None,
+    }
+}
+
+/// The outcomes of records in a group.
+pub fn record_events<'e>(events: &[&'e LogEvent]) -> impl Iterator<Item = &'e RecordEvent> {
+    events.iter().filter_map(|event| match event {
+        LogEvent::Record(record) | LogEvent::RepeatedProblem(record) => Some(&**record),
+        LogEvent::Incident(_) | LogEvent::Notice(_) | LogEvent::Lifecycle(_) => None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::event::{ApplyProgress, RecordOutcome};
+    use crate::history_event::HistoryEvent;
+    use dynflare_core::fault::{Fault, FaultClass};
+    use dynflare_core::name::DomainName;
+    use dynflare_core::record::{RecordType, RrSetKey};
+
+    fn outcome(name: &str, outcome: RecordOutcome) -> LogEvent {
+        let key = RrSetKey { name: DomainName::parse(name).expect("a name"), rtype: RecordType::A };
+        LogEvent::Record(Box::new(RecordEvent::new("cloudflare", key, outcome)))
+    }
+
+    fn failed(name: &str, cause: &str) -> LogEvent {
+        let fault = Fault::new(FaultClass::Denied, cause).with_hint("check the token");
+        outcome(name, RecordOutcome::Failed(fault, ApplyProgress::Nothing))
+    }
+
+    fn recovered(name: &str) -> LogEvent {
+        let record = RecordIdentity { account: "cloudflare".into(), name: name.into(), rtype: "A".into() };
+        let details = HistoryEventDetails::Recovered { since: 1 };
+        LogEvent::Incident(Box::new(HistoryEvent {
+            at: 601,
+            record: Some(record),
+            details,
+            ballots: Vec::new(),
+        }))
+    }
+
+    fn texts(events: &[LogEvent]) -> Vec<String> {
+        let cleaner = Cleaner::default();
+        let groups = group_events(events, &cleaner);
+        let texts = groups.iter().filter_map(|events| render_group(events, DetailLevel::All, &cleaner));
+        texts.map(|(_, text)| text).collect()
+    }
+
+    #[test]
+    fn records_with_the_same_problem_share_a_text() {
+        let unchanged = |name: &str| outcome(name, RecordOutcome::Unchanged(vec!["203.0.113.7".to_owned()]));
+        let events = [
+            failed("a.example.org", "the token was rejected"),
+            unchanged("b.example.org"),
+            failed("c.example.org", "the token was rejected"),
+            unchanged("d.example.org"),
+            failed("e.example.org", "the token has expired"),
+        ];
+        let texts = texts(&events);
+        assert_eq!(
+            texts[0],
+            "error: cannot update 2 records at cloudflare: a.example.org A and c.example.org A\n  \
+             cause: the token was rejected\n  hint: check the token\nthe records were not changed"
+        );
+        assert!(texts[1].starts_with("b.example.org A at cloudflare: "), "{texts:?}");
+        assert!(texts[2].starts_with("d.example.org A at cloudflare: "), "{texts:?}");
+        assert!(texts[3].starts_with("error: cannot update e.example.org A at cloudflare\n"), "{texts:?}");
+        assert_eq!(texts.len(), 4);
+    }
+
+    #[test]
+    fn records_that_recover_together_share_a_line() {
+        assert_eq!(
+            texts(&[recovered("a.example.org"), recovered("b.example.org")]),
+            ["a.example.org A and b.example.org A at cloudflare: up to date again after 10 min"]
+        );
+    }
+}

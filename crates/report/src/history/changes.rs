@@ -1,0 +1,40 @@
+//! Creates the events for changed records, including the changes of runs that were killed before they could save
+//! them in the history.
+
+use crate::clean::Cleaner;
+use crate::event::{RecordEvent, RecordOutcome};
+use crate::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
+use dynflare_core::saved_state::{PastChange, SavedState};
+
+/// The changes of a record that the history does not contain yet, oldest first. `event` is the outcome of the last
+/// round, which ended at `now`. The changes then count as reported, so `state` must only be saved after them.
+pub fn unreported_changes(
+    event: &RecordEvent,
+    state: &mut SavedState,
+    now: u64,
+    cleaner: &Cleaner,
+) -> Vec<HistoryEvent> {
+    let mut changes = state.take_unreported_changes(&event.account_rrset_key());
+    let mut current = HistoryEvent::of_change(event, now, cleaner);
+    if let RecordOutcome::Changed(..) = event.outcome
+        && let (Some(change), Some(current)) = (changes.pop(), &mut current)
+    {
+        // A killed process may have saved the event already. With the same time, both are recognized as one.
+        current.at = change.at;
+    }
+    let earlier = changes.into_iter().filter(|change| !change.from.is_empty() || !change.to.is_empty());
+    let options = HistoryEvent::of_options(event, now, cleaner);
+    earlier.map(|change| event_for(change, event, cleaner)).chain(current).chain(options).collect()
+}
+
+fn event_for(change: PastChange, event: &RecordEvent, cleaner: &Cleaner) -> HistoryEvent {
+    let clean = |values: Vec<String>| values.iter().map(|value| cleaner.clean(value)).collect();
+    let PastChange { at, from, to } = change;
+    let from = Some(from).filter(|from| !from.is_empty()).map(clean);
+    HistoryEvent {
+        at,
+        record: Some(RecordIdentity::of(event)),
+        details: HistoryEventDetails::Changed { from, to: clean(to) },
+        ballots: Vec::new(),
+    }
+}

@@ -1,0 +1,116 @@
+//! Reads the history from all its files, even if they are damaged.
+
+use super::{FILE_NAME, MAX_READ_SIZE, ROTATED_FILES};
+use crate::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_core::quantity::format_size;
+use dynflare_net::atomic_file::open_regular;
+use dynflare_net::rotating_file::rotated_path;
+use serde::Deserialize;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::{self, ErrorKind, Read};
+use std::path::Path;
+
+/// The content of a history.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct HistoryContents {
+    /// The events, in the order in which they were written.
+    pub events: Vec<HistoryEvent>,
+    /// The number of invalid lines: cut off by a crash, or written by another version.
+    pub skipped: usize,
+}
+
+/// Whether the last message about the configuration says that it is invalid. Files that cannot be read are ignored.
+pub fn ends_with_invalid_config(folder: &Path) -> bool {
+    /// Most lines are about records, so only their kind is read.
+    #[derive(Deserialize)]
+    struct Line {
+        kind: String,
+    }
+    for mut file in open_files(folder).unwrap_or_default() {
+        let mut text = Vec::new();
+        if file.by_ref().take(MAX_READ_SIZE).read_to_end(&mut text).is_err() {
+            return false;
+        }
+        let lines = text.rsplit(|byte| *byte == b'\n');
+        let mut kinds =
+            lines.filter_map(|line| serde_json::from_slice::<Line>(line).ok()).map(|line| line.kind);
+        if let Some(kind) = kinds.find(|kind| matches!(kind.as_str(), "config" | "config-right")) {
+            return kind == "config";
+        }
+    }
+    false
+}
+
+/// Reads the history in `folder`. Without files, it is empty. Fails at the first file that exists but cannot
+/// be read, and names it in the error.
+pub fn read(folder: &Path) -> io::Result<HistoryContents> {
+    let files = open_files(folder)?;
+    let mut history = HistoryContents::default();
+    let (mut changes, mut last_written) = (BTreeSet::new(), BTreeMap::new());
+    for file in files.into_iter().rev() {
+        let mut text = Vec::new();
+        file.take(MAX_READ_SIZE).read_to_end(&mut text)?;
+        for line in text.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {
+            let Ok(event) = serde_json::from_slice::<HistoryEvent>(line) else {
+                history.skipped += 1;
+                continue;
+            };
+            // A process that was killed after saving a change does not know that, so the next one saves it again,
+            // without the answers of the sources. If it has found the change at the provider, the time differs, too.
+            if let HistoryEventDetails::Changed { to, .. } = &event.details {
+                let is_known = !changes.insert((event.at, event.record.clone(), to.clone()));
+                let previous = last_written.remove(&event.record);
+                if !event.ballots.is_empty() {
+                    last_written.insert(event.record.clone(), to.clone());
+                } else if is_known || previous.as_ref() == Some(to) {
+                    continue;
+                }
+            }
+            history.events.push(event);
+        }
+    }
+    Ok(history)
+}
+
+/// Opens the files of the history, the newest first.
+fn open_files(folder: &Path) -> io::Result<Vec<File>> {
+    let current = folder.join(FILE_NAME);
+    // The newest file is opened first. If it is rotated meanwhile, it is found again under its new name and
+    // skipped.
+    let mut files = Vec::new();
+    for number in 0..=ROTATED_FILES {
+        let path = if number == 0 { current.clone() } else { rotated_path(&current, number) };
+        match open(&path) {
+            Ok(file) if files.last().is_some_and(|newest| is_same(newest, &file)) => {}
+            Ok(file) => files.push(file),
+            Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {}
+            Err(error) => return Err(io::Error::new(error.kind(), format!("{}: {error}", path.display()))),
+        }
+    }
+    Ok(files)
+}
+
+/// Opens a file, unless it is larger than any that Dynflare writes.
+fn open(path: &Path) -> io::Result<File> {
+    let file = open_regular(path)?;
+    if file.metadata()?.len() > MAX_READ_SIZE {
+        let reason = format!("it is larger than {}", format_size(MAX_READ_SIZE));
+        return Err(io::Error::new(ErrorKind::FileTooLarge, reason));
+    }
+    Ok(file)
+}
+
+#[cfg(unix)]
+fn is_same(file: &File, other: &File) -> bool {
+    use std::os::unix::fs::MetadataExt;
+    match (file.metadata(), other.metadata()) {
+        (Ok(file), Ok(other)) => (file.dev(), file.ino()) == (other.dev(), other.ino()),
+        (Err(_), Ok(_)) | (_, Err(_)) => false,
+    }
+}
+
+#[cfg(not(unix))]
+fn is_same(_: &File, _: &File) -> bool {
+    false
+}

@@ -1,0 +1,199 @@
+//! Formats events as JSON. Field names are stable, and new fields may be added.
+
+use super::cause;
+use super::clean::Cleaner;
+use super::detection::{DetectionReport, SourceOutcome, SourceReport};
+use super::event::{ApplyProgress, LogEvent, RecordEvent, RecordOutcome, Steps};
+use super::nat::NatReport;
+use super::warning::warnings;
+use super::words;
+use crate::cause::hold_reason;
+use dynflare_core::fault::Fault;
+use dynflare_core::plan::RecordChange;
+use serde_json::{Map, Value, json};
+
+/// Formats an event as a JSON object. `at` is the time in seconds since 1970-01-01 UTC.
+pub fn event(event: &LogEvent, at: u64, cleaner: &Cleaner) -> Value {
+    let (kind, mut object) = match event {
+        LogEvent::Notice(text) | LogEvent::Lifecycle(text) => {
+            ("note", json!({ "text": cleaner.mask_secrets(text) }))
+        }
+        LogEvent::Record(event) | LogEvent::RepeatedProblem(event) => {
+            let mut object = record(event, cleaner);
+            let detections: Vec<Value> =
+                event.detections.iter().map(|report| detection(report, cleaner)).collect();
+            put(&mut object, "detections", json!(detections));
+            ("record", object)
+        }
+        LogEvent::Incident(event) => (
+            "news",
+            serde_json::to_value(event).expect("invariant: strings and numbers can always be serialized"),
+        ),
+    };
+    put(&mut object, "at", json!(at));
+    put(&mut object, "event", json!(kind));
+    object
+}
+
+/// Formats the outcome of a record.
+pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
+    let mut object = json!({
+        "account": event.account,
+        "name": event.key.name.as_str(),
+        "type": event.key.rtype.as_str(),
+        "zone": event.zone.as_ref().map(dynflare_core::name::DomainName::as_str),
+        "outcome": event.outcome.as_str(),
+    });
+    let notes: Vec<String> = event.notes.iter().filter_map(|note| words::note(note, cleaner)).collect();
+    put(&mut object, "notes", json!(notes));
+    let warnings = warnings(event, cleaner);
+    if !warnings.is_empty() {
+        put(&mut object, "warnings", json!(warnings));
+    }
+    if let Some(request) = &event.service {
+        put(&mut object, "service", json!(cleaner.excerpt(&request.service)));
+    }
+    match &event.outcome {
+        RecordOutcome::Unchanged(values) => put(&mut object, "values", json!(values)),
+        RecordOutcome::Changed(steps, effect) | RecordOutcome::Pending(steps, effect) => {
+            put(&mut object, "added", json!(effect.added));
+            put(&mut object, "removed", json!(effect.removed));
+            put(&mut object, "steps", steps_value(steps, cleaner));
+        }
+        RecordOutcome::Absent(family) | RecordOutcome::NotAgreed(family) => {
+            put(&mut object, "family", json!(family.as_str()));
+        }
+        RecordOutcome::LeftOver(family, values, _) => {
+            put(&mut object, "family", json!(family.as_str()));
+            put(&mut object, "values", json!(values));
+            if let Some(explanation) = cause::explain(event, cleaner) {
+                put(&mut object, "cause", json!(explanation.cause));
+                put(&mut object, "hint", json!(explanation.hint));
+            }
+        }
+        RecordOutcome::Grace(family, seconds) => {
+            put(&mut object, "family", json!(family.as_str()));
+            put(&mut object, "withdrawn_in", json!(seconds));
+        }
+        RecordOutcome::Refused(refusal) => {
+            put(&mut object, "cause", json!(words::refusal_cause(refusal, cleaner)));
+            put(&mut object, "hint", json!(words::refusal_hint(refusal, event.desired.as_ref())));
+        }
+        RecordOutcome::Guarded(refusal) => {
+            let explanation = words::guard_cause(refusal);
+            put(&mut object, "cause", json!(explanation.cause));
+            put(&mut object, "hint", json!(explanation.hint));
+        }
+        RecordOutcome::Failed(failure, progress) => {
+            put(&mut object, "fault", fault(failure, cleaner));
+            put(&mut object, "partly", json!(*progress == ApplyProgress::Partial));
+        }
+        RecordOutcome::Unconfirmed(failure) => put(&mut object, "fault", fault(failure, cleaner)),
+    }
+    object
+}
+
+/// Formats a detection with the answers of the sources.
+pub fn detection(detection: &DetectionReport, cleaner: &Cleaner) -> Value {
+    let verdict = detection.verdict();
+    let replies: Vec<Value> = detection
+        .source_outcomes()
+        .into_iter()
+        .map(|SourceReport { source, outcome, took_ms }| {
+            let mut object = json!({ "source": source.id, "operator": source.operator });
+            if let Some(duration) = took_ms {
+                put(&mut object, "milliseconds", json!(u64::try_from(duration).unwrap_or(u64::MAX)));
+            }
+            match outcome {
+                SourceOutcome::Answered(opinion) => put(&mut object, "answer", json!(opinion.to_string())),
+                SourceOutcome::Failed(failure) => put(&mut object, "fault", fault(failure, cleaner)),
+                SourceOutcome::NotNeeded => put(&mut object, "dropped", json!(true)),
+            }
+            if let Some(details) = detection.answer_details(source) {
+                if let Some(network) = details.network {
+                    put(&mut object, "network", json!(network.to_string()));
+                }
+                if !details.notes.is_empty() {
+                    put(&mut object, "notes", json!(details.notes));
+                }
+            }
+            object
+        })
+        .collect();
+    let networks: Vec<String> =
+        detection.agreed_networks().into_iter().map(|(network, _)| network.to_string()).collect();
+    json!({
+        "family": detection.family().as_str(),
+        "uplink": detection.uplink.as_deref(),
+        "outcome": verdict.outcome.as_str(),
+        "address": verdict.outcome.agreed().map(|opinion| opinion.to_string()),
+        "beside": detection.additional_addresses().iter().map(ToString::to_string).collect::<Vec<_>>(),
+        "networks": networks,
+        "held": hold_reason(detection).map(|reason| cleaner.clean(&reason.cause)),
+        "quorum": verdict.quorum,
+        "panel": verdict.panel,
+        "asked": replies,
+    })
+}
+
+/// Formats how this machine is connected for one address family.
+pub fn nat(report: &NatReport) -> Value {
+    let NatReport { observation, reachability } = report;
+    json!({
+        "family": observation.family.as_str(),
+        "standing": reachability.as_str(),
+        "reachable": reachability.is_reachable(),
+        "public": observation.public.map(|address| address.to_string()),
+        "router": observation.router.map(|address| address.to_string()),
+        "interface": observation.local_addresses.iter().map(|(address, length)| format!("{address}/{length}")).collect::<Vec<_>>(),
+        "text": report.to_string(),
+        "advice": report.advice(),
+    })
+}
+
+/// Formats a fault.
+pub fn fault(fault: &Fault, cleaner: &Cleaner) -> Value {
+    json!({
+        "class": fault.class.as_str(),
+        "what": cleaner.mask_secrets(&fault.what),
+        "status": fault.status,
+        "said": fault.said.as_ref().map(|said| cleaner.excerpt(said)),
+        "hint": fault.hint,
+        "retry_after_seconds": fault.retry_after.map(|wait| wait.as_secs()),
+    })
+}
+
+fn steps_value(steps: &Steps, cleaner: &Cleaner) -> Value {
+    match steps {
+        Steps::Records(changes) => changes.iter().map(|change| step(change, cleaner)).collect(),
+        Steps::Push(step) => json!([{
+            "step": "push",
+            "before": step.reason.previous_values(),
+            "after": step.values,
+        }]),
+        Steps::RrSet(step) => json!([{
+            "step": "replace",
+            "before": step.expect.values,
+            "after": step.values,
+            "ttl": step.ttl,
+        }]),
+    }
+}
+
+fn step(change: &RecordChange, cleaner: &Cleaner) -> Value {
+    let text = words::change(change, cleaner);
+    match change {
+        RecordChange::Update { record, content, .. } => {
+            json!({ "step": "update", "id": record.id, "before": record.content, "after": content, "text": text })
+        }
+        RecordChange::Create { content, .. } => json!({ "step": "create", "after": content, "text": text }),
+        RecordChange::Delete { record } => {
+            json!({ "step": "delete", "id": record.id, "before": record.content, "text": text })
+        }
+    }
+}
+
+fn put(object: &mut Value, key: &str, value: Value) {
+    let map: Option<&mut Map<String, Value>> = object.as_object_mut();
+    map.expect("invariant: the value is an object").insert(key.to_owned(), value);
+}

@@ -1,0 +1,33 @@
+//! Creates all output from events ([`event`]).
+//!
+//! Each command has a function that turns its data into text: [`round_text`] for `update` and `plan`,
+//! [`detection_text`], [`status::text`], and [`human`] for the log of the daemon. [`json`] creates machine-readable
+//! output. [`clean`] prepares external text: it limits the length and removes control characters and known
+//! secrets.
+//!
+//! This crate is internal to Dynflare. Its interface can change in any version.
+
+pub mod block;
+pub mod breakers;
+pub mod cause;
+pub mod clean;
+pub mod detection_text;
+pub mod event;
+pub mod event_group;
+pub mod history;
+pub mod history_event;
+pub mod human;
+pub mod journal;
+pub mod json;
+pub mod nat;
+pub mod outcome_text;
+pub mod problem;
+pub mod round_text;
+pub mod shell;
+pub mod status;
+pub mod style;
+pub mod time_format;
+pub mod warning;
+pub mod words;
+
+pub use dynflare_engine::detection;

@@ -1,0 +1,432 @@
+//! The status report of the daemon.
+//!
+//! The daemon creates one after each iteration of its loop, for the control socket, the status pages and
+//! `dynflare status`. All times are in seconds since 1970-01-01 UTC.
+
+use super::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
+use super::style::Style;
+use super::{time_format, words};
+use dynflare_core::saved_state::{RecordDetails, RecordWarning};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+
+mod condition;
+pub mod last_run;
+#[cfg(test)]
+mod tests;
+pub mod text;
+
+pub use condition::RecordCondition;
+pub use dynflare_engine::confirm::Confirmation;
+
+/// The status report.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct DaemonStatus {
+    /// The program version.
+    pub version: String,
+    /// The process ID.
+    pub pid: u32,
+    /// When the daemon started.
+    pub started: u64,
+    /// The time of this report.
+    pub at: u64,
+    /// Whether a round is running.
+    pub in_round: bool,
+    /// The regular interval between rounds, in seconds. `None` if rounds are started by a cron expression or
+    /// only by events.
+    pub interval: Option<u64>,
+    /// When the last round ended in which every record was up to date or updated.
+    pub fine: Option<u64>,
+    /// Until when the daemon counts as healthy without another such round.
+    pub healthy_until: u64,
+    /// The last round.
+    pub round: Option<RoundStatus>,
+    /// The next planned round.
+    pub next: Option<NextRound>,
+    /// The addresses of this machine.
+    pub addresses: Vec<AddressStatus>,
+    /// The records, in the order of the configuration.
+    pub records: Vec<RecordStatus>,
+    /// The triggers.
+    pub triggers: Vec<TriggerStatus>,
+    /// Why the configuration on disk is not in use, if it is invalid.
+    pub config_mistake: Option<String>,
+    /// What the user can do about it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub config_hint: Option<String>,
+    /// The counters since the start.
+    pub counters: DaemonCounters,
+    /// Which of several replicas writes the records. `None` if the daemon is the only one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lease: Option<LeaseStatus>,
+}
+
+/// Which of several replicas writes the records.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct LeaseStatus {
+    /// The name of the lease.
+    pub name: String,
+    /// The name of this replica.
+    pub replica: String,
+    /// What this replica does: `writer`, `standby`, or `unknown` if it cannot use the lease.
+    pub role: String,
+    /// The replica that writes the records. `None` if it is unknown.
+    pub writer: Option<String>,
+    /// Since when this replica has its role.
+    pub since: u64,
+    /// Why the lease cannot be used.
+    pub cause: Option<String>,
+}
+
+impl LeaseStatus {
+    /// Which replica writes the records, as a clause.
+    pub fn description(&self) -> String {
+        let Self { name, role, writer, .. } = self;
+        match (role.as_str(), writer) {
+            ("writer", _) => format!("this replica writes the records (lease {name})"),
+            ("standby", Some(writer)) => format!("standby: {writer} writes the records (lease {name})"),
+            _ => format!("this replica changes no records, because it cannot use the lease {name}"),
+        }
+    }
+}
+
+/// How many seconds a round may start late before the loop counts as stuck.
+const MAX_ROUND_DELAY: u64 = 120;
+
+/// How many seconds a round may take. Longer than any configurable time limit, with room for listing and
+/// writing.
+const MAX_ROUND_DURATION: u64 = 1800;
+
+impl DaemonStatus {
+    /// Adds the times of changes before the start of the daemon, from the history.
+    pub fn add_earlier_changes(&mut self, events: &[HistoryEvent]) {
+        // The last event counts, because the clock may have been wrong.
+        let changes: BTreeMap<&RecordIdentity, u64> = events
+            .iter()
+            .filter(|event| matches!(event.details, HistoryEventDetails::Changed { .. }))
+            .filter_map(|event| Some((event.record.as_ref()?, event.at)))
+            .collect();
+        for record in self.records.iter_mut().filter(|record| record.changed.is_none()) {
+            record.changed = changes.get(&record.record).copied();
+        }
+    }
+
+    /// Whether the daemon is healthy at `now` (seconds since 1970-01-01 UTC): its loop is running, and the
+    /// last successful round is recent enough. DNS resolution is not considered. The error is the reason, as
+    /// the end of a sentence.
+    pub fn health(&self, now: u64) -> Result<(), String> {
+        if self.is_stuck(now) {
+            return Err(format!(
+                "the daemon does not respond, its last activity was {}",
+                time_format::format_ago(self.at, now)
+            ));
+        }
+        if now <= self.healthy_until {
+            return Ok(());
+        }
+        let failing = match self.count_names(&[RecordCondition::Failing]) {
+            0 => String::new(),
+            failing => format!("; {} failing", words::pluralize(failing, "name")),
+        };
+        Err(format!("{}{failing}", self.last_success(now)))
+    }
+
+    /// The condition of each name, which is the worst one of its records. Users think of names: they rarely know that
+    /// one has two records.
+    pub fn name_conditions(&self) -> Vec<RecordCondition> {
+        let names = words::group(self.records.iter().map(|record| (&record.record.name, record.condition())));
+        names.into_iter().filter_map(|(_, conditions)| conditions.into_iter().min()).collect()
+    }
+
+    /// How many names have one of these conditions.
+    pub fn count_names(&self, counted: &[RecordCondition]) -> usize {
+        self.name_conditions().iter().filter(|condition| counted.contains(condition)).count()
+    }
+
+    /// The records that lists show. A skipped record is left out if its name has another one.
+    pub fn shown_records(&self) -> Vec<&RecordStatus> {
+        let is_active = |record: &&RecordStatus| record.condition() != RecordCondition::Skipped;
+        let names: BTreeSet<&String> =
+            self.records.iter().filter(is_active).map(|record| &record.record.name).collect();
+        self.records
+            .iter()
+            .filter(|record| is_active(record) || !names.contains(&record.record.name))
+            .collect()
+    }
+
+    /// Whether the loop of the daemon has stopped, because a round has not started or ended in time.
+    pub fn is_stuck(&self, now: u64) -> bool {
+        let deadline = match (&self.next, self.in_round) {
+            (_, true) => Some(self.at.saturating_add(MAX_ROUND_DURATION)),
+            (Some(next), false) => Some(next.at.max(self.at).saturating_add(MAX_ROUND_DELAY)),
+            // Rounds are only started by events, so none can be late.
+            (None, false) => None,
+        };
+        deadline.is_some_and(|deadline| now > deadline)
+    }
+
+    /// When all records were last up to date, as a clause.
+    fn last_success(&self, now: u64) -> String {
+        match self.fine {
+            Some(at) => format!("last successful check {}", time_format::format_ago(at, now)),
+            None => {
+                format!("no successful check since the start {}", time_format::format_ago(self.started, now))
+            }
+        }
+    }
+
+    /// The health in one line, which starts with `healthy:` or `not healthy:`.
+    pub fn health_text(&self, now: u64) -> String {
+        match self.health(now) {
+            Ok(()) => {
+                let text = if self.fine.is_some() {
+                    self.last_success(now)
+                } else {
+                    let uptime = words::format_duration(now.saturating_sub(self.started));
+                    format!("starting, no successful check yet (up {uptime})")
+                };
+                format!("{} {text}", Style::Good.paint("healthy:"))
+            }
+            Err(reason) => format!("{} {reason}", Style::Bad.paint("not healthy:")),
+        }
+    }
+}
+
+/// A finished round.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct RoundStatus {
+    /// When it ended.
+    pub at: u64,
+    /// The duration in milliseconds.
+    pub took_ms: u64,
+    /// The cause: `schedule`, `retry`, or the name of a trigger.
+    pub cause: String,
+    /// Whether every record of the round was up to date or updated.
+    pub fine: bool,
+}
+
+/// A planned round.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct NextRound {
+    /// When it starts.
+    pub at: u64,
+    /// The cause: `schedule` or `retry`.
+    pub cause: String,
+}
+
+/// The address of one family and uplink.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct AddressStatus {
+    /// The address family: 4 or 6.
+    pub family: u8,
+    /// The uplink. `None` stands for the default route.
+    pub uplink: Option<String>,
+    /// The last agreed address. `None` if there was never an agreement, or if there is no address.
+    pub address: Option<IpAddr>,
+    /// Since when this is the address.
+    pub since: Option<u64>,
+    /// The time of the last agreement.
+    pub agreed_at: Option<u64>,
+    /// The outcome of the last detection: `agreed`, `none`, `split`, `too-few`, `unknown`, `detour`.
+    pub verdict: String,
+    /// The number of operators on the panel.
+    #[serde(default)]
+    pub panel: u32,
+    /// How many of them must agree.
+    #[serde(default)]
+    pub quorum: u32,
+    /// The answers in the last detection.
+    pub ballots: Vec<super::history_event::StoredBallot>,
+    /// The last detections, the oldest first. [`AddressStatus::add_detection`] limits their number.
+    #[serde(default)]
+    pub recent: Vec<DetectionSummary>,
+}
+
+impl AddressStatus {
+    /// The maximum number of stored detections.
+    pub const RECENT: usize = 120;
+
+    /// Adds a finished detection.
+    pub fn add_detection(&mut self, detection: DetectionSummary) {
+        if self.recent.len() >= Self::RECENT {
+            self.recent.drain(..=self.recent.len() - Self::RECENT);
+        }
+        self.recent.push(detection);
+    }
+}
+
+/// A finished detection.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DetectionSummary {
+    /// When it ended.
+    pub at: u64,
+    /// The duration in milliseconds.
+    pub took_ms: u64,
+    /// Whether the sources agreed on an address, or that there is none.
+    pub agreed: bool,
+}
+
+/// The status of one record.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct RecordStatus {
+    /// The record.
+    #[serde(flatten)]
+    pub record: RecordIdentity,
+    /// The zone, if known.
+    pub zone: Option<String>,
+    /// The last known values. `None` if they were never read or written.
+    pub values: Option<Vec<String>>,
+    /// The outcome of the last round (`unchanged`, `changed`, `failed` and so on), or `new`.
+    pub state: String,
+    /// Whether the record is up to date.
+    pub right: bool,
+    /// Since when `right` has its current value.
+    pub since: u64,
+    /// Why the record is not up to date, in one line.
+    pub cause: Option<String>,
+    /// A suggestion for the user.
+    pub hint: Option<String>,
+    /// The number of consecutive failures.
+    pub failures: u32,
+    /// The time of the next attempt, if it is before the next regular round.
+    pub next_try: Option<u64>,
+    /// Since when the provider's response is overdue. It is unknown whether the last update was applied.
+    #[serde(default)]
+    pub unanswered: Option<u64>,
+    /// The last change by this process or, according to the history, by an earlier one.
+    pub changed: Option<u64>,
+    /// The result of querying the authoritative name servers, if they were queried.
+    pub confirmation: Option<Confirmation>,
+    /// The service that requests the name. `None` for a configured record.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub service: Option<ServiceStatus>,
+    /// Whether the provider's proxy answers for the record.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub proxied: bool,
+    /// What the user should know although nothing has failed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<RecordWarning>,
+}
+
+/// A service that requests a name.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ServiceStatus {
+    /// The service: `container web`.
+    pub title: String,
+    /// Whether it is running. Otherwise, the record will be deleted.
+    pub running: bool,
+}
+
+impl RecordStatus {
+    /// What this status means for the user.
+    pub fn condition(&self) -> RecordCondition {
+        RecordCondition::of(self)
+    }
+
+    /// Adds the saved details. Warnings only count while the record has no other problem.
+    #[must_use]
+    pub fn with_details(mut self, details: &RecordDetails) -> Self {
+        self.proxied = details.proxied;
+        if self.condition() == RecordCondition::UpToDate {
+            self.warnings.clone_from(&details.warnings);
+            self.right = !self.warnings.iter().any(|warning| warning.differs);
+        } else if self.cause.is_some() {
+            self.values = details.values.clone().or(self.values);
+            self.hint = self.hint.or_else(|| details.hint.clone());
+        }
+        self
+    }
+
+    /// The cause and the hint of each problem and warning.
+    pub fn problems(&self) -> impl Iterator<Item = (&str, Option<&str>)> {
+        let has_cause = matches!(self.condition(), RecordCondition::Failing | RecordCondition::Outdated);
+        let problem = has_cause.then(|| (self.cause.as_deref().unwrap_or("unknown"), self.hint.as_deref()));
+        let warnings = self.warnings.iter().map(|warning| (warning.cause.as_str(), warning.hint.as_deref()));
+        problem.into_iter().chain(warnings)
+    }
+
+    /// Whether the update of the record fails. Outdated values that are kept after an address has disappeared are
+    /// the user's choice, like changes at the provider, and pending changes are made by another replica.
+    pub fn is_failing(&self) -> bool {
+        !self.right && self.warnings.is_empty() && !matches!(self.state.as_str(), "left-over" | "pending")
+    }
+}
+
+/// Formats a confirmation as a clause: `confirmed by 4 of 4 name servers in 0.8 s`.
+pub fn confirmation_text(confirmation: &Confirmation) -> String {
+    let Confirmation { servers, right, took_ms, state, why: reason } = confirmation;
+    let reason_text = reason.as_ref().map_or_else(String::new, |reason| format!(": {reason}"));
+    match state.as_str() {
+        "by-api" => "confirmed by the provider's API only (the record is proxied)".to_owned(),
+        "not-possible" => format!("could not be confirmed{reason_text}"),
+        "waiting" if *servers == 0 => format!("not confirmed yet{reason_text}"),
+        "waiting" => format!("confirmed by {right} of {servers} name servers so far{reason_text}"),
+        _ => {
+            let duration =
+                took_ms.map_or_else(String::new, |duration| format!(" in {} s", format_tenths(duration)));
+            format!("confirmed by {right} of {servers} name servers{duration}{reason_text}")
+        }
+    }
+}
+
+/// Formats seconds with one decimal, rounded up to at least 0.1.
+fn format_tenths(milliseconds: u64) -> String {
+    let tenths = milliseconds.div_ceil(100).max(1);
+    format!("{}.{}", tenths / 10, tenths % 10)
+}
+
+/// The status of a trigger.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct TriggerStatus {
+    /// The name: `interfaces`, `router`, `sentinel`, `resume`, `kick`, `config`.
+    pub name: String,
+    /// Whether it is active.
+    pub watching: bool,
+    /// Why it is not active, in one line.
+    pub why: Option<String>,
+    /// How often it has fired.
+    pub fired: u64,
+    /// When it last fired.
+    pub last: Option<u64>,
+}
+
+/// Counters since the start of the daemon.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct DaemonCounters {
+    /// Finished rounds.
+    pub rounds: u64,
+    /// Rounds after which a record was not up to date.
+    pub rounds_failed: u64,
+    /// Changed records.
+    pub changes: u64,
+    /// Failed records, by fault class.
+    pub failures: BTreeMap<String, u64>,
+    /// Results by source: (answered, failed, dissented).
+    pub sources: BTreeMap<String, [u64; 3]>,
+    /// Sent and failed notifications.
+    pub notifications: [u64; 2],
+    /// Requests to providers, by account.
+    #[serde(default)]
+    pub requests: BTreeMap<String, u64>,
+    /// A histogram of the round durations: upper bounds in milliseconds, with the number of rounds between
+    /// the next lower bound and this one. [`DaemonCounters::add_round`] updates it.
+    pub round_ms: BTreeMap<u64, u64>,
+    /// The total duration of all rounds in milliseconds.
+    #[serde(default)]
+    pub round_ms_sum: u64,
+}
+
+impl DaemonCounters {
+    /// The upper bounds of the histogram in milliseconds, in addition to [`u64::MAX`]. A round without
+    /// changes takes some hundred milliseconds. The time limit is twelve seconds by default and five minutes
+    /// at most.
+    pub const BOUNDS: [u64; 11] = [50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000, 60_000, 300_000];
+
+    /// Counts a round with this duration.
+    pub fn add_round(&mut self, took_ms: u64) {
+        let bound = Self::BOUNDS.into_iter().find(|bound| took_ms <= *bound).unwrap_or(u64::MAX);
+        *self.round_ms.entry(bound).or_default() += 1;
+        self.round_ms_sum = self.round_ms_sum.saturating_add(took_ms);
+    }
+}

@@ -1,0 +1,138 @@
+//! The status without a daemon, from the saved state and the history.
+
+use super::{DaemonStatus, RecordStatus, RoundStatus, text};
+use crate::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
+use dynflare_core::incident::IncidentEntry;
+use dynflare_core::name::DomainName;
+use dynflare_core::saved_state::{RecordDetails, SavedState};
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What is known about the records after the last run.
+#[derive(Default)]
+pub struct LastRunRecords(BTreeMap<RecordIdentity, KnownRecord>);
+
+#[derive(Default)]
+struct KnownRecord {
+    /// The values in the saved state, or those of the last change in the history.
+    values: Vec<String>,
+    /// Whether the values are from the saved state. They are then more recent than the history.
+    is_saved: bool,
+    /// When the record was last changed.
+    written: Option<u64>,
+    /// Whether the machine no longer has this address.
+    left_over: bool,
+    last: Option<HistoryEvent>,
+    incident: Option<IncidentEntry>,
+    details: RecordDetails,
+    is_configured: bool,
+}
+
+impl LastRunRecords {
+    /// Collects the records. `configured` are those of the configuration, if they are known.
+    pub fn new(
+        saved_state: &SavedState,
+        history: Vec<HistoryEvent>,
+        configured: Option<&BTreeSet<RecordIdentity>>,
+    ) -> Self {
+        let mut records: BTreeMap<RecordIdentity, KnownRecord> = BTreeMap::new();
+        for (record_key, entry) in saved_state.entries() {
+            let (values, is_saved) = (entry.published.clone(), entry.written.is_some());
+            let written = entry.changes.last().map(|change| change.at);
+            let left_over = entry.left_over.is_some();
+            records.insert(
+                record_key.into(),
+                KnownRecord { values, is_saved, written, left_over, ..KnownRecord::default() },
+            );
+        }
+        for (record_key, incident) in saved_state.troubles.all() {
+            records.entry(record_key.into()).or_default().incident = Some(incident.clone());
+        }
+        for (record_key, details) in saved_state.all_details() {
+            records.entry(record_key.into()).or_default().details.clone_from(details);
+        }
+        for event in history {
+            let Some(record) = &event.record else { continue };
+            let entry = records.entry(record.clone()).or_default();
+            if let HistoryEventDetails::Changed { to, .. } = &event.details {
+                // The events are in the order in which they happened. Their times can be wrong.
+                entry.written = Some(event.at);
+                if !entry.is_saved {
+                    entry.values.clone_from(to);
+                }
+            }
+            entry.last = Some(event);
+        }
+        for record in configured.into_iter().flatten() {
+            records.entry(record.clone()).or_default();
+        }
+        let services = saved_state.services.requests(u64::MAX);
+        let services: BTreeSet<&str> = services.keys().map(DomainName::as_str).collect();
+        for (record, known) in &mut records {
+            known.is_configured = configured.is_none_or(|configured| configured.contains(record))
+                || services.contains(record.name.as_str());
+        }
+        Self(records)
+    }
+
+    /// The records in the form of a running daemon. `at` is the time of the last run.
+    pub fn status(&self, at: Option<u64>) -> DaemonStatus {
+        DaemonStatus {
+            records: self.0.iter().map(|(record, known)| known.status(record)).collect(),
+            round: at.map(|at| RoundStatus { at, ..RoundStatus::default() }),
+            healthy_until: u64::MAX,
+            ..DaemonStatus::default()
+        }
+    }
+
+    /// The records for `--json`.
+    pub fn to_json(&self) -> Value {
+        self.0.iter().map(|(record, known)| known.to_json(record)).collect()
+    }
+}
+
+impl KnownRecord {
+    /// The incident, unless the record has no address any more and can therefore no longer fail. Its recovery is
+    /// only reported once there is an address again.
+    fn current_incident(&self) -> Option<&IncidentEntry> {
+        self.incident.as_ref().filter(|_| !self.left_over)
+    }
+
+    fn status(&self, record: &RecordIdentity) -> RecordStatus {
+        // A record that was removed from the configuration is not updated any more, so it cannot fail.
+        let incident = self.current_incident().filter(|_| self.is_configured);
+        let (state, cause) = match incident {
+            Some(incident) if incident.cause.is_empty() => ("failed", Some("unknown".to_owned())),
+            Some(incident) => ("failed", Some(incident.cause.clone())),
+            None if self.left_over => {
+                ("left-over", Some("this machine no longer has this address".to_owned()))
+            }
+            None if self.details.skipped => ("absent", None),
+            None if !self.is_configured => (text::NOT_CONFIGURED, None),
+            None if self.values.is_empty() && self.written.is_none() => ("new", None),
+            None => ("unchanged", None),
+        };
+        let status = RecordStatus {
+            record: record.clone(),
+            values: Some(if self.details.skipped { Vec::new() } else { self.values.clone() }),
+            state: state.to_owned(),
+            right: cause.is_none(),
+            since: incident.map_or(0, |incident| incident.incident.since),
+            cause,
+            changed: self.written,
+            ..RecordStatus::default()
+        };
+        status.with_details(&self.details)
+    }
+
+    fn to_json(&self, record: &RecordIdentity) -> Value {
+        let failing = self.current_incident().map(|IncidentEntry { incident, last, cause }| {
+            json!({ "since": incident.since, "times": incident.times, "last": last, "cause": cause })
+        });
+        json!({
+            "account": record.account, "name": record.name, "type": record.rtype,
+            "values": self.values, "written": self.written, "left_over": self.left_over, "failing": failing,
+            "last_news": self.last, "proxied": self.details.proxied, "warnings": self.details.warnings,
+        })
+    }
+}

@@ -1,0 +1,367 @@
+//! Tests health, counters, wording and the JSON format of the status report.
+
+use super::*;
+use crate::block::Block;
+use crate::human::DetailLevel;
+use crate::status::confirmation_text;
+
+fn status() -> DaemonStatus {
+    let next = Some(NextRound { at: 1_300, cause: "schedule".into() });
+    DaemonStatus {
+        started: 500,
+        at: 1_000,
+        fine: Some(1_000),
+        healthy_until: 2_000,
+        next,
+        ..DaemonStatus::default()
+    }
+}
+
+#[test]
+fn health_needs_a_running_loop_and_a_recent_successful_round() {
+    let healthy = status();
+    assert_eq!(healthy.health(1_000), Ok(()));
+    assert_eq!(healthy.health(1_300 + MAX_ROUND_DELAY), Ok(()));
+    let reason = "the daemon does not respond, its last activity was 7 minutes ago";
+    assert_eq!(healthy.health(1_301 + MAX_ROUND_DELAY), Err(reason.to_owned()));
+    assert_eq!(healthy.health(5), Ok(()), "a clock that was set back does no harm");
+    let in_round = DaemonStatus { in_round: true, healthy_until: u64::MAX, ..status() };
+    assert_eq!(in_round.health(1_000 + MAX_ROUND_DURATION), Ok(()));
+    assert!(in_round.health(1_001 + MAX_ROUND_DURATION).is_err());
+    let event_driven = DaemonStatus { next: None, healthy_until: u64::MAX, ..status() };
+    assert_eq!(event_driven.health(1_000_000), Ok(()));
+}
+
+#[test]
+fn a_record_that_fails_for_long_makes_the_daemon_unhealthy() {
+    let next = Some(NextRound { at: 2_100, cause: "retry".into() });
+    let records = vec![RecordStatus::default(), RecordStatus { right: true, ..RecordStatus::default() }];
+    let mut unhealthy = DaemonStatus { at: 2_001, next, records, ..status() };
+    let reason = "last successful check 16 minutes ago; 1 name failing";
+    assert_eq!(unhealthy.health(2_001), Err(reason.to_owned()));
+    unhealthy.fine = None;
+    let reason = "no successful check since the start 25 minutes ago; 1 name failing";
+    assert_eq!(unhealthy.health(2_001), Err(reason.to_owned()));
+}
+
+#[test]
+fn a_daemon_without_a_successful_check_is_starting() {
+    let starting = DaemonStatus { fine: None, started: 1_000, healthy_until: u64::MAX, ..status() };
+    let text = crate::style::plain(&starting.health_text(1_008));
+    assert_eq!(text, "healthy: starting, no successful check yet (up 8 s)");
+}
+
+#[test]
+fn ur_58_health_does_not_depend_on_the_name_servers() {
+    let confirmation = Confirmation { servers: 4, state: "partly".into(), ..Confirmation::default() };
+    let record = RecordStatus { right: true, confirmation: Some(confirmation), ..RecordStatus::default() };
+    assert_eq!(DaemonStatus { records: vec![record], ..status() }.health(1_100), Ok(()));
+}
+
+#[test]
+fn every_round_is_counted_under_exactly_one_bound() {
+    let mut counters = DaemonCounters::default();
+    for took in [0, 50, 51, 300_000, 300_001] {
+        counters.add_round(took);
+    }
+    let buckets: Vec<(u64, u64)> = counters.round_ms.into_iter().collect();
+    assert_eq!(buckets, [(50, 2), (100, 1), (300_000, 1), (u64::MAX, 1)]);
+    assert_eq!(counters.round_ms_sum, 600_102);
+}
+
+#[test]
+fn a_status_report_can_be_serialized_and_parsed() {
+    let mut status = status();
+    status.counters.add_round(70);
+    status.counters.failures.insert("denied".into(), 2);
+    status.addresses.push(AddressStatus {
+        family: 4,
+        address: "192.0.2.1".parse().ok(),
+        ..AddressStatus::default()
+    });
+    status.records.push(RecordStatus::default());
+    let text = serde_json::to_string(&status).expect("the report can be serialized");
+    assert_eq!(serde_json::from_str::<DaemonStatus>(&text).expect("the report can be parsed"), status);
+}
+
+#[test]
+fn formats_a_confirmation_as_a_clause() {
+    let clause =
+        |state: &str, (confirmed, servers): (u32, u32), took_ms: Option<u64>, reason: Option<&str>| {
+            let reason = reason.map(ToOwned::to_owned);
+            confirmation_text(&Confirmation {
+                servers,
+                right: confirmed,
+                took_ms,
+                state: state.to_owned(),
+                why: reason,
+            })
+        };
+    for (text, expected) in [
+        (clause("confirmed", (4, 4), Some(800), None), "confirmed by 4 of 4 name servers in 0.8 s"),
+        (clause("confirmed", (1, 1), Some(3), None), "confirmed by 1 of 1 name servers in 0.1 s"),
+        (clause("confirmed", (2, 2), Some(12_001), None), "confirmed by 2 of 2 name servers in 12.1 s"),
+        (clause("waiting", (0, 0), None, None), "not confirmed yet"),
+        (clause("waiting", (1, 4), None, None), "confirmed by 1 of 4 name servers so far"),
+        (
+            clause(
+                "partly",
+                (3, 4),
+                None,
+                Some("ns4.example.org (192.0.2.4) does not return the new values"),
+            ),
+            "confirmed by 3 of 4 name servers: ns4.example.org (192.0.2.4) does not return the new values",
+        ),
+        (clause("not-possible", (0, 0), None, Some("no resolver")), "could not be confirmed: no resolver"),
+    ] {
+        assert_eq!(text, expected);
+    }
+    assert_eq!(
+        confirmation_text(&Confirmation::by_api()),
+        "confirmed by the provider's API only (the record is proxied)"
+    );
+}
+
+/// A report with a record that is up to date and one that fails, an address with and one without agreement,
+/// and triggers.
+fn everything() -> DaemonStatus {
+    use crate::history_event::{RecordIdentity, StoredBallot};
+    let subject =
+        |name: &str| RecordIdentity { account: "cloudflare".into(), name: name.into(), rtype: "A".into() };
+    let confirmation =
+        Confirmation { servers: 4, right: 4, took_ms: Some(800), state: "confirmed".into(), why: None };
+    let up_to_date = RecordStatus {
+        record: subject("home.example.org"),
+        values: Some(vec!["203.0.113.7".into()]),
+        state: "unchanged".into(),
+        right: true,
+        since: 100,
+        changed: Some(940),
+        confirmation: Some(confirmation),
+        ..RecordStatus::default()
+    };
+    let failing = RecordStatus {
+        record: subject("www.example.org"),
+        state: "failed".into(),
+        since: 400,
+        failures: 3,
+        next_try: Some(1_060),
+        cause: Some("the token was rejected \u{1b}[2J".into()),
+        hint: Some("give the token Zone.DNS:Edit".into()),
+        ..RecordStatus::default()
+    };
+    let ballot = |operator: &str, ballot: &str| StoredBallot {
+        source: operator.to_lowercase(),
+        operator: operator.into(),
+        family: 4,
+        said: ballot.into(),
+        took_ms: None,
+    };
+    let v4 = AddressStatus {
+        family: 4,
+        address: "203.0.113.7".parse().ok(),
+        since: Some(100),
+        agreed_at: Some(1_000),
+        verdict: "agreed".into(),
+        ballots: vec![
+            ballot("Two", "203.0.113.7"),
+            ballot("Liar", "192.0.2.1"),
+            ballot("One", "203.0.113.7"),
+        ],
+        ..AddressStatus::default()
+    };
+    let v6 = AddressStatus {
+        family: 6,
+        verdict: "none".into(),
+        uplink: Some("fibre".into()),
+        ..AddressStatus::default()
+    };
+    let router = TriggerStatus {
+        name: "router".into(),
+        why: Some("it does not answer".into()),
+        ..TriggerStatus::default()
+    };
+    let kick = TriggerStatus {
+        name: "kick".into(),
+        watching: true,
+        fired: 2,
+        last: Some(970),
+        ..TriggerStatus::default()
+    };
+    DaemonStatus {
+        version: "0.1.0".into(),
+        pid: 7,
+        records: vec![up_to_date, failing],
+        addresses: vec![v4, v6],
+        triggers: vec![kick, router],
+        round: Some(RoundStatus { at: 990, ..RoundStatus::default() }),
+        ..status()
+    }
+}
+
+fn text(status: &DaemonStatus, detail: DetailLevel) -> String {
+    text::status_blocks(status, 1_000, detail).iter().map(Block::plain).collect::<Vec<_>>().join("\n")
+}
+
+#[test]
+fn the_text_begins_with_the_result_and_lists_errors_before_the_records() {
+    let expected = "\
+1 of 2 names failing · last checked 10 s ago, next check in 5 minutes
+error: cannot update www.example.org A at cloudflare
+  cause: the token was rejected [2J
+  hint: give the token Zone.DNS:Edit
+  failing for 10 minutes, next attempt in 60 s
+  home.example.org | A | 203.0.113.7 | changed 60 s ago
+  www.example.org | A |  | failing for 10 minutes
+IPv4 203.0.113.7 · no IPv6 over fibre";
+    assert_eq!(text(&everything(), DetailLevel::All), expected);
+}
+
+#[test]
+fn says_in_the_first_line_that_all_records_are_up_to_date() {
+    let mut status = everything();
+    status.records.pop();
+    let shown = text(&status, DetailLevel::All);
+    assert!(shown.starts_with("up to date: 1 name · last checked 10 s ago, "), "{shown}");
+    status.records.push(RecordStatus { state: "absent".into(), right: true, ..RecordStatus::default() });
+    let shown = text(&status, DetailLevel::All);
+    assert!(shown.starts_with("up to date: 1 name, 1 skipped · "), "{shown}");
+    let up_to_date = status.records.remove(0);
+    assert!(text(&status, DetailLevel::All).starts_with("1 name skipped · "));
+    let outdated =
+        RecordStatus { state: "left-over".into(), cause: Some("x".into()), ..RecordStatus::default() };
+    status.records.extend([outdated, RecordStatus { state: "grace".into(), ..up_to_date }]);
+    let shown = text(&status, DetailLevel::All);
+    assert!(shown.starts_with("1 of 2 names not up to date · "), "{shown}");
+    status.round = None;
+    assert!(text(&status, DetailLevel::All).starts_with("starting · next check in 5 minutes"));
+}
+
+#[test]
+fn counts_names_and_says_once_that_there_is_no_ipv6() {
+    let mut status = everything();
+    (status.records[1].values, status.records[1].proxied) = (Some(vec!["198.51.100.4".into()]), true);
+    for record in status.records.clone() {
+        let record = RecordIdentity { rtype: "AAAA".into(), ..record.record };
+        status.records.push(RecordStatus {
+            record,
+            state: "absent".into(),
+            right: true,
+            ..RecordStatus::default()
+        });
+    }
+    let shown = text(&status, DetailLevel::All);
+    assert!(shown.starts_with("1 of 2 names failing · "), "{shown}");
+    assert!(
+        shown.contains("  www.example.org | A | 198.51.100.4 (proxied) | failing for 10 minutes\n"),
+        "{shown}"
+    );
+    assert!(!shown.contains("AAAA") && shown.matches("no IPv6").count() == 1, "{shown}");
+}
+
+#[test]
+fn a_difference_is_not_up_to_date_but_no_failure() {
+    let mut status = everything();
+    status.records.pop();
+    let warning = |differs| RecordWarning { cause: "why".into(), hint: Some("how".into()), differs };
+    for (differs, headline) in
+        [(true, "1 name not up to date · "), (false, "updated with a warning: 1 name · ")]
+    {
+        let details = RecordDetails { warnings: vec![warning(differs)], ..RecordDetails::default() };
+        let record = status.records[0].clone().with_details(&details);
+        assert_eq!((record.right, record.is_failing()), (!differs, false));
+        let shown = text(&DaemonStatus { records: vec![record], ..status.clone() }, DetailLevel::All);
+        assert!(shown.starts_with(headline), "{shown}");
+        assert!(shown.contains("\nwarning: home.example.org A at cloudflare: why\n  hint: how\n"), "{shown}");
+    }
+}
+
+#[test]
+fn an_attempt_that_is_due_is_in_progress() {
+    let mut status = everything();
+    status.records[1].next_try = Some(1_000);
+    status.next = status.next.map(|next| NextRound { at: 999, ..next });
+    let shown = text(&status, DetailLevel::All);
+    assert!(shown.starts_with("1 of 2 names failing · last checked 10 s ago, checking now\n"), "{shown}");
+    assert!(shown.contains("\n  failing for 10 minutes, trying again now\n"), "{shown}");
+}
+
+#[test]
+fn records_that_fail_for_the_same_reason_share_one_error() {
+    let mut status = everything();
+    let failing = status.records[1].clone();
+    for (number, since) in [(1, 300), (2, 600)] {
+        let record = RecordIdentity { name: format!("host{number}.example.org"), ..failing.record.clone() };
+        status.records.push(RecordStatus { record, since, ..failing.clone() });
+    }
+    let shown = text(&status, DetailLevel::All);
+    let names = "www.example.org A, host1.example.org A and host2.example.org A";
+    assert!(shown.contains(&format!("\nerror: cannot update 3 records at cloudflare: {names}\n")), "{shown}");
+    assert!(shown.contains("\n  failing for 11 minutes, next attempt in 60 s\n"), "{shown}");
+    assert_eq!(shown.matches("error: ").count(), 1, "{shown}");
+}
+
+#[test]
+fn an_invalid_configuration_is_an_error_although_the_records_are_up_to_date() {
+    let mut status = everything();
+    status.records.pop();
+    status.config_mistake = Some("dynflare.toml:3: unknown setting `pannel`".into());
+    let shown = text(&status, DetailLevel::All);
+    let error =
+        "error: the new configuration is invalid\n  cause: dynflare.toml:3: unknown setting `pannel`\n";
+    assert!(shown.contains(error) && !shown.contains("healthy"), "{shown}");
+    assert!(shown.contains("  hint: correct the file; `dynflare check` shows all errors\n"), "{shown}");
+    // `dynflare check` cannot know which files only the service cannot read.
+    status.config_hint = Some("run `sudo dynflare service install`".into());
+    let shown = text(&status, DetailLevel::All);
+    assert!(shown.contains("`pannel`\n  hint: run `sudo dynflare service install`\n"), "{shown}");
+}
+
+#[test]
+fn a_record_without_address_or_response_is_not_called_up_to_date() {
+    let up_to_date = everything().records.swap_remove(0);
+    assert_eq!(text::state_text(&up_to_date, 1_000), None);
+    let gone = RecordStatus { state: "absent".into(), ..up_to_date.clone() };
+    assert_eq!(text::state_text(&gone, 1_000).as_deref(), Some("address is gone"));
+    let absent = RecordStatus { values: Some(Vec::new()), ..gone };
+    assert_eq!(text::state_text(&absent, 1_000).as_deref(), Some("skipped, no address"));
+    let unanswered = RecordStatus { unanswered: Some(978), ..up_to_date };
+    assert_eq!(text::state_text(&unanswered, 1_000).as_deref(), Some("waiting for the provider for 22 s"));
+}
+
+#[test]
+fn verbose_output_contains_complete_tables() {
+    let shown = text(&everything(), DetailLevel::Verbose);
+    for line in [
+        "name | type | account | value | state | changed | confirmed by | next attempt",
+        "home.example.org | A | cloudflare | 203.0.113.7 | up to date | 60 s ago | 4 of 4 name servers in 0.8 s | ",
+        "www.example.org | A | cloudflare |  | failing for 10 minutes |  |  | in 60 s",
+        "IPv4 | liar | Liar |  | 192.0.2.1",
+        "kick | active | 2 | 30 s ago",
+        "router | inactive: it does not answer | 0 | ",
+        "dynflare 0.1.0, running for 8 minutes (process 7): 0 checks, 0 with errors, 0 changes",
+    ] {
+        assert!(shown.lines().any(|other| other == line), "{line}\n{shown}");
+    }
+}
+
+#[test]
+fn a_replica_names_the_one_that_writes_its_pending_records() {
+    let pending = RecordStatus { state: "pending".into(), right: false, ..RecordStatus::default() };
+    let lease = LeaseStatus {
+        name: "dynflare".into(),
+        role: "standby".into(),
+        writer: Some("pod-1".into()),
+        ..LeaseStatus::default()
+    };
+    let mut status = DaemonStatus { records: vec![pending], lease: Some(lease.clone()), ..status() };
+    let shown = text(&status, DetailLevel::All);
+    assert!(shown.contains("\nstandby: pod-1 writes the records (lease dynflare)\n"), "{shown}");
+    assert!(shown.contains("waiting for the replica that writes"), "{shown}");
+    assert!(!shown.contains("error") && !shown.contains("warning"), "{shown}");
+    let cause = Some("no answer".into());
+    status.lease = Some(LeaseStatus { role: "unknown".into(), writer: None, cause, ..lease });
+    let shown = text(&status, DetailLevel::All);
+    let error = "error: cannot use the lease dynflare\n  cause: no answer\nthis replica changes no records";
+    assert!(shown.contains(error), "{shown}");
+}

@@ -1,0 +1,347 @@
+//! The output of `dynflare status`.
+
+use super::{
+    AddressStatus, DaemonStatus, LeaseStatus, RecordCondition, RecordStatus, ServiceStatus, TriggerStatus,
+};
+use crate::block::Block;
+use crate::clean::Cleaner;
+use crate::history_event::{RecordIdentity, StoredBallot};
+use crate::human::{DetailLevel, error_text};
+use crate::problem::{ListLength, describe_records};
+use crate::status::confirmation_text;
+use crate::style::Style;
+use crate::time_format::{format_ago, format_until};
+use crate::warning::warning_text;
+use crate::words::{group, pluralize};
+use dynflare_core::quantity::format_rounded_duration;
+
+/// The output for a running daemon: whether the records are up to date, errors, the other records, and the
+/// addresses. With [`DetailLevel::Verbose`], complete tables. `now` is in seconds since 1970-01-01 UTC.
+pub fn status_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Vec<Block> {
+    let mut blocks = vec![Block::Text(headline(status, now))];
+    blocks.extend(daemon_problems(status, now).map(Block::Text));
+    blocks.extend(status.lease.as_ref().map(|lease| Block::Text(lease_text(lease))));
+    blocks.extend(record_problems(status, now, detail).into_iter().map(Block::Text));
+    if detail >= DetailLevel::Verbose {
+        blocks.extend((!status.records.is_empty()).then(|| record_table(status, now)));
+        blocks.extend([answer_table(status), trigger_table(status, now)].into_iter().flatten());
+        blocks.push(Block::Text(daemon_text(status, now)));
+    } else {
+        blocks.extend(record_list(status, now));
+    }
+    let addresses: Vec<String> =
+        status.addresses.iter().map(|address| address_text(status, address)).collect();
+    blocks.extend((!addresses.is_empty()).then(|| Block::Text(addresses.join(" · "))));
+    blocks
+}
+
+/// The output without a daemon: the state after the last run. `reason` says why no daemon has answered.
+pub fn last_run_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel, reason: &str) -> Vec<Block> {
+    if status.records.is_empty() {
+        return vec![Block::Text(format!("{reason}; no earlier run is recorded"))];
+    }
+    let last = status.round.as_ref().map(|round| format!(" · last run {}", format_ago(round.at, now)));
+    let headline = summary(status, now) + &last.unwrap_or_default();
+    let mut blocks = vec![Block::Text(headline)];
+    blocks.extend(record_problems(status, now, detail).into_iter().map(Block::Text));
+    blocks.extend(record_list(status, now));
+    for (rtype, text) in [("A", "no IPv4"), ("AAAA", "no IPv6")] {
+        let mut of_type = status.records.iter().filter(|record| record.record.rtype == rtype);
+        if of_type.any(|record| record.condition() == RecordCondition::Skipped) {
+            blocks.push(Block::Text(text.to_owned()));
+        }
+    }
+    blocks.push(Block::Text(reason.to_owned()));
+    blocks
+}
+
+/// The state of a record that an earlier run with another configuration has updated.
+pub const NOT_CONFIGURED: &str = "not-configured";
+
+fn is_failing(record: &RecordStatus) -> bool {
+    record.condition() == RecordCondition::Failing
+}
+
+/// Whether the records are up to date, and when they are checked.
+fn headline(status: &DaemonStatus, now: u64) -> String {
+    let last = status.round.as_ref().map(|round| format!("last checked {}", format_ago(round.at, now)));
+    let next = match &status.next {
+        _ if status.in_round => "checking now".to_owned(),
+        Some(next) => format_until(next.at, now)
+            .map_or_else(|| "checking now".to_owned(), |time| format!("next check {time}")),
+        None => "next check when the network changes".to_owned(),
+    };
+    let is_starting =
+        status.round.is_none() && !status.records.is_empty() && !status.records.iter().any(is_failing);
+    let state = if is_starting { "starting".to_owned() } else { summary(status, now) };
+    let checks: Vec<String> = last.into_iter().chain([next]).collect();
+    format!("{state} · {}", checks.join(", "))
+}
+
+/// Whether the names are up to date: `up to date: 2 names`, `1 of 2 names failing`.
+fn summary(status: &DaemonStatus, now: u64) -> String {
+    let conditions = status.name_conditions();
+    let count = |counted: &[RecordCondition]| conditions.iter().filter(|one| counted.contains(one)).count();
+    let total = conditions.len();
+    if total == 0 {
+        return "no service requests a name".to_owned();
+    }
+    let names = |number| {
+        if number == total { pluralize(total, "name") } else { format!("{number} of {total} names") }
+    };
+    let failing = count(&[RecordCondition::Failing]);
+    if failing > 0 {
+        return Style::Bad.paint(format!("{} failing", names(failing)));
+    }
+    let different = count(&[RecordCondition::Different, RecordCondition::Outdated]);
+    if different > 0 {
+        return Style::Warning.paint(format!("{} not up to date", names(different)));
+    }
+    let waiting = count(&[RecordCondition::NotChecked, RecordCondition::AwaitsProvider]);
+    if waiting > 0 {
+        return format!("waiting for {}", names(waiting));
+    }
+    if status.health(now).is_err() {
+        return Style::Bad.paint(status.last_success(now));
+    }
+    let others = [
+        (RecordCondition::Skipped, "skipped"),
+        (RecordCondition::AddressGone, "without an address"),
+        (RecordCondition::EndsSoon, "to be deleted"),
+        (RecordCondition::AwaitsWriter, "waiting"),
+        (RecordCondition::NotConfigured, "not configured"),
+    ];
+    let others = others.map(|(condition, state)| (count(&[condition]), state));
+    let others: Vec<(usize, &str)> = others.into_iter().filter(|(number, _)| *number > 0).collect();
+    let list = |others: &[(usize, &str)]| {
+        others.iter().map(|(number, state)| format!(", {number} {state}")).collect::<Vec<_>>().concat()
+    };
+    match (count(&[RecordCondition::UpToDate]), others.as_slice()) {
+        (0, [(number, state), others @ ..]) => {
+            format!("{} {state}{}", pluralize(*number, "name"), list(others))
+        }
+        (up_to_date, others) => {
+            let state = if status.records.iter().all(|record| record.warnings.is_empty()) {
+                Style::Good.paint("up to date")
+            } else {
+                Style::Warning.paint("updated with a warning")
+            };
+            format!("{state}: {}{}", pluralize(up_to_date, "name"), list(others))
+        }
+    }
+}
+
+/// Problems that do not concern a single record.
+fn daemon_problems(status: &DaemonStatus, now: u64) -> impl Iterator<Item = String> {
+    let is_stuck = status.is_stuck(now).then(|| {
+        let cause = format!("its last activity was {}", format_ago(status.at, now));
+        error_text("the daemon does not respond", &cause, Some("restart the daemon"), "")
+    });
+    let config_error = status.config_mistake.as_ref().map(|reason| {
+        let hint = status.config_hint.as_deref().map(clean);
+        let hint = hint.as_deref().unwrap_or("correct the file; `dynflare check` shows all errors");
+        let end = "the previous configuration stays active";
+        error_text("the new configuration is invalid", &clean(reason), Some(hint), end)
+    });
+    is_stuck.into_iter().chain(config_error)
+}
+
+/// Which replica writes the records.
+fn lease_text(lease: &LeaseStatus) -> String {
+    match &lease.cause {
+        Some(cause) => {
+            let head = format!("cannot use the lease {}", clean(&lease.name));
+            error_text(&head, &clean(cause), None, "this replica changes no records")
+        }
+        None => clean(lease.description()),
+    }
+}
+
+/// Errors and warnings about records. Records with the same problem share one message.
+pub fn record_problems(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Vec<String> {
+    let length = if detail >= DetailLevel::Verbose { ListLength::Complete } else { ListLength::Short };
+    let problems = status.records.iter().flat_map(|record| {
+        record
+            .problems()
+            .map(move |(cause, hint)| ((is_failing(record), clean(cause), hint.map(clean)), record))
+    });
+    let text =
+        |((is_failing, cause, hint), records): ((bool, String, Option<String>), Vec<&RecordStatus>)| {
+            let names: Vec<RecordIdentity> = records.iter().map(|record| record.record.clone()).collect();
+            let names = clean(describe_records(&names, length));
+            if !is_failing {
+                return warning_text(&names, &cause, hint.as_deref());
+            }
+            let since = records.iter().map(|record| record.since).min().unwrap_or(now);
+            let next = records.iter().filter_map(|record| record.next_try).min();
+            let next = next.map(|next| format!(", {}", next_attempt(next, now))).unwrap_or_default();
+            let end = format!("  failing for {}{next}", format_rounded_duration(now.saturating_sub(since)));
+            error_text(&format!("cannot update {names}"), &cause, hint.as_deref(), &end)
+        };
+    let mut problems = group(problems);
+    // Errors come before warnings.
+    problems.sort_by_key(|((is_failing, ..), _)| !is_failing);
+    problems.into_iter().map(text).collect()
+}
+
+/// When a failing record is updated again, as a clause.
+pub fn next_attempt(at: u64, now: u64) -> String {
+    format_until(at, now).map_or_else(|| "trying again now".to_owned(), |time| format!("next attempt {time}"))
+}
+
+/// The records as a short list without headings. It only contains accounts if there are several.
+fn record_list(status: &DaemonStatus, now: u64) -> Option<Block> {
+    let records = status.shown_records();
+    let has_several_accounts =
+        records.windows(2).any(|pair| pair[0].record.account != pair[1].record.account);
+    let row = |record: &RecordStatus| {
+        let unconfirmed = record.confirmation.as_ref().filter(|confirmation| confirmation.state == "partly");
+        let state = state_text(record, now)
+            .or_else(|| unconfirmed.map(|confirmation| clean(confirmation_text(confirmation))))
+            .or_else(|| record.changed.map(|at| format!("changed {}", format_ago(at, now))))
+            .unwrap_or_default();
+        let state = with_service(state, record);
+        let mut cells = vec![format!("  {}", clean(&record.record.name)), clean(&record.record.rtype)];
+        cells.extend(has_several_accounts.then(|| clean(&record.record.account)));
+        cells.extend([clean(values_text(record)), state]);
+        cells
+    };
+    let rows: Vec<Vec<String>> = records.into_iter().map(row).collect();
+    (!rows.is_empty()).then_some(Block::Table(Vec::new(), rows))
+}
+
+/// The values that a record has in DNS, as far as they are known.
+fn values_text(record: &RecordStatus) -> String {
+    let values = record.values.as_deref().unwrap_or_default().join(" ");
+    if record.proxied && !values.is_empty() { format!("{values} (proxied)") } else { values }
+}
+
+/// Adds the service that requests the name to the state of a record.
+fn with_service(state: String, record: &RecordStatus) -> String {
+    let Some(ServiceStatus { title, running }) = &record.service else { return state };
+    let title = clean(title);
+    let service = if *running { title } else { format!("no longer requested by {title}") };
+    if state.is_empty() { service } else { format!("{state} · {service}") }
+}
+
+/// The state of a record as a clause. `None` if it is up to date.
+pub fn state_text(record: &RecordStatus, now: u64) -> Option<String> {
+    let duration = |since| format_rounded_duration(now.saturating_sub(since));
+    let text = match record.condition() {
+        RecordCondition::UpToDate => return None,
+        RecordCondition::NotConfigured => "not in this configuration",
+        RecordCondition::Skipped => "skipped, no address",
+        RecordCondition::AddressGone => "address is gone",
+        RecordCondition::EndsSoon => "no address, will be deleted",
+        RecordCondition::NotChecked => "not checked yet",
+        RecordCondition::Different => "not up to date",
+        RecordCondition::Outdated => "outdated",
+        RecordCondition::AwaitsWriter => "waiting for the replica that writes",
+        RecordCondition::AwaitsProvider => {
+            return Some(format!("waiting for the provider for {}", duration(record.unanswered?)));
+        }
+        RecordCondition::Failing => return Some(format!("failing for {}", duration(record.since))),
+    };
+    Some(text.to_owned())
+}
+
+/// All records with their details.
+fn record_table(status: &DaemonStatus, now: u64) -> Block {
+    let headings =
+        vec!["name", "type", "account", "value", "state", "changed", "confirmed by", "next attempt"];
+    let row = |record: &RecordStatus| {
+        let confirmation = record.confirmation.as_ref().map(|confirmation| {
+            let clause = confirmation_text(confirmation);
+            clause.strip_prefix("confirmed by ").map(str::to_owned).unwrap_or(clause)
+        });
+        let cells = [
+            record.record.name.clone(),
+            record.record.rtype.clone(),
+            record.record.account.clone(),
+            values_text(record),
+            with_service(state_text(record, now).unwrap_or_else(|| "up to date".to_owned()), record),
+            record.changed.map(|at| format_ago(at, now)).unwrap_or_default(),
+            confirmation.unwrap_or_default(),
+            record.next_try.map(|at| format_until(at, now).unwrap_or("now".to_owned())).unwrap_or_default(),
+        ];
+        cells.iter().map(clean).collect()
+    };
+    Block::Table(headings, status.records.iter().map(row).collect())
+}
+
+/// The answers of the services in the last detection.
+fn answer_table(status: &DaemonStatus) -> Option<Block> {
+    let rows = status.addresses.iter().flat_map(|address| {
+        let label = address_label(address);
+        address.ballots.iter().map(move |ballot| {
+            let duration = ballot.took_ms.map(|duration| format!("{duration} ms")).unwrap_or_default();
+            vec![label.clone(), clean(&ballot.source), clean(&ballot.operator), duration, clean(&ballot.said)]
+        })
+    });
+    let rows: Vec<Vec<String>> = rows.collect();
+    (!rows.is_empty()).then(|| Block::Table(vec!["family", "service", "operator", "time", "answer"], rows))
+}
+
+/// What starts a check, apart from the schedule.
+fn trigger_table(status: &DaemonStatus, now: u64) -> Option<Block> {
+    let row = |trigger: &TriggerStatus| {
+        let TriggerStatus { name, watching: is_active, why: reason, fired, last } = trigger;
+        let state = match (is_active, reason) {
+            (true, _) => "active".to_owned(),
+            (false, Some(reason)) => format!("inactive: {}", clean(reason)),
+            (false, None) => "inactive".to_owned(),
+        };
+        vec![clean(name), state, fired.to_string(), last.map(|at| format_ago(at, now)).unwrap_or_default()]
+    };
+    let rows: Vec<Vec<String>> = status.triggers.iter().map(row).collect();
+    (!rows.is_empty()).then(|| Block::Table(vec!["trigger", "state", "checks", "last"], rows))
+}
+
+/// The version of the daemon, and how many checks it has made.
+fn daemon_text(status: &DaemonStatus, now: u64) -> String {
+    let DaemonStatus { version, pid, started, counters, .. } = status;
+    let number = |count: u64, noun| pluralize(usize::try_from(count).unwrap_or(usize::MAX), noun);
+    format!(
+        "dynflare {}, running for {} (process {pid}): {}, {} with errors, {}",
+        clean(version),
+        format_rounded_duration(now.saturating_sub(*started)),
+        number(counters.rounds, "check"),
+        counters.rounds_failed,
+        number(counters.changes, "change"),
+    )
+}
+
+/// The address of one family: `IPv4 203.0.113.7`, `no IPv6`.
+fn address_text(status: &DaemonStatus, address_status: &AddressStatus) -> String {
+    let label = address_label(address_status);
+    let is_current = address_status.verdict == "agreed";
+    match address_status.address {
+        Some(address) if is_current => format!("{label} {}", Style::Strong.paint(address)),
+        last => {
+            let last = last.map(|address| format!(" (last {address})")).unwrap_or_default();
+            let has_answers = address_status.ballots.iter().any(StoredBallot::is_opinion);
+            if has_answers || is_needed(status, address_status) {
+                format!("{label} unknown{last}")
+            } else {
+                format!("no {label}{last}")
+            }
+        }
+    }
+}
+
+/// Whether a record fails because it needs an address of this family.
+fn is_needed(status: &DaemonStatus, address: &AddressStatus) -> bool {
+    let other_type = if address.family == 6 { "A" } else { "AAAA" };
+    status.records.iter().any(|record| record.state == "not-agreed" && record.record.rtype != other_type)
+}
+
+/// `IPv4`, or `IPv4 over fibre` if there are several uplinks.
+fn address_label(address: &AddressStatus) -> String {
+    let uplink = address.uplink.as_ref().map(|uplink| format!(" over {}", clean(uplink)));
+    format!("IPv{}{}", address.family, uplink.unwrap_or_default())
+}
+
+/// Removes control characters. The report may come from a daemon of another version.
+fn clean(text: impl AsRef<str>) -> String {
+    Cleaner::default().clean(text.as_ref())
+}

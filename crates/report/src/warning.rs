@@ -1,0 +1,151 @@
+//! Warnings about records whose update did not fail. Every command, the status page, the history and the notifications
+//! show them in these words.
+
+use super::cause::Explanation;
+use super::clean::Cleaner;
+use super::event::{RecordEvent, RecordOutcome};
+use super::words::{join_and, options_cause, values};
+use crate::cause::address_warning;
+use dynflare_core::plan::PlanNote;
+use dynflare_core::record::RecordAttributes;
+use dynflare_core::record_notation::split_options;
+use dynflare_core::saved_state::RecordWarning;
+
+/// All warnings about a record, differences first.
+pub fn warnings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<RecordWarning> {
+    let mut warnings: Vec<RecordWarning> =
+        event.notes.iter().filter_map(|note| difference(event, note, cleaner)).collect();
+    // The values of one record usually have the same options.
+    warnings.dedup();
+    // Otherwise, the address is not published.
+    if matches!(
+        event.outcome,
+        RecordOutcome::Unchanged(_) | RecordOutcome::Changed(..) | RecordOutcome::Pending(..)
+    ) {
+        let about_address = event.detections.iter().filter_map(|detection| address_warning(detection));
+        warnings.extend(about_address.map(|Explanation { cause, hint }| RecordWarning {
+            cause: cleaner.clean(&cause),
+            hint,
+            differs: false,
+        }));
+    }
+    warnings
+}
+
+/// Whether DNS differs from what the user asked for, although nothing has failed.
+pub fn has_difference(event: &RecordEvent) -> bool {
+    event.notes.iter().any(|note| is_difference(event, note))
+}
+
+/// Whether a note shows such a difference.
+pub fn is_difference(event: &RecordEvent, note: &PlanNote) -> bool {
+    match note {
+        PlanNote::Drift { .. } => true,
+        // Otherwise, the update was just sent again.
+        PlanNote::Overwritten { .. } => !matches!(event.outcome, RecordOutcome::Changed(..)),
+        // A record without any desired value is reported as outdated, or its service has ended.
+        PlanNote::NotCreated(_) => event.desired.as_ref().is_some_and(|desired| !desired.values.is_empty()),
+        PlanNote::Satisfied(_)
+        | PlanNote::Adopted(_)
+        | PlanNote::Unmarked(_)
+        | PlanNote::Left(..)
+        | PlanNote::Replaces(_)
+        | PlanNote::Delegated(_) => false,
+    }
+}
+
+/// A warning as a message about these records.
+pub fn warning_text(records: &str, cause: &str, hint: Option<&str>) -> String {
+    let hint = hint.map(|hint| format!("\n  hint: {hint}")).unwrap_or_default();
+    format!("warning: {records}: {cause}{hint}")
+}
+
+fn difference(event: &RecordEvent, note: &PlanNote, cleaner: &Cleaner) -> Option<RecordWarning> {
+    let (cause, hint) = match note {
+        _ if !is_difference(event, note) => return None,
+        PlanNote::Drift { wanted, there, .. } => {
+            (options_cause(wanted, there, cleaner), options_hint(event, wanted))
+        }
+        PlanNote::Overwritten { in_dns, is_repeated } => {
+            let sent = values(&event.desired.as_ref()?.values, cleaner);
+            let hint = if *is_repeated {
+                "if another client updates this name, stop it; Dynflare sends its update again, at most once an hour"
+            } else {
+                "repeated updates had no effect: if another client updates this name, stop it and run `dynflare \
+                 update --retry-stopped`; if the name belongs to a proxy, set `confirm = false`"
+            };
+            let cause = format!(
+                "the name servers return {}, but the last update was {sent}",
+                values(in_dns, cleaner)
+            );
+            (cause, hint.to_owned())
+        }
+        PlanNote::NotCreated(value) => (
+            format!(
+                "{} is no longer needed, but it is kept, because there is no proof that Dynflare created it",
+                cleaner.excerpt(&value.content)
+            ),
+            "delete it at the provider".to_owned(),
+        ),
+        _ => return None,
+    };
+    Some(RecordWarning { cause: cleaner.clean(&cause), hint: Some(cleaner.clean(&hint)), differs: true })
+}
+
+/// How to end the difference in either direction, with the text to copy.
+fn options_hint(event: &RecordEvent, wanted: &RecordAttributes) -> String {
+    let RecordAttributes { ttl, proxied, comment, tags } = wanted;
+    let options = [
+        ("`proxied`", proxied.is_some()),
+        ("`ttl`", ttl.is_some()),
+        ("`comment`", comment.is_some()),
+        ("`tags`", tags.is_some()),
+    ];
+    let options: Vec<&str> =
+        options.into_iter().filter(|(_, differs)| *differs).map(|(name, _)| name).collect();
+    let apply = match (&event.service, &event.record_text) {
+        (Some(request), _) => format!("add the label `dynflare.enforce=true` to {}", request.service),
+        (None, Some(text)) => format!("write the record as `{}`", with_enforce(text)),
+        (None, None) => "add the option `enforce=true`".to_owned(),
+    };
+    format!("to apply the configuration, {apply}; to keep the record as it is, remove {}", join_and(&options))
+}
+
+/// The same record with `enforce=true`.
+fn with_enforce(text: &str) -> String {
+    let (record, query) = split_options(text);
+    let others = query.split('&').filter(|option| !option.is_empty() && !option.starts_with("enforce="));
+    format!("{record}?{}", others.chain(["enforce=true"]).collect::<Vec<_>>().join("&"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_record_to_copy_keeps_all_other_options() {
+        for (written, expected) in [
+            ("home.example.org", "home.example.org?enforce=true"),
+            ("home.example.org?proxied=true", "home.example.org?proxied=true&enforce=true"),
+            ("cf:example.org:A:@?enforce=false&ttl=60", "cf:example.org:A:@?ttl=60&enforce=true"),
+        ] {
+            assert_eq!(with_enforce(written), expected);
+        }
+    }
+
+    #[test]
+    fn names_each_option_that_differs_with_both_values() {
+        let wanted = RecordAttributes {
+            ttl: Some(60),
+            proxied: Some(false),
+            comment: Some("dynflare nas".to_owned()),
+            tags: Some(vec!["a".to_owned(), "b".to_owned()]),
+        };
+        let there = RecordAttributes { ttl: Some(1), proxied: Some(true), ..RecordAttributes::default() };
+        assert_eq!(
+            options_cause(&wanted, &there, &Cleaner::default()),
+            "the proxy is on, the TTL is automatic, the comment is \"\" and the tags are \"\" at the provider, but the \
+             configuration has `proxied=false`, `ttl=60`, `comment=dynflare nas` and `tags=a,b`"
+        );
+    }
+}

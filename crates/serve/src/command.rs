@@ -1,0 +1,151 @@
+//! `dynflare serve`: a dynamic DNS server, and the commands to set it up.
+//!
+//! By default it runs the services in `[serve]` ([`main_loop`]). With `--echo` it runs only an echo service,
+//! without a configuration file. [`init`] writes the files for a new server, [`account`] creates accounts.
+
+mod account;
+mod echo;
+mod init;
+mod main_loop;
+mod server_options;
+
+use dynflare_command::exit::Exit;
+use dynflare_command::failure::report_errors;
+use dynflare_command::options::Invocation;
+use dynflare_command::output::Output;
+use dynflare_config::{self as config, Environment, SecretsToRead, ServeSettings, Settings};
+use dynflare_net::echo_signature::SigningKeyKind;
+use dynflare_net::http_server::client_address::ForwardingMethod;
+use dynflare_net::suggest::did_you_mean;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+
+/// The options of `dynflare serve`.
+#[derive(clap::Args, Clone, Debug, PartialEq, Eq)]
+#[command(args_conflicts_with_subcommands = true)]
+#[expect(clippy::doc_markdown, reason = "these comments are help texts, and help has no backticks")]
+pub struct Args {
+    /// What to do instead of serving
+    #[command(subcommand)]
+    pub command: Option<ServeCommand>,
+    /// Only return each client's address (/, /ip, /json, /trace); needs no configuration file
+    #[arg(long)]
+    pub echo: bool,
+    /// Address to listen on; may be repeated [default: 127.0.0.1:8053 and [::1]:8053]
+    #[arg(long, requires = "echo", value_name = "ADDRESS:PORT")]
+    pub listen: Vec<SocketAddr>,
+    /// Certificate chain (PEM); reloaded when it changes
+    #[arg(long, value_name = "FILE", requires_all = ["echo", "tls_key"])]
+    pub tls_cert: Option<PathBuf>,
+    /// Private key of the certificate (PEM)
+    #[arg(long, value_name = "FILE", requires_all = ["echo", "tls_cert"])]
+    pub tls_key: Option<PathBuf>,
+    /// Network of reverse proxies that may report the client's address; may be repeated
+    #[arg(long, requires = "echo", value_name = "PREFIX")]
+    pub trusted_proxy: Vec<String>,
+    /// How proxies report it: x-forwarded-for, forwarded, cf-connecting-ip or proxy-protocol [default: x-forwarded-for]
+    #[arg(long, value_name = "METHOD", requires_all = ["echo", "trusted_proxy"], value_parser = parse_forwarding_method)]
+    pub client_from: Option<ForwardingMethod>,
+    /// Key for signing answers, as a reference: file:PATH, env:NAME, credential:NAME or cmd:PROGRAM
+    #[arg(long, requires = "echo", value_name = "REFERENCE", conflicts_with = "new_key")]
+    pub key: Option<String>,
+    /// Create a signing key and print it with its settings: ed25519 or hmac-sha256
+    #[arg(long, value_name = "KIND", num_args = 0..=1, default_missing_value = "ed25519", value_parser = parse_key_kind)]
+    pub new_key: Option<SigningKeyKind>,
+}
+
+/// The commands of `dynflare serve`.
+#[derive(clap::Subcommand, Clone, Debug, PartialEq, Eq)]
+pub enum ServeCommand {
+    /// Create an account for updates, or list the accounts
+    Account {
+        /// What to do
+        #[command(subcommand)]
+        command: account::ServerAccountCommand,
+    },
+    /// Create the configuration and service files for a new server, and print the DNS records for its parent zone
+    Init(init::Args),
+}
+
+fn parse_forwarding_method(text: &str) -> Result<ForwardingMethod, String> {
+    let found = ForwardingMethod::WORDS.iter().find(|(word, _)| *word == text).map(|(_, method)| *method);
+    found.ok_or_else(|| {
+        let words: Vec<&str> = ForwardingMethod::WORDS.iter().map(|row| row.0).collect();
+        format!("expected one of {}{}", words.join(", "), did_you_mean(text, words))
+    })
+}
+
+fn parse_key_kind(text: &str) -> Result<SigningKeyKind, String> {
+    match text {
+        "ed25519" => Ok(SigningKeyKind::Ed25519),
+        "hmac-sha256" => Ok(SigningKeyKind::HmacSha256),
+        _ => {
+            Err(format!("expected ed25519 or hmac-sha256{}", did_you_mean(text, ["ed25519", "hmac-sha256"])))
+        }
+    }
+}
+
+impl Args {
+    /// Whether the command needs a configuration.
+    pub fn needs_configuration(&self) -> bool {
+        match &self.command {
+            Some(
+                ServeCommand::Init(_)
+                | ServeCommand::Account { command: account::ServerAccountCommand::Add(_) },
+            ) => false,
+            Some(ServeCommand::Account { .. }) => true,
+            None => !self.echo && self.new_key.is_none(),
+        }
+    }
+}
+
+/// Runs a command that needs no configuration.
+pub async fn run_without_configuration(
+    (arguments, invocation): (&Args, &Invocation),
+    environment: &Environment,
+    output: &Output,
+) -> Exit {
+    match &arguments.command {
+        Some(ServeCommand::Init(arguments)) => init::run(arguments, output),
+        Some(ServeCommand::Account { command: account::ServerAccountCommand::Add(arguments) }) => {
+            let mut serve = serve_settings(invocation, environment);
+            let mut database = None;
+            if serve.as_ref().is_some_and(|serve| serve.database.is_some()) {
+                let loaded = config::load(environment, &invocation.arguments, SecretsToRead::Serve);
+                let settings = match loaded {
+                    Ok((settings, _)) => settings,
+                    Err(errors) => return report_errors(&errors, output.format),
+                };
+                database = account::open_database(&settings);
+                serve = settings.serve;
+            }
+            account::create_server_account(arguments, serve.as_ref(), database, output).await
+        }
+        Some(ServeCommand::Account { .. }) | None => echo::run(arguments, environment, output).await,
+    }
+}
+
+/// The `[serve]` section, if the configuration can be loaded. Errors are ignored: the configuration may only
+/// lack the account that is being created.
+fn serve_settings(invocation: &Invocation, environment: &Environment) -> Option<ServeSettings> {
+    let (settings, _) = config::load(environment, &invocation.arguments, SecretsToRead::None).ok()?;
+    settings.serve
+}
+
+/// Runs a command that needs a configuration.
+pub async fn run(
+    (arguments, invocation): (&Args, &Invocation),
+    environment: &Environment,
+    settings: &Settings,
+    output: &Output,
+) -> Exit {
+    match &arguments.command {
+        Some(ServeCommand::Account { command: account::ServerAccountCommand::Remove { name } }) => {
+            account::remove_server_account(name, settings, output).await
+        }
+        Some(ServeCommand::Account { .. }) => account::list_server_accounts(settings, output).await,
+        Some(ServeCommand::Init(_)) | None => {
+            main_loop::run_server(invocation, environment, settings, output).await
+        }
+    }
+}

@@ -1,0 +1,151 @@
+//! `dynflare serve --echo`: returns the address of each client until it is stopped. It needs no configuration
+//! file.
+
+use super::Args;
+use dynflare_command::exit::Exit;
+use dynflare_command::failure::print_notices;
+use dynflare_command::failure::report_errors;
+use dynflare_command::options::OutputFormat;
+use dynflare_command::output::Output;
+use dynflare_config::{self as config, Environment};
+use dynflare_core::address::Prefix;
+use dynflare_net::echo_signature::{self, EchoSigner, SigningKeyKind};
+use dynflare_net::http_server::client_address::TrustedProxies;
+use dynflare_net::http_server::tls::{FileCertificate, TlsIdentity};
+use dynflare_server::echo::{self, EchoService};
+use serde_json::json;
+use std::io;
+use std::sync::Arc;
+
+/// Runs until the process is asked to stop.
+pub(super) async fn run(arguments: &Args, environment: &Environment, output: &Output) -> Exit {
+    if let Some(scheme) = arguments.new_key {
+        return new_key(scheme, output);
+    }
+    let (service, identity) = match prepare(arguments, environment, output) {
+        Ok(prepared) => prepared,
+        Err(exit) => return exit,
+    };
+    let signed = service.signer.is_some();
+    // Installs the signal handlers before printing anything: a script may stop the server as soon as it reads
+    // that the server listens.
+    let mut signals = match Signals::new() {
+        Ok(signals) => signals,
+        Err(error) => {
+            return output
+                .fail(&format!("error: cannot wait for signals\n  cause: {error}"), Exit::TemporaryFailure);
+        }
+    };
+    let addresses = (!arguments.listen.is_empty()).then_some(arguments.listen.as_slice());
+    let servers = match echo::start(addresses, identity.as_ref(), service) {
+        Ok(servers) => servers,
+        Err(reason) => return output.fail(&format!("error: {reason}"), Exit::TemporaryFailure),
+    };
+    let scheme = if arguments.tls_cert.is_some() { "https" } else { "http" };
+    let urls: Vec<String> = servers.iter().map(|server| format!("{scheme}://{}", server.address())).collect();
+    match output.format {
+        OutputFormat::Json => output.json(&json!({ "listening": urls, "signed": signed })),
+        OutputFormat::Text => {
+            let signing = if signed { "signed" } else { "not signed" };
+            output.line(&format!("listening on {}; answers are {signing}", urls.join(" and ")));
+        }
+    }
+    signals.wait().await;
+    Exit::Success
+}
+
+fn prepare(
+    arguments: &Args,
+    environment: &Environment,
+    output: &Output,
+) -> Result<(EchoService, Option<Arc<dyn TlsIdentity>>), Exit> {
+    let usage = |message: String| output.fail(&format!("error: {message}"), Exit::Usage);
+    let mut proxies: Vec<Prefix> = Vec::new();
+    for text in &arguments.trusted_proxy {
+        proxies.push(text.parse().map_err(|error| usage(format!("--trusted-proxy `{text}`: {error}")))?);
+    }
+    let signer = match &arguments.key {
+        None => None,
+        Some(text) => {
+            let (key, notes) = config::secret_from_argument("--key", text, environment)
+                .map_err(|error| report_errors(&[error], output.format))?;
+            print_notices(&notes, output);
+            Some(EchoSigner::parse(&key).map_err(|error| usage(format!("the key {error}")))?)
+        }
+    };
+    let identity = match (&arguments.tls_cert, &arguments.tls_key) {
+        (Some(chain), Some(key)) => {
+            let loaded = FileCertificate::load(chain, key)
+                .map_err(|reason| usage(format!("cannot use the certificate\n  cause: {reason}")))?;
+            Some(Arc::new(loaded) as Arc<dyn TlsIdentity>)
+        }
+        (Some(_) | None, None) | (None, Some(_)) => None,
+    };
+    let trusted_proxies = TrustedProxies { proxies, method: arguments.client_from.unwrap_or_default() };
+    Ok((EchoService { trusted_proxies, signer }, identity))
+}
+
+/// The signals that stop a server gracefully.
+#[cfg(unix)]
+struct Signals([tokio::signal::unix::Signal; 2]);
+
+#[cfg(unix)]
+impl Signals {
+    /// Installs the handlers.
+    fn new() -> io::Result<Self> {
+        use tokio::signal::unix::{SignalKind, signal};
+        Ok(Self([signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?]))
+    }
+
+    async fn wait(&mut self) {
+        let [terminate, interrupt] = &mut self.0;
+        tokio::select! {
+            _ = terminate.recv() => {}
+            _ = interrupt.recv() => {}
+        }
+    }
+}
+
+/// The signals that stop a server gracefully.
+#[cfg(not(unix))]
+struct Signals;
+
+#[cfg(not(unix))]
+impl Signals {
+    /// Does nothing. The first wait installs the handler.
+    #[expect(clippy::unnecessary_wraps, reason = "the Unix version of this function can fail")]
+    fn new() -> io::Result<Self> {
+        Ok(Self)
+    }
+
+    async fn wait(&mut self) {
+        // Without this signal, only the system can end the process.
+        if tokio::signal::ctrl_c().await.is_err() {
+            std::future::pending::<()>().await;
+        }
+    }
+}
+
+/// Creates a key and prints it. No other command prints a key; this one is not in use yet.
+fn new_key(scheme: SigningKeyKind, output: &Output) -> Exit {
+    let keys = match echo_signature::generate_key(scheme) {
+        Ok(keys) => keys,
+        Err(error) => {
+            return output
+                .fail(&format!("error: cannot create a key\n  cause: {error}"), Exit::TemporaryFailure);
+        }
+    };
+    let (name, comment) = match scheme {
+        SigningKeyKind::Ed25519 => ("public_key", "the public key, which is not secret"),
+        SigningKeyKind::HmacSha256 => ("key", "the same secret; better a reference such as \"file:PATH\""),
+    };
+    let (server, client) = (keys.server.expose(), keys.client.expose());
+    match output.format {
+        OutputFormat::Json => output.json(&json!({ "server_key": server, name: client })),
+        OutputFormat::Text => output.line(&format!(
+            "# on the server: save this key to a file that only the server can read, and start it with --key file:PATH\n{server}\n\n\
+             # on the client, in dynflare.toml ({comment})\n[sources.vps]\nspec = \"echo:https://vps.example.org\"\n{name} = \"{client}\""
+        )),
+    }
+    Exit::Success
+}

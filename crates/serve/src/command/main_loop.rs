@@ -1,0 +1,197 @@
+//! `dynflare serve` with a configuration: runs the services in `[serve]` until it is stopped.
+//!
+//! A changed configuration is applied without a restart, and unchanged listeners keep their connections. An
+//! invalid configuration is logged and changes nothing.
+
+use super::server_options::server_options;
+use crate::zone_updates::UpdateDispatcher;
+use dynflare_command::event_logger::EventLogger;
+use dynflare_command::exit::Exit;
+use dynflare_command::options::{Invocation, OutputFormat};
+use dynflare_command::output::Output;
+use dynflare_config::round_setup;
+use dynflare_config::{
+    self as config, Diagnostic, Environment, InheritedSocket, SecretsToRead, ServeSettings, Settings,
+};
+use dynflare_daemon::service::ServiceManager;
+use dynflare_daemon::trigger::{ReloadCause, Trigger, TriggerWatchers};
+use dynflare_report::clean::Cleaner;
+use dynflare_report::event::LogEvent;
+use dynflare_report::human::error_text;
+use dynflare_server::event::ServerEvent;
+use dynflare_server::server::Server;
+use dynflare_server::sockets::InheritedSockets;
+use serde_json::json;
+use std::sync::Arc;
+use tokio::sync::mpsc;
+
+/// The capacity of the trigger channel.
+const TRIGGER_QUEUE: usize = 16;
+
+/// Runs until the process is asked to stop.
+pub(super) async fn run_server(
+    invocation: &Invocation,
+    environment: &Environment,
+    settings: &Settings,
+    output: &Output,
+) -> Exit {
+    let Some(serve) = &settings.serve else {
+        let cause = "the configuration has no table `[serve]`";
+        let hint = "create one with `dynflare serve init NAME`, or use `dynflare serve --echo`, which needs no configuration";
+        return output.fail(&error_text("cannot start", cause, Some(hint), ""), Exit::Usage);
+    };
+    let reporter = EventLogger::new(output, environment);
+    let mut cleaner = output.cleaner.clone();
+    let (sender, mut triggers) = mpsc::channel(TRIGGER_QUEUE);
+    // From here on, a signal is handled and does not end the process at once.
+    let mut watchers = TriggerWatchers::of_files(round_setup::network(settings), settings.files(), sender);
+    let mut manager = ServiceManager::from_environment(environment);
+    let (event_sender, mut events) = mpsc::unbounded_channel();
+    let (inherited, socket_warnings) = inherited_sockets(environment);
+    for text in manager.warning().map(str::to_owned).into_iter().chain(socket_warnings) {
+        reporter.event(&LogEvent::Notice(text), &cleaner);
+    }
+    let options = server_options(settings, serve);
+    let dispatcher = Arc::new(UpdateDispatcher::new(options.directory.clone(), event_sender.clone()));
+    let event_sink = Arc::new(move |event| {
+        let event = match event {
+            ServerEvent::Problem(text) => LogEvent::Notice(text),
+            ServerEvent::Progress(text) => LogEvent::Lifecycle(text),
+        };
+        // At the end of the program, the receiver no longer exists.
+        let _ignored = event_sender.send(event);
+    });
+    let configure_writer = |inputs| dispatcher.configure(settings, serve, inputs);
+    let started = Server::start(&options, inherited, event_sink, dispatcher.clone(), configure_writer);
+    let mut server = match started {
+        Ok(server) => server,
+        Err(error) => {
+            let exit = if error.is_temporary { Exit::TemporaryFailure } else { Exit::Failed };
+            return output.fail(&format!("error: {}", error.text), exit);
+        }
+    };
+    for text in server.unused_socket_warnings().into_iter().chain(warnings(serve)) {
+        reporter.event(&LogEvent::Notice(text), &cleaner);
+    }
+    // Starts the watchers before printing anything: a script may change the file as soon as it reads the
+    // output.
+    tokio::task::yield_now().await;
+    report_addresses(&server, output);
+    manager.ready();
+    loop {
+        tokio::select! {
+            trigger = triggers.recv() => match trigger {
+                Some(Trigger::Reload(cause)) => {
+                    manager.reloading();
+                    let running = (&mut server, &*dispatcher);
+                    let log = (&reporter, &cleaner, cause);
+                    if let Some(new) = reload((invocation, environment), running, log).await {
+                        watchers.set_files(new.files());
+                        cleaner = Cleaner::new(new.secrets());
+                    }
+                    manager.ready();
+                }
+                Some(Trigger::Stop) | None => break,
+                Some(
+                    Trigger::Interfaces
+                    | Trigger::Router(_)
+                    | Trigger::Resumed
+                    | Trigger::ClockSet
+                    | Trigger::Kick
+                    | Trigger::Services(_),
+                ) => {}
+            },
+            Some(event) = events.recv() => reporter.event(&event, &cleaner),
+            () = manager.wait_for_watchdog() => manager.alive(),
+        }
+    }
+    manager.stopping();
+    server.stop().await;
+    while let Ok(event) = events.try_recv() {
+        reporter.event(&event, &cleaner);
+    }
+    Exit::Success
+}
+
+/// The sockets from the service manager, and messages about those that cannot be used.
+fn inherited_sockets(environment: &Environment) -> (InheritedSockets, Vec<String>) {
+    let (mut sockets, mut warnings) = (InheritedSockets::default(), Vec::new());
+    for (name, socket) in config::inherited(environment) {
+        let result = match socket {
+            InheritedSocket::Tcp(listener) => sockets.add_tcp(listener),
+            InheritedSocket::Udp(socket) => sockets.add_udp(socket),
+            #[cfg(unix)]
+            InheritedSocket::Unix(_) => Err(std::io::Error::other("Unix sockets are not supported")),
+        };
+        if let Err(error) = result {
+            warnings.push(format!("cannot use the socket `{name}` from the service manager: {error}"));
+        }
+    }
+    (sockets, warnings)
+}
+
+/// Problems of the configuration that do not prevent the server from working.
+fn warnings(serve: &ServeSettings) -> Vec<String> {
+    serve.missing_addresses().iter().map(Diagnostic::sentence).collect()
+}
+
+/// Prints the addresses of all services.
+fn report_addresses(server: &Server, output: &Output) {
+    let addresses = server.listen_addresses();
+    match output.format {
+        OutputFormat::Json => {
+            let addresses: serde_json::Map<_, _> =
+                addresses.into_iter().map(|(name, sockets)| (name.to_owned(), json!(sockets))).collect();
+            output.json_line(&json!({ "listening": addresses }));
+        }
+        OutputFormat::Text => {
+            for (name, sockets) in addresses.into_iter().filter(|(_, sockets)| !sockets.is_empty()) {
+                output.line(&format!("{name} at {}", sockets.join(" and ")));
+            }
+        }
+    }
+}
+
+/// Loads the configuration again and applies it. Returns the new settings if they are in use.
+async fn reload(
+    (invocation, environment): (&Invocation, &Environment),
+    (server, dispatcher): (&mut Server, &UpdateDispatcher),
+    (reporter, cleaner, cause): (&EventLogger, &Cleaner, ReloadCause),
+) -> Option<Settings> {
+    let log = |text: String| reporter.event(&LogEvent::Notice(text), cleaner);
+    let reject = |reason: String| {
+        log(format!("the changed configuration is invalid; the previous one stays active: {reason}"));
+    };
+    let (settings, notices) = match config::load(environment, &invocation.arguments, SecretsToRead::Serve) {
+        Ok(loaded) => loaded,
+        Err(errors) => {
+            reject(errors.iter().map(Diagnostic::sentence).collect::<Vec<_>>().join("; "));
+            return None;
+        }
+    };
+    let Some(serve) = &settings.serve else {
+        reject("the table `[serve]` is missing".to_owned());
+        return None;
+    };
+    for notice in notices {
+        log(notice.sentence());
+    }
+    let options = server_options(&settings, serve);
+    match server.reconfigure(&options, |inputs| dispatcher.configure(&settings, serve, inputs)).await {
+        Ok(errors) => {
+            let message = match cause {
+                ReloadCause::File => "the changed configuration is active",
+                ReloadCause::Requested => "the configuration was reloaded",
+            };
+            reporter.event(&LogEvent::Lifecycle(message.to_owned()), cleaner);
+            for text in errors.into_iter().chain(warnings(serve)) {
+                log(text);
+            }
+            Some(settings)
+        }
+        Err(reason) => {
+            reject(reason);
+            None
+        }
+    }
+}

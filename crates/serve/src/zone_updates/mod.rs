@@ -1,0 +1,255 @@
+//! Applies the updates that the update endpoint receives: runs a round for each affected zone.
+//!
+//! Each zone has a [`zone_queue`]: a queue, a task that processes it, and a memory of records that are up to
+//! date. Updates that arrive during a round are written together in the next one, and an update without a
+//! change needs no API call. A round uses [`dynflare_engine::round`] with the usual plans, safety checks, saved state
+//! and ownership. Only the address detection is skipped, because the client sends its address. Updates that
+//! could not be written are saved by [`pending_file`] and retried until they succeed or are replaced. If several
+//! instances share a database, [`shared_zone`] replaces the memory and the files.
+//!
+//! The endpoint checks permissions ([`dynflare_server::update`]).
+
+mod contexts;
+mod cooldown;
+pub mod local;
+mod outcome;
+mod pending_file;
+mod round_log;
+mod saved_answer;
+mod shared_state;
+mod shared_zone;
+mod up_to_date;
+mod zone_queue;
+mod zone_round;
+
+#[cfg(test)]
+mod tests;
+
+use dynflare_core::address::Family;
+use dynflare_core::desired::OwnerMark;
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::name::DomainName;
+use dynflare_core::record::{RecordType, RrSetKey};
+use dynflare_core::safety::SafetyLimits;
+use dynflare_engine::round::DetectionSetup;
+use dynflare_net::BoxFuture;
+use dynflare_provider::{Adapter, RequestBudgets};
+use dynflare_report::event::LogEvent;
+use dynflare_server::database::Database;
+use dynflare_server::update::audit::AuditLog;
+use dynflare_server::update::handler::{
+    DesiredAddress, HostnameUpdate, PATIENCE, UpdateHandler, UpdateOutcome, UpdateRefusal, ZoneQueueStatus,
+    ZoneWriter,
+};
+use dynflare_server::update::permissions::UpdatePermissions;
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::path::PathBuf;
+use std::sync::{Arc, PoisonError, RwLock, Weak};
+use std::time::Duration;
+use tokio::sync::{mpsc, oneshot};
+use zone_queue::ZoneQueue;
+
+/// The settings of a zone and the environment for its rounds.
+#[derive(Clone)]
+pub struct ZoneContext {
+    /// The provider accounts, by name.
+    pub accounts: Arc<BTreeMap<String, Adapter>>,
+    /// The permissions of the update accounts.
+    pub permissions: UpdatePermissions,
+    /// The database that several instances share, if there is one.
+    pub database: Option<Arc<Database>>,
+    /// The provider account with this zone.
+    pub account: String,
+    /// The provider's identifier of the zone, if configured.
+    pub zone_id: Option<String>,
+    /// The TTL of new records.
+    pub ttl: Option<u32>,
+    /// The ownership mark of managed records.
+    pub owner: OwnerMark,
+    /// The limits of the safety checks.
+    pub limits: SafetyLimits,
+    /// How long a record is considered up to date without checking it.
+    pub audit_interval: Duration,
+    /// A round requires these settings, although no address is detected.
+    pub detection: DetectionSetup,
+    /// How to find out whether a record is up to date without asking the provider.
+    pub up_to_date_check: UpToDateCheck,
+    /// The audit log, for updates whose client has disconnected. The server closes it.
+    pub audit_log: Weak<AuditLog>,
+}
+
+/// How to find out whether a record is up to date without asking the provider.
+#[derive(Clone)]
+pub enum UpToDateCheck {
+    /// From the results of earlier rounds.
+    EarlierRounds,
+    /// By reading the records of the built-in name server.
+    LocalZone(Arc<dyn LocalZoneReader>),
+}
+
+/// Reads the records of a zone of the built-in name server.
+pub trait LocalZoneReader: Send + Sync {
+    /// The addresses of a record.
+    fn addresses(&self, key: &RrSetKey) -> Vec<IpAddr>;
+
+    /// The number of names with records below this one, counted up to `limit`.
+    fn count_names_below(&self, parent: &DomainName, limit: usize) -> usize;
+}
+
+/// Distributes updates to the queues of their zones.
+pub struct UpdateDispatcher {
+    queues: RwLock<Arc<BTreeMap<DomainName, Arc<ZoneQueue>>>>,
+    folder: Option<PathBuf>,
+    log_sender: mpsc::UnboundedSender<LogEvent>,
+    /// The request limits of the providers, which also apply across new settings.
+    budgets: RequestBudgets,
+}
+
+impl UpdateDispatcher {
+    /// Creates a dispatcher without zones. `folder` is the directory for saved state. Without one, pending updates
+    /// are lost when the process ends.
+    pub fn new(folder: Option<PathBuf>, log_sender: mpsc::UnboundedSender<LogEvent>) -> Self {
+        Self { queues: RwLock::default(), folder, log_sender, budgets: RequestBudgets::new() }
+    }
+
+    /// Replaces the zones and their settings. All records are checked again, and pending updates are retried
+    /// immediately, including those of earlier runs. A zone that was removed finishes its current round. Needs a
+    /// tokio runtime.
+    pub fn reconfigure(&self, zones: BTreeMap<DomainName, ZoneContext>) {
+        let previous = self.queues();
+        let mut queues = BTreeMap::new();
+        for (zone, context) in zones {
+            let current = previous.get(&zone).filter(|queue| queue.has_database_of(&context));
+            let queue = if let Some(queue) = current {
+                queue.reconfigure(context);
+                Arc::clone(queue)
+            } else {
+                let folder = self.folder.as_ref().map(|folder| folder.join(zone.as_str()));
+                ZoneQueue::start_worker(zone.clone(), context, folder, self.log_sender.clone())
+            };
+            queues.insert(zone, queue);
+        }
+        for (zone, queue) in previous.iter() {
+            if !queues.get(zone).is_some_and(|current| Arc::ptr_eq(current, queue)) {
+                queue.stop_worker();
+            }
+        }
+        *self.queues.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(queues);
+    }
+
+    fn queues(&self) -> Arc<BTreeMap<DomainName, Arc<ZoneQueue>>> {
+        Arc::clone(&self.queues.read().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    /// Starts an update. The outcome is available immediately if the record is up to date.
+    fn start_update(&self, update: &HostnameUpdate) -> StartedUpdate {
+        let queues = self.queues();
+        let Some(queue) = find_queue(&queues, &update.name) else {
+            return StartedUpdate::Finished(UpdateOutcome::Refused(UpdateRefusal::NoZone));
+        };
+        let mut receivers = Vec::new();
+        for family in Family::BOTH {
+            let desired = update.for_family(family);
+            let key = RrSetKey { name: update.name.clone(), rtype: RecordType::from(family) };
+            if desired != DesiredAddress::Keep && !queue.is_record_up_to_date(&key, desired) {
+                receivers.push(queue.enqueue(key, desired, update));
+            }
+        }
+        if receivers.is_empty() {
+            StartedUpdate::Finished(UpdateOutcome::Unchanged)
+        } else {
+            StartedUpdate::Pending(receivers)
+        }
+    }
+}
+
+impl std::fmt::Debug for UpdateDispatcher {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("UpdateDispatcher")
+            .field("zones", &self.queues().keys().collect::<Vec<_>>())
+            .finish_non_exhaustive()
+    }
+}
+
+impl Drop for UpdateDispatcher {
+    fn drop(&mut self) {
+        for queue in self.queues().values() {
+            queue.stop_worker();
+        }
+    }
+}
+
+/// The queue of the longest zone that contains a name.
+fn find_queue<'l>(
+    queues: &'l BTreeMap<DomainName, Arc<ZoneQueue>>,
+    name: &DomainName,
+) -> Option<&'l Arc<ZoneQueue>> {
+    let mut at = Some(name.clone());
+    while let Some(zone) = at {
+        if let Some(queue) = queues.get(&zone) {
+            return Some(queue);
+        }
+        at = zone.parent();
+    }
+    None
+}
+
+enum StartedUpdate {
+    Finished(UpdateOutcome),
+    Pending(Vec<oneshot::Receiver<UpdateOutcome>>),
+}
+
+impl UpdateHandler for UpdateDispatcher {
+    fn set(&self, updates: Vec<HostnameUpdate>) -> BoxFuture<'_, Vec<UpdateOutcome>> {
+        let started: Vec<StartedUpdate> = updates.iter().map(|update| self.start_update(update)).collect();
+        Box::pin(async move {
+            let until = tokio::time::Instant::now() + PATIENCE;
+            let mut outcomes = Vec::with_capacity(started.len());
+            for one in started {
+                outcomes.push(match one {
+                    StartedUpdate::Finished(set) => set,
+                    StartedUpdate::Pending(receivers) => {
+                        let mut worst = UpdateOutcome::Unchanged;
+                        for one in receivers {
+                            let set = match tokio::time::timeout_at(until, one).await {
+                                Ok(Ok(set)) => set,
+                                Ok(Err(_)) => later("this server no longer manages the zone"),
+                                Err(_) => later(
+                                    "the provider has not responded yet, and the update is still pending",
+                                ),
+                            };
+                            worst = outcome::worse(worst, set);
+                        }
+                        worst
+                    }
+                });
+            }
+            outcomes
+        })
+    }
+}
+
+impl ZoneWriter for UpdateDispatcher {
+    fn status(&self) -> Vec<(DomainName, ZoneQueueStatus)> {
+        self.queues().iter().map(|(zone, queue)| (zone.clone(), queue.status())).collect()
+    }
+
+    /// Also ends the sessions at the providers.
+    fn finish(&self, timeout: Duration) -> BoxFuture<'_, ()> {
+        let queues = self.queues();
+        queues.values().for_each(|queue| queue.stop_worker());
+        Box::pin(async move {
+            let ended = async {
+                for queue in queues.values() {
+                    queue.wait_for_worker().await;
+                }
+            };
+            let _all_or_late = tokio::time::timeout(timeout, ended).await;
+        })
+    }
+}
+
+fn later(what: &str) -> UpdateOutcome {
+    UpdateOutcome::Postponed(Fault::new(FaultClass::Unavailable, what))
+}

@@ -1,0 +1,295 @@
+//! Collects the facts for the diagnosis. All checks run concurrently, each in its own task and with the usual
+//! timeouts. [`crate::findings`] evaluates the results.
+
+mod local;
+mod providers;
+
+use super::Args;
+use crate::findings::files::SecretReadState;
+use crate::findings::{
+    Finding, FindingLevel, FindingSubject, clock, connection, ipv6, last_run, offline, other_clients, quorum,
+    record, resolver, sources, trust,
+};
+use dynflare_command::detection::{ask_router, detect_all, detect_nat};
+use dynflare_config::round_setup;
+use dynflare_config::{Diagnostic, RecordSettings, Settings};
+use dynflare_core::address::Family;
+use dynflare_core::quorum::AddressPart;
+use dynflare_core::record_policy::FamilyRequirement;
+use dynflare_core::saved_state::SavedState;
+use dynflare_core::uplink::UplinkSelection;
+use dynflare_daemon::discovery;
+use dynflare_engine::round::{DetectionPath, DetectionSetup};
+use dynflare_net::server_clocks::ServerClocks;
+use dynflare_net::{Network, RequestEffect, tls};
+use dynflare_report::clean::Cleaner;
+use dynflare_report::detection::DetectionReport;
+use dynflare_report::history;
+use dynflare_source::interception::{self, InterceptionProbes};
+use dynflare_source::{AddressFilters, SourceQuestion, detection, interface};
+use std::collections::BTreeMap;
+use std::future::Future;
+use std::net::IpAddr;
+use std::sync::Mutex;
+use std::time::Duration;
+
+/// The timeout of the queries that detect intercepted DNS traffic: at least one of them is never answered.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The operators whose servers are needed for that.
+const PROBED_OPERATORS: [&str; 2] = ["google", "opendns"];
+
+/// Checks the sources, the providers and this machine.
+pub(super) async fn gather_all_findings(
+    settings: &Settings,
+    arguments: Args,
+    notices: &[Diagnostic],
+    cleaner: &Cleaner,
+) -> Vec<Finding> {
+    let (network, clocks) = network_with_clocks(settings);
+    let now = dynflare_engine::now();
+    let (mut saved_state, mut unread) = local::read_saved_state(settings);
+    let mut settings = settings.clone();
+    let problems = discovery::find_services(&mut settings, &network, &mut saved_state, now).await;
+    let settings = &settings;
+    let history = local::history(settings).unwrap_or_else(|reason| {
+        unread.push(reason);
+        history::HistoryContents::default()
+    });
+    let incidents = saved_state.troubles.clone();
+    let ((mut findings, mut is_offline), events, permissions) = tokio::join!(
+        check_detection(settings, arguments, (&network, cleaner)),
+        spawn_check(FindingSubject::Record, providers::plan_changes(settings, saved_state, &network)),
+        spawn_check(FindingSubject::Credential, providers::query_permissions(settings, &network)),
+    );
+    let events = events.unwrap_or_else(|finding| {
+        findings.push(finding);
+        Vec::new()
+    });
+    let permissions = permissions.unwrap_or_else(|finding| {
+        findings.push(finding);
+        BTreeMap::new()
+    });
+    findings.extend(problems.iter().map(|problem| {
+        Finding::new(FindingLevel::Warning, FindingSubject::Configuration, cleaner.clean(problem))
+    }));
+    is_offline &= !events.iter().any(providers::has_answered);
+    findings.extend(providers::check_credentials(settings, &events, &permissions, cleaner));
+    findings.extend(last_run::judge(&events, &incidents, now, cleaner));
+    findings.extend(record::judge(&events, cleaner));
+    findings.extend(other_clients::judge(&events, &history.events, now, cleaner));
+    findings.extend(local::check_files(settings, (notices, SecretReadState::Complete), &unread, cleaner));
+    findings.extend(check_time(settings, &clocks, cleaner));
+    if is_offline && clocks.offsets().is_empty() { offline::summarize(findings) } else { findings }
+}
+
+/// Checks the sources and this machine, but no provider.
+pub(super) async fn gather_without_accounts(
+    settings: &Settings,
+    arguments: Args,
+    notices: &[Diagnostic],
+    cleaner: &Cleaner,
+) -> Vec<Finding> {
+    let (network, clocks) = network_with_clocks(settings);
+    let (mut findings, is_offline) = check_detection(settings, arguments, (&network, cleaner)).await;
+    findings.extend(local::check_files(settings, (notices, SecretReadState::Partial), &[], cleaner));
+    findings.extend(check_time(settings, &clocks, cleaner));
+    if is_offline && clocks.offsets().is_empty() { offline::summarize(findings) } else { findings }
+}
+
+/// The network, and the dates in the responses that it receives.
+fn network_with_clocks(settings: &Settings) -> (Network, ServerClocks) {
+    let clocks = ServerClocks::listening();
+    (round_setup::network(settings).with_server_clocks(clocks.clone()), clocks)
+}
+
+/// The checks that need no accounts, and whether this machine seems to be offline.
+async fn check_detection(
+    settings: &Settings,
+    arguments: Args,
+    (network, cleaner): (&Network, &Cleaner),
+) -> (Vec<Finding>, bool) {
+    let router = arguments.router;
+    let needs = detection_needs(settings);
+    let paths: Vec<DetectionPath> = needs.keys().cloned().collect();
+    let setup = round_setup::detection_setup(settings, network, &SavedState::default());
+    let ((reports, router), trust) = tokio::join!(
+        async {
+            tokio::join!(
+                spawn_check(FindingSubject::Sources, run_detections(settings, setup.clone(), paths)),
+                ask_router(settings, router, network)
+            )
+        },
+        check_trust(settings, network, cleaner),
+    );
+    let mut findings = vec![trust];
+    let reports = reports.unwrap_or_else(|finding| {
+        findings.push(finding);
+        Vec::new()
+    });
+    if needs.is_empty() {
+        let message = "skipped: no record needs an address";
+        findings
+            .push(Finding::new(FindingLevel::Note, FindingSubject::Sources, message).hint("add a record"));
+        return (findings, false);
+    }
+    let need_of = |report: &DetectionReport| needs.get(&report.path()).copied();
+    for report in &reports {
+        if let Some(finding) = connection::judge_detour(report, cleaner) {
+            // The answers describe the detour, not the connection.
+            findings.push(finding);
+            continue;
+        }
+        findings.extend(sources::judge(report, cleaner));
+        let need = need_of(report);
+        // A round makes the same check before it queries the sources.
+        let can_tell = setup.detection_context().check_source_count(report.family()).is_ok();
+        findings.extend(match need {
+            Some(FamilyRequirement::IfPresent) if !can_tell => Some(quorum::judge_uncovered_family(report)),
+            None | Some(FamilyRequirement::IfPresent | FamilyRequirement::Required) => {
+                quorum::judge(report, need, cleaner)
+            }
+        });
+    }
+    let was_asked = if router.is_some() {
+        connection::RouterQueryState::Sent
+    } else {
+        connection::RouterQueryState::NotSent
+    };
+    let connection = detect_nat(&reports, router.and_then(|view| view.external)).await;
+    let default_report =
+        |family: Family| reports.iter().find(|report| report.uplink.is_none() && report.family() == family);
+    for report in &connection {
+        let direct = default_report(report.observation.family).filter(|report| report.detour.is_none());
+        let need = direct.and_then(need_of);
+        findings.extend(connection::judge_reachability(report, need, was_asked));
+    }
+    let address = |family: Family| default_report(family).and_then(DetectionReport::address);
+    let (chosen, plain) = tokio::join!(
+        check_ipv6_address(settings, default_report(Family::V6)),
+        check_plain_dns(settings, network, Family::BOTH.map(|family| (family, address(family)))),
+    );
+    findings.extend(chosen);
+    findings.push(plain);
+    findings.extend(settings.proxies.default_proxy().map(connection::describe_proxy));
+    // If a proxy is configured, the findings explain that the sources do not use it.
+    (findings, settings.proxies.name().is_none() && offline::is_offline(&reports))
+}
+
+/// The address families that records use on each uplink, and whether they need them.
+fn detection_needs(settings: &Settings) -> BTreeMap<DetectionPath, FamilyRequirement> {
+    let mut needs = BTreeMap::new();
+    for record in &settings.records {
+        let uplinks = match &record.uplink_selection {
+            UplinkSelection::Default => vec![None],
+            UplinkSelection::InTurn(names) | UplinkSelection::All(names) => {
+                names.iter().cloned().map(Some).collect()
+            }
+        };
+        for (family, uplink) in record
+            .template
+            .families()
+            .into_iter()
+            .flat_map(|family| uplinks.iter().map(move |report| (family, report)))
+        {
+            // With several uplinks, one of them may be down.
+            let need = match record.family_requirement {
+                FamilyRequirement::Required if uplink.is_none() => FamilyRequirement::Required,
+                FamilyRequirement::Required | FamilyRequirement::IfPresent => FamilyRequirement::IfPresent,
+            };
+            let entry = needs.entry(DetectionPath { family, uplink: uplink.clone() }).or_insert(need);
+            *entry = need.max(*entry);
+        }
+    }
+    needs
+}
+
+/// The answers of all sources about the addresses that the records need.
+fn run_detections(
+    settings: &Settings,
+    setup: DetectionSetup,
+    paths: Vec<DetectionPath>,
+) -> impl Future<Output = Vec<DetectionReport>> + Send + use<> {
+    let needs: Vec<(Family, AddressPart)> =
+        settings.records.iter().flat_map(|record| record.template.needs()).collect();
+    let history = round_setup::detection_history(settings);
+    async move { detect_all(&setup, paths, &needs, &history).await }
+}
+
+/// Checks the trusted certificate authorities.
+async fn check_trust(settings: &Settings, network: &Network, cleaner: &Cleaner) -> Finding {
+    let authorities = tokio::task::spawn_blocking(tls::count_system_authorities);
+    let (config, system) = tokio::join!(network.trust_store().config(tls::HTTP), authorities);
+    let fault = config.err().map(|error| error.into_fault(RequestEffect::Read));
+    // If reading the system's store panics, it counts as empty.
+    let system = system.unwrap_or_default();
+    let facts = trust::TrustFacts { system, files: settings.ca_files.len(), fault: fault.as_ref() };
+    trust::judge(&facts, cleaner)
+}
+
+/// Checks which of this machine's IPv6 addresses the sources see, if a record contains the whole address.
+async fn check_ipv6_address(settings: &Settings, report: Option<&DetectionReport>) -> Option<Finding> {
+    let is_published = |record: &RecordSettings| {
+        record.uplink_selection == UplinkSelection::Default
+            && record.template.needs().contains(&(Family::V6, AddressPart::Whole))
+    };
+    if !settings.records.iter().any(is_published) {
+        return None;
+    }
+    if let Some(finding) = report.and_then(ipv6::judge_temporary_address) {
+        return Some(finding);
+    }
+    let filters = AddressFilters {
+        allow: settings.general.allow.value.clone(),
+        deny: settings.general.deny.value.clone(),
+    };
+    let addresses = interface::judge_default_interface(Family::V6, &filters).await?;
+    Some(ipv6::judge_address_selection(&addresses, report.and_then(DetectionReport::address)))
+}
+
+/// Checks whether DNS queries are answered by the intended servers. It only queries operators that are
+/// sources anyway.
+async fn check_plain_dns(
+    settings: &Settings,
+    network: &Network,
+    agreed: [(Family, Option<IpAddr>); 2],
+) -> Finding {
+    let pool = &settings.pool.value;
+    if !PROBED_OPERATORS.iter().all(|operator| pool.iter().any(|source| source.operator == *operator)) {
+        return resolver::judge_interception(None);
+    }
+    let [first, second] = agreed;
+    let (family, agreed) = if first.1.is_none() && second.1.is_some() { second } else { first };
+    let (addresses_seen, filters) = (Mutex::default(), AddressFilters::default());
+    let route = detection::route(family, network.socket_binding());
+    let question = SourceQuestion {
+        family,
+        route,
+        network,
+        timeout: PROBE_TIMEOUT,
+        filters: &filters,
+        details: &addresses_seen,
+    };
+    let observed = interception::observe(&InterceptionProbes::built_in(), agreed, question).await;
+    resolver::judge_interception(Some((family, &interception::judge(&observed))))
+}
+
+/// Compares the clock with the dates that the servers report.
+fn check_time(settings: &Settings, clocks: &ServerClocks, cleaner: &Cleaner) -> Vec<Finding> {
+    let (servers, signed) = (clocks.offsets(), providers::signed_accounts(settings));
+    clock::judge(
+        &clock::ClockFacts { now: dynflare_engine::now(), servers: &servers, signed_accounts: &signed },
+        cleaner,
+    )
+}
+
+/// Runs one check in its own task. If it panics, that is a finding, and the other checks continue.
+async fn spawn_check<T: Send + 'static>(
+    subject: FindingSubject,
+    check: impl Future<Output = T> + Send + 'static,
+) -> Result<T, Finding> {
+    tokio::spawn(check).await.map_err(|_| {
+        let message = "an internal error interrupted this check";
+        Finding::new(FindingLevel::Error, subject, message).hint("please report this error")
+    })
+}

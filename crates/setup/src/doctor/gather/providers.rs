@@ -1,0 +1,121 @@
+//! Checks of the providers: the records, read by a round that changes nothing, and the permissions of each
+//! credential.
+
+use crate::findings::{Finding, FindingLevel, FindingSubject, credential, record};
+use dynflare_config::round_setup::{self, RoundSetup};
+use dynflare_config::{AccountSettings, Settings};
+use dynflare_core::fault::FaultClass;
+use dynflare_core::name::DomainName;
+use dynflare_core::saved_state::SavedState;
+use dynflare_engine::round::RoundMode;
+use dynflare_net::Network;
+use dynflare_provider::{Adapter, CredentialPermissions, RequestBudgets};
+use dynflare_report::clean::Cleaner;
+use dynflare_report::event::{RecordEvent, RecordOutcome};
+use std::collections::{BTreeMap, BTreeSet};
+use std::future::Future;
+
+/// The result of a round that changes nothing.
+pub(super) fn plan_changes(
+    settings: &Settings,
+    saved_state: SavedState,
+    network: &Network,
+) -> impl Future<Output = Vec<RecordEvent>> + Send + use<> {
+    let setup = RoundSetup::with_network(network.clone(), settings, &RequestBudgets::new());
+    let round = setup.round(settings, setup.records.clone(), saved_state, RoundMode::Plan);
+    async move {
+        let outcome = round.run().await;
+        setup.close().await;
+        outcome.records
+    }
+}
+
+/// Whether the provider has answered while this record was read.
+pub(super) fn has_answered(event: &RecordEvent) -> bool {
+    match &event.outcome {
+        RecordOutcome::Failed(fault, _) => fault.class != FaultClass::Unavailable,
+        RecordOutcome::NotAgreed(_) | RecordOutcome::Absent(_) => false,
+        _ => true,
+    }
+}
+
+/// The permissions of each account's credential, if the provider reports them.
+pub(super) fn query_permissions(
+    settings: &Settings,
+    network: &Network,
+) -> impl Future<Output = BTreeMap<String, CredentialPermissions>> + Send + use<> {
+    let accounts = round_setup::open_accounts(settings, network);
+    async move {
+        let mut tasks = tokio::task::JoinSet::new();
+        for (name, adapter) in accounts {
+            tasks.spawn(async move {
+                let Adapter::Records(records) = &adapter else { return None };
+                Some((name, records.permissions()?.await))
+            });
+        }
+        let mut permissions = BTreeMap::new();
+        while let Some(result) = tasks.join_next().await {
+            // A panic is ignored here. If the account has a problem, reading its records reports it.
+            permissions.extend(result.ok().flatten());
+        }
+        permissions
+    }
+}
+
+/// The findings about the credentials, from their permissions and from the results of reading the records.
+pub(super) fn check_credentials(
+    settings: &Settings,
+    events: &[RecordEvent],
+    permissions: &BTreeMap<String, CredentialPermissions>,
+    cleaner: &Cleaner,
+) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    let adapters = round_setup::open_accounts(settings, &round_setup::network(settings));
+    for account in settings.accounts.keys() {
+        let account_events = || events.iter().filter(|event| event.account == *account);
+        let zones: BTreeSet<DomainName> = account_events().filter_map(|event| event.zone.clone()).collect();
+        let report = match (permissions.get(account), record::credential_fault(events, account)) {
+            (Some(permissions), _) => credential::CredentialReport::Permissions(permissions),
+            (None, Some(fault)) => credential::CredentialReport::Refused(fault),
+            (None, None) if matches!(adapters.get(account), Some(Adapter::Push(_))) => {
+                credential::CredentialReport::NotTried
+            }
+            (None, None) if record::has_read_record(events, account) => {
+                credential::CredentialReport::Accepted
+            }
+            (None, None) => credential::CredentialReport::NoRequest,
+        };
+        let facts =
+            credential::CredentialFacts { account, report, zones: &zones, now: dynflare_engine::now() };
+        let mut account_findings = credential::judge(&facts, cleaner);
+        if let Some(source) = settings.credential_sources.get(account) {
+            for finding in &mut account_findings {
+                add_credential_source(finding, source);
+            }
+        }
+        findings.extend(account_findings);
+    }
+    findings
+}
+
+/// Adds to the hint about an unusable credential where it is set, unless the hint already ends with it.
+fn add_credential_source(finding: &mut Finding, source: &str) {
+    let is_unusable = finding.subject == FindingSubject::Credential && finding.level == FindingLevel::Error;
+    if let Some(hint) = finding.hint.as_mut().filter(|hint| is_unusable && !hint.ends_with(source)) {
+        *hint = format!("{hint}; {source}");
+    }
+}
+
+/// The accounts whose signatures include the time (TSIG, RFC 8945 §5.2.3).
+pub(super) fn signed_accounts(settings: &Settings) -> Vec<String> {
+    let is_signed = |account: &AccountSettings| match account {
+        AccountSettings::Rfc2136(settings) => settings.key.is_some(),
+        // Only the adapters of the other accounts know whether they sign messages.
+        AccountSettings::Cloudflare(_)
+        | AccountSettings::Exec(_)
+        | AccountSettings::Http(_)
+        | AccountSettings::CustomUpdateUrl(_)
+        | AccountSettings::Fields(_) => false,
+    };
+    settings.accounts.iter().filter(|(_, account)| is_signed(account)).map(|(name, _)| name.clone()).collect()
+}

@@ -1,0 +1,135 @@
+//! Prints the findings: the number of problems, the problems with their hints, and how many checks passed.
+
+use crate::findings::{Finding, FindingLevel, worst};
+use dynflare_command::exit::Exit;
+use dynflare_command::options::OutputFormat;
+use dynflare_command::output::Output;
+use dynflare_report::block::Block;
+use dynflare_report::human::DetailLevel;
+use dynflare_report::style::Style;
+use dynflare_report::words::pluralize;
+use serde_json::{Value, json};
+
+/// Prints the findings, which are sorted by subject.
+pub(super) fn print_findings(findings: &[Finding], exit: Exit, output: &Output) {
+    match output.format {
+        OutputFormat::Json => {
+            let values: Vec<Value> = findings.iter().map(value).collect();
+            output.json(&json!({
+                "findings": values,
+                "worst": worst(findings).as_str(),
+                "errors": count(findings, FindingLevel::Error),
+                "warnings": count(findings, FindingLevel::Warning),
+                "notes": count(findings, FindingLevel::Note),
+                "exit": exit.code(),
+            }));
+        }
+        OutputFormat::Text => output.blocks(&blocks(findings, output.detail)),
+    }
+}
+
+fn count(findings: &[Finding], level: FindingLevel) -> usize {
+    findings.iter().filter(|finding| finding.level == level).count()
+}
+
+fn value(finding: &Finding) -> Value {
+    json!({
+        "level": finding.level.as_str(),
+        "subject": finding.subject.as_str(),
+        "what": finding.message,
+        "hint": finding.hint,
+    })
+}
+
+/// The output: the number of problems, the findings with the worst first, and how many checks passed. Notes and
+/// passed checks are only listed with [`DetailLevel::Verbose`].
+fn blocks(findings: &[Finding], detail: DetailLevel) -> Vec<Block> {
+    let min_level = if detail >= DetailLevel::Verbose { FindingLevel::Ok } else { FindingLevel::Warning };
+    let mut shown: Vec<&Finding> = findings.iter().filter(|finding| finding.level >= min_level).collect();
+    shown.sort_by_key(|finding| std::cmp::Reverse(finding.level));
+    let shown = shown.into_iter().map(|finding| Block::Text(finding_text(finding)));
+    if detail == DetailLevel::Quiet {
+        return shown.collect();
+    }
+    [Block::Text(headline(findings))].into_iter().chain(shown).chain(passed(findings, detail)).collect()
+}
+
+/// The number of problems: `1 error, 2 warnings`.
+fn headline(findings: &[Finding]) -> String {
+    let problems = [(FindingLevel::Error, Style::Bad), (FindingLevel::Warning, Style::Warning)].into_iter();
+    let problems = problems.filter_map(|(level, style)| {
+        let count = count(findings, level);
+        (count > 0).then(|| style.paint(pluralize(count, level.as_str())))
+    });
+    let problems: Vec<String> = problems.collect();
+    if problems.is_empty() { Style::Good.paint("no problems found") } else { problems.join(", ") }
+}
+
+fn finding_text(finding: &Finding) -> String {
+    let hint = finding.hint.as_ref().map(|hint| format!("\n  hint: {hint}")).unwrap_or_default();
+    format!("{}: {}: {}{hint}", finding.level.as_str(), finding.subject.as_str(), finding.message)
+}
+
+/// The summary of the findings that are not listed: `ok: 9 checks passed, 2 notes (…)`.
+fn passed(findings: &[Finding], detail: DetailLevel) -> Option<Block> {
+    if detail >= DetailLevel::Verbose {
+        return None;
+    }
+    let text = format!("{} passed", pluralize(count(findings, FindingLevel::Ok), "check"));
+    let notes = match count(findings, FindingLevel::Note) {
+        0 => String::new(),
+        notes => format!(", {}", pluralize(notes, "note")),
+    };
+    Some(Block::Text(format!("ok: {text}{notes} (`dynflare doctor -v` shows them)")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::findings::FindingSubject;
+
+    fn text(findings: &[Finding], detail: DetailLevel) -> String {
+        blocks(findings, detail).iter().map(Block::plain).collect::<Vec<_>>().join("\n")
+    }
+
+    fn findings() -> Vec<Finding> {
+        let finding = |level, subject, message: &str| Finding::new(level, subject, message);
+        vec![
+            finding(FindingLevel::Ok, FindingSubject::Configuration, "valid"),
+            finding(FindingLevel::Warning, FindingSubject::Credential, "it expires soon").hint("extend it"),
+            finding(FindingLevel::Note, FindingSubject::Record, "skipped").hint("no action needed"),
+            finding(FindingLevel::Error, FindingSubject::Quorum, "no address").hint("check the connection"),
+        ]
+    }
+
+    #[test]
+    fn errors_come_first_and_notes_and_passed_checks_are_only_counted() {
+        let expected = "1 error, 1 warning\n\
+            error: quorum: no address\n  hint: check the connection\n\
+            warning: credential: it expires soon\n  hint: extend it\n\
+            ok: 1 check passed, 1 note (`dynflare doctor -v` shows them)";
+        assert_eq!(text(&findings(), DetailLevel::All), expected);
+        assert_eq!(
+            text(&findings(), DetailLevel::Quiet).lines().count(),
+            4,
+            "only problems: {}",
+            text(&findings(), DetailLevel::Quiet)
+        );
+    }
+
+    #[test]
+    fn verbose_output_lists_all_findings_with_the_worst_first() {
+        let expected = "1 error, 1 warning\n\
+            error: quorum: no address\n  hint: check the connection\n\
+            warning: credential: it expires soon\n  hint: extend it\n\
+            note: record: skipped\n  hint: no action needed\n\
+            ok: configuration: valid";
+        assert_eq!(text(&findings(), DetailLevel::Verbose), expected);
+    }
+
+    #[test]
+    fn says_that_no_problems_were_found() {
+        let expected = "no problems found\nok: 1 check passed (`dynflare doctor -v` shows them)";
+        assert_eq!(text(&findings()[..1], DetailLevel::Changes), expected);
+    }
+}

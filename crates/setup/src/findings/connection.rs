@@ -1,0 +1,118 @@
+//! Judges the connection: whether a name with the public address leads to this machine.
+
+use super::{Finding, FindingLevel, FindingSubject};
+use dynflare_core::record_policy::FamilyRequirement;
+use dynflare_net::proxy::Proxy;
+use dynflare_report::cause::hold_reason;
+use dynflare_report::clean::Cleaner;
+use dynflare_report::detection::DetectionReport;
+use dynflare_report::nat::{NatReport, Reachability};
+
+/// Whether the router was asked for its own address.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RouterQueryState {
+    /// It was.
+    Sent,
+    /// It was not, because the user did not request it.
+    NotSent,
+}
+
+/// The finding about an address family that a record needs, if enough is known. `quorum` reports a missing
+/// family and a missing agreement.
+pub fn judge_reachability(
+    report: &NatReport,
+    need: Option<FamilyRequirement>,
+    router: RouterQueryState,
+) -> Option<Finding> {
+    need?;
+    let level = match report.reachability {
+        Reachability::Public | Reachability::BehindNat => FindingLevel::Ok,
+        Reachability::Translated => FindingLevel::Note,
+        // The update works, but the name does not lead to this machine.
+        Reachability::DoubleNat | Reachability::CarrierGrade | Reachability::VpnOrProxy => {
+            FindingLevel::Warning
+        }
+        Reachability::Unknown | Reachability::None => return None,
+    };
+    let finding = Finding::new(level, FindingSubject::Connection, report.to_string());
+    let hint = match (report.reachability, router) {
+        (Reachability::Translated, RouterQueryState::NotSent) => Some(
+            "to reach services on this machine from outside, forward their ports on the router; `dynflare doctor --router` checks for double NAT",
+        ),
+        _ => report.advice(),
+    };
+    Some(Finding { hint: hint.map(str::to_owned), ..finding })
+}
+
+/// The finding if a VPN or a transparent proxy prevents updates.
+pub fn judge_detour(report: &DetectionReport, cleaner: &Cleaner) -> Option<Finding> {
+    let reason = hold_reason(report)?;
+    let message = cleaner.clean(&format!("{}: {}", report.label(), reason.cause));
+    Some(Finding {
+        hint: reason.hint,
+        ..Finding::new(FindingLevel::Error, FindingSubject::Connection, message)
+    })
+}
+
+/// The finding about the default proxy. The checks of the accounts show whether it works.
+pub fn describe_proxy(proxy: &Proxy) -> Finding {
+    let message = format!(
+        "requests to providers and notification targets use the proxy {proxy}; address sources and DNS queries do not"
+    );
+    Finding::new(FindingLevel::Ok, FindingSubject::Connection, message)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use dynflare_core::address::Family;
+    use dynflare_report::nat::NatObservation;
+
+    fn report(router: &str, local_address: &str, public: &str) -> NatReport {
+        let local_address = local_address.parse().ok().map(|address| (address, 24)).into_iter().collect();
+        NatObservation {
+            family: Family::V4,
+            router: router.parse().ok(),
+            local_addresses: local_address,
+            public: public.parse().ok(),
+        }
+        .judge()
+    }
+
+    #[test]
+    fn warns_if_the_public_address_does_not_lead_to_this_machine() {
+        let private = "192.168.77.50";
+        for (router, local_address, public, level) in [
+            ("", "203.0.113.5", "203.0.113.5", Some(FindingLevel::Ok)),
+            ("203.0.113.5", private, "203.0.113.5", Some(FindingLevel::Ok)),
+            ("", private, "203.0.113.5", Some(FindingLevel::Note)),
+            ("192.168.1.2", private, "203.0.113.5", Some(FindingLevel::Warning)),
+            ("100.64.9.2", private, "203.0.113.200", Some(FindingLevel::Warning)),
+            ("", "203.0.113.5", "198.51.100.9", Some(FindingLevel::Warning)),
+            ("", private, "", None),
+            ("", "", "", None),
+        ] {
+            let report = report(router, local_address, public);
+            let found =
+                judge_reachability(&report, Some(FamilyRequirement::IfPresent), RouterQueryState::NotSent);
+            let lacks_hint = found
+                .as_ref()
+                .is_some_and(|finding| finding.level > FindingLevel::Ok && finding.hint.is_none());
+            assert!(!lacks_hint, "{found:?}");
+            assert_eq!(found.map(|one| one.level), level, "{report}");
+            assert_eq!(judge_reachability(&report, None, RouterQueryState::Sent), None);
+        }
+    }
+
+    #[test]
+    fn suggests_to_ask_the_router_only_if_that_was_not_done() {
+        let report = report("", "192.168.77.50", "203.0.113.5");
+        let hint = |router| {
+            judge_reachability(&report, Some(FamilyRequirement::Required), router)
+                .and_then(|finding| finding.hint)
+                .unwrap_or_default()
+        };
+        assert!(hint(RouterQueryState::NotSent).contains("doctor --router"));
+        assert!(!hint(RouterQueryState::Sent).contains("doctor --router"));
+    }
+}

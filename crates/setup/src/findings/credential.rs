@@ -1,0 +1,442 @@
+//! Judges a credential: whether it is valid and until when, and whether it has too few or too many
+//! permissions.
+
+use super::{Finding, FindingLevel, FindingSubject};
+use dynflare_core::fault::Fault;
+use dynflare_core::name::DomainName;
+use dynflare_net::http_date;
+use dynflare_provider::permissions::{
+    CredentialPermissions, CredentialValidity, PermissionScope, ZonePermissions,
+};
+use dynflare_report::clean::Cleaner;
+use dynflare_report::words::{format_duration, join_some, pluralize};
+use std::collections::BTreeSet;
+
+/// The time before the expiry at which a warning begins, in seconds: two weeks.
+const EXPIRY_WARNING: u64 = 14 * 86_400;
+
+/// The facts about one account.
+#[derive(Clone, Copy, Debug)]
+pub struct CredentialFacts<'a> {
+    /// Its name in the configuration.
+    pub account: &'a str,
+    /// What is known about its credential.
+    pub report: CredentialReport<'a>,
+    /// The zones of its records, as far as they are known.
+    pub zones: &'a BTreeSet<DomainName>,
+    /// The time, in seconds since 1970.
+    pub now: u64,
+}
+
+/// What is known about a credential.
+#[derive(Clone, Copy, Debug)]
+pub enum CredentialReport<'a> {
+    /// Its validity and permissions, as reported by the provider.
+    Permissions(&'a CredentialPermissions),
+    /// It works: records were read with it.
+    Accepted,
+    /// The provider has rejected it.
+    Refused(&'a Fault),
+    /// Nothing, because the provider only supports writing.
+    NotTried,
+    /// Nothing: all requests have failed for another reason, which is reported with the records.
+    NoRequest,
+}
+
+/// The findings about the credential.
+pub fn judge(facts: &CredentialFacts<'_>, cleaner: &Cleaner) -> Vec<Finding> {
+    let account = format!("`{}`", facts.account);
+    let finding = |level, message: &str| {
+        Finding::new(level, FindingSubject::Credential, format!("{account}: {message}"))
+    };
+    match facts.report {
+        CredentialReport::Permissions(permissions) => permission_findings(permissions, facts, cleaner),
+        CredentialReport::Accepted => {
+            vec![finding(
+                FindingLevel::Ok,
+                "accepted for reading; this provider does not report its other permissions",
+            )]
+        }
+        CredentialReport::Refused(fault) => {
+            vec![Finding::of_fault(FindingSubject::Credential, &account, fault, cleaner)]
+        }
+        CredentialReport::NotTried => {
+            let finding = finding(FindingLevel::Note, "not checked: this provider only accepts updates");
+            vec![finding.hint("`dynflare update` uses it for the next change")]
+        }
+        CredentialReport::NoRequest => {
+            vec![finding(FindingLevel::Note, "not checked: no request succeeded").hint("see `record`")]
+        }
+    }
+}
+
+fn permission_findings(
+    permissions: &CredentialPermissions,
+    facts: &CredentialFacts<'_>,
+    cleaner: &Cleaner,
+) -> Vec<Finding> {
+    let CredentialFacts { account, zones, now, .. } = facts;
+    let noun = permissions.noun;
+    let new_finding = |level, message: String| {
+        Finding::new(level, FindingSubject::Credential, format!("`{account}`: {message}"))
+    };
+    let validity = match &permissions.validity {
+        Ok(validity) => validity,
+        Err(fault) => {
+            return vec![Finding::of_fault(
+                FindingSubject::Credential,
+                &format!("`{account}`"),
+                fault,
+                cleaner,
+            )];
+        }
+    };
+    let mut findings = Vec::new();
+    let mut summary = match validity {
+        CredentialValidity::Disabled => {
+            let finding = new_finding(FindingLevel::Error, format!("the {noun} is disabled"));
+            return vec![finding.hint(format!("enable it, or create a new one ({})", permissions.page_url))];
+        }
+        CredentialValidity::Expired => {
+            return vec![with_renewal_hint(
+                new_finding(FindingLevel::Error, format!("the {noun} has expired")),
+                permissions,
+            )];
+        }
+        CredentialValidity::Valid { until: Some(until), .. } if until <= now => {
+            let message = format!("the {noun} expired on {}", http_date::format_utc_minutes(*until));
+            return vec![with_renewal_hint(new_finding(FindingLevel::Error, message), permissions)];
+        }
+        CredentialValidity::Valid { from: Some(from), .. } if from > now => {
+            let message = format!("the {noun} is not valid before {}", http_date::format_utc_minutes(*from));
+            let finding = new_finding(FindingLevel::Error, message);
+            return vec![finding.hint(format!("change its start date ({})", permissions.page_url))];
+        }
+        CredentialValidity::Valid { until: Some(until), .. } => {
+            let remaining = until - now;
+            if remaining < EXPIRY_WARNING {
+                let message = format!(
+                    "the {noun} expires in {}, on {}",
+                    format_duration(remaining),
+                    http_date::format_utc_minutes(*until)
+                );
+                findings.push(with_renewal_hint(new_finding(FindingLevel::Warning, message), permissions));
+            }
+            format!("the {noun} is valid until {}", http_date::format_utc_minutes(*until))
+        }
+        CredentialValidity::Valid { until: None, .. } => format!("the {noun} is valid and does not expire"),
+        CredentialValidity::Unknown => format!("the {noun} is accepted"),
+    };
+    match &permissions.zones {
+        Ok(visible) => {
+            summary.push_str("; it has access to ");
+            summary.push_str(&match visible.as_slice() {
+                [] => "no zone".to_owned(),
+                visible => join_some(&visible.iter().map(|zone| &zone.name).collect::<Vec<_>>()),
+            });
+            findings.extend(inactive_zones(visible, facts, cleaner));
+            findings.extend(missing_permissions(permissions, visible, facts));
+            if permissions.scope == PermissionScope::Limited {
+                findings.extend(excessive_permissions(permissions, visible, facts, cleaner));
+            }
+        }
+        Err(fault) => {
+            let message =
+                format!("`{account}`: the {noun} is valid, but it is unknown which zones it can access");
+            let finding = Finding::of_fault(FindingSubject::Credential, &message, fault, cleaner);
+            findings.push(Finding { level: FindingLevel::Note, ..finding });
+        }
+    }
+    if permissions.scope == PermissionScope::WholeUser {
+        let message = format!("the {noun} gives full access to the user's account, not only to DNS");
+        let hint = format!(
+            "create a token with Zone.DNS:Edit for {} instead ({})",
+            zone_list(zones),
+            permissions.page_url
+        );
+        findings.push(new_finding(FindingLevel::Warning, message).hint(hint));
+    }
+    findings.push(new_finding(FindingLevel::Ok, summary));
+    findings
+}
+
+fn with_renewal_hint(finding: Finding, permissions: &CredentialPermissions) -> Finding {
+    finding.hint(format!("extend it, or create a new one ({})", permissions.page_url))
+}
+
+/// Reports zones of records that the provider does not serve (yet, or any more), because the registrar has
+/// other name servers.
+fn inactive_zones(
+    visible: &[ZonePermissions],
+    facts: &CredentialFacts<'_>,
+    cleaner: &Cleaner,
+) -> Vec<Finding> {
+    let is_served =
+        |name: &DomainName| visible.iter().any(|zone| zone.name == *name && zone.inactive_status.is_none());
+    let finding_of = |zone: &ZonePermissions| {
+        let state = cleaner.excerpt(zone.inactive_status.as_ref().filter(|_| !is_served(&zone.name))?);
+        let message = format!(
+            "the zone {} at {} is `{state}`, so its records are not published",
+            zone.name, facts.account
+        );
+        let hint = "enter the provider's name servers for this zone at your registrar";
+        Some(Finding::new(FindingLevel::Warning, FindingSubject::Record, message).hint(hint))
+    };
+    visible.iter().filter(|zone| facts.zones.contains(&zone.name)).filter_map(finding_of).collect()
+}
+
+fn missing_permissions(
+    permissions: &CredentialPermissions,
+    visible: &[ZonePermissions],
+    facts: &CredentialFacts<'_>,
+) -> Option<Finding> {
+    let read_only =
+        visible.iter().filter(|zone| facts.zones.contains(&zone.name) && zone.can_write == Some(false));
+    let read_only: Vec<String> = read_only.map(|zone| zone.name.to_string()).collect();
+    if read_only.is_empty() {
+        return None;
+    }
+    let zones = join_some(&read_only);
+    let message = format!(
+        "`{}`: the {} can read {zones}, but not edit DNS records there",
+        facts.account, permissions.noun
+    );
+    let finding = Finding::new(FindingLevel::Warning, FindingSubject::Credential, message);
+    Some(finding.hint(format!("add the permission Zone.DNS:Edit for {zones} ({})", permissions.page_url)))
+}
+
+fn excessive_permissions(
+    permissions: &CredentialPermissions,
+    visible: &[ZonePermissions],
+    facts: &CredentialFacts<'_>,
+    cleaner: &Cleaner,
+) -> Vec<Finding> {
+    let new_finding = |level, message: String| {
+        Finding::new(level, FindingSubject::Credential, format!("`{}`: {message}", facts.account))
+    };
+    let mut findings = Vec::new();
+    let excess: BTreeSet<&String> = visible.iter().flat_map(|zone| &zone.unneeded).collect();
+    if !excess.is_empty() {
+        let permissions_text: Vec<String> =
+            excess.into_iter().map(|permission| cleaner.excerpt(permission)).collect();
+        let list = join_some(&permissions_text);
+        let message = format!("the {} has more permissions than necessary: {list}", permissions.noun);
+        let hint = format!(
+            "remove all permissions except Zone.DNS:Edit and Zone.Zone:Read ({})",
+            permissions.page_url
+        );
+        findings.push(new_finding(FindingLevel::Warning, message).hint(hint));
+    }
+    let names: BTreeSet<&DomainName> = visible.iter().map(|zone| &zone.name).collect();
+    let unused = names.iter().filter(|name| !facts.zones.contains(**name)).count();
+    if unused > 0 && !facts.zones.is_empty() {
+        let message = format!(
+            "the {} has access to {}, but the records are only in {}",
+            permissions.noun,
+            pluralize(names.len(), "zone"),
+            zone_list(facts.zones)
+        );
+        let hint = format!("limit it to {} ({})", zone_list(facts.zones), permissions.page_url);
+        findings.push(new_finding(FindingLevel::Note, message).hint(hint));
+    }
+    findings
+}
+
+/// The zones of the records, for a sentence.
+fn zone_list(zones: &BTreeSet<DomainName>) -> String {
+    if zones.is_empty() { "the zone".to_owned() } else { join_some(&zones.iter().collect::<Vec<_>>()) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::tests::level_and_message as of_findings;
+    use super::*;
+    use dynflare_core::fault::FaultClass;
+
+    const NOW: u64 = 1_795_000_000;
+
+    fn zone(name: &str, writes: Option<bool>, excess: &[&str]) -> ZonePermissions {
+        let name = DomainName::parse(name).expect("a name");
+        ZonePermissions {
+            name,
+            inactive_status: None,
+            can_write: writes,
+            unneeded: excess.iter().map(|permission| (*permission).to_owned()).collect(),
+        }
+    }
+
+    fn token(
+        validity: Result<CredentialValidity, Fault>,
+        zones: Vec<ZonePermissions>,
+    ) -> CredentialPermissions {
+        CredentialPermissions {
+            noun: "token",
+            scope: PermissionScope::Limited,
+            validity,
+            zones: Ok(zones),
+            page_url: "the dashboard",
+        }
+    }
+
+    fn good(until: Option<u64>) -> CredentialValidity {
+        CredentialValidity::Valid { from: None, until }
+    }
+
+    fn findings(permissions: &CredentialPermissions) -> Vec<(FindingLevel, String)> {
+        let zones = BTreeSet::from([DomainName::parse("example.org").expect("a name")]);
+        let facts = CredentialFacts {
+            account: "cf",
+            report: CredentialReport::Permissions(permissions),
+            zones: &zones,
+            now: NOW,
+        };
+        let findings = judge(&facts, &Cleaner::default());
+        assert!(findings.iter().all(|one| one.subject == FindingSubject::Credential));
+        of_findings(findings)
+    }
+
+    #[test]
+    fn each_state_of_a_token_has_its_level_and_sentence() {
+        let zones = || vec![zone("example.org", Some(true), &[])];
+        let denied = Fault::new(FaultClass::Denied, "the token was rejected").with_hint("make a new one");
+        let unavailable =
+            Fault::new(FaultClass::Unavailable, "the API is temporarily unavailable").with_hint("wait");
+        for (permissions, level, sentence) in [
+            (
+                token(Ok(good(None)), zones()),
+                FindingLevel::Ok,
+                "`cf`: the token is valid and does not expire; it has access to example.org",
+            ),
+            (
+                token(Ok(CredentialValidity::Unknown), zones()),
+                FindingLevel::Ok,
+                "`cf`: the token is accepted; it has access to example.org",
+            ),
+            (
+                token(Ok(good(Some(NOW + EXPIRY_WARNING))), zones()),
+                FindingLevel::Ok,
+                "`cf`: the token is valid until 2026-12-02 11:06 UTC; it has access to example.org",
+            ),
+            (
+                token(Ok(good(Some(NOW + 3 * 86_400))), zones()),
+                FindingLevel::Warning,
+                "`cf`: the token expires in 3 d, on 2026-11-21 11:06 UTC",
+            ),
+            (
+                token(Ok(good(Some(NOW))), zones()),
+                FindingLevel::Error,
+                "`cf`: the token expired on 2026-11-18 11:06 UTC",
+            ),
+            (
+                token(Ok(CredentialValidity::Expired), zones()),
+                FindingLevel::Error,
+                "`cf`: the token has expired",
+            ),
+            (
+                token(Ok(CredentialValidity::Disabled), zones()),
+                FindingLevel::Error,
+                "`cf`: the token is disabled",
+            ),
+            (
+                token(Ok(CredentialValidity::Valid { from: Some(NOW + 60), until: None }), zones()),
+                FindingLevel::Error,
+                "`cf`: the token is not valid before 2026-11-18 11:07 UTC",
+            ),
+            (token(Err(denied), zones()), FindingLevel::Error, "`cf`: the token was rejected"),
+            (
+                token(Err(unavailable), zones()),
+                FindingLevel::Warning,
+                "`cf`: the API is temporarily unavailable",
+            ),
+            (
+                token(Ok(good(None)), vec![zone("example.org", Some(false), &[])]),
+                FindingLevel::Warning,
+                "`cf`: the token can read example.org, but not edit DNS records there",
+            ),
+            (
+                token(Ok(good(None)), vec![zone("example.org", Some(true), &["#ssl:edit", "#worker:edit"])]),
+                FindingLevel::Warning,
+                "`cf`: the token has more permissions than necessary: #ssl:edit and #worker:edit",
+            ),
+            (
+                token(Ok(good(None)), vec![zone("example.org", None, &[]), zone("example.com", None, &[])]),
+                FindingLevel::Note,
+                "`cf`: the token has access to 2 zones, but the records are only in example.org",
+            ),
+            (
+                token(Ok(good(None)), vec![]),
+                FindingLevel::Ok,
+                "`cf`: the token is valid and does not expire; it has access to no zone",
+            ),
+        ] {
+            assert_eq!(findings(&permissions)[0], (level, sentence.to_owned()));
+        }
+    }
+
+    #[test]
+    fn reports_an_inactive_zone_unless_another_of_its_name_is_active() {
+        let zones = BTreeSet::from([DomainName::parse("example.org").expect("a name")]);
+        let idle = |state: &str| ZonePermissions {
+            inactive_status: Some(state.to_owned()),
+            ..zone("example.org", Some(true), &[])
+        };
+        let other_zone = ZonePermissions {
+            inactive_status: Some("moved".to_owned()),
+            ..zone("example.com", Some(true), &[])
+        };
+        for (visible, count) in [
+            (vec![idle("pending")], 1),
+            (vec![idle("moved"), zone("example.org", Some(true), &[])], 0),
+            (vec![zone("example.org", Some(true), &[]), other_zone], 0),
+        ] {
+            let permissions = token(Ok(good(None)), visible);
+            let facts = CredentialFacts {
+                account: "cf",
+                report: CredentialReport::Permissions(&permissions),
+                zones: &zones,
+                now: NOW,
+            };
+            let findings = judge(&facts, &Cleaner::default());
+            let zone_findings: Vec<&Finding> =
+                findings.iter().filter(|finding| finding.subject == FindingSubject::Record).collect();
+            assert_eq!(zone_findings.len(), count, "{findings:?}");
+            let expected = "the zone example.org at cf is `pending`, so its records are not published";
+            assert!(
+                zone_findings.iter().all(|one| one.level == FindingLevel::Warning && one.message == expected),
+                "{zone_findings:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_global_key_always_has_too_many_permissions() {
+        let permissions = CredentialPermissions {
+            noun: "global API key",
+            scope: PermissionScope::WholeUser,
+            ..token(
+                Ok(CredentialValidity::Unknown),
+                vec![zone("example.org", Some(true), &["#ssl:edit"]), zone("example.com", None, &[])],
+            )
+        };
+        let findings = findings(&permissions);
+        let message = "`cf`: the global API key gives full access to the user's account, not only to DNS";
+        assert_eq!(findings[0], (FindingLevel::Warning, message.to_owned()));
+        assert_eq!(findings.len(), 2, "one warning is enough: {findings:?}");
+    }
+
+    #[test]
+    fn reports_only_what_the_provider_has_confirmed() {
+        let zones = BTreeSet::new();
+        let fault = Fault::new(FaultClass::Denied, "NOTAUTH");
+        for (report, level) in [
+            (CredentialReport::Accepted, FindingLevel::Ok),
+            (CredentialReport::Refused(&fault), FindingLevel::Error),
+            (CredentialReport::NotTried, FindingLevel::Note),
+            (CredentialReport::NoRequest, FindingLevel::Note),
+        ] {
+            let facts = CredentialFacts { account: "x", report, zones: &zones, now: NOW };
+            let findings = of_findings(judge(&facts, &Cleaner::default()));
+            assert_eq!(findings.iter().map(|one| one.0).collect::<Vec<_>>(), [level], "{report:?}");
+        }
+    }
+}

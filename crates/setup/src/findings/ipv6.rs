@@ -1,0 +1,179 @@
+//! Judges which of this machine's IPv6 addresses the sources see, and whether it is stable.
+
+use super::{Finding, FindingLevel, FindingSubject};
+use dynflare_report::detection::{DetectionReport, TemporaryAddress};
+use dynflare_report::words::join_and;
+use dynflare_source::interface::selection::{AddressSelection, UnselectedReason};
+use std::net::{IpAddr, Ipv6Addr};
+
+/// The finding if the sources report a temporary address, and the published one is what the user wants.
+pub fn judge_temporary_address(report: &DetectionReport) -> Option<Finding> {
+    let address = report.address()?;
+    let message = match report.temporary? {
+        TemporaryAddress::Replaced(seen) => {
+            format!(
+                "external services see the temporary address {seen}; the permanent address {address} is published"
+            )
+        }
+        TemporaryAddress::Chosen => format!("the temporary address {address} is published, as configured"),
+        TemporaryAddress::WithoutPermanent => return None,
+    };
+    Some(Finding::new(FindingLevel::Ok, FindingSubject::Ipv6, message))
+}
+
+/// The finding about the addresses of the interface with the default route, and about the detected address.
+pub fn judge_address_selection(selection: &AddressSelection, agreed: Option<IpAddr>) -> Finding {
+    let link = &selection.link;
+    let finding = |level, message: String| Finding::new(level, FindingSubject::Ipv6, message);
+    let chosen = selection.chosen.map(|selected| selected.address);
+    let stable_note = chosen.map(|chosen| format!("; {chosen} is stable")).unwrap_or_default();
+    let Some(detected) = agreed else {
+        return match &selection.chosen {
+            Some(selected) => finding(
+                FindingLevel::Ok,
+                format!(
+                    "{} of {link} is stable (preferred for {}){}",
+                    selected.address,
+                    selected.preferred,
+                    other_addresses(selection)
+                ),
+            ),
+            None => finding(
+                FindingLevel::Note,
+                format!("{link} has no public IPv6 address{}", other_addresses(selection)),
+            )
+            .hint("check whether the router announces an IPv6 prefix, and whether your Internet provider supports IPv6"),
+        };
+    };
+    if let Some(selected) = selection.chosen.filter(|selected| selected.address == detected) {
+        let stability = if selected.flags.is_temporary() { "temporary" } else { "stable" };
+        let message = format!(
+            "external services see {detected} of {link}: {stability}, preferred for {}{}",
+            selected.preferred,
+            other_addresses(selection)
+        );
+        return finding(FindingLevel::Ok, message);
+    }
+    let hint = match chosen {
+        Some(_) => format!(
+            "to publish the stable address, use the interface as the source: `spec = \"interface:{link}\"` with `quorum = 1` (see the IPv6 guide)"
+        ),
+        None => "configure the system to create a stable address, too (RFC 7217)".to_owned(),
+    };
+    let reason = selection
+        .unselected
+        .iter()
+        .find(|(selected, _)| selected.address == detected)
+        .map(|(_, reason)| reason);
+    match reason {
+        Some(UnselectedReason::Temporary) => {
+            let message = format!(
+                "external services see {detected} of {link}, a temporary address that will soon be replaced{stable_note}"
+            );
+            finding(FindingLevel::Note, message).hint(hint)
+        }
+        Some(UnselectedReason::Deprecated) => {
+            let message = format!(
+                "external services see {detected} of {link}, which is deprecated and should no longer be used{stable_note}"
+            );
+            finding(FindingLevel::Warning, message).hint(hint)
+        }
+        Some(reason) => finding(
+            FindingLevel::Note,
+            format!("external services see {detected} of {link}: {reason}{stable_note}"),
+        )
+        .hint(hint),
+        None => {
+            let alternative =
+                chosen.map_or_else(|| other_addresses(selection), |chosen| format!("; it has {chosen}"));
+            let message =
+                format!("external services see {detected}, which is not an address of {link}{alternative}");
+            finding(FindingLevel::Note, message)
+                .hint("no action needed if this is the address of a tunnel or another machine")
+        }
+    }
+}
+
+/// The reasons why the other addresses are not suitable. Link-local addresses are left out.
+fn other_addresses(selection: &AddressSelection) -> String {
+    let is_ignored = |address: IpAddr| matches!(address, IpAddr::V6(v6) if is_link_local(v6));
+    let unselected = selection.unselected.iter().filter(|(address, _)| !is_ignored(address.address));
+    let addresses: Vec<String> =
+        unselected.map(|(address, reason)| format!("{} ({reason})", address.address)).collect();
+    if addresses.is_empty() { String::new() } else { format!("; not {}", join_and(&addresses)) }
+}
+
+fn is_link_local(address: Ipv6Addr) -> bool {
+    address.segments()[0] & 0xffc0 == 0xfe80
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use dynflare_core::address::Family;
+    use dynflare_net::interfaces::NetworkSnapshot;
+    use dynflare_source::AddressFilters;
+    use dynflare_source::interface::selection::AddressCriteria;
+
+    const TEMPORARY: u32 = 0x1;
+    const DEPRECATED: u32 = 0x20;
+
+    fn finding_for(addresses: &[(&str, u32, u32)], agreed: &str) -> (FindingLevel, String) {
+        let filters =
+            AddressFilters { allow: vec!["2001:db8::/32".parse().expect("a prefix")], deny: vec![] };
+        let snapshot = NetworkSnapshot::sample(addresses);
+        let selection =
+            AddressCriteria::default().judge(&snapshot, Family::V6, &filters).expect("an interface");
+        let finding = judge_address_selection(&selection, agreed.parse().ok());
+        assert_eq!(finding.hint.is_none(), finding.level == FindingLevel::Ok, "{finding:?}");
+        (finding.level, finding.message)
+    }
+
+    #[test]
+    fn reports_whether_the_detected_address_is_stable() {
+        let stable = ("2001:db8::50/64", 0, 1800);
+        let temporary = ("2001:db8::7e57/64", TEMPORARY, 300);
+        let old = ("2001:db8:1::50/64", DEPRECATED, 0);
+        let local = ("fe80::1/64", 0, 1800);
+        for (addresses, agreed, level, message) in [
+            (
+                vec![local, stable, temporary],
+                "2001:db8::50",
+                FindingLevel::Ok,
+                "external services see 2001:db8::50 of lan0: stable, preferred for 1800 s; not 2001:db8::7e57 (temporary)",
+            ),
+            (
+                vec![stable, temporary],
+                "2001:db8::7e57",
+                FindingLevel::Note,
+                "external services see 2001:db8::7e57 of lan0, a temporary address that will soon be replaced; 2001:db8::50 is stable",
+            ),
+            (
+                vec![temporary],
+                "2001:db8::7e57",
+                FindingLevel::Note,
+                "external services see 2001:db8::7e57 of lan0, a temporary address that will soon be replaced",
+            ),
+            (
+                vec![stable, old],
+                "2001:db8:1::50",
+                FindingLevel::Warning,
+                "external services see 2001:db8:1::50 of lan0, which is deprecated and should no longer be used; 2001:db8::50 is stable",
+            ),
+            (
+                vec![stable],
+                "2001:db8:2::9",
+                FindingLevel::Note,
+                "external services see 2001:db8:2::9, which is not an address of lan0; it has 2001:db8::50",
+            ),
+            (vec![stable], "", FindingLevel::Ok, "2001:db8::50 of lan0 is stable (preferred for 1800 s)"),
+            (vec![local], "", FindingLevel::Note, "lan0 has no public IPv6 address"),
+        ] {
+            assert_eq!(
+                finding_for(&addresses, agreed),
+                (level, message.to_owned()),
+                "{addresses:?} {agreed}"
+            );
+        }
+    }
+}

@@ -1,0 +1,61 @@
+//! Judges the updates that failed in the last run. Reading records needs fewer permissions than updating them, so the
+//! other checks can pass nevertheless.
+
+use super::{Finding, FindingLevel, FindingSubject};
+use dynflare_core::incident::{IncidentEntry, Incidents};
+use dynflare_report::clean::Cleaner;
+use dynflare_report::event::{RecordEvent, RecordOutcome};
+use dynflare_report::time_format::format_ago;
+use dynflare_report::words::{group, join_some};
+
+/// The findings about the records that still need the change that failed. `now` is in seconds since 1970.
+pub fn judge(events: &[RecordEvent], incidents: &Incidents, now: u64, cleaner: &Cleaner) -> Vec<Finding> {
+    let pending = events.iter().filter(|event| matches!(event.outcome, RecordOutcome::Pending(..)));
+    let failed = pending.filter_map(|event| {
+        let IncidentEntry { cause, last, .. } = incidents.of(&event.account_rrset_key())?;
+        Some(((&event.account, cause, last), &event.key))
+    });
+    let finding = |((account, cause, last), keys): ((&String, &String, &u64), Vec<_>)| {
+        let message = format!(
+            "the last update of {} at {account} failed {}: {}",
+            join_some(&keys),
+            format_ago(*last, now),
+            cleaner.clean(cause)
+        );
+        Finding::new(FindingLevel::Error, FindingSubject::LastRun, message)
+            .hint("fix the cause, and run `dynflare update`")
+    };
+    group(failed).into_iter().map(finding).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::tests::level_and_message;
+    use super::*;
+    use dynflare_core::incident::{Incident, SentNotification};
+    use dynflare_core::name::DomainName;
+    use dynflare_core::plan::{PlanEffect, Steps};
+    use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
+
+    #[test]
+    fn reports_failed_updates_that_are_still_necessary() {
+        let key =
+            |name: &str| RrSetKey { name: DomainName::parse(name).expect("a name"), rtype: RecordType::A };
+        let event = |name: &str, outcome: RecordOutcome| RecordEvent::new("cf", key(name), outcome);
+        let effect = PlanEffect { key: key("a.example"), added: vec![], removed: vec![], deletions: 0 };
+        let pending = || RecordOutcome::Pending(Steps::Records(vec![]), effect.clone());
+        let names = ["a.example", "b.example", "c.example"];
+        let mut incidents = Incidents::default();
+        for name in names {
+            let record_key = AccountRrSetKey { account: "cf".to_owned(), key: key(name) };
+            let incident = Incident { since: 900, times: 1, known: SentNotification::Failing };
+            incidents.note(&record_key, incident, "the token cannot write", 900);
+        }
+        let unchanged = RecordOutcome::Unchanged(vec!["203.0.113.7".to_owned()]);
+        let events = [event(names[0], pending()), event(names[1], pending()), event(names[2], unchanged)];
+        let findings = judge(&events, &incidents, 1_000, &Cleaner::default());
+        let message =
+            "the last update of a.example A and b.example A at cf failed 100 s ago: the token cannot write";
+        assert_eq!(level_and_message(findings), [(FindingLevel::Error, message.to_owned())]);
+    }
+}

@@ -1,0 +1,181 @@
+//! The judgements behind `dynflare doctor`: what works, what does not, and what to do about it.
+//!
+//! Each subject has a file with a pure function from facts to findings. The command collects the facts and
+//! prints the findings. Text from external services is cleaned before it becomes part of a finding.
+
+pub mod clock;
+pub mod configuration;
+pub mod connection;
+pub mod credential;
+pub mod files;
+pub mod ipv6;
+pub mod last_run;
+pub mod offline;
+pub mod other_clients;
+pub mod quorum;
+pub mod record;
+pub mod resolver;
+pub mod sources;
+pub mod trust;
+
+use dynflare_core::fault::Fault;
+
+use dynflare_report::clean::Cleaner;
+use dynflare_report::words::fault_cause;
+
+/// The severity of a finding, in ascending order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum FindingLevel {
+    /// No problem.
+    Ok,
+    /// Useful to know; nothing has to be done.
+    Note,
+    /// It works, but the user should do something.
+    Warning,
+    /// It does not work.
+    Error,
+}
+
+impl FindingLevel {
+    /// The name of the level.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Ok => "ok",
+            Self::Note => "note",
+            Self::Warning => "warning",
+            Self::Error => "error",
+        }
+    }
+}
+
+/// The subject of a finding, in the order of the output.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum FindingSubject {
+    /// Updates that failed in the last run.
+    LastRun,
+    /// The installed service.
+    Service,
+    /// The configuration as a whole.
+    Configuration,
+    /// The configuration files and the state directory.
+    Files,
+    /// The credential of an account.
+    Credential,
+    /// A record and its zone.
+    Record,
+    /// Other clients that change the same records.
+    OtherClients,
+    /// The sources of addresses.
+    Sources,
+    /// How many sources may fail.
+    Quorum,
+    /// The connection between this machine and the Internet.
+    Connection,
+    /// Which of this machine's IPv6 addresses is published.
+    Ipv6,
+    /// Unencrypted DNS.
+    Resolver,
+    /// The trusted certificate authorities.
+    Trust,
+    /// The clock.
+    Clock,
+}
+
+impl FindingSubject {
+    /// The name of the subject.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::LastRun => "last-run",
+            Self::Service => "service",
+            Self::Configuration => "configuration",
+            Self::Files => "files",
+            Self::Credential => "credential",
+            Self::Record => "record",
+            Self::OtherClients => "other-clients",
+            Self::Sources => "sources",
+            Self::Quorum => "quorum",
+            Self::Connection => "connection",
+            Self::Ipv6 => "ipv6",
+            Self::Resolver => "plain-dns",
+            Self::Trust => "tls-roots",
+            Self::Clock => "clock",
+        }
+    }
+}
+
+/// The result of a check.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Finding {
+    /// The severity.
+    pub level: FindingLevel,
+    /// The subject.
+    pub subject: FindingSubject,
+    /// The result as a sentence, without a final period.
+    pub message: String,
+    /// What the user can do, if necessary.
+    pub hint: Option<String>,
+}
+
+impl Finding {
+    /// A finding without a hint. Every level except [`FindingLevel::Ok`] needs one.
+    pub fn new(level: FindingLevel, subject: FindingSubject, message: impl Into<String>) -> Self {
+        Self { level, subject, message: message.into(), hint: None }
+    }
+
+    /// Adds a hint.
+    #[must_use]
+    pub fn hint(self, hint: impl Into<String>) -> Self {
+        Self { hint: Some(hint.into()), ..self }
+    }
+
+    /// The finding for a failure: a warning if it is temporary, otherwise an error. `message` is the text before
+    /// the cause.
+    pub fn of_fault(subject: FindingSubject, message: &str, fault: &Fault, cleaner: &Cleaner) -> Self {
+        let level =
+            if fault.class.policy().is_temporary() { FindingLevel::Warning } else { FindingLevel::Error };
+        let hint = cleaner.clean(fault.hint.as_deref().unwrap_or(fault.class.remedy()));
+        Self::new(level, subject, format!("{message}: {}", fault_cause(fault, cleaner))).hint(hint)
+    }
+}
+
+/// Sorts the findings by subject, and within a subject by severity, the worst first.
+pub fn sorted(mut findings: Vec<Finding>) -> Vec<Finding> {
+    findings.sort_by_key(|finding| (finding.subject, std::cmp::Reverse(finding.level)));
+    findings
+}
+
+/// The highest severity.
+pub fn worst(findings: &[Finding]) -> FindingLevel {
+    findings.iter().map(|finding| finding.level).max().unwrap_or(FindingLevel::Ok)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use dynflare_core::fault::FaultClass;
+
+    /// The levels and sentences of findings. Every problem must have a hint.
+    #[track_caller]
+    pub(super) fn level_and_message(
+        findings: impl IntoIterator<Item = Finding>,
+    ) -> Vec<(FindingLevel, String)> {
+        let check = |finding: Finding| {
+            assert!(finding.level == FindingLevel::Ok || finding.hint.is_some(), "no hint: {finding:?}");
+            (finding.level, finding.message)
+        };
+        findings.into_iter().map(check).collect()
+    }
+
+    #[test]
+    fn every_fault_has_a_hint() {
+        for class in FaultClass::ALL {
+            let fault = Fault::new(class, "it failed");
+            let finding =
+                |fault: &Fault| Finding::of_fault(FindingSubject::Record, "x", fault, &Cleaner::default());
+            let level =
+                if class.policy().is_temporary() { FindingLevel::Warning } else { FindingLevel::Error };
+            assert_eq!(level_and_message([finding(&fault)]), [(level, "x: it failed".to_owned())]);
+            assert_eq!(finding(&fault.with_hint("do this")).hint.as_deref(), Some("do this"));
+        }
+    }
+}

@@ -1,0 +1,101 @@
+//! Reports a missing Internet connection once, instead of everything that fails because of it.
+
+use super::{Finding, FindingLevel, FindingSubject, worst};
+use dynflare_net::NAME_SERVER_HINT;
+use dynflare_report::detection::DetectionReport;
+
+/// Whether the detections failed because this machine is offline: no source answered, and there is no route, or
+/// names cannot be resolved.
+pub fn is_offline(reports: &[DetectionReport]) -> bool {
+    let is_disconnected = |report: &DetectionReport| {
+        let mut answers = report.detection.answers.iter().filter_map(|answer| answer.result.as_ref().err());
+        let has_network_error =
+            answers.any(|error| error.no_route || name_server_hint(error.fault.hint.as_ref()).is_some());
+        has_network_error && (report.detection.has_no_route() || report.is_silent())
+    };
+    !reports.is_empty() && reports.iter().all(is_disconnected)
+}
+
+/// The name servers in the hint of a failure, if names cannot be resolved.
+fn name_server_hint(hint: Option<&String>) -> Option<&str> {
+    hint?.strip_prefix(NAME_SERVER_HINT)
+}
+
+/// Replaces the problems that follow from the missing connection by a single finding.
+pub fn summarize(findings: Vec<Finding>) -> Vec<Finding> {
+    let is_consequence = |finding: &Finding| {
+        let needs_network = match finding.subject {
+            FindingSubject::Credential
+            | FindingSubject::Record
+            | FindingSubject::Sources
+            | FindingSubject::Quorum
+            | FindingSubject::Connection
+            | FindingSubject::Ipv6
+            | FindingSubject::Resolver => true,
+            FindingSubject::LastRun
+            | FindingSubject::Service
+            | FindingSubject::Configuration
+            | FindingSubject::Files
+            | FindingSubject::OtherClients
+            | FindingSubject::Trust
+            | FindingSubject::Clock => false,
+        };
+        needs_network && finding.level >= FindingLevel::Warning
+    };
+    let (consequences, mut remaining): (Vec<Finding>, Vec<Finding>) =
+        findings.into_iter().partition(is_consequence);
+    if !consequences.is_empty() {
+        let servers = consequences.iter().find_map(|finding| name_server_hint(finding.hint.as_ref()));
+        let message = match servers {
+            Some(_) => "this machine cannot resolve names, or cannot reach the Internet",
+            None => "this machine has no public address, or cannot reach the Internet",
+        };
+        let hint = format!(
+            "check the network connection, the router and the name servers{}",
+            servers.unwrap_or_default()
+        );
+        remaining.push(Finding::new(worst(&consequences), FindingSubject::Connection, message).hint(hint));
+    }
+    remaining
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::quorum::tests::{FakeAnswer, heard};
+    use super::*;
+
+    #[test]
+    fn a_machine_is_offline_if_no_source_answers_and_there_is_no_route() {
+        let (failed, no_route) = (FakeAnswer::Failure("HTTP 503"), FakeAnswer::NoRoute);
+        let is_offline = |answers: &[(&str, FakeAnswer)]| is_offline(&[heard(answers, 2)]);
+        assert!(is_offline(&[("a", no_route), ("b", no_route)]));
+        assert!(is_offline(&[("a", no_route), ("b", failed)]));
+        assert!(!is_offline(&[("a", failed), ("b", failed)]), "the sources themselves may be down");
+        assert!(!is_offline(&[("a", no_route), ("b", FakeAnswer::Address("203.0.113.7"))]));
+        assert!(!super::is_offline(&[]));
+    }
+
+    #[test]
+    fn reports_a_missing_connection_once_and_keeps_other_findings() {
+        let finding = |level, subject| Finding::new(level, subject, "x").hint("y");
+        let other = [
+            finding(FindingLevel::Ok, FindingSubject::Configuration),
+            finding(FindingLevel::Error, FindingSubject::Files),
+            finding(FindingLevel::Note, FindingSubject::Quorum),
+        ];
+        let consequences = [
+            finding(FindingLevel::Error, FindingSubject::Quorum),
+            finding(FindingLevel::Warning, FindingSubject::Record),
+        ];
+        let found = summarize([&other[..], &consequences].concat());
+        assert_eq!(found[..3], other);
+        let [connection] = &found[3..] else { panic!("{found:?}") };
+        assert_eq!((connection.level, connection.subject), (FindingLevel::Error, FindingSubject::Connection));
+        assert!(connection.message.contains("cannot reach the Internet"), "{connection:?}");
+        let unresolved = consequences.map(|finding| finding.hint(format!("{NAME_SERVER_HINT}: 192.0.2.53")));
+        let [connection] = &summarize(unresolved.to_vec())[..] else { panic!("one finding") };
+        assert_eq!(connection.message, "this machine cannot resolve names, or cannot reach the Internet");
+        assert!(connection.hint.as_ref().is_some_and(|hint| hint.ends_with("the name servers: 192.0.2.53")));
+        assert_eq!(summarize(other.to_vec()), other);
+    }
+}

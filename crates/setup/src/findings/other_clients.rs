@@ -1,0 +1,311 @@
+//! Judges whether other clients change the same records: from other records at the same names, from the answers of the
+//! name servers, and from the history.
+
+use super::record::is_overwritten;
+use super::{Finding, FindingLevel, FindingSubject};
+use dynflare_core::plan::{PlanNote, UnmanagedReason};
+use dynflare_report::clean::Cleaner;
+use dynflare_report::event::{RecordEvent, RecordOutcome};
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
+use dynflare_report::time_format::format_ago;
+use dynflare_report::words::{pluralize, values};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The examined period of the history, in seconds: a week.
+const WEEK: u64 = 7 * 86_400;
+
+/// The period in which alternating addresses are counted, in seconds: a day.
+const DAY: u64 = 86_400;
+
+/// The number of changes per day between two values that causes a warning.
+const MIN_ALTERNATIONS: usize = 4;
+
+/// The findings, from the current records and from the history (oldest first). `now` is in seconds since
+/// 1970.
+pub fn judge(events: &[RecordEvent], history: &[HistoryEvent], now: u64, cleaner: &Cleaner) -> Vec<Finding> {
+    let records: BTreeSet<RecordIdentity> = events.iter().map(RecordIdentity::of).collect();
+    let mut findings: Vec<Finding> =
+        events.iter().flat_map(|event| unmanaged_records(event, cleaner)).collect();
+    for record in &records {
+        let changes: Vec<Change<'_>> = history.iter().filter_map(|event| Change::of(event, record)).collect();
+        findings.extend(changed_by_others(record, &changes, now, cleaner));
+        findings.extend(alternating_addresses(record, &changes, now, cleaner));
+    }
+    // Records that could not be read prove nothing.
+    let is_unread = |event: &RecordEvent| {
+        matches!(event.outcome, RecordOutcome::Failed(..) | RecordOutcome::Unconfirmed(_))
+    };
+    let read_count = events.iter().filter(|event| !is_unread(event)).count();
+    if findings.is_empty() && read_count > 0 && !events.iter().any(is_overwritten) {
+        let scope =
+            if read_count == events.len() { "these records" } else { "the records that could be read" };
+        let message = format!("no sign of another client that changes {scope}");
+        findings.push(Finding::new(FindingLevel::Ok, FindingSubject::OtherClients, message));
+    }
+    findings
+}
+
+/// Reports other records at the same name.
+fn unmanaged_records<'e>(event: &'e RecordEvent, cleaner: &'e Cleaner) -> impl Iterator<Item = Finding> + 'e {
+    event.notes.iter().filter_map(move |note| {
+        let (observed, description, hint) = match note {
+            PlanNote::Left(observed, UnmanagedReason::OtherOwner) => (
+                observed,
+                "belongs to another owner",
+                "no action needed if you want both; otherwise, stop the other instance and delete its record",
+            ),
+            PlanNote::Left(observed, UnmanagedReason::Unmarked) => (
+                observed,
+                "is not managed by Dynflare, so some connections go there",
+                "no action needed if you want both; otherwise, delete it",
+            ),
+            PlanNote::Satisfied(_)
+            | PlanNote::Adopted(_)
+            | PlanNote::Unmarked(_)
+            | PlanNote::NotCreated(_)
+            | PlanNote::Replaces(_)
+            | PlanNote::Delegated(_)
+            | PlanNote::Overwritten { .. }
+            | PlanNote::Drift { .. } => return None,
+        };
+        let message = format!(
+            "{}: the name also has the value {}, which {description}",
+            RecordIdentity::of(event),
+            cleaner.excerpt(&observed.content)
+        );
+        Some(Finding::new(FindingLevel::Note, FindingSubject::OtherClients, message).hint(hint))
+    })
+}
+
+/// A change that Dynflare has made.
+struct Change<'n> {
+    at: u64,
+    from: &'n [String],
+    to: &'n [String],
+}
+
+impl<'n> Change<'n> {
+    fn of(event: &'n HistoryEvent, record: &RecordIdentity) -> Option<Self> {
+        match &event.details {
+            HistoryEventDetails::Changed { from: Some(from), to }
+                if event.record.as_ref() == Some(record) =>
+            {
+                Some(Self { at: event.at, from, to })
+            }
+            HistoryEventDetails::Changed { .. }
+            | HistoryEventDetails::Options { .. }
+            | HistoryEventDetails::Warning { .. }
+            | HistoryEventDetails::Failing { .. }
+            | HistoryEventDetails::Refused { .. }
+            | HistoryEventDetails::Recovered { .. }
+            | HistoryEventDetails::Config { .. }
+            | HistoryEventDetails::ConfigRight => None,
+        }
+    }
+}
+
+/// Reports values that Dynflare had to write again, because another client had replaced them.
+fn changed_by_others(
+    record: &RecordIdentity,
+    changes: &[Change<'_>],
+    now: u64,
+    cleaner: &Cleaner,
+) -> Option<Finding> {
+    let mut own_values: BTreeSet<&String> = BTreeSet::new();
+    let mut restored: Vec<&Change<'_>> = Vec::new();
+    for change in changes {
+        let is_restored = !change.to.is_empty() && change.to.iter().all(|value| own_values.contains(value));
+        if is_restored && now.saturating_sub(change.at) <= WEEK {
+            restored.push(change);
+        }
+        own_values.retain(|value| !change.from.contains(value));
+        own_values.extend(change.to);
+    }
+    let last = restored.last()?;
+    let action = match last.from {
+        [] => "deleted it".to_owned(),
+        from => format!("set it to {}", values(from, cleaner)),
+    };
+    let message = format!(
+        "{record}: another client changed it {} in the last 7 days, and last {action}; Dynflare corrected this {}",
+        pluralize(restored.len(), "time"),
+        format_ago(last.at, now)
+    );
+    let level = if restored.len() > 1 { FindingLevel::Warning } else { FindingLevel::Note };
+    let hint =
+        "find and stop the other client, for example dynamic DNS in your router or an older installation";
+    Some(Finding::new(level, FindingSubject::OtherClients, message).hint(hint))
+}
+
+/// Reports an address that alternates between two values because of Dynflare's own changes.
+fn alternating_addresses(
+    record: &RecordIdentity,
+    changes: &[Change<'_>],
+    now: u64,
+    cleaner: &Cleaner,
+) -> Option<Finding> {
+    let mut pairs: BTreeMap<[&[String]; 2], usize> = BTreeMap::new();
+    for change in changes.iter().filter(|change| now.saturating_sub(change.at) <= DAY) {
+        if !change.from.is_empty() && !change.to.is_empty() {
+            let mut pair = [change.from, change.to];
+            pair.sort_unstable();
+            *pairs.entry(pair).or_default() += 1;
+        }
+    }
+    let is_alternating = |pair: &[&[String]; 2]| {
+        let changed = |from: usize, to: usize| {
+            changes.iter().any(|change| change.from == pair[from] && change.to == pair[to])
+        };
+        changed(0, 1) && changed(1, 0)
+    };
+    let (pair, times) =
+        pairs.into_iter().filter(|(pair, _)| is_alternating(pair)).max_by_key(|(_, times)| *times)?;
+    if times < MIN_ALTERNATIONS {
+        return None;
+    }
+    let message = format!(
+        "{record}: alternates between {} and {}, {} in a day",
+        values(pair[0], cleaner),
+        values(pair[1], cleaner),
+        pluralize(times, "time")
+    );
+    let hint = "check whether this machine switches between two connections, such as a VPN and your normal one; see the guide about several uplinks";
+    Some(Finding::new(FindingLevel::Warning, FindingSubject::OtherClients, message).hint(hint))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::tests::level_and_message as of_findings;
+    use super::*;
+    use dynflare_core::desired::{OwnerMark, RecordTemplate};
+    use dynflare_core::fault::{Fault, FaultClass};
+    use dynflare_core::name::DomainName;
+    use dynflare_core::plan::ObservedValue;
+    use dynflare_core::record::{RecordType, RrSetKey};
+
+    const NOW: u64 = 1_795_000_000;
+
+    fn event(notes: Vec<PlanNote>) -> RecordEvent {
+        RecordEvent {
+            notes,
+            ..RecordEvent::new(
+                "cf",
+                RrSetKey {
+                    name: DomainName::parse("home.example.org").expect("a name"),
+                    rtype: RecordType::A,
+                },
+                RecordOutcome::Unchanged(vec![]),
+            )
+        }
+    }
+
+    /// The findings after these changes, which are an hour apart. The last one was an hour ago. Values are
+    /// separated by spaces, and `?` means that they are unknown.
+    fn findings(changes: &[(&str, &str)]) -> Vec<(FindingLevel, String)> {
+        let words = |text: &str| text.split_whitespace().map(str::to_owned).collect::<Vec<_>>();
+        let history_event = changes.iter().rev().zip(1..).map(|((from, to), hours)| HistoryEvent {
+            at: NOW - hours * 3600,
+            record: Some(RecordIdentity::of(&event(vec![]))),
+            details: HistoryEventDetails::Changed {
+                from: (*from != "?").then(|| words(from)),
+                to: words(to),
+            },
+            ballots: vec![],
+        });
+        let mut history: Vec<HistoryEvent> = history_event.collect();
+        history.reverse();
+        let findings = judge(&[event(vec![])], &history, NOW, &Cleaner::default());
+        of_findings(findings)
+    }
+
+    #[test]
+    fn reports_nothing_about_records_that_could_not_be_read() {
+        let is_unread = || RecordEvent {
+            outcome: RecordOutcome::Unconfirmed(Fault::new(FaultClass::Unavailable, "it does not answer")),
+            ..event(vec![])
+        };
+        let messages = |events: &[RecordEvent]| -> Vec<String> {
+            judge(events, &[], NOW, &Cleaner::default()).into_iter().map(|finding| finding.message).collect()
+        };
+        assert!(messages(&[is_unread()]).is_empty());
+        let expected = "no sign of another client that changes the records that could be read";
+        assert_eq!(messages(&[is_unread(), event(vec![])]), [expected]);
+    }
+
+    #[test]
+    fn a_value_that_is_written_again_was_changed_by_another_client() {
+        let none = (FindingLevel::Ok, "no sign of another client that changes these records".to_owned());
+        let record = "home.example.org A at cf: another client changed it";
+        let finding = |level, times: &str, action: &str| {
+            (
+                level,
+                format!(
+                    "{record} {times} in the last 7 days, and last {action}; Dynflare corrected this 60 minutes ago"
+                ),
+            )
+        };
+        for (changes, expected) in [
+            (vec![], none.clone()),
+            (vec![("", "a"), ("a", "b"), ("b", "c")], none.clone()),
+            // Two managed values change independently of each other.
+            (vec![("", "a b"), ("a", "c"), ("b", "d")], none.clone()),
+            (vec![("", "a"), ("x", "a")], finding(FindingLevel::Note, "1 time", "set it to x")),
+            (vec![("", "a"), ("", "a")], finding(FindingLevel::Note, "1 time", "deleted it")),
+            (
+                vec![("", "a"), ("x", "a"), ("x", "a"), ("y", "a")],
+                finding(FindingLevel::Warning, "3 times", "set it to y"),
+            ),
+            // The previous values are unknown.
+            (vec![("?", "a"), ("?", "a")], none.clone()),
+            // Dynflare has deleted the value itself, and written it again.
+            (vec![("", "a"), ("a", ""), ("", "a")], none),
+        ] {
+            assert_eq!(findings(&changes), [expected], "{changes:?}");
+        }
+    }
+
+    #[test]
+    fn warns_if_dynflare_itself_alternates_between_two_addresses() {
+        let message = "home.example.org A at cf: alternates between a and b, 4 times in a day";
+        let changes = [("", "a"), ("a", "b"), ("b", "a"), ("a", "b"), ("b", "a")];
+        assert_eq!(findings(&changes), [(FindingLevel::Warning, message.to_owned())]);
+        assert_eq!(findings(&changes[..4])[0].0, FindingLevel::Ok);
+    }
+
+    #[test]
+    fn reports_that_the_name_servers_do_not_return_the_last_update() {
+        for (is_repeated, words) in [(true, "again, at most once an hour"), (false, "--retry-stopped")] {
+            let note = PlanNote::Overwritten { in_dns: vec!["198.51.100.4".to_owned()], is_repeated };
+            let template = RecordTemplate::new(event(vec![]).key, OwnerMark::unnamed(), vec![]);
+            let mut desired = template.expect("a template").empty_rrset();
+            desired.values = vec!["203.0.113.7".to_owned()];
+            let event = RecordEvent { desired: Some(desired), ..event(vec![note]) };
+            assert_eq!(judge(std::slice::from_ref(&event), &[], NOW, &Cleaner::default()), []);
+            let found = crate::findings::record::judge(std::slice::from_ref(&event), &Cleaner::default());
+            assert_eq!(found[0].subject, FindingSubject::OtherClients);
+            let hint = found.first().and_then(|finding| finding.hint.clone()).unwrap_or_default();
+            assert!(hint.contains(words), "{hint}");
+            let message = "home.example.org A at cf: the name servers return 198.51.100.4, but the last update was \
+                           203.0.113.7";
+            assert_eq!(of_findings(found), [(FindingLevel::Warning, message.to_owned())]);
+        }
+    }
+
+    #[test]
+    fn notes_other_records_at_the_name_and_cleans_their_text() {
+        let observed = ObservedValue { content: "198.51.100.9\u{1b}[31m".to_owned(), id: None };
+        for (reason, words) in [
+            (UnmanagedReason::OtherOwner, "belongs to another owner"),
+            (UnmanagedReason::Unmarked, "is not managed by Dynflare"),
+        ] {
+            let found = judge(
+                &[event(vec![PlanNote::Left(observed.clone(), reason)])],
+                &[],
+                NOW,
+                &Cleaner::default(),
+            );
+            assert_eq!((found.len(), found[0].level), (1, FindingLevel::Note));
+            assert!(found[0].message.contains(words) && !found[0].message.contains('\u{1b}'), "{found:?}");
+        }
+    }
+}

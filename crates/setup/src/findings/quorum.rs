@@ -1,0 +1,303 @@
+//! Judges the quorum: whether enough operators agree, and how many more may fail.
+
+use super::{Finding, FindingLevel, FindingSubject};
+use dynflare_core::quorum::Opinion;
+use dynflare_core::record_policy::FamilyRequirement;
+use dynflare_report::cause::{detection_hint, why_not_agreed};
+use dynflare_report::clean::Cleaner;
+use dynflare_report::detection::DetectionReport;
+use dynflare_report::words::pluralize;
+
+/// The finding about the agreement on one address family over one uplink. `need` is `None` if no record uses
+/// the family.
+pub fn judge(
+    report: &DetectionReport,
+    need: Option<FamilyRequirement>,
+    cleaner: &Cleaner,
+) -> Option<Finding> {
+    let label = report.label();
+    let finding = |level, message: String| {
+        Some(Finding::new(level, FindingSubject::Quorum, format!("{label}: {message}")))
+    };
+    if report.is_absent() {
+        let message = if report.detection.has_no_route() {
+            format!("no {} route", report.family())
+        } else {
+            format!("this machine has no {} address", report.family())
+        };
+        return match need {
+            None => None,
+            Some(FamilyRequirement::IfPresent) => {
+                finding(FindingLevel::Note, format!("{message}, so its records are skipped")).map(|finding| {
+                    finding.hint(
+                        "no action needed if this is correct; otherwise, check the router and the connection",
+                    )
+                })
+            }
+            Some(FamilyRequirement::Required) => {
+                let hint = report
+                    .failures()
+                    .into_iter()
+                    .find_map(|(_, fault)| fault.hint.as_deref().map(|hint| cleaner.clean(hint)));
+                let hint = hint.unwrap_or_else(|| {
+                    let family = report.family();
+                    format!("remove {family} from the record, or enable it on this machine")
+                });
+                finding(FindingLevel::Error, format!("{message}, but a record requires it"))
+                    .map(|finding| finding.hint(hint))
+            }
+        };
+    }
+    need?;
+    let (quorum, panel) = (report.verdict().quorum, report.verdict().panel);
+    let agreeing = match report.verdict().outcome.agreed() {
+        Some(Opinion::Address(_)) => report.agreeing_operators().len(),
+        Some(Opinion::NoAddress) | None => {
+            let Some(operators) = report.agreed_networks().iter().map(|(_, operators)| operators.len()).max()
+            else {
+                let finding = finding(FindingLevel::Error, cleaner.clean(&why_not_agreed(report, cleaner)));
+                return finding.map(|finding| finding.hint(cleaner.clean(&hint(report))));
+            };
+            operators
+        }
+    };
+    if quorum == 1 && panel == 1 {
+        return finding(FindingLevel::Note, "a single source decides".to_owned()).map(|finding| {
+            finding.hint("no action needed if you trust it; otherwise, set `panel` and add more sources")
+        });
+    }
+    let summary = format!("{} agree, {quorum} must", pluralize(agreeing, "operator"));
+    match agreeing.saturating_sub(quorum) {
+        0 => {
+            finding(FindingLevel::Warning, format!("{summary}; if another one fails, the address is unknown"))
+                .map(|finding| finding.hint("add sources of other operators to `pool`"))
+        }
+        redundancy => finding(FindingLevel::Ok, format!("{summary}, so {redundancy} may fail")),
+    }
+}
+
+/// The finding for a family that a record would use, but that the pool cannot detect. This is not an error,
+/// because an update skips such records.
+pub fn judge_uncovered_family(report: &DetectionReport) -> Finding {
+    let family = report.family();
+    let problem = if report.source_outcomes().is_empty() {
+        "no source in `pool` supports"
+    } else {
+        "too few sources in `pool` support"
+    };
+    let message = format!("{}: {problem} {family}, so its records are skipped", report.label());
+    let hint = format!(
+        "no action needed if you do not want {family}; otherwise, add sources for it to `pool` (`dynflare sources` lists them)"
+    );
+    Finding::new(FindingLevel::Note, FindingSubject::Quorum, message).hint(hint)
+}
+
+/// The hint if there is no agreement.
+fn hint(report: &DetectionReport) -> String {
+    if report.opinions().len() > 1 {
+        return "check whether this machine uses several connections, such as a VPN and your normal one; `dynflare detect -v` shows the answer of each service".to_owned();
+    }
+    detection_hint(report).unwrap_or_else(|| {
+        "check for a firewall or a proxy, or add sources of other operators to `pool`".to_owned()
+    })
+}
+
+#[cfg(test)]
+pub(super) mod tests {
+    use super::super::tests::level_and_message;
+    use super::*;
+    use dynflare_core::address::Family;
+    use dynflare_core::fault::{Fault, FaultClass};
+    use dynflare_core::quorum::{Ballot, QuorumRules, Verdict, VotingRule, count_votes};
+    use dynflare_source::{AnswerDetails, Detection, Source, SourceAnswer};
+    use std::sync::Arc;
+    use std::time::Duration;
+
+    /// The behaviour of a test source.
+    #[derive(Clone, Copy, Debug)]
+    pub(in super::super) enum FakeAnswer {
+        Address(&'static str),
+        None,
+        Failure(&'static str),
+        /// It fails with a hint.
+        Unresolved(&'static str),
+        NoRoute,
+    }
+
+    /// The result of a detection over IPv4. Each of these sources has its own operator, and `quorum` of them
+    /// must agree.
+    pub(in super::super) fn heard(answers: &[(&str, FakeAnswer)], quorum: usize) -> DetectionReport {
+        let panel = quorum * 2 - 1;
+        let rules = QuorumRules::new(Some(panel), Some(quorum), VotingRule::Majority).expect("rules");
+        let service = Source::parse_spec("url:https://ip.example.net").expect("a source");
+        let sources: Vec<Source> =
+            answers.iter().map(|(id, _)| service.clone().with_id(*id).with_operator(*id)).collect();
+        let answers: Vec<SourceAnswer> = answers
+            .iter()
+            .enumerate()
+            .map(|(source, (_, fake_answer))| {
+                let fault = |message: &str| Fault::new(FaultClass::Unavailable, message);
+                let opinion = match fake_answer {
+                    FakeAnswer::Address(address) => {
+                        Ok(Opinion::Address(address.parse().expect("an address")))
+                    }
+                    FakeAnswer::None => Ok(Opinion::NoAddress),
+                    FakeAnswer::Failure(message) => Err(fault(message).into()),
+                    FakeAnswer::Unresolved(name) => {
+                        Err(fault(name).with_hint("look at the name servers").into())
+                    }
+                    FakeAnswer::NoRoute => {
+                        Err(dynflare_source::SourceError { fault: fault("no way out"), no_route: true })
+                    }
+                };
+                SourceAnswer {
+                    source,
+                    result: opinion,
+                    duration: Duration::ZERO,
+                    details: AnswerDetails::default(),
+                }
+            })
+            .collect();
+        let ballot = |answer: &SourceAnswer| {
+            Some(Ballot {
+                source: answer.source,
+                operator: answer.source,
+                opinion: *answer.result.as_ref().ok()?,
+            })
+        };
+        let ballots: Vec<Ballot> = answers.iter().filter_map(ballot).collect();
+        let verdict = Verdict {
+            outcome: count_votes(&ballots, &rules),
+            networks: Vec::new(),
+            ballots,
+            quorum,
+            panel,
+            failed: answers
+                .iter()
+                .filter(|answer| answer.result.is_err())
+                .map(|answer| answer.source)
+                .collect(),
+            late: Vec::new(),
+            dropped: Vec::new(),
+        };
+        let detection = Detection { family: Family::V4, verdict, answers, duration: Duration::ZERO };
+        DetectionReport::new(detection, Arc::from(sources), None)
+    }
+
+    #[test]
+    fn an_outage_has_the_same_description_in_any_order_of_the_answers() {
+        let fails = FakeAnswer::Failure("is broken");
+        for names in [["a", "b", "c"], ["c", "b", "a"]] {
+            let report = heard(&names.map(|name| (name, fails)), 3);
+            let cause = "no service reported an IPv4 address; 3 services failed (a: is broken)";
+            assert_eq!(why_not_agreed(&report, &Cleaner::default()), cause);
+        }
+    }
+
+    #[test]
+    fn counts_how_many_operators_may_fail() {
+        let (own, other, fails) = (
+            FakeAnswer::Address("203.0.113.7"),
+            FakeAnswer::Address("198.51.100.9"),
+            FakeAnswer::Failure("is broken"),
+        );
+        let none = "IPv4: this machine has no IPv4 address";
+        for (answers, need, expected) in [
+            (vec![own; 5], Some(FamilyRequirement::Required), Some((FindingLevel::Ok, "IPv4: 5 operators agree, 3 must, so 2 may fail".to_owned()))),
+            (vec![own; 5], None, None),
+            (
+                vec![own, own, own, fails, fails],
+                Some(FamilyRequirement::IfPresent),
+                Some((FindingLevel::Warning, "IPv4: 3 operators agree, 3 must; if another one fails, the address is unknown".to_owned())),
+            ),
+            (
+                vec![own, own, fails, fails],
+                Some(FamilyRequirement::Required),
+                Some((
+                    FindingLevel::Error,
+                    "IPv4: too few services reported the IPv4 address: 203.0.113.7 from a and b (3 must agree, 2 failed)"
+                        .to_owned(),
+                )),
+            ),
+            (
+                vec![own, own, other, other],
+                Some(FamilyRequirement::Required),
+                Some((
+                    FindingLevel::Error,
+                    "IPv4: the services disagree about the IPv4 address: 198.51.100.9 from c and d, 203.0.113.7 from a and b (3 must agree)"
+                        .to_owned(),
+                )),
+            ),
+            (
+                vec![fails; 3],
+                Some(FamilyRequirement::Required),
+                Some((FindingLevel::Error, "IPv4: no service reported an IPv4 address; 3 services failed (a: is broken)".to_owned())),
+            ),
+            (vec![FakeAnswer::None; 3], Some(FamilyRequirement::IfPresent), Some((FindingLevel::Note, format!("{none}, so its records are skipped")))),
+            (vec![FakeAnswer::None; 3], Some(FamilyRequirement::Required), Some((FindingLevel::Error, format!("{none}, but a record requires it")))),
+            (
+                vec![FakeAnswer::NoRoute; 3],
+                Some(FamilyRequirement::IfPresent),
+                Some((
+                    FindingLevel::Note,
+                    "IPv4: no IPv4 route, so its records are skipped".to_owned(),
+                )),
+            ),
+            (vec![FakeAnswer::NoRoute; 3], None, None),
+        ] {
+            let names = ["a", "b", "c", "d", "e"];
+            let answers: Vec<(&str, FakeAnswer)> = names.into_iter().zip(answers).collect();
+            let found = judge(&heard(&answers, 3), need, &Cleaner::default());
+            assert_eq!(level_and_message(found), expected.into_iter().collect::<Vec<_>>(), "{answers:?}");
+        }
+    }
+
+    #[test]
+    fn the_hint_belongs_to_the_reported_failure() {
+        let hint = |answers: &[(&str, FakeAnswer)]| {
+            judge(&heard(answers, 3), Some(FamilyRequirement::Required), &Cleaner::default())
+                .and_then(|finding| finding.hint)
+        };
+        let (a, b) = (("a", FakeAnswer::Unresolved("no a")), ("b", FakeAnswer::Unresolved("no b")));
+        assert_eq!(hint(&[a, b]).as_deref(), Some("look at the name servers"));
+        let blocked = "your network may block a: allow them, or add other services to `pool`";
+        assert_eq!(hint(&[a, ("c", FakeAnswer::Address("203.0.113.7"))]).as_deref(), Some(blocked));
+    }
+
+    #[test]
+    fn only_services_without_an_answer_may_be_blocked() {
+        let fails = FakeAnswer::Failure("is broken");
+        let mut report = heard(&[("a", fails), ("b", fails), ("c", fails)], 3);
+        report.detection.answers[1].details.is_refused = true;
+        report.sources = [report.source(0).clone(), report.source(1).clone(), Source::file("c")].into();
+        let hint = detection_hint(&report).unwrap_or_default();
+        assert!(hint.contains("whether your network blocks a; "), "{hint}");
+    }
+
+    #[test]
+    fn a_family_that_the_pool_cannot_detect_is_only_a_note() {
+        for (answers, problem) in [
+            (vec![], "no source in `pool` supports"),
+            (vec![("a", FakeAnswer::Address("203.0.113.7"))], "too few sources in `pool` support"),
+        ] {
+            let message = format!("IPv4: {problem} IPv4, so its records are skipped");
+            assert_eq!(
+                level_and_message([judge_uncovered_family(&heard(&answers, 3))]),
+                [(FindingLevel::Note, message)]
+            );
+        }
+    }
+
+    #[test]
+    fn notes_that_a_single_operator_decides() {
+        let found = judge(
+            &heard(&[("a", FakeAnswer::Address("203.0.113.7"))], 1),
+            Some(FamilyRequirement::Required),
+            &Cleaner::default(),
+        );
+        assert_eq!(
+            level_and_message(found),
+            [(FindingLevel::Note, "IPv4: a single source decides".to_owned())]
+        );
+    }
+}

@@ -1,0 +1,166 @@
+//! Judges the sources: whether each one responds, and whether it agrees with the others.
+
+use super::{Finding, FindingLevel, FindingSubject};
+use dynflare_core::quorum::Opinion;
+use dynflare_report::clean::Cleaner;
+use dynflare_report::detection::{DetectionReport, SourceOutcome};
+use dynflare_report::words::{fault_cause, join_some, pluralize};
+
+/// The findings about the sources that were queried for one address family over one uplink. There are none if
+/// no record needs the family, or if this machine has no route for it, because the sources are not the cause.
+pub fn judge(report: &DetectionReport, cleaner: &Cleaner) -> Vec<Finding> {
+    let label = report.label();
+    let finding =
+        |level, message: String| Finding::new(level, FindingSubject::Sources, format!("{label}: {message}"));
+    let replies = report.source_outcomes();
+    if report.is_absent() || replies.is_empty() {
+        return Vec::new();
+    }
+    let agreed = report.verdict().outcome.agreed();
+    let mut findings = Vec::new();
+    let mut failures: Vec<FailureGroup> = Vec::new();
+    let mut answered = 0;
+    for reply in &replies {
+        let id = cleaner.excerpt(&reply.source.id);
+        match &reply.outcome {
+            SourceOutcome::Answered(opinion) => {
+                answered += 1;
+                let Some(agreed) = agreed.filter(|agreed| agreed != opinion) else { continue };
+                let finding = finding(FindingLevel::Warning, disagreement(&id, *opinion, agreed));
+                findings.push(finding.hint(
+                    "its answer is ignored; check whether a VPN or proxy is used to reach it, or remove it from `pool`",
+                ));
+            }
+            SourceOutcome::Failed(fault) => {
+                let cause = fault_cause(fault, cleaner);
+                let hint = fault.hint.as_ref().map(|hint| cleaner.clean(hint));
+                let is_similar = |similar: &&mut FailureGroup| {
+                    similar.cause == cause || hint.is_some() && similar.hint == hint
+                };
+                if let Some(similar) = failures.iter_mut().find(is_similar) {
+                    similar.ids.push(id);
+                    similar.same_cause &= similar.cause == cause;
+                } else {
+                    failures.push(FailureGroup { cause, ids: vec![id], hint, same_cause: true });
+                }
+            }
+            SourceOutcome::NotNeeded => {}
+        }
+    }
+    for FailureGroup { cause, ids, hint, same_cause } in failures {
+        let similar_note = if same_cause { "" } else { " (or similar)" };
+        let finding = finding(
+            FindingLevel::Note,
+            format!("no usable answer from {}: {cause}{similar_note}", join_some(&ids)),
+        );
+        let default_hint = "no action needed; if a source never answers, remove it from `pool`";
+        findings.push(finding.hint(hint.as_deref().unwrap_or(default_hint)));
+    }
+    let message = match (answered, replies.len()) {
+        (answered, total) if answered == total && findings.is_empty() => {
+            let (subject, plural) = if total == 1 {
+                ("the only source".to_owned(), "s")
+            } else {
+                (format!("all {total} services"), "")
+            };
+            match agreed {
+                Some(agreed) => format!("{subject} report{plural} {agreed}"),
+                None => format!("{subject} answer{plural}"),
+            }
+        }
+        // `quorum` reports that no source has responded.
+        (0, _) => return findings,
+        (answered, total) => format!("{answered} of {} answer", pluralize(total, "service")),
+    };
+    findings.push(finding(FindingLevel::Ok, message));
+    findings
+}
+
+/// Sources with a similar failure: the same cause or the same hint. If this machine's name servers fail, this
+/// is reported once and not for every source.
+struct FailureGroup {
+    /// The cause of the first failure.
+    cause: String,
+    ids: Vec<String>,
+    hint: Option<String>,
+    /// Whether the other sources have exactly the same cause.
+    same_cause: bool,
+}
+
+fn disagreement(id: &str, opinion: Opinion, agreed: Opinion) -> String {
+    let describe = |opinion| match opinion {
+        Opinion::Address(address) => address.to_string(),
+        Opinion::NoAddress => "no address".to_owned(),
+    };
+    format!("{id} reports {}, but the other services agree on {}", describe(opinion), describe(agreed))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::quorum::tests::{FakeAnswer, heard};
+    use super::super::tests::level_and_message as of_findings;
+    use super::*;
+
+    fn findings(answers: &[(&str, FakeAnswer)]) -> Vec<(FindingLevel, String)> {
+        let findings = judge(&heard(answers, 3), &Cleaner::default());
+        of_findings(findings)
+    }
+
+    #[test]
+    fn a_failed_source_is_a_note_and_a_dissenting_one_a_warning() {
+        let (own, similar, none) = (
+            FakeAnswer::Address("203.0.113.7"),
+            FakeAnswer::Address("198.51.100.9"),
+            FakeAnswer::Failure("is broken"),
+        );
+        for (answers, expected) in [
+            (
+                vec![("a", own), ("b", own), ("c", own)],
+                vec![(FindingLevel::Ok, "IPv4: all 3 services report 203.0.113.7")],
+            ),
+            (
+                vec![("a", own), ("b", own), ("c", own), ("d", none), ("e", none)],
+                vec![
+                    (FindingLevel::Note, "IPv4: no usable answer from d and e: is broken"),
+                    (FindingLevel::Ok, "IPv4: 3 of 5 services answer"),
+                ],
+            ),
+            (
+                vec![("a", own), ("b", own), ("c", own), ("d", similar)],
+                vec![
+                    (
+                        FindingLevel::Warning,
+                        "IPv4: d reports 198.51.100.9, but the other services agree on 203.0.113.7",
+                    ),
+                    (FindingLevel::Ok, "IPv4: 4 of 4 services answer"),
+                ],
+            ),
+            // Without an agreement, there is no dissent. `quorum` reports the missing agreement.
+            (
+                vec![("a", own), ("b", similar), ("c", none)],
+                vec![
+                    (FindingLevel::Note, "IPv4: no usable answer from c: is broken"),
+                    (FindingLevel::Ok, "IPv4: 2 of 3 services answer"),
+                ],
+            ),
+            // Names that cannot be resolved are one problem, not one for each source.
+            (
+                vec![
+                    ("a", FakeAnswer::Unresolved("no a")),
+                    ("b", none),
+                    ("c", FakeAnswer::Unresolved("no c")),
+                    ("d", FakeAnswer::Unresolved("no a")),
+                ],
+                vec![
+                    (FindingLevel::Note, "IPv4: no usable answer from a, c and d: no a (or similar)"),
+                    (FindingLevel::Note, "IPv4: no usable answer from b: is broken"),
+                ],
+            ),
+            (vec![], vec![]),
+        ] {
+            let expected: Vec<(FindingLevel, String)> =
+                expected.into_iter().map(|(level, message)| (level, message.to_owned())).collect();
+            assert_eq!(findings(&answers), expected);
+        }
+    }
+}

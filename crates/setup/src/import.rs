@@ -1,0 +1,337 @@
+//! `dynflare import`: converts the configurations of other clients.
+//!
+//! The crate `dynflare_import` parses and converts them. This module reads and writes the files, and prints
+//! the results. Secrets are only printed to a terminal and files only overwritten if the user requests it.
+
+mod service;
+
+use crate::output_file::{self, FileToWrite, OverwriteProtection};
+use clap::Args;
+use clap::builder::PossibleValuesParser;
+use dynflare_command::exit::Exit;
+use dynflare_command::file_mode::FileMode;
+use dynflare_command::options::OutputFormat;
+use dynflare_command::output::Output;
+use dynflare_config::{Diagnostic, provider_catalogue};
+use dynflare_import::{ImportError, ImportFile, ImportOptions, ImportedConfig, LIMIT, SecretPlacement, Tool};
+use serde_json::{Value, json};
+use std::fs;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+/// The directory of the configuration if no output file is named.
+const DEFAULT_DIR: &str = "/etc/dynflare/";
+
+/// The arguments of `dynflare import`.
+#[derive(Args, Clone, Debug, PartialEq, Eq)]
+pub struct ImportArgs {
+    /// Configuration files of the other client; - for standard input
+    #[arg(required = true, value_name = "FILE")]
+    files: Vec<PathBuf>,
+    /// Client the files come from, if it cannot be detected
+    #[arg(long, value_name = "CLIENT", value_parser = PossibleValuesParser::new(Tool::ALL.map(Tool::word)))]
+    from: Option<String>,
+    /// Write the configuration to this file, and its secrets to files next to it
+    #[arg(long, value_name = "FILE")]
+    output: Option<PathBuf>,
+    /// Overwrite existing files
+    #[arg(long, requires = "output")]
+    force: bool,
+    /// Also write the import report to this file
+    #[arg(long, value_name = "FILE")]
+    report: Option<PathBuf>,
+    /// Keep secrets in the configuration instead of separate files
+    #[arg(long)]
+    include_secrets: bool,
+    /// Also generate service files, in a directory next to the configuration
+    #[arg(
+long,
+value_name = "KIND",
+requires = "output",
+conflicts_with = "include_secrets",
+value_parser = PossibleValuesParser::new(["systemd"])
+)]
+    generate: Option<String>,
+    /// Zone of the imported names, or ID=ZONE if a file only contains the zone's ID; may be repeated
+    #[arg(long, value_name = "ZONE")]
+    zone: Vec<String>,
+}
+
+/// Converts the files, and prints or writes the result.
+pub fn run(arguments: &ImportArgs, output: &Output) -> Exit {
+    match import_files(arguments, output) {
+        Ok(exit) => exit,
+        Err(error) => dynflare_command::failure::report_errors(&[*error], output.format),
+    }
+}
+
+type Error = Box<Diagnostic>;
+
+#[expect(clippy::unnecessary_box_returns, reason = "all errors here are boxed, so that results stay small")]
+fn error(message: String) -> Error {
+    Box::new(Diagnostic::without_location(message))
+}
+
+fn import_files(arguments: &ImportArgs, output: &Output) -> Result<Exit, Error> {
+    let files = arguments.files.iter().map(|path| read(path)).collect::<Result<Vec<ImportFile>, _>>()?;
+    let options =
+        ImportOptions { from: arguments.from.as_deref().and_then(Tool::of), zones: arguments.zone.clone() };
+    let imported = dynflare_import::import(&files, &options, &provider_catalogue())
+        .map_err(|(index, error)| import_error(&arguments.files[index], &error))?;
+    let placement = match (&arguments.output, arguments.include_secrets) {
+        (_, true) => SecretPlacement::Inline,
+        (Some(path), false) => SecretPlacement::Files(format!("{}/", file_name(&secrets_folder(path)))),
+        (None, false) => SecretPlacement::Files(DEFAULT_DIR.to_owned()),
+    };
+    let configuration = imported.configuration(&placement);
+    if let Some(path) = &arguments.report {
+        let text = format!("{}{}", heading(&imported, &arguments.files), imported.report());
+        let file = FileToWrite { path: path.clone(), text, mode: FileMode::Usual };
+        write(&file, OverwriteProtection::from_force(arguments.force || path.is_file()))?;
+    }
+    if let Some(path) = &arguments.output {
+        save(path, &configuration, &imported, arguments)?;
+    }
+    match output.format {
+        OutputFormat::Json => output.json(&json_result(&imported, &configuration, arguments)),
+        OutputFormat::Text => print_result(&imported, &configuration, arguments, output),
+    }
+    Ok(if imported.records == 0 { Exit::Failed } else { Exit::Success })
+}
+
+fn read(path: &Path) -> Result<ImportFile, Error> {
+    let name = if path == Path::new("-") { "standard input".to_owned() } else { file_name(path) };
+    let to_error = |cause: io::Error| read_error(path, &cause);
+    let mut bytes = Vec::new();
+    let limit = LIMIT as u64 + 1;
+    if path == Path::new("-") {
+        io::stdin().lock().take(limit).read_to_end(&mut bytes).map_err(to_error)?;
+    } else {
+        let file = fs::File::open(path).map_err(to_error)?;
+        if file.metadata().is_ok_and(|metadata| metadata.is_dir()) {
+            return Err(error(format!("cannot read `{}`: it is a directory", display_path(path))));
+        }
+        file.take(limit).read_to_end(&mut bytes).map_err(to_error)?;
+    }
+    Ok(ImportFile { name, bytes })
+}
+
+#[expect(clippy::unnecessary_box_returns, reason = "all errors here are boxed, so that results stay small")]
+fn read_error(path: &Path, cause: &io::Error) -> Error {
+    let diagnostic =
+        Diagnostic::without_location(format!("cannot read `{}`: {}", display_path(path), error_text(cause)));
+    // With sudo for the whole command, the new files would belong to root.
+    let needs_root = cfg!(unix) && cause.kind() == io::ErrorKind::PermissionDenied && path != Path::new("-");
+    Box::new(if needs_root {
+        let path = dynflare_report::shell::quote_path(path);
+        diagnostic.with_hint(format!("run `sudo cat {path} | dynflare import -` with your other options"))
+    } else {
+        diagnostic
+    })
+}
+
+fn display_path(path: &Path) -> String {
+    if path == Path::new("-") { "standard input".to_owned() } else { path.display().to_string() }
+}
+
+/// The system's error message without its number.
+fn error_text(error: &io::Error) -> String {
+    let text = error.to_string();
+    text.split(" (os error").next().unwrap_or_default().to_lowercase()
+}
+
+#[expect(clippy::unnecessary_box_returns, reason = "all errors here are boxed, so that results stay small")]
+fn import_error(path: &Path, error: &ImportError) -> Error {
+    let line = error.line.map_or_else(String::new, |line| format!(", line {line}"));
+    let message = format!("cannot import `{}`{line}: {}", display_path(path), error.message);
+    let diagnostic = Diagnostic::without_location(message);
+    Box::new(match &error.hint {
+        Some(hint) => diagnostic.with_hint(hint.clone()),
+        None => diagnostic,
+    })
+}
+
+fn file_name(path: &Path) -> String {
+    path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned()
+}
+
+/// The directory for the secrets of a configuration: `dynflare.secrets` next to `dynflare.toml`.
+fn secrets_folder(path: &Path) -> PathBuf {
+    path.with_extension("secrets")
+}
+
+/// Writes a file. An existing one is replaced atomically, or kept.
+fn write(file: &FileToWrite, protection: OverwriteProtection) -> Result<(), Error> {
+    let path = file.path.display();
+    if protection == OverwriteProtection::On && file.path.try_exists().unwrap_or(false) {
+        let error = Diagnostic::without_location(format!("`{path}` already exists"));
+        return Err(Box::new(error.with_hint("use `--force` to overwrite it")));
+    }
+    output_file::replace(file)
+        .map_err(|cause| error(format!("cannot write `{path}`: {}", error_text(&cause))))
+}
+
+/// All files to write: the configuration, its secrets, and the service files.
+fn output_files(
+    path: &Path,
+    configuration: &str,
+    imported: &ImportedConfig,
+    arguments: &ImportArgs,
+) -> Vec<FileToWrite> {
+    // The configuration is private, too, because it contains user names and identifiers.
+    let mut files =
+        vec![FileToWrite { path: path.to_owned(), text: configuration.to_owned(), mode: FileMode::Secret }];
+    let folder = secrets_folder(path);
+    for secret in imported.secrets.iter().filter(|_| !arguments.include_secrets) {
+        if let Some(text) = secret.expose() {
+            files.push(FileToWrite {
+                path: folder.join(&secret.file),
+                text: format!("{text}\n"),
+                mode: FileMode::Secret,
+            });
+        }
+    }
+    if arguments.generate.is_some() {
+        files.extend(service::files(path, imported));
+    }
+    files
+}
+
+/// Writes all files, after checking that none of them exists.
+fn save(
+    path: &Path,
+    configuration: &str,
+    imported: &ImportedConfig,
+    arguments: &ImportArgs,
+) -> Result<(), Error> {
+    let protection = OverwriteProtection::from_force(arguments.force);
+    let files = output_files(path, configuration, imported, arguments);
+    let existing = files.iter().find(|file| file.path.try_exists().unwrap_or(false));
+    if let (OverwriteProtection::On, Some(existing)) = (protection, existing) {
+        let message = format!("`{}` already exists; nothing was written", existing.path.display());
+        return Err(Box::new(
+            Diagnostic::without_location(message).with_hint("use `--force` to overwrite it"),
+        ));
+    }
+    // The directory is also needed for secrets that the user must fill in.
+    if !arguments.include_secrets && !imported.secrets.is_empty() {
+        create_private_directory(&secrets_folder(path))?;
+    }
+    if arguments.generate.is_some() {
+        create_private_directory(&service::folder(path))?;
+    }
+    // The configuration is written last, so that its secrets always exist.
+    for file in files.iter().skip(1).chain(files.first()) {
+        write(file, protection)?;
+    }
+    Ok(())
+}
+
+/// Creates a directory that only the owner can access, unless it exists.
+fn create_private_directory(folder: &Path) -> Result<(), Error> {
+    let mut builder = fs::DirBuilder::new();
+    builder.recursive(true);
+    #[cfg(unix)]
+    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
+    builder.create(folder).map_err(|cause| {
+        error(format!("cannot create the directory `{}`: {}", folder.display(), error_text(&cause)))
+    })
+}
+
+fn heading(imported: &ImportedConfig, files: &[PathBuf]) -> String {
+    let line =
+        |(index, path): (usize, &PathBuf)| format!("{}{}\n", display_path(path), imported.tool_names(index));
+    let list: String = files.iter().enumerate().map(line).collect();
+    format!("Import report for\n{list}\n")
+}
+
+/// Prints the configuration to standard output and the report to standard error.
+fn print_result(imported: &ImportedConfig, configuration: &str, arguments: &ImportArgs, output: &Output) {
+    match &arguments.output {
+        None => output.line(configuration.trim_end()),
+        Some(path) => {
+            for file in output_files(path, configuration, imported, arguments) {
+                output.line(&format!("wrote {}", file.path.display()));
+            }
+        }
+    }
+    let report = imported.report();
+    if !report.is_empty() {
+        output.error(&format!("\n{}", report.trim_end()));
+    }
+    let folder = arguments.output.as_deref().map_or_else(|| PathBuf::from(DEFAULT_DIR), secrets_folder);
+    let is_written = arguments.output.is_some();
+    let missing = imported.secrets.iter().filter(|secret| secret.expose().is_none() || !is_written);
+    let missing: Vec<_> =
+        missing.filter(|secret| secret.expose().is_none() || !arguments.include_secrets).collect();
+    if !missing.is_empty() {
+        output.error("\nSave these secrets to files that only you can read (mode 0600):");
+        for secret in &missing {
+            let kind = if secret.expose().is_some() { "the value at " } else { "" };
+            output.error(&format!("  {}: {kind}{}", folder.join(&secret.file).display(), secret.origin));
+        }
+    }
+    if missing.iter().any(|secret| secret.expose().is_some()) {
+        output.error("hint: use --output FILE to write these files, or --include-secrets to keep the secrets in the configuration");
+    }
+    if let Some(next) = next(imported, arguments) {
+        output.line(&format!("\n{next}"));
+    } else if is_written && !arguments.include_secrets {
+        output.error(
+"hint: the systemd service cannot read these files; to create files for it, import again with --generate systemd --force",
+);
+    }
+}
+
+/// The instructions for the service.
+fn next(imported: &ImportedConfig, arguments: &ImportArgs) -> Option<String> {
+    let path = arguments.output.as_deref().filter(|_| arguments.generate.is_some())?;
+    Some(service::next_steps(path, imported))
+}
+
+fn json_result(imported: &ImportedConfig, configuration: &str, arguments: &ImportArgs) -> Value {
+    let finding_json = |finding: &dynflare_import::ImportFinding| {
+        json!({
+        "kind": finding.kind.as_str(),
+        "file": display_path(&arguments.files[finding.file]),
+        "line": finding.line,
+        "setting": finding.setting,
+        "why": finding.reason,
+        })
+    };
+    let secret_json = |secret: &dynflare_import::ExtractedSecret| {
+        json!({
+        "file": secret.file,
+        "used": secret.config_key,
+        "from": secret.origin,
+        "there": secret.expose().is_some(),
+        })
+    };
+    json!({
+    "from": imported.tools.iter().flatten().map(|tool| tool.word()).collect::<Vec<_>>(),
+    "configuration": configuration,
+    "records": imported.records,
+    "secrets": imported.secrets.iter().map(secret_json).collect::<Vec<_>>(),
+    "findings": imported.findings.iter().map(finding_json).collect::<Vec<_>>(),
+    "next": next(imported, arguments),
+    "exit": if imported.records == 0 { Exit::Failed } else { Exit::Success }.code(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use dynflare_config::ColourMode;
+
+    #[cfg(unix)]
+    #[test]
+    fn a_file_that_only_root_can_read_is_an_error_with_the_command_to_import_it() {
+        let message = |path: &str, kind: io::ErrorKind| {
+            read_error(Path::new(path), &kind.into()).render(ColourMode::Never)
+        };
+        let text = message("/etc/ddclient.conf", io::ErrorKind::PermissionDenied);
+        let hint = "\n  hint: run `sudo cat /etc/ddclient.conf | dynflare import -` with your other options";
+        assert!(text.ends_with(hint), "{text}");
+        assert!(!message("/etc/ddclient.conf", io::ErrorKind::NotFound).contains("sudo"));
+    }
+}

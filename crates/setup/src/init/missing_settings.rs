@@ -1,0 +1,59 @@
+//! Finds what would be lost if a new configuration replaced the previous one, which may have errors.
+
+use dynflare_config::record::full_name;
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
+
+/// The names in `records`.
+fn names(document: &DeTable<'_>) -> Vec<String> {
+    let items = match document.get("records").map(Spanned::get_ref) {
+        Some(DeValue::Array(items)) => items.iter().collect(),
+        _ => document.get("records").into_iter().collect::<Vec<_>>(),
+    };
+    items.into_iter().filter_map(|item| item.get_ref().as_str()).map(full_name).collect()
+}
+
+/// The names and settings of the previous configuration that the new one does not have.
+pub(super) fn missing_settings(previous: &str, new: &str) -> Vec<String> {
+    let [(previous, _), (new, _)] = [previous, new].map(DeTable::parse_recoverable);
+    let (previous, new) = (previous.get_ref(), new.get_ref());
+    let new_names = names(new);
+    let mut missing: Vec<String> = Vec::new();
+    for name in names(previous).into_iter().filter(|name| !new_names.contains(name)) {
+        if !missing.contains(&name) {
+            missing.push(name);
+        }
+    }
+    for (key, value) in previous.iter().filter(|(key, _)| key.get_ref() != "records") {
+        match (value.get_ref(), new.get(&**key.get_ref()).map(Spanned::get_ref)) {
+            // A table with tables, such as `[notify.ntfy]`.
+            (DeValue::Table(tables), Some(DeValue::Table(known))) => {
+                let lost = tables.keys().filter(|name| !known.contains_key(&**name.get_ref()));
+                missing.extend(lost.map(|name| format!("`{}.{}`", key.get_ref(), name.get_ref())));
+            }
+            (DeValue::Table(tables), None) if tables.values().all(|value| value.get_ref().is_table()) => {
+                missing.extend(tables.keys().map(|name| format!("`{}.{}`", key.get_ref(), name.get_ref())));
+            }
+            (_, None) => missing.push(format!("`{}`", key.get_ref())),
+            _ => {}
+        }
+    }
+    missing
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lists_what_a_new_configuration_lacks() {
+        let previous = "version = 1\nlisten = [\"127.0.0.1:9353\"]\n\
+                        records = [\"cloudflare:example.org:A:home\", \"cloudflare:example.org:AAAA:home\", \"nas.example.org\"]\n\
+                        [providers.cloudflare]\ntoken = \"x\"\n[notify.ntfy]\ntopic = \"x\"\n[discovery]\ndocker = true\n";
+        let new = "version = 1\nrecords = [\"NAS.example.org.\"]\n[providers.cloudflare]\ntoken = \"y\"\n";
+        let mut missing = missing_settings(previous, new);
+        missing.sort();
+        assert_eq!(missing, ["`discovery`", "`listen`", "`notify.ntfy`", "home.example.org"]);
+        assert_eq!(missing_settings(previous, previous), [""; 0]);
+    }
+}

@@ -1,0 +1,201 @@
+//! Reads answers from the terminal. Secrets are not shown while they are typed, and the terminal's settings
+//! are restored however the input ends.
+//!
+//! Answers can be edited with the arrow keys ([`editor`]) if the terminal supports that. Otherwise, it reads whole lines.
+//! Questions are written to standard error, because standard output is reserved for `--json`.
+//!
+//! The crates `dialoguer` and `inquire` lack the keys of a shell, such as Ctrl-U and Ctrl-W, and `dialoguer` does not restore
+//! the terminal if Ctrl-C ends the program during a secret.
+
+mod edited_line;
+mod editor;
+mod keys;
+
+pub(super) use editor::ListItem;
+
+use dynflare_command::terminal;
+use dynflare_net::secret::Secret;
+use std::io::{self, BufRead, IsTerminal};
+
+/// The reason why there is no answer.
+#[derive(Debug)]
+pub(super) enum PromptError {
+    /// The user cancelled: end of input, or Ctrl-C while typing a secret.
+    Cancelled,
+    /// The terminal cannot be used.
+    Failed(String),
+}
+
+/// Whether a user can answer questions at a terminal.
+pub(super) fn is_interactive() -> bool {
+    io::stdin().is_terminal() && io::stderr().is_terminal()
+}
+
+fn print(text: &str) {
+    editor::print(&mut io::stderr(), text);
+}
+
+/// Whether the terminal supports moving the cursor.
+pub(super) fn supports_lists() -> bool {
+    terminal::supports_cursor()
+}
+
+/// Asks for a line.
+pub(super) async fn line(prompt: &str) -> Result<String, PromptError> {
+    if terminal::supports_cursor() {
+        let prompt = prompt.to_owned();
+        return with_single_keys(move || {
+            editor::edit_line(&prompt, (&mut io::stdin().lock(), &mut io::stderr()))
+        })
+        .await;
+    }
+    print(prompt);
+    let result = || {
+        let mut line = String::new();
+        io::stdin().lock().read_line(&mut line).map(|length| (length > 0).then_some(line))
+    };
+    match tokio::task::spawn_blocking(result).await {
+        Ok(Ok(Some(line))) => Ok(line.trim_end_matches(['\n', '\r']).to_owned()),
+        Ok(Ok(None)) => Err(PromptError::Cancelled),
+        Ok(Err(error)) => Err(PromptError::Failed(error.to_string())),
+        Err(error) => Err(PromptError::Failed(error.to_string())),
+    }
+}
+
+/// Asks for an item of a list, which the user can search. `preferred` is selected first, and `no_match` is shown if the
+/// search finds nothing.
+pub(super) async fn choice(
+    prompt: &'static str,
+    items: Vec<ListItem>,
+    preferred: &'static str,
+    no_match: String,
+) -> Result<&'static str, PromptError> {
+    // Also erases the list if the question is interrupted by a signal.
+    let _list = VisibleList;
+    with_single_keys(move || {
+        let terminal = (&mut io::stdin().lock(), &mut io::stderr());
+        editor::choose(prompt, (&items, preferred), &no_match, terminal)
+    })
+    .await
+}
+
+/// A list below the cursor, which is erased on drop.
+struct VisibleList;
+
+impl Drop for VisibleList {
+    fn drop(&mut self) {
+        print(editor::ERASE_BELOW);
+    }
+}
+
+/// Asks for a line without showing it.
+pub(super) async fn secret(prompt: &str) -> Result<Secret, PromptError> {
+    let prompt = prompt.to_owned();
+    let result = with_single_keys(move || {
+        print(&prompt);
+        read_hidden(&mut io::stdin().lock())
+    })
+    .await;
+    print("\n");
+    result
+}
+
+/// Asks a question while the terminal sends each key immediately and does not show it.
+async fn with_single_keys<T: Send + 'static>(
+    ask: impl FnOnce() -> Result<T, PromptError> + Send + 'static,
+) -> Result<T, PromptError> {
+    let _hidden = HiddenInput::begin().map_err(|error| PromptError::Failed(error.to_string()))?;
+    match tokio::task::spawn_blocking(ask).await {
+        Ok(result) => result,
+        Err(error) => Err(PromptError::Failed(error.to_string())),
+    }
+}
+
+/// Reads single keys: in this mode, the terminal does not process them (termios(3), without `ICANON` and
+/// `ISIG`).
+fn read_hidden(input: &mut impl BufRead) -> Result<Secret, PromptError> {
+    let mut bytes: Vec<u8> = Vec::new();
+    let mut key = [0_u8];
+    loop {
+        let count = io::Read::read(input, &mut key);
+        if count.map_err(|error| PromptError::Failed(error.to_string()))? == 0 {
+            return Err(PromptError::Cancelled);
+        }
+        match key[0] {
+            // Ctrl-C, or Ctrl-D on an empty line.
+            3 => return Err(PromptError::Cancelled),
+            4 if bytes.is_empty() => return Err(PromptError::Cancelled),
+            b'\n' | b'\r' | 4 => break,
+            // Backspace deletes a whole character.
+            8 | 127 => while bytes.pop().is_some_and(|byte| byte & 0xc0 == 0x80) {},
+            // Ctrl-U.
+            21 => bytes.clear(),
+            other => bytes.push(other),
+        }
+    }
+    String::from_utf8(bytes)
+        .map(Secret::new)
+        .map_err(|_| PromptError::Failed("the input is not UTF-8 text".to_owned()))
+}
+
+/// Hides the input of the terminal until it is dropped.
+#[cfg(unix)]
+struct HiddenInput(rustix::termios::Termios);
+
+#[cfg(unix)]
+impl HiddenInput {
+    fn begin() -> io::Result<Self> {
+        use rustix::termios::{LocalModes, OptionalActions, SpecialCodeIndex, tcgetattr, tcsetattr};
+        let before = tcgetattr(io::stdin())?;
+        let mut hidden_mode = before.clone();
+        hidden_mode
+            .local_modes
+            .remove(LocalModes::ECHO | LocalModes::ECHONL | LocalModes::ICANON | LocalModes::ISIG);
+        hidden_mode.special_codes[SpecialCodeIndex::VMIN] = 1;
+        hidden_mode.special_codes[SpecialCodeIndex::VTIME] = 0;
+        tcsetattr(io::stdin(), OptionalActions::Now, &hidden_mode)?;
+        Ok(Self(before))
+    }
+}
+
+#[cfg(unix)]
+impl Drop for HiddenInput {
+    fn drop(&mut self) {
+        use rustix::termios::{OptionalActions, tcsetattr};
+        // Errors are ignored: the terminal may no longer exist.
+        let _ignored = tcsetattr(io::stdin(), OptionalActions::Now, &self.0);
+    }
+}
+
+/// On other systems, Dynflare cannot hide the input.
+#[cfg(not(unix))]
+struct HiddenInput;
+
+#[cfg(not(unix))]
+impl HiddenInput {
+    fn begin() -> io::Result<Self> {
+        Err(io::Error::other("this terminal cannot hide the input; use --token-file or --credential instead"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn of(input: &[u8]) -> Option<String> {
+        read_hidden(&mut io::Cursor::new(input)).ok().map(|secret| secret.expose().to_owned())
+    }
+
+    #[test]
+    fn edits_a_secret_like_a_line_of_the_terminal() {
+        assert_eq!(of(b"token\nrest").as_deref(), Some("token"));
+        assert_eq!(of(b"tokem\x7fn\r").as_deref(), Some("token"));
+        assert_eq!(of("kä\u{7f}ey\n".as_bytes()).as_deref(), Some("key"));
+        assert_eq!(of(b"wrong\x15right\n").as_deref(), Some("right"));
+        assert_eq!(of(b"\x08\n").as_deref(), Some(""));
+        assert_eq!(of(b"half\x04").as_deref(), Some("half"));
+        for ended in [&b"half\x03\n"[..], b"\x04", b"half"] {
+            assert_eq!(of(ended), None);
+        }
+    }
+}

@@ -1,0 +1,130 @@
+//! `dynflare service`: installs Dynflare as a service of the system, shows it, and removes it.
+
+#[cfg(unix)]
+mod commands;
+#[cfg(unix)]
+mod configuration;
+#[cfg(unix)]
+mod extension;
+#[cfg(unix)]
+mod files;
+#[cfg(unix)]
+mod init_system;
+#[cfg(unix)]
+mod install;
+#[cfg(unix)]
+mod secrets;
+#[cfg(unix)]
+mod uninstall;
+
+use crate::output_file::WrittenFiles;
+use dynflare_command::exit::Exit;
+use dynflare_command::options::Invocation;
+use dynflare_command::output::Output;
+use dynflare_config::Environment;
+use dynflare_report::human::error_text;
+use std::path::Path;
+
+/// The commands of `dynflare service`.
+#[derive(clap::Subcommand, Clone, Debug, PartialEq, Eq)]
+pub enum ServiceCommand {
+    /// Install or upgrade the service, and start it
+    #[command(
+        after_help = "Examples:\n  sudo dynflare service install\n  sudo CLOUDFLARE_API_TOKEN=… dynflare service install home.example.org"
+    )]
+    Install {
+        /// Names to update, such as home.example.org [default: the configured records]
+        #[arg(value_name = "NAME")]
+        names: Vec<String>,
+    },
+    /// Stop and remove the service; configuration and state are kept
+    Uninstall {
+        /// Also delete configuration, secrets and state that the installation has created
+        #[arg(long)]
+        purge: bool,
+    },
+    /// Let the service use changed secrets; systemd runs this after a change
+    #[command(hide = true)]
+    Refresh,
+    /// Show whether the service is running, and the status of the records
+    Status,
+    /// Show the latest messages of the service
+    Logs {
+        /// Also wait for new messages
+        #[arg(short, long)]
+        follow: bool,
+    },
+}
+
+/// The kind of `dynflare generate` for the init system of this system, if `dynflare service` supports it.
+pub(crate) fn init_system_kind() -> Option<&'static str> {
+    #[cfg(unix)]
+    return init_system::InitSystem::find().map(|init_system| init_system.id);
+    #[cfg(not(unix))]
+    None
+}
+
+/// Installs the service with a new configuration. `sudo` asks other users than root for their password. If the service
+/// cannot start with it, `written` is undone.
+pub(crate) fn install_new_config(config: &Path, written: &WrittenFiles, output: &Output) -> Exit {
+    #[cfg(unix)]
+    return commands::install_new_config(config, written, output);
+    #[cfg(not(unix))]
+    {
+        let _ = (config, written, output);
+        Exit::Success
+    }
+}
+
+/// What [`install_without_password`] has done.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(not(unix), expect(dead_code, reason = "no init system of this system is supported"))]
+pub(crate) enum ServiceInstallation {
+    /// The service is running. These notes say which configuration it uses.
+    Done { notes: String },
+    /// Nothing, because only this command may install the service.
+    Command(String),
+    /// It has failed with these errors. The command tries again.
+    Failed { errors: String, command: String },
+    /// It has failed with these errors, and the service has its previous configuration again.
+    Restored { errors: String },
+}
+
+/// Installs the service with a new configuration if no password is necessary. Returns `None` if this system has no
+/// supported init system.
+#[cfg_attr(not(unix), expect(clippy::unused_async, reason = "no init system of this system is supported"))]
+pub(crate) async fn install_without_password(
+    config: &Path,
+    written: &WrittenFiles,
+    output: &Output,
+) -> Option<ServiceInstallation> {
+    #[cfg(unix)]
+    return Some(commands::install_without_password(config, written, output).await);
+    #[cfg(not(unix))]
+    {
+        let _ = (config, written, output);
+        None
+    }
+}
+
+/// Runs the command, if this system has a supported init system.
+#[cfg_attr(not(unix), expect(clippy::unused_async, reason = "no init system of this system is supported"))]
+pub async fn run(
+    command: &ServiceCommand,
+    invocation: &Invocation,
+    environment: &Environment,
+    output: &Output,
+) -> Exit {
+    #[cfg(unix)]
+    if let Some(init_system) = init_system::InitSystem::find() {
+        return commands::run(init_system, command, invocation, environment, output).await;
+    }
+    let _ = (command, invocation, environment);
+    let hint = if cfg!(windows) {
+        "run `dynflare generate windows --output .`, which shows how to start Dynflare with the system"
+    } else {
+        "run `dynflare generate cron`, which creates a line for your crontab"
+    };
+    let cause = "found neither systemd, OpenRC, procd nor launchd";
+    output.fail(&error_text("cannot manage services on this system", cause, Some(hint), ""), Exit::Failed)
+}

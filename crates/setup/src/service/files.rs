@@ -1,0 +1,213 @@
+//! The files that `dynflare service install` creates. A list of them makes it possible to delete exactly these files.
+
+use super::init_system::InitSystem;
+use crate::generate::SERVICE_CONFIG_DIR;
+use crate::output_file::WrittenFiles;
+use dynflare_command::state_dirs::SERVICE_FILE_LIST;
+use std::collections::BTreeSet;
+use std::fs::{self, File, OpenOptions, Permissions};
+use std::io::{self, Write};
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
+use std::path::{Path, PathBuf};
+
+/// The path of the list. Only root can change it, because it decides what is deleted.
+const LIST: &str = SERVICE_FILE_LIST;
+
+/// The permissions of a file that only root can read.
+pub(super) const SECRET: u32 = 0o600;
+
+/// A file to install.
+#[derive(Clone, Debug)]
+pub(super) struct InstalledFile {
+    pub(super) path: PathBuf,
+    pub(super) content: Vec<u8>,
+    /// The permissions.
+    pub(super) mode: u32,
+    /// The user and the group, if they are not those of this process.
+    owner: Option<(u32, u32)>,
+}
+
+impl InstalledFile {
+    pub(super) fn new(path: impl Into<PathBuf>, content: impl Into<Vec<u8>>, mode: u32) -> Self {
+        Self { path: path.into(), content: content.into(), mode, owner: None }
+    }
+
+    /// An existing file, to restore it later or to change its content. If it is a link, the path is that of its target.
+    pub(super) fn read(path: &Path) -> io::Result<Self> {
+        let path = path.canonicalize()?;
+        let metadata = fs::metadata(&path)?;
+        let owner = Some((metadata.uid(), metadata.gid()));
+        Ok(Self { content: fs::read(&path)?, path, mode: metadata.permissions().mode() & 0o777, owner })
+    }
+
+    /// Whether the file already exists with this content and these permissions.
+    pub(super) fn is_up_to_date(&self) -> bool {
+        let has_mode =
+            fs::metadata(&self.path).is_ok_and(|metadata| metadata.permissions().mode() & 0o777 == self.mode);
+        has_mode && fs::read(&self.path).is_ok_and(|content| content == self.content)
+    }
+
+    /// Replaces the file in one step. Its directory must exist.
+    pub(super) fn write(&self) -> io::Result<()> {
+        let name = self.path.file_name().unwrap_or_default().to_string_lossy();
+        let temporary = self.path.with_file_name(format!(".{name}.{}", std::process::id()));
+        let mut options = OpenOptions::new();
+        options.write(true).create_new(true).mode(self.mode);
+        let fill = |mut file: File| {
+            // The user's umask does not apply.
+            file.set_permissions(Permissions::from_mode(self.mode))?;
+            if let Some((user, group)) = self.owner {
+                fchown(&file, Some(user), Some(group))?;
+            }
+            file.write_all(&self.content)?;
+            file.sync_all()
+        };
+        let result = options.open(&temporary).and_then(fill);
+        result.and_then(|()| fs::rename(&temporary, &self.path)).inspect_err(|_| {
+            // The caller reports the first error.
+            fs::remove_file(&temporary).ok();
+        })
+    }
+}
+
+/// What the installation has created: files and directories, and those that the running service creates.
+#[derive(Debug)]
+pub(super) struct CreatedFiles {
+    paths: BTreeSet<PathBuf>,
+    /// The directories of the service's state, which can contain anything.
+    state_dirs: &'static [&'static str],
+}
+
+impl CreatedFiles {
+    /// Reads the list. Without one, nothing was created.
+    pub(super) fn load(init_system: &InitSystem) -> io::Result<Self> {
+        let text = match fs::read_to_string(LIST) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
+            result => result?,
+        };
+        let paths = text.lines().filter(|line| line.starts_with('/')).map(PathBuf::from).collect();
+        Ok(Self { paths, state_dirs: init_system.state_dirs })
+    }
+
+    pub(super) fn contains(&self, path: &Path) -> bool {
+        self.paths.contains(path)
+    }
+
+    /// Adds missing files to the list before they are created, so that a failure leaves nothing unknown.
+    pub(super) fn announce<'p>(&mut self, paths: impl IntoIterator<Item = &'p Path>) -> io::Result<()> {
+        let directory = Path::new(SERVICE_CONFIG_DIR);
+        let is_missing = |path: &&Path| path.symlink_metadata().is_err();
+        let missing: Vec<&Path> = paths.into_iter().filter(is_missing).collect();
+        if !missing.is_empty() {
+            self.paths.extend(missing.into_iter().map(Path::to_owned));
+            self.paths.extend(is_missing(&directory).then(|| directory.to_owned()));
+            self.save()?;
+        }
+        Ok(())
+    }
+
+    /// Writes a file, and creates its directory if necessary.
+    pub(super) fn install(&mut self, file: &InstalledFile) -> io::Result<()> {
+        self.announce(file.path.ancestors())?;
+        make_directory(&file.path)?;
+        file.write()
+    }
+
+    /// Adds the files that the setup has written next to the configuration of the service. What the user has created stays
+    /// unknown, and so do its copies.
+    pub(super) fn adopt(&mut self, written: &WrittenFiles) -> io::Result<()> {
+        let directory = Path::new(SERVICE_CONFIG_DIR);
+        let backups =
+            written.backups.iter().filter(|(path, _)| self.contains(path)).map(|(_, backup)| backup);
+        let files = backups.chain(&written.new_files).filter(|path| path.starts_with(directory));
+        let files: Vec<PathBuf> = files.cloned().collect();
+        if files.is_empty() {
+            return Ok(());
+        }
+        self.paths.extend(files);
+        if !self.has_unknown_files(directory) {
+            self.paths.insert(directory.to_owned());
+        }
+        self.save()
+    }
+
+    /// Whether a directory contains files that are not in the list.
+    fn has_unknown_files(&self, directory: &Path) -> bool {
+        let entries = fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
+        entries.into_iter().any(|path| path != Path::new(LIST) && !self.contains(&path))
+    }
+
+    fn save(&self) -> io::Result<()> {
+        let lines: Vec<String> = self.paths.iter().map(|path| format!("{}\n", path.display())).collect();
+        let lines = lines.concat();
+        let text = format!(
+            "# Created by `dynflare service install`. `dynflare service uninstall` deletes these files, and keeps configuration \
+             and state unless `--purge` is set.\n{lines}"
+        );
+        make_directory(Path::new(LIST))?;
+        InstalledFile::new(LIST, text, 0o644).write()
+    }
+
+    /// Whether a path belongs to the configuration or the state, which are only deleted on request.
+    fn is_data(&self, path: &Path) -> bool {
+        path.starts_with(SERVICE_CONFIG_DIR) || self.is_state(path)
+    }
+
+    fn is_state(&self, path: &Path) -> bool {
+        self.state_dirs.iter().any(|directory| path == Path::new(directory))
+    }
+
+    /// What to delete, with or without configuration and state. Files come before their directories.
+    pub(super) fn unneeded(&self, purge: bool) -> Vec<PathBuf> {
+        let is_kept = |path: &Path| path.is_dir() && !self.is_state(path) && self.has_unknown_files(path);
+        let is_unneeded = |path: &&PathBuf| {
+            (purge || !self.is_data(path)) && path.symlink_metadata().is_ok() && !is_kept(path)
+        };
+        self.paths.iter().rev().filter(is_unneeded).cloned().collect()
+    }
+
+    /// Deletes what [`CreatedFiles::unneeded`] returns, and returns it. The list is kept until everything is deleted.
+    pub(super) fn delete(&mut self, purge: bool) -> Result<Vec<PathBuf>, (PathBuf, io::Error)> {
+        let mut deleted = Vec::new();
+        for path in self.unneeded(purge) {
+            let is_directory = path.symlink_metadata().is_ok_and(|metadata| metadata.is_dir());
+            let result = match (is_directory, self.is_state(&path)) {
+                (true, true) => fs::remove_dir_all(&path),
+                // A directory with other files is kept. That of the list is deleted below.
+                (true, false) => {
+                    fs::remove_dir(&path).ok();
+                    continue;
+                }
+                (false, _) => fs::remove_file(&path),
+            };
+            match result {
+                Err(error) if error.kind() != io::ErrorKind::NotFound => return Err((path, error)),
+                Ok(()) | Err(_) => deleted.push(path),
+            }
+        }
+        let is_own_directory = self.paths.contains(Path::new(SERVICE_CONFIG_DIR));
+        let paths = std::mem::take(&mut self.paths).into_iter();
+        self.paths = paths.filter(|path| self.is_data(path) && path.symlink_metadata().is_ok()).collect();
+        let to_error = |error| (PathBuf::from(LIST), error);
+        if self.paths.iter().any(|path| path != Path::new(SERVICE_CONFIG_DIR)) {
+            self.save().map_err(to_error)?;
+            return Ok(deleted);
+        }
+        match fs::remove_file(LIST) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(to_error(error)),
+            Ok(()) | Err(_) => {}
+        }
+        if is_own_directory {
+            fs::remove_dir(SERVICE_CONFIG_DIR).ok();
+        }
+        Ok(deleted)
+    }
+}
+
+/// Creates the directory of a file, which every user may enter.
+fn make_directory(file: &Path) -> io::Result<()> {
+    let Some(directory) = file.parent().filter(|directory| !directory.exists()) else { return Ok(()) };
+    make_directory(directory)?;
+    fs::create_dir(directory)?;
+    fs::set_permissions(directory, Permissions::from_mode(0o755))
+}

@@ -1,0 +1,335 @@
+//! `dynflare service install`: copies the program, creates configuration and service, starts it, and shows the result.
+
+use super::configuration;
+use super::files::{CreatedFiles, InstalledFile};
+use super::init_system::{InitSystem, succeeds};
+use super::secrets::{self, ServiceState};
+use crate::generate::{self, SERVICE_CONFIG};
+use crate::other_instances;
+use dynflare_command::exit::Exit;
+use dynflare_command::failure::report_errors;
+use dynflare_command::options::{Invocation, OutputFormat, StepMode};
+use dynflare_command::output::Output;
+use dynflare_config::{Diagnostic, Environment};
+use dynflare_report::human::error_text;
+use serde_json::json;
+use std::fmt::Write as _;
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+/// Additions to the systemd service. The user may have others in the same directory.
+pub(super) const DROP_IN_DIRECTORY: &str = "/etc/systemd/system/dynflare.service.d";
+
+/// The additions by this command, if the unit itself belongs to a package or to the user.
+pub(super) const DROP_IN: &str = "/etc/systemd/system/dynflare.service.d/service-install.conf";
+
+/// Where packages install the systemd service.
+const PACKAGED_UNITS: [&str; 2] =
+    ["/usr/lib/systemd/system/dynflare.service", "/lib/systemd/system/dynflare.service"];
+
+/// Programs at these paths are run there, and not copied.
+pub(super) const INSTALLED_PROGRAMS: [&str; 2] = ["/usr/bin/dynflare", "/usr/local/bin/dynflare"];
+
+/// The first line of a definition, after the line that names its interpreter or format.
+pub(super) const NOTE: &str = "Created by `dynflare service install`, which replaces this file.";
+
+/// What failed, why, and a hint.
+type InstallError = (String, String, Option<&'static str>);
+
+/// What the installation does.
+struct InstallPlan {
+    init_system: &'static InitSystem,
+    /// The files, in this order. Those that are up to date are left out.
+    files: Vec<InstalledFile>,
+    /// The secrets that the init system passes to the service: their names and files.
+    credentials: Vec<(String, PathBuf)>,
+    notes: Vec<String>,
+}
+
+/// Installs or upgrades the service. The error is the exit code after a reported failure.
+pub(super) fn run(
+    init_system: &'static InitSystem,
+    invocation: &Invocation,
+    environment: &Environment,
+    output: &Output,
+) -> Result<(), Exit> {
+    let _lock = secrets::lock();
+    let (mut plan, mut created) = InstallPlan::load(init_system, invocation, environment)
+        .map_err(|errors| report_errors(&errors, output.format))?;
+    let others = other_instances::find(invocation.is_command)
+        .into_iter()
+        .map(|other| format!("{}; {}", other.message(), other.hint));
+    plan.notes.extend(others);
+    if invocation.steps == StepMode::Show {
+        let steps: Vec<String> = plan.steps().collect();
+        report(&steps, &plan.notes, "nothing was changed", output);
+        return Ok(());
+    }
+    let mut done = plan.apply_or_restore(&mut created, output)?;
+    done.push("started the service, which also starts with the system".to_owned());
+    report(&done, &plan.notes, "", output);
+    Ok(())
+}
+
+/// Restarts the service if it does not have the current secrets, and changes its definition if it needs others. An invalid
+/// configuration has no effect.
+pub(super) fn refresh(init_system: &'static InitSystem, invocation: &Invocation, output: &Output) {
+    let (plan, mut created) = match InstallPlan::load(init_system, invocation, &Environment::default()) {
+        Ok(plan) => plan,
+        Err(errors) => {
+            report_errors(&errors, output.format);
+            return;
+        }
+    };
+    let changed = secrets::changed(&plan.credentials);
+    let reason = match ServiceState::current() {
+        // The user has stopped it. The changes are applied when it starts.
+        ServiceState::Stopped => {
+            let is_written = plan.files.iter().all(|file| created.install(file).is_ok());
+            if is_written && !plan.files.is_empty() {
+                init_system.forget.iter().for_each(|command| drop(command.run()));
+            }
+            return;
+        }
+        ServiceState::Failed => "the service had failed".to_owned(),
+        ServiceState::Running if changed.is_empty() && plan.files.is_empty() => return,
+        ServiceState::Running => {
+            let paths: Vec<String> = changed.iter().map(|path| path.display().to_string()).collect();
+            if paths.is_empty() {
+                "its definition has changed".to_owned()
+            } else {
+                format!("{} changed", paths.join(", "))
+            }
+        }
+    };
+    // Several changes in a row are no reason for systemd to give up (`StartLimitBurst=`).
+    init_system.forget.iter().for_each(|command| drop(command.run()));
+    if plan.apply_or_restore(&mut created, output).is_ok() {
+        output.line(&format!("restarted the service, because {reason}"));
+    }
+}
+
+fn list_error(error: &io::Error) -> Vec<Diagnostic> {
+    vec![Diagnostic::without_location(format!("cannot read the list of installed files: {error}"))]
+}
+
+/// Prints the steps and the notes.
+fn report(steps: &[String], notes: &[String], end: &str, output: &Output) {
+    match output.format {
+        OutputFormat::Json => output.json(&json!({ "steps": steps, "notes": notes, "exit": 0 })),
+        OutputFormat::Text => {
+            for line in steps.iter().map(String::as_str).chain([end]).filter(|line| !line.is_empty()) {
+                output.line(line);
+            }
+            for note in notes {
+                output.error(&format!("note: {note}"));
+            }
+        }
+    }
+}
+
+/// What was already done, and how to undo it.
+fn undo_instructions(done: &[String]) -> String {
+    if done.is_empty() {
+        return "nothing was changed".to_owned();
+    }
+    let mut text = format!("already done: {}", done.join(", "));
+    if done.iter().any(|step| step.starts_with("created ")) {
+        let purge = if done.iter().any(|step| step.contains(SERVICE_CONFIG)) { " --purge" } else { "" };
+        let _ = write!(text, "\nto undo this, run `sudo dynflare service uninstall{purge}`");
+    } else if done.iter().any(|step| step.starts_with("replaced ")) {
+        text.push_str("\nto undo this, run `service install` with the previous version of the program");
+    }
+    text
+}
+
+impl InstallPlan {
+    /// Creates the plan, and returns it with the list of the files that exist already.
+    fn load(
+        init_system: &'static InitSystem,
+        invocation: &Invocation,
+        environment: &Environment,
+    ) -> Result<(Self, CreatedFiles), Vec<Diagnostic>> {
+        let created = CreatedFiles::load(init_system).map_err(|error| list_error(&error))?;
+        Ok((Self::new(init_system, &created, invocation, environment)?, created))
+    }
+
+    fn new(
+        init_system: &'static InitSystem,
+        created: &CreatedFiles,
+        invocation: &Invocation,
+        environment: &Environment,
+    ) -> Result<Self, Vec<Diagnostic>> {
+        let error = |message: String| vec![Diagnostic::without_location(message)];
+        let config = configuration::prepare(init_system, created, invocation, environment)?;
+        let mut files = Vec::new();
+        let running = std::env::current_exe()
+            .map_err(|reason| error(format!("cannot find this program's own file: {reason}")))?;
+        let installed = INSTALLED_PROGRAMS.into_iter().find(|path| Path::new(path) == running);
+        let program = installed.unwrap_or(init_system.program);
+        if installed.is_none() {
+            let content = fs::read(&running)
+                .map_err(|reason| error(format!("cannot read {}: {reason}", running.display())))?;
+            files.push(InstalledFile::new(program, content, 0o755));
+        }
+        files.extend(config.files);
+        let (path, mode) = init_system.definition;
+        let mut notes = config.notes;
+        let others = std::iter::once(path)
+            .chain(if init_system.has_own_user() { &PACKAGED_UNITS[..] } else { &[] }.iter().copied());
+        let is_foreign = |path: &&str| Path::new(path).exists() && !created.contains(Path::new(path));
+        let foreign =
+            if created.contains(Path::new(path)) { None } else { others.into_iter().find(is_foreign) };
+        match foreign {
+            None => {
+                let text = definition(init_system, program, &config.credentials);
+                files.push(InstalledFile::new(path, text, mode));
+            }
+            Some(existing) => {
+                notes.push(format!("kept the existing {existing}"));
+                let unit = fs::read_to_string(existing).unwrap_or_default();
+                let additions = additions(&unit, program, &config.credentials);
+                // Additions that are no longer necessary are replaced with none.
+                if init_system.has_own_user() && (!additions.is_empty() || Path::new(DROP_IN).exists()) {
+                    let text = format!("# {NOTE}\n[Service]\n{additions}");
+                    files.push(InstalledFile::new(DROP_IN, text, 0o644));
+                }
+            }
+        }
+        if init_system.has_own_user() {
+            files.extend(secrets::units(program));
+        }
+        files.retain(|file| !file.is_up_to_date());
+        Ok(Self { init_system, files, credentials: config.credentials, notes })
+    }
+
+    /// The steps, for `--dry-run`.
+    fn steps(&self) -> impl Iterator<Item = String> {
+        let files = self.files.iter().map(|file| {
+            let verb = if file.path.exists() { "replace" } else { "create" };
+            format!("{verb} {}", file.path.display())
+        });
+        files.chain(self.init_system.start.iter().map(|command| format!("run {}", command.text())))
+    }
+
+    /// Writes the files and starts the service, and returns the completed steps. If the service ran before and does not
+    /// start any more, its files are restored. The error is the exit code after a reported failure.
+    fn apply_or_restore(&self, created: &mut CreatedFiles, output: &Output) -> Result<Vec<String>, Exit> {
+        let previous = PreviousService::remember(self);
+        let mut done = Vec::new();
+        let Err((head, cause, hint)) = self.apply(created, &mut done) else { return Ok(done) };
+        let end = if previous.restore(self.init_system) {
+            "the previous version of the service was restored, and is running again".to_owned()
+        } else {
+            undo_instructions(&done)
+        };
+        Err(output.fail(&error_text(&head, &cause, hint, &end), Exit::Failed))
+    }
+
+    /// Writes the files and starts the service. `done` lists the completed steps.
+    fn apply(&self, created: &mut CreatedFiles, done: &mut Vec<String>) -> Result<(), InstallError> {
+        for file in &self.files {
+            let verb = if file.path.exists() { "replaced" } else { "created" };
+            let path = file.path.display();
+            let to_error = |error: io::Error| (format!("cannot write {path}"), error.to_string(), None);
+            created.install(file).map_err(to_error)?;
+            done.push(format!("{verb} {path}"));
+        }
+        let head = "cannot start the service";
+        // The init system creates these.
+        let later = self.init_system.state_dirs.iter().chain(&self.init_system.log_file).map(Path::new);
+        created.announce(later).map_err(|error| (head.to_owned(), error.to_string(), None))?;
+        self.init_system.start.iter().try_for_each(|command| {
+            let hint = "`sudo dynflare service logs` may show the reason";
+            let to_error = |reason| (head.to_owned(), format!("`{}`: {reason}", command.text()), Some(hint));
+            command.run().map_err(to_error)
+        })
+    }
+}
+
+/// The running service before the installation: the files that are replaced.
+struct PreviousService {
+    is_running: bool,
+    files: Vec<InstalledFile>,
+}
+
+impl PreviousService {
+    fn remember(plan: &InstallPlan) -> Self {
+        let files = plan.files.iter().filter_map(|file| InstalledFile::read(&file.path).ok()).collect();
+        Self { is_running: succeeds(plan.init_system.is_running), files }
+    }
+
+    /// Restores the files and starts the service again. Returns `false` if it did not run, or cannot be started.
+    fn restore(&self, init_system: &InitSystem) -> bool {
+        self.is_running
+            && self.files.iter().all(|file| file.write().is_ok())
+            && init_system.start.iter().all(|command| command.run().is_ok())
+    }
+}
+
+/// The definition of the service for the program at this path.
+fn definition(init_system: &InitSystem, program: &str, credentials: &[(String, PathBuf)]) -> String {
+    let text = generate::service_definition(init_system.id, program);
+    match init_system.id {
+        "systemd" => {
+            let text = generate::with_credential_lines(&text, credentials);
+            format!("# {NOTE}\n# To change the service, run: systemctl edit dynflare\n#\n{text}")
+        }
+        // The first line must stay the first one, and a comment of XML has no effect.
+        _ => text.replacen('\n', &comment(init_system.id), 1),
+    }
+}
+
+fn comment(id: &str) -> String {
+    if id == "launchd" { format!("\n<!-- {NOTE} -->\n") } else { format!("\n# {NOTE}\n") }
+}
+
+/// The lines that a systemd unit of a package or of the user lacks.
+fn additions(unit: &str, program: &str, credentials: &[(String, PathBuf)]) -> String {
+    let mut lines = String::new();
+    if !unit.lines().any(|line| line.trim() == format!("ExecStart={program} run")) {
+        let _ = write!(lines, "ExecStart=\nExecStart={program} run\n");
+    }
+    for line in generate::credential_lines(credentials).lines() {
+        if !unit.lines().any(|known| known.trim() == line) {
+            let _ = writeln!(lines, "{line}");
+        }
+    }
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::service::init_system::SYSTEMD;
+
+    #[test]
+    fn a_unit_of_a_package_only_gets_what_it_lacks() {
+        let unit = include_str!("../../../../etc/systemd/dynflare.service");
+        let token = [("token".to_owned(), PathBuf::from("/etc/dynflare/token"))];
+        assert_eq!(additions(unit, "/usr/bin/dynflare", &[]), "");
+        let load = "LoadCredential=token:/etc/dynflare/token\n";
+        assert_eq!(additions(unit, "/usr/bin/dynflare", &token), load);
+        assert_eq!(additions(&format!("{unit}\n{load}"), "/usr/bin/dynflare", &token), "");
+        let other = additions(unit, SYSTEMD.program, &[]);
+        assert_eq!(other, "ExecStart=\nExecStart=/usr/local/bin/dynflare run\n");
+    }
+
+    #[test]
+    fn a_failure_names_the_completed_steps_and_how_to_undo_them() {
+        let steps = |steps: &[&str]| {
+            undo_instructions(&steps.iter().map(|step| (*step).to_owned()).collect::<Vec<_>>())
+        };
+        assert_eq!(steps(&[]), "nothing was changed");
+        assert_eq!(
+            steps(&["replaced /a"]),
+            "already done: replaced /a\nto undo this, run `service install` with the previous version of the program"
+        );
+        assert_eq!(
+            steps(&["created /a", "replaced /b"]),
+            "already done: created /a, replaced /b\nto undo this, run `sudo dynflare service uninstall`"
+        );
+        assert!(steps(&["created /etc/dynflare/dynflare.toml"]).ends_with("service uninstall --purge`"));
+    }
+}

@@ -1,0 +1,126 @@
+//! `dynflare service uninstall`: stops the service, and deletes the files that `service install` has created.
+
+use super::configuration;
+use super::files::CreatedFiles;
+use super::init_system::{InitSystem, InitSystemCommand, succeeds};
+use super::install::INSTALLED_PROGRAMS;
+use super::secrets;
+use crate::generate::{SERVICE_CONFIG, SERVICE_CONFIG_DIR};
+use crate::other_instances;
+use dynflare_command::exit::Exit;
+use dynflare_command::options::{Invocation, OutputFormat, StepMode};
+use dynflare_command::output::Output;
+use dynflare_command::state_dirs::SERVICE_FILE_LIST;
+use dynflare_config::Environment;
+use dynflare_report::human::error_text;
+use dynflare_report::words::join_and;
+use serde_json::json;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// Removes the service. With `purge`, also its configuration and its state.
+pub(super) fn run(
+    init_system: &InitSystem,
+    purge: bool,
+    (invocation, environment): (&Invocation, &Environment),
+    output: &Output,
+) -> Exit {
+    let _lock = secrets::lock();
+    let mut created = match CreatedFiles::load(init_system) {
+        Ok(created) => created,
+        Err(error) => {
+            let text = error_text("cannot read the list of installed files", &error.to_string(), None, "");
+            return output.fail(&text, Exit::Failed);
+        }
+    };
+    let is_installed = !created.unneeded(false).is_empty();
+    if !is_installed && created.unneeded(purge).is_empty() {
+        let note = "nothing to remove: `dynflare service install` has not installed the service";
+        return report(&[note.to_owned()], &kept(init_system, &created), output);
+    }
+    if invocation.steps == StepMode::Show {
+        let commands = init_system.stop.iter().filter(|_| is_installed);
+        let commands = commands.map(|command| format!("run {}", command.text()));
+        let files = created.unneeded(purge);
+        let files = files.iter().map(|path| format!("delete {}", path.display()));
+        let end = "nothing was changed".to_owned();
+        return report(&commands.chain(files).chain([end]).collect::<Vec<_>>(), &[], output);
+    }
+    let mut steps = Vec::new();
+    if is_installed {
+        let stopped = init_system.stop.iter().try_for_each(InitSystemCommand::run);
+        if succeeds(init_system.is_running) {
+            let cause = stopped.err().unwrap_or_else(|| "it is still running".to_owned());
+            let text = error_text("cannot stop the service", &cause, None, "nothing was deleted");
+            return output.fail(&text, Exit::Failed);
+        }
+        steps.push("stopped the service".to_owned());
+    }
+    match created.delete(purge) {
+        Ok(deleted) => steps.extend(deleted.iter().map(|path| format!("deleted {}", path.display()))),
+        Err((path, error)) => {
+            let head = format!("cannot delete {}", path.display());
+            let end = "the service is stopped; run this command again to continue";
+            return output.fail(&error_text(&head, &error.to_string(), None, end), Exit::Failed);
+        }
+    }
+    // Errors have no consequences: the init system reads its files again after the next start at the latest.
+    init_system.forget.iter().for_each(|command| drop(command.run()));
+    let mut notes = kept(init_system, &created);
+    if purge {
+        notes.extend(other_files(&created, environment));
+    }
+    let still_running = other_instances::find(invocation.is_command).into_iter();
+    notes.extend(still_running.map(|other| format!("{} still updates records; {}", other.name, other.hint)));
+    report(&steps, &notes, output)
+}
+
+/// What the user may also want to delete.
+fn other_files(created: &CreatedFiles, environment: &Environment) -> Option<String> {
+    let home = configuration::sudo_home(environment).or_else(|| environment.get("HOME").map(str::to_owned));
+    let of_user = home.into_iter().flat_map(|home| {
+        [".config/dynflare", ".local/state/dynflare"].map(|directory| Path::new(&home).join(directory))
+    });
+    let files = of_user.chain(INSTALLED_PROGRAMS.map(PathBuf::from));
+    let files = files.filter(|path| path.exists() && !created.contains(path));
+    let files: Vec<String> = files.map(|path| path.display().to_string()).collect();
+    (!files.is_empty()).then(|| format!("also kept {}", join_and(&files)))
+}
+
+/// What is left, and why.
+fn kept(init_system: &InitSystem, created: &CreatedFiles) -> Vec<String> {
+    let state = init_system.state_dirs.first().copied();
+    let left = [SERVICE_CONFIG].into_iter().chain(state);
+    let left = left.filter(|path| Path::new(path).symlink_metadata().is_ok());
+    let (own, foreign): (Vec<&str>, Vec<&str>) = left.partition(|path| created.contains(Path::new(path)));
+    // Secrets that the user has added.
+    let entries = fs::read_dir(SERVICE_CONFIG_DIR).into_iter().flatten().flatten().map(|entry| entry.path());
+    let is_added = |path: &PathBuf| {
+        let is_known = [SERVICE_CONFIG, SERVICE_FILE_LIST].iter().any(|known| path == Path::new(known));
+        !is_known && !created.contains(path)
+    };
+    let mut added: Vec<String> = entries.filter(is_added).map(|path| path.display().to_string()).collect();
+    added.sort();
+    let foreign: Vec<String> = foreign.into_iter().map(str::to_owned).chain(added).collect();
+    let mut notes = Vec::new();
+    if !own.is_empty() {
+        let paths = own.join(" and ");
+        notes.push(format!("kept {paths}; to delete configuration and state, add `--purge`"));
+    }
+    if !foreign.is_empty() {
+        notes.push(format!("kept {}, which `service install` did not create", join_and(&foreign)));
+    }
+    notes
+}
+
+fn report(steps: &[String], notes: &[String], output: &Output) -> Exit {
+    match output.format {
+        OutputFormat::Json => output.json(&json!({ "steps": steps, "notes": notes, "exit": 0 })),
+        OutputFormat::Text => {
+            for line in steps.iter().chain(notes) {
+                output.line(line);
+            }
+        }
+    }
+    Exit::Success
+}
