@@ -35,7 +35,8 @@ Without a configuration file, use [URLs](#urls).
 const EVENTS: &str = "
 ## Events
 
-By default, a target receives all events. To select some of them, set `on`.
+By default, a target receives all events. To select some of them, set `on`. `changed` includes changed options, such as \
+the TTL. `refused` includes warnings, for example if the address alternates or an option differs at the provider.
 ";
 
 const DELIVERY: &str = "
@@ -104,11 +105,12 @@ Some fields depend on the event:
 |---|---|
 | `record` | if the event is about a record |
 | `from`, `to` | for `changed`; `from` only if the previous values are known |
+| `change` | for `changed`, if options have changed |
 | `cause` | for `failing` and `refused`, and for `config` if the configuration is invalid |
 | `hint` | if there is something that you can do |
 | `since` | for `failing` and `recovered` |
 | `times` | for `failing` |
-| `what` | for `config`, if the configuration is valid again: `config-right` |
+| `what` | `options` for changed options, `warning` for a warning, and `config-right` if the configuration is valid again |
 
 ## Programs
 
