@@ -4,10 +4,10 @@
 mod cli;
 mod cloudflare;
 mod confirm;
+mod custom_providers;
 mod demo_nameserver;
 mod dyndns2;
 mod fuzz_inputs;
-mod hatches;
 mod import;
 mod install;
 #[cfg(target_os = "linux")]

@@ -54,7 +54,7 @@ pub(super) async fn test(names: &[String], settings: &Settings, output: &Output)
                 match result {
                     Ok(()) => output.line(&format!("{name}: {kind} accepted the test message")),
                     Err(fault) => {
-                        output.error(&notify::failure::error_text(name, kind, fault, &output.cleaner))
+                        output.error(&notify::failure::error_text(name, kind, fault, &output.cleaner));
                     }
                 }
             }

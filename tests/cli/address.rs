@@ -99,7 +99,7 @@ async fn two_lying_sources_of_five_cannot_change_the_address() {
 }
 
 #[tokio::test]
-async fn ur_5_writes_nothing_without_a_majority_and_reports_why() {
+async fn writes_nothing_without_a_majority_and_reports_why() {
     let lab = world().await;
     for (source, address) in ["203.0.113.1", "203.0.113.1", "203.0.113.2", "203.0.113.2"].iter().enumerate() {
         lab.say(source, address);
@@ -120,7 +120,7 @@ async fn ur_5_writes_nothing_without_a_majority_and_reports_why() {
 }
 
 #[tokio::test]
-async fn ur_7_sources_with_changing_answers_cannot_make_a_record_flap() {
+async fn sources_with_changing_answers_cannot_make_a_record_flap() {
     let lab = world().await;
     let mut writes = 0;
     for round in 0..6 {
@@ -135,7 +135,7 @@ async fn ur_7_sources_with_changing_answers_cannot_make_a_record_flap() {
 }
 
 #[tokio::test]
-async fn ur_16_updates_ipv6_if_the_ipv4_address_is_unknown() {
+async fn updates_ipv6_if_the_ipv4_address_is_unknown() {
     let lab = world().await;
     let more =
         "records = [\"cloudflare:example.org:A:home\", \"cloudflare:example.org:AAAA:home\"]\nquorum = 1";
@@ -178,7 +178,7 @@ async fn detect_shows_the_result_and_each_answer_on_request() {
 }
 
 #[tokio::test]
-async fn ur_27_ignores_what_the_resolver_returns_for_the_name() {
+async fn ignores_what_the_resolver_returns_for_the_name() {
     let lab = Lab::new().await;
     // `localhost` resolves on every machine, but never to the content of this record.
     lab.cloudflare.add_zone(FakeZone::new("localhost"));

@@ -52,7 +52,7 @@ async fn breaker_state(lab: &Lab, id: &str, arguments: &[&str]) -> Value {
 }
 
 #[tokio::test]
-async fn ur_12_a_failing_source_is_asked_last_causes_one_warning_and_can_recover() {
+async fn a_failing_source_is_asked_last_causes_one_warning_and_can_recover() {
     let lab = world().await;
     lab.sources[BAD].set_answer(EchoAnswer::Reply(500, Vec::new()));
     let asked = || lab.sources[BAD].request_count();

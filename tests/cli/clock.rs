@@ -1,4 +1,4 @@
-//! UR-50: the system clock is at 1970 when the daemon starts, and is set later.
+//! The system clock is at 1970 when the daemon starts, and is set later.
 
 use crate::cli::daemon::{Daemon, Start};
 use crate::cli::lab::Lab;
@@ -22,7 +22,7 @@ fn library() -> Option<PathBuf> {
 }
 
 #[tokio::test]
-async fn ur_50_names_a_wrong_clock_as_the_cause_and_updates_once_it_is_set() {
+async fn names_a_wrong_clock_as_the_cause_and_updates_once_it_is_set() {
     let Some(library) = library() else { return };
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));

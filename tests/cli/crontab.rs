@@ -70,7 +70,7 @@ impl World {
 }
 
 #[tokio::test]
-async fn ur_60_notifies_once_per_change_and_incident_and_pings_on_every_run() {
+async fn notifies_once_per_change_and_incident_and_pings_on_every_run() {
     let world = World::new().await;
     assert_eq!(world.tells(TOKEN, 0).await, ["/news/changed", "/ping", "/ping/start"]);
     assert_eq!(world.tells(TOKEN, 0).await, ["/ping", "/ping/start"]);

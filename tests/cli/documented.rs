@@ -206,7 +206,7 @@ async fn every_code_block_is_valid_in_its_language() {
                     assert!(read.is_ok(), "{page}: {read:?}\n{}", block.text);
                 }
                 // This page is generated from the table of providers and contains placeholders.
-                // `tests/house/examples.rs` loads the examples.
+                // `tests/conventions/examples.rs` loads the examples.
                 "toml" if page == "docs/reference/providers.md" => {}
                 "toml" if block.text.contains("\nverified = ") => {
                     let read = dynflare_provider::update_url::UpdateUrlDefinition::parse(&block.text);

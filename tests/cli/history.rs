@@ -127,7 +127,7 @@ async fn rejects_an_invalid_time() {
 }
 
 #[tokio::test]
-async fn ur_52_an_unwritable_history_does_not_fail_the_run() {
+async fn an_unwritable_history_does_not_fail_the_run() {
     let lab = world().await;
     // A directory in place of the file prevents writing even for root.
     fs::create_dir_all(lab.folder.path().join("state/history.jsonl")).expect("a folder");

@@ -2,31 +2,28 @@
 
 mod address;
 mod alternation;
-#[cfg(unix)]
-mod beside;
 #[cfg(target_os = "linux")]
-mod blocked;
+mod blocked_sources;
 mod breaker;
 #[cfg(unix)]
 mod browser_setup;
 #[cfg(target_os = "linux")]
 mod clock;
 mod completions;
-mod conditions;
 #[cfg(unix)]
 mod crontab;
 #[cfg(unix)]
 mod daemon;
+#[cfg(unix)]
+mod daemon_observation;
 mod demo;
+#[cfg(target_os = "linux")]
+mod discovery;
 mod doctor;
 #[cfg(unix)]
 mod documented;
-#[cfg(unix)]
-mod ended;
 #[cfg(target_os = "linux")]
-mod endurance;
-#[cfg(target_os = "linux")]
-mod full;
+mod full_disk;
 mod history;
 #[cfg(target_os = "linux")]
 mod idle;
@@ -36,12 +33,19 @@ mod killed;
 pub(crate) mod lab;
 #[cfg(target_os = "linux")]
 mod limits;
-mod machine;
+mod machine_readable;
+#[cfg(target_os = "linux")]
+mod memory_use;
+#[cfg(unix)]
+mod metrics;
 #[cfg(unix)]
 mod name_only;
 mod nameservers;
+#[cfg(unix)]
+mod next_to_daemon;
 mod notify;
 mod options;
+mod original_program;
 mod other_client;
 mod ownership;
 #[cfg(unix)]
@@ -52,25 +56,21 @@ mod providers;
 #[cfg(unix)]
 mod proxies;
 mod push;
+mod record_policies;
 mod records;
 #[cfg(unix)]
 mod refusals;
-mod released;
+mod released_state;
 mod resilience;
-#[cfg(unix)]
-mod scraped;
 mod secrets;
-mod seed;
-#[cfg(target_os = "linux")]
-mod services;
 pub(crate) mod sessions;
+#[cfg(unix)]
+mod silent_provider;
+#[cfg(unix)]
+mod state_files;
 #[cfg(unix)]
 mod status;
 #[cfg(unix)]
-mod stored;
-#[cfg(unix)]
 mod terminal;
 mod update;
-#[cfg(unix)]
-mod watched;
 mod zones;

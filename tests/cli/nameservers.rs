@@ -48,7 +48,7 @@ async fn updates_a_record_at_every_server_and_leaves_a_current_one_unchanged() {
 }
 
 #[tokio::test]
-async fn ur_22_keeps_values_of_other_clients_in_the_rrset() {
+async fn keeps_values_of_other_clients_in_the_rrset() {
     let lab = Lab::new().await;
     for server in servers() {
         let record = format!("rfc2136:{ZONE}:A:shared");

@@ -86,7 +86,7 @@ async fn an_unknown_target_and_a_configuration_without_targets_are_errors() {
 }
 
 #[tokio::test]
-async fn ur_45_config_shows_target_settings_without_secrets() {
+async fn config_shows_target_settings_without_secrets() {
     let (folder, server) = (Folder::new(), server().await);
     let mut words = arguments(&folder, &targets(&server), &[]);
     words.truncate(2);
@@ -125,7 +125,7 @@ async fn until(told: &AtomicUsize, count: usize) {
 }
 
 #[tokio::test]
-async fn ur_60_an_unresponsive_target_does_not_delay_updates() {
+async fn an_unresponsive_target_does_not_delay_updates() {
     let (mute, count) = counting(|_| Box::pin(std::future::pending())).await;
     let mut daemon = telling("mute", &mute).await;
     daemon.says("created 203.0.113.7").await;

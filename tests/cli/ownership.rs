@@ -19,7 +19,7 @@ fn a(content: &str) -> FakeRecord {
 }
 
 #[tokio::test]
-async fn ur_18_keeps_records_of_other_types_at_the_same_name() {
+async fn keeps_records_of_other_types_at_the_same_name() {
     let neighbours = vec![
         FakeRecord::new("TXT", "home.example.org", "\"v=spf1 -all\""),
         FakeRecord::new("CAA", "home.example.org", "0 issue \"ca.example.net\""),
@@ -38,7 +38,7 @@ async fn ur_18_keeps_records_of_other_types_at_the_same_name() {
 }
 
 #[tokio::test]
-async fn ur_19_two_owners_share_a_name_and_change_only_their_own_records() {
+async fn two_owners_share_a_name_and_change_only_their_own_records() {
     let lab = world(vec![]).await;
     lab.update(&["cloudflare:example.org:A:home"], &["--owner", "x"]).await.exits(0);
     (0..5).for_each(|source| lab.say(source, "203.0.113.8"));
@@ -56,7 +56,7 @@ async fn ur_19_two_owners_share_a_name_and_change_only_their_own_records() {
 }
 
 #[tokio::test]
-async fn ur_19_only_the_first_owner_takes_over_an_existing_record() {
+async fn only_the_first_owner_takes_over_an_existing_record() {
     let lab = world(vec![a("198.51.100.4").comment("web server")]).await;
     let turn = async |owner: &str, address: &str| {
         (0..5).for_each(|source| lab.say(source, address));
@@ -99,7 +99,7 @@ async fn refuses_to_create_a_second_spf_record_next_to_an_unmanaged_one() {
 }
 
 #[tokio::test]
-async fn ur_20_rejects_a_comment_without_the_mark_of_dynflare() {
+async fn rejects_a_comment_without_the_mark_of_dynflare() {
     let lab = world(vec![]).await;
     let ran = lab.update(&["cloudflare:example.org:A:home?comment=my%20house"], &[]).await.exits(2);
     assert!(ran.stderr.contains("the comment must contain `dynflare`"), "{}", ran.stderr);
@@ -107,7 +107,7 @@ async fn ur_20_rejects_a_comment_without_the_mark_of_dynflare() {
 }
 
 #[tokio::test]
-async fn ur_21_updates_one_stale_record_deletes_the_one_that_it_created_and_keeps_the_rest() {
+async fn updates_one_stale_record_deletes_the_one_that_it_created_and_keeps_the_rest() {
     let lab = world(vec![]).await;
     lab.update(&["cloudflare:example.org:A:home"], &[]).await.exits(0);
     lab.cloudflare.add_record("example.org", a("198.51.100.2").comment("dynflare"));
@@ -163,7 +163,7 @@ async fn refuses_to_choose_between_several_unmanaged_records_and_lists_them() {
 }
 
 #[tokio::test]
-async fn ur_30_reports_a_cname_at_the_name_and_updates_the_other_names() {
+async fn reports_a_cname_at_the_name_and_updates_the_other_names() {
     let lab = world(vec![FakeRecord::new("CNAME", "home.example.org", "elsewhere.example.net")]).await;
     let records =
         ["cloudflare:example.org:A:home", "cloudflare:example.org:A:b", "cloudflare:example.org:A:c"];
@@ -178,7 +178,7 @@ async fn ur_30_reports_a_cname_at_the_name_and_updates_the_other_names() {
 }
 
 #[tokio::test]
-async fn ur_31b_and_32_restores_a_deleted_or_edited_record_on_the_next_run() {
+async fn restores_a_deleted_or_edited_record_on_the_next_run() {
     let lab = world(vec![]).await;
     lab.update(&["cloudflare:example.org:A:home"], &[]).await.exits(0);
     let id = lab.cloudflare.records("example.org")[0].id.clone();
@@ -194,7 +194,7 @@ async fn ur_31b_and_32_restores_a_deleted_or_edited_record_on_the_next_run() {
 
 #[cfg(unix)]
 #[tokio::test]
-async fn ur_23_deletes_only_created_records_on_shutdown_and_names_the_others() {
+async fn deletes_only_created_records_on_shutdown_and_names_the_others() {
     let lab = world(vec![a("198.51.100.4").comment("dynflare")]).await;
     let records = "records = [\"cloudflare:example.org:A:home\", \"cloudflare:example.org:A:new\"]";
     let config = lab.config(&format!("{records}\non_stop = \"delete\"\nconfirm = false\nsentinel = \"off\""));

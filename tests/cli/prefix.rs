@@ -27,7 +27,7 @@ fn contents(lab: &Lab, name: &str) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn ur_15_records_with_host_ids_follow_a_prefix_seen_in_different_addresses() {
+async fn records_with_host_ids_follow_a_prefix_seen_in_different_addresses() {
     let lab = world().await;
     let ran =
         lab.update(&[PRINTER], &[&["-v", "--panel", "3"], TEMPORARY.as_slice()].concat()).await.exits(0);

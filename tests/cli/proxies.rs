@@ -59,7 +59,7 @@ async fn provider_requests_use_the_proxy_of_the_account_the_configuration_or_the
 }
 
 #[tokio::test]
-async fn ur_45_no_output_contains_the_password_of_the_proxy() {
+async fn no_output_contains_the_password_of_the_proxy() {
     let Some(squid) = ForwardProxy::squid(TunnelPorts::All, None) else { return };
     let lab = world().await;
     let shown = squid.url_without_login("http");

@@ -91,7 +91,7 @@ impl World {
 }
 
 #[tokio::test]
-async fn ur_55_sends_two_names_in_one_request_and_does_not_repeat_it() {
+async fn sends_two_names_in_one_request_and_does_not_repeat_it() {
     let world = World::new().await;
     let ran = world.run(BOTH).await.exits(0).warns("");
     assert!(ran.stdout.starts_with("home.example.org A: set to 203.0.113.7\n"), "{ran:?}");
@@ -125,7 +125,7 @@ async fn names_what_an_update_removes_before_it_is_sent() {
 }
 
 #[tokio::test]
-async fn ur_55_includes_the_other_familys_address_if_the_server_would_delete_it() {
+async fn includes_the_other_familys_address_if_the_server_would_delete_it() {
     let world = World::new().await;
     world.run(HOME).await.exits(0);
     let text = fs::read_to_string(world.memory()).expect("the run has saved its state");
@@ -154,7 +154,7 @@ async fn accepts_an_unchanged_response_if_the_saved_state_is_missing() {
 }
 
 #[tokio::test]
-async fn ur_31b_sends_the_address_again_after_the_account_moved_to_another_server() {
+async fn sends_the_address_again_after_the_account_moved_to_another_server() {
     let world = World::new().await;
     world.run(HOME).await.exits(0);
     let server = FakeDyndns2::start(BASIC, &["home.example.org"]).await;
@@ -167,7 +167,7 @@ async fn ur_31b_sends_the_address_again_after_the_account_moved_to_another_serve
 }
 
 #[tokio::test]
-async fn ur_54_refused_credentials_suspend_the_account_until_they_change() {
+async fn refused_credentials_suspend_the_account_until_they_change() {
     let world = World::new().await;
     world.server.admit(CHANGED_BASIC);
     let ran = world.run(BOTH).await.exits(1).says("");
@@ -216,7 +216,7 @@ async fn retry_stopped_tries_a_suspended_account_once() {
 }
 
 #[tokio::test]
-async fn ur_54_evaluates_each_name_separately_and_does_not_resend_a_refused_one() {
+async fn evaluates_each_name_separately_and_does_not_resend_a_refused_one() {
     let world = World::new().await;
     let records = "records = [\"noip:example.org:A:home\", \"noip:example.org:A:nobody\"]";
     let ran = world.run(records).await.exits(1);
@@ -232,7 +232,7 @@ async fn ur_54_evaluates_each_name_separately_and_does_not_resend_a_refused_one(
 }
 
 #[tokio::test]
-async fn ur_54_waits_after_a_server_error_even_in_the_next_process() {
+async fn waits_after_a_server_error_even_in_the_next_process() {
     let passed_over = "good 127.0.0.1";
     for (reply, wait) in [("911", 30 * 60), ("dnserr", 30 * 60), ("w10m", 10 * 60), (passed_over, 30 * 60)] {
         let world = World::new().await;
@@ -251,7 +251,7 @@ async fn ur_54_waits_after_a_server_error_even_in_the_next_process() {
 }
 
 #[tokio::test]
-async fn ur_54_an_unknown_response_is_not_a_success_and_the_update_is_repeated() {
+async fn an_unknown_response_is_not_a_success_and_the_update_is_repeated() {
     for (status, reply, words) in [
         (200, "", "the response is empty"),
         (200, "<html><body>good</body></html>", "the response is not recognized"),
@@ -325,7 +325,7 @@ async fn resends_an_unchanged_address_before_it_expires() {
 }
 
 #[tokio::test]
-async fn ur_45_masks_a_password_that_the_server_repeats() {
+async fn masks_a_password_that_the_server_repeats() {
     let world = World::new().await;
     world.server.set_behaviour(Dyndns2Behaviour::Repeat);
     let forms = [PASSWORD, "pass%2Fword", "pass/word", "c29tZWJvZHk6cGFzcy93b3JkIG9mIDQy"];
@@ -394,7 +394,7 @@ async fn a_provider_can_be_defined_in_the_configuration() {
 }
 
 #[tokio::test]
-async fn ur_45_masks_a_credential_written_into_the_provider_definition() {
+async fn masks_a_credential_written_into_the_provider_definition() {
     let world = World::new().await;
     world.server.set_behaviour(Dyndns2Behaviour::Reply(500, "who is written-out?".to_owned()));
     let ran = run_mine(&world, "headers = [[\"x-key\", \"written-out\"]]", &["-v"]).await.exits(75);

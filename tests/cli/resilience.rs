@@ -16,7 +16,7 @@ fn contents(lab: &Lab) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn ur_28_finds_a_created_record_by_listing_again_if_the_response_was_lost() {
+async fn finds_a_created_record_by_listing_again_if_the_response_was_lost() {
     let lab = world().await;
     lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::AppliedThenCut);
     lab.update(&[RECORD], &[]).await.exits(0);
@@ -48,7 +48,7 @@ async fn reports_a_write_with_an_unknown_result_as_unconfirmed() {
 }
 
 #[tokio::test]
-async fn ur_29_lists_the_records_again_if_the_new_one_already_exists() {
+async fn lists_the_records_again_if_the_new_one_already_exists() {
     let lab = world().await;
     lab.cloudflare.fail_next(
         RequestFilter::Write,
@@ -59,7 +59,7 @@ async fn ur_29_lists_the_records_again_if_the_new_one_already_exists() {
 }
 
 #[tokio::test]
-async fn ur_31c_creates_a_record_again_that_was_deleted_meanwhile() {
+async fn creates_a_record_again_that_was_deleted_meanwhile() {
     let lab = world().await;
     lab.cloudflare.add_record("example.org", FakeRecord::new("A", "home.example.org", "198.51.100.4"));
     lab.cloudflare
@@ -69,7 +69,7 @@ async fn ur_31c_creates_a_record_again_that_was_deleted_meanwhile() {
 }
 
 #[tokio::test]
-async fn ur_25b_resends_a_refused_partial_update_once_with_all_fields() {
+async fn resends_a_refused_partial_update_once_with_all_fields() {
     let lab = world().await;
     let record = FakeRecord::new("A", "home.example.org", "198.51.100.4").ttl(600).comment("my house");
     lab.cloudflare.add_record("example.org", record);
@@ -82,7 +82,7 @@ async fn ur_25b_resends_a_refused_partial_update_once_with_all_fields() {
 }
 
 #[tokio::test]
-async fn ur_31_a_temporary_write_error_leaves_no_second_record() {
+async fn a_temporary_write_error_leaves_no_second_record() {
     let lab = world().await;
     lab.cloudflare.add_record("example.org", FakeRecord::new("A", "home.example.org", "198.51.100.4"));
     for _ in 0..2 {
@@ -95,7 +95,7 @@ async fn ur_31_a_temporary_write_error_leaves_no_second_record() {
 }
 
 #[tokio::test]
-async fn ur_48_reports_a_rate_limit_and_sends_no_further_request() {
+async fn reports_a_rate_limit_and_sends_no_further_request() {
     let lab = world().await;
     lab.cloudflare.fail_next(RequestFilter::Any, ScriptedFailure::RateLimited { retry_after: Some(37) });
     let ran = lab.update(&[RECORD], &[]).await.exits(75);
@@ -104,7 +104,7 @@ async fn ur_48_reports_a_rate_limit_and_sends_no_further_request() {
 }
 
 #[tokio::test]
-async fn ur_43_reports_a_refused_token_with_a_hint() {
+async fn reports_a_refused_token_with_a_hint() {
     let lab = world().await;
     lab.cloudflare.fail_next(RequestFilter::Any, ScriptedFailure::refusal(403, 9109, "Invalid access token"));
     let ran = lab.update(&[RECORD], &[]).await.exits(1);
@@ -113,7 +113,7 @@ async fn ur_43_reports_a_refused_token_with_a_hint() {
 }
 
 #[tokio::test]
-async fn ur_52_moves_corrupt_state_aside_and_warns_about_an_unwritable_state_directory() {
+async fn moves_corrupt_state_aside_and_warns_about_an_unwritable_state_directory() {
     let lab = world().await;
     let state = lab.folder.path().join("state");
     std::fs::create_dir_all(&state).expect("the directory can be created");

@@ -42,7 +42,7 @@ async fn does_not_pass_credentials_to_the_program_of_a_command_source() {
 }
 
 #[tokio::test]
-async fn ur_45_no_output_and_no_saved_state_contains_the_token() {
+async fn no_output_and_no_saved_state_contains_the_token() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));
     let record = "cloudflare:example.org:A:home";

@@ -15,7 +15,7 @@ async fn world() -> Lab {
 }
 
 #[tokio::test]
-async fn ur_25_sends_only_the_content_and_keeps_all_other_fields() {
+async fn sends_only_the_content_and_keeps_all_other_fields() {
     let lab = world().await;
     let settings = json!({ "ipv4_only": true });
     let record = FakeRecord::new("A", "home.example.org", "198.51.100.4")
@@ -38,7 +38,7 @@ async fn ur_25_sends_only_the_content_and_keeps_all_other_fields() {
 }
 
 #[tokio::test]
-async fn ur_26_never_writes_a_proxied_record_whose_address_is_correct() {
+async fn never_writes_a_proxied_record_whose_address_is_correct() {
     let lab = world().await;
     lab.cloudflare
         .add_record("example.org", FakeRecord::new("A", "home.example.org", "203.0.113.7").proxied());
@@ -49,7 +49,7 @@ async fn ur_26_never_writes_a_proxied_record_whose_address_is_correct() {
 }
 
 #[tokio::test]
-async fn ur_57_dry_run_and_plan_only_read() {
+async fn dry_run_and_plan_only_read() {
     let lab = world().await;
     lab.cloudflare.add_record("example.org", FakeRecord::new("A", "home.example.org", "198.51.100.4"));
     let records = ["cloudflare:example.org:A:home", "cloudflare:example.org:A:new?ttl=120&proxied=true"];
@@ -67,7 +67,7 @@ async fn ur_57_dry_run_and_plan_only_read() {
 }
 
 #[tokio::test]
-async fn ur_46_a_failing_record_does_not_affect_the_others() {
+async fn a_failing_record_does_not_affect_the_others() {
     let lab = world().await;
     let records = ["cloudflare:nowhere.example:A:home", "cloudflare:example.org:A:home"];
     let ran = lab.update(&records, &[]).await.exits(1);
@@ -101,7 +101,7 @@ async fn writes_records_at_the_apex_a_wildcard_and_a_template_in_one_batch() {
 }
 
 #[tokio::test]
-async fn ur_37_different_spellings_of_a_name_are_the_same_record() {
+async fn different_spellings_of_a_name_are_the_same_record() {
     let lab = world().await;
     lab.cloudflare.add_zone(FakeZone::new("xn--bcher-kva.example"));
     lab.update(&["cloudflare:Example.ORG.:a:HOME.example.org."], &[]).await.exits(0);
@@ -124,7 +124,7 @@ async fn json_output_contains_the_same_results() {
 }
 
 #[tokio::test]
-async fn ur_45_no_command_prints_the_token() {
+async fn no_command_prints_the_token() {
     let lab = world().await;
     lab.cloudflare
         .add_record("example.org", FakeRecord::new("A", "home.example.org", "198.51.100.4").comment(TOKEN));

@@ -1,7 +1,7 @@
 //! The request budget of a credential, which all adapters with this credential share. The clock is paused and
 //! advances only when a test moves it.
 
-use crate::cloudflare::setting::{Setting, TOKEN, create, key, name};
+use crate::cloudflare::fixture::{Setting, TOKEN, create, key, name};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::record::RecordType;
 use dynflare_net::secret::Secret;
@@ -104,7 +104,7 @@ async fn a_write_is_possible_after_reads_have_used_their_share() {
 }
 
 #[tokio::test]
-async fn ur_48_after_429_a_credential_waits_as_requested_and_others_continue() {
+async fn after_429_a_credential_waits_as_requested_and_others_continue() {
     let setting = Setting::new().await;
     setting.fake.add_token(ANOTHER, FakePermissions::all());
     stop_the_clock();
@@ -131,7 +131,7 @@ async fn ur_48_after_429_a_credential_waits_as_requested_and_others_continue() {
 }
 
 #[tokio::test]
-async fn ur_48_the_five_minute_block_also_applies_to_adapters_created_by_a_reload() {
+async fn the_five_minute_block_also_applies_to_adapters_created_by_a_reload() {
     let setting = Setting::new().await;
     stop_the_clock();
     let budgets = RequestBudgets::new();

@@ -1,6 +1,6 @@
 //! How the Cloudflare adapter classifies and reports failures.
 
-use crate::cloudflare::setting::{Setting, TOKEN, create, key, name, update};
+use crate::cloudflare::fixture::{Setting, TOKEN, create, key, name, update};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::record::RecordType;
 use dynflare_net::secret::Secret;
@@ -26,7 +26,7 @@ async fn write(setting: &Setting, trouble: ScriptedFailure) -> Fault {
 }
 
 #[tokio::test]
-async fn ur_28_a_created_record_without_a_response_is_unconfirmed() {
+async fn a_created_record_without_a_response_is_unconfirmed() {
     for trouble in [ScriptedFailure::AppliedThenSilence, ScriptedFailure::AppliedThenCut] {
         let setting = Setting::new().await;
         let zone = setting.zone().await;
@@ -56,7 +56,7 @@ async fn skip_time<T>(fake: &FakeCloudflare, mut work: impl Future<Output = T> +
 }
 
 #[tokio::test]
-async fn ur_31_an_update_answered_with_500_is_unconfirmed_and_not_repeated() {
+async fn an_update_answered_with_500_is_unconfirmed_and_not_repeated() {
     let setting = Setting::new().await;
     let record = setting.listed(FakeRecord::new("A", "www.example.org", "192.0.2.1")).await;
     let zone = setting.zone().await;
@@ -105,7 +105,7 @@ async fn sends_no_further_changes_after_one_without_a_response() {
 }
 
 #[tokio::test]
-async fn ur_48_reports_the_wait_of_a_rate_limit_and_sends_nothing_more() {
+async fn reports_the_wait_of_a_rate_limit_and_sends_nothing_more() {
     let setting = Setting::new().await;
     let fault = read(&setting, ScriptedFailure::RateLimited { retry_after: Some(37) }).await;
     assert_eq!((fault.class, fault.retry_after), (FaultClass::RateLimited, Some(Duration::from_secs(37))));
@@ -133,7 +133,7 @@ async fn ur_48_reports_the_wait_of_a_rate_limit_and_sends_nothing_more() {
 }
 
 #[tokio::test]
-async fn ur_43_does_not_repeat_a_request_with_refused_credentials() {
+async fn does_not_repeat_a_request_with_refused_credentials() {
     let setting = Setting::with(FakePermissions::all().read_only()).await;
     let zone = setting.zone().await;
     let changes: Vec<_> =
@@ -152,7 +152,7 @@ async fn ur_43_does_not_repeat_a_request_with_refused_credentials() {
 }
 
 #[tokio::test]
-async fn ur_43_explains_the_address_filter_of_a_token() {
+async fn explains_the_address_filter_of_a_token() {
     let setting = Setting::with(FakePermissions::all().refused_from("203.0.113.7")).await;
     let zone = name("example.org");
     let fault = setting.cloudflare.find_zone(Some(&zone), &zone).await.expect_err("filtered");
@@ -167,7 +167,7 @@ async fn ur_43_explains_the_address_filter_of_a_token() {
 }
 
 #[tokio::test]
-async fn ur_44_an_account_token_works_without_verification() {
+async fn an_account_token_works_without_verification() {
     let setting = Setting::with(FakePermissions::all().account_owned()).await;
     setting.apply(create("www.example.org", "192.0.2.1")).await.expect("the record is created");
     assert!(
@@ -199,7 +199,7 @@ async fn a_global_key_works_with_its_email_address_and_a_wrong_one_is_reported()
 }
 
 #[tokio::test]
-async fn ur_45_no_error_contains_the_credential() {
+async fn no_error_contains_the_credential() {
     let setting = Setting::new().await;
     let body = format!("<html>you sent {TOKEN}</html>");
     let faults = [

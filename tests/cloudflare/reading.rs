@@ -1,6 +1,6 @@
 //! Reading records from Cloudflare: the number of requests and the results.
 
-use crate::cloudflare::setting::{Setting, key};
+use crate::cloudflare::fixture::{Setting, key};
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_provider::{RecordAdapter, RecordFilter};
 use dynflare_testkit::cloudflare::{FakeRecord, RequestFilter, ScriptedFailure};
@@ -70,7 +70,7 @@ async fn reading_a_name_or_the_whole_zone_returns_a_conflicting_cname() {
 }
 
 #[tokio::test]
-async fn ur_35_reads_all_pages_of_a_name_and_of_a_zone() {
+async fn reads_all_pages_of_a_name_and_of_a_zone() {
     let setting = Setting::new().await;
     for number in 1..=101 {
         let address = format!("192.0.2.{number}");
@@ -90,7 +90,7 @@ async fn ur_35_reads_all_pages_of_a_name_and_of_a_zone() {
 }
 
 #[tokio::test]
-async fn ur_37_requests_a_wildcard_and_the_apex_by_their_names() {
+async fn requests_a_wildcard_and_the_apex_by_their_names() {
     let setting = Setting::new().await;
     setting.fake.add_record("example.org", FakeRecord::new("A", "*.example.org", "192.0.2.1"));
     setting.fake.add_record("example.org", FakeRecord::new("A", "example.org", "192.0.2.2"));
@@ -127,7 +127,7 @@ async fn uses_a_connection_that_was_opened_in_advance() {
 }
 
 #[tokio::test]
-async fn ur_57_reading_sends_only_get_requests() {
+async fn reading_sends_only_get_requests() {
     let setting = Setting::new().await;
     let zone = setting.zone().await;
     setting.cloudflare.preconnect().await;

@@ -329,7 +329,7 @@ async fn detects_invalid_requests() {
 /// If the API ever enforces its schema, it refuses partial updates. The adapter then sends complete records, and
 /// nothing else is refused.
 #[tokio::test]
-async fn ur_25b_sends_complete_records_if_the_published_schema_is_enforced() {
+async fn sends_complete_records_if_the_published_schema_is_enforced() {
     let Some(document) = prism::document(DOCUMENT) else { return };
     let fake = filled();
     let Some(chain) = Chain::new(&document, fake).await else { return };

@@ -1,6 +1,6 @@
 //! Writing records to Cloudflare: the exact requests, and the attributes that stay unchanged.
 
-use crate::cloudflare::setting::{Setting, TOKEN, create, key, name, update};
+use crate::cloudflare::fixture::{Setting, TOKEN, create, key, name, update};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::RecordChange;
 use dynflare_core::record::{RecordAttributes, RecordType};
@@ -38,7 +38,7 @@ async fn apply(setting: &Setting, changes: &[RecordChange]) -> Vec<Result<(), Fa
 }
 
 #[tokio::test]
-async fn ur_25_a_patch_contains_only_the_content() {
+async fn a_patch_contains_only_the_content() {
     let setting = Setting::new().await;
     let record = setting.listed(decorated("www.example.org", "192.0.2.1")).await;
     let before = setting.fake.records("example.org");
@@ -50,7 +50,7 @@ async fn ur_25_a_patch_contains_only_the_content() {
 }
 
 #[tokio::test]
-async fn ur_25_a_batch_update_contains_only_identifier_and_content() {
+async fn a_batch_update_contains_only_identifier_and_content() {
     let setting = Setting::new().await;
     let one = setting.listed(decorated("one.example.org", "192.0.2.1")).await;
     let two = setting.listed(decorated("two.example.org", "192.0.2.1")).await;
@@ -69,7 +69,7 @@ async fn ur_25_a_batch_update_contains_only_identifier_and_content() {
 }
 
 #[tokio::test]
-async fn ur_25b_repeats_a_refused_partial_update_once_with_the_complete_record() {
+async fn repeats_a_refused_partial_update_once_with_the_complete_record() {
     let setting = Setting::new().await;
     let record = setting.listed(decorated("www.example.org", "192.0.2.1")).await;
     let before = setting.fake.records("example.org");
@@ -87,7 +87,7 @@ async fn ur_25b_repeats_a_refused_partial_update_once_with_the_complete_record()
 }
 
 #[tokio::test]
-async fn ur_25b_repeats_a_refused_batch_once_with_complete_records() {
+async fn repeats_a_refused_batch_once_with_complete_records() {
     let setting = Setting::new().await;
     let one = setting.listed(decorated("one.example.org", "192.0.2.1")).await;
     let two = setting.listed(decorated("two.example.org", "192.0.2.1")).await;
@@ -136,7 +136,7 @@ async fn a_new_record_has_the_requested_attributes() {
 }
 
 #[tokio::test]
-async fn ur_18_and_21_a_batch_changes_only_the_given_records() {
+async fn a_batch_changes_only_the_given_records() {
     let setting = Setting::new().await;
     for (rtype, content) in
         [("TXT", "\"v=spf1 -all\""), ("CAA", "0 issue \"ca.example\""), ("MX", "mail.example.org")]
@@ -223,7 +223,7 @@ async fn an_invalid_change_does_not_prevent_the_others() {
 }
 
 #[tokio::test]
-async fn ur_30_names_a_conflicting_cname_and_applies_the_other_changes() {
+async fn names_a_conflicting_cname_and_applies_the_other_changes() {
     let setting = Setting::new().await;
     setting
         .fake
@@ -260,7 +260,7 @@ async fn explains_that_a_delegated_name_is_updated_at_its_own_name_servers() {
 }
 
 #[tokio::test]
-async fn ur_29_creating_an_existing_record_is_unconfirmed_so_that_the_records_are_listed_again() {
+async fn creating_an_existing_record_is_unconfirmed_so_that_the_records_are_listed_again() {
     for (code, words) in
         [(81057, "The record already exists."), (81058, "An identical record already exists.")]
     {
@@ -275,7 +275,7 @@ async fn ur_29_creating_an_existing_record_is_unconfirmed_so_that_the_records_ar
 }
 
 #[tokio::test]
-async fn ur_31c_updating_a_deleted_record_is_unconfirmed_so_that_the_records_are_listed_again() {
+async fn updating_a_deleted_record_is_unconfirmed_so_that_the_records_are_listed_again() {
     let setting = Setting::new().await;
     let gone = setting.listed(FakeRecord::new("A", "www.example.org", "192.0.2.1")).await;
     let there = setting.listed(FakeRecord::new("A", "mail.example.org", "192.0.2.1")).await;
@@ -373,7 +373,7 @@ async fn creates_and_lists_records_of_every_type_with_the_same_content() {
 }
 
 #[tokio::test]
-async fn ur_37_updates_a_wildcard_record_without_creating_a_duplicate() {
+async fn updates_a_wildcard_record_without_creating_a_duplicate() {
     let setting = Setting::new().await;
     setting.apply(create("*.example.org", "192.0.2.1")).await.expect("the record is created");
     let zone = setting.zone().await;

@@ -1,6 +1,6 @@
 //! Finding the Cloudflare zone of a name.
 
-use crate::cloudflare::setting::{Setting, TOKEN, key, name};
+use crate::cloudflare::fixture::{Setting, TOKEN, key, name};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::RecordChange;
 use dynflare_core::record::{RecordAttributes, RecordType};
@@ -26,7 +26,7 @@ async fn zone_of(setting: &Setting, text: &str) -> Result<String, Fault> {
 }
 
 #[tokio::test]
-async fn ur_33_matches_zones_only_at_label_boundaries() {
+async fn matches_zones_only_at_label_boundaries() {
     let setting =
         having(&["example.com", "subexample.com", "mydomain.co.uk", "zone.org", "testzone.org"]).await;
     for (at, zone) in [
@@ -44,14 +44,14 @@ async fn ur_33_matches_zones_only_at_label_boundaries() {
 }
 
 #[tokio::test]
-async fn ur_34_prefers_the_longer_of_two_matching_zones() {
+async fn prefers_the_longer_of_two_matching_zones() {
     let setting = having(&["example.com", "b.example.com"]).await;
     assert_eq!(zone_of(&setting, "a.b.example.com").await.as_deref(), Ok("b.example.com"));
     assert_eq!(zone_of(&setting, "a.example.com").await.as_deref(), Ok("example.com"));
 }
 
 #[tokio::test]
-async fn ur_35_reads_all_pages_of_the_zone_list() {
+async fn reads_all_pages_of_the_zone_list() {
     for count in [21, 50, 51, 101] {
         let names: Vec<String> = (0..count).map(|number| format!("zone{number}.example")).collect();
         let setting = having(&names.iter().map(String::as_str).collect::<Vec<_>>()).await;
@@ -62,7 +62,7 @@ async fn ur_35_reads_all_pages_of_the_zone_list() {
 }
 
 #[tokio::test]
-async fn ur_36_uses_a_pending_zone_but_prefers_an_active_one_with_the_same_name() {
+async fn uses_a_pending_zone_but_prefers_an_active_one_with_the_same_name() {
     for status in ["pending", "initializing"] {
         let fake = FakeCloudflare::new();
         fake.add_token(TOKEN, FakePermissions::all());
@@ -78,7 +78,7 @@ async fn ur_36_uses_a_pending_zone_but_prefers_an_active_one_with_the_same_name(
 }
 
 #[tokio::test]
-async fn ur_38_with_a_zone_id_sends_no_request_for_zones() {
+async fn with_a_zone_id_sends_no_request_for_zones() {
     let fake = FakeCloudflare::new();
     fake.add_token(TOKEN, FakePermissions::on(["example.org"]).refused_zone_list());
     let id = fake.add_zone(FakeZone::new("example.org"));
@@ -97,7 +97,7 @@ async fn ur_38_with_a_zone_id_sends_no_request_for_zones() {
 }
 
 #[tokio::test]
-async fn ur_39_reports_a_token_without_access_to_any_zone() {
+async fn reports_a_token_without_access_to_any_zone() {
     let setting = Setting::with(FakePermissions::all().without_zone_read()).await;
     let zone = name("example.org");
     let wanted = "the token has no access to any zone";
@@ -111,7 +111,7 @@ async fn ur_39_reports_a_token_without_access_to_any_zone() {
 }
 
 #[tokio::test]
-async fn ur_39_lists_the_visible_zones_if_the_requested_one_is_missing() {
+async fn lists_the_visible_zones_if_the_requested_one_is_missing() {
     let setting = having(&["example.com", "example.net"]).await;
     let zone = name("exmaple.com");
     let wanted = "it has access to example.com and example.net; check the spelling, or give the token Zone.Zone:Read and \

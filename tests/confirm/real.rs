@@ -1,7 +1,7 @@
 //! Confirmation with real servers: BIND as the primary of a zone, Knot and PowerDNS as its secondaries, which receive
 //! a change late.
 
-use crate::confirm::played::{NEW, OLD, Place, question};
+use crate::confirm::simulated::{NEW, OLD, Place, question};
 use dynflare::report::status::confirmation_text;
 use dynflare_testkit::nameserver::{NameServerKind, TestNameServer, ZONE, read};
 use std::net::{Ipv4Addr, SocketAddr};

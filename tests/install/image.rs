@@ -142,7 +142,7 @@ fn configuration(api: &TestHttpServer, sources: &[FakeEcho]) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn ur_53_the_image_runs_a_round_read_only_and_as_any_user() {
+async fn the_image_runs_a_round_read_only_and_as_any_user() {
     let Some(image) = image() else { return };
     let world = World::new("image-round").await;
     // The state directory is read-only in the first run and writable in the second.
@@ -164,7 +164,7 @@ async fn ur_53_the_image_runs_a_round_read_only_and_as_any_user() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn ur_53_the_daemon_becomes_healthy_with_a_new_volume_and_as_any_user() {
+async fn the_daemon_becomes_healthy_with_a_new_volume_and_as_any_user() {
     let Some(image) = image() else { return };
     let world = World::new("image-daemon").await;
     let mounts = world.mounts.clone();
@@ -181,7 +181,7 @@ async fn ur_53_the_daemon_becomes_healthy_with_a_new_volume_and_as_any_user() {
 }
 
 #[test]
-fn ur_53_the_container_needs_only_variables() {
+fn the_container_needs_only_variables() {
     let Some(image) = image() else { return };
     let token = format!("--env=CLOUDFLARE_API_TOKEN={TOKEN}");
     let options = ["--network=none", "--image-volume=ignore", &token, "--env=RECORDS=home.example.org"];

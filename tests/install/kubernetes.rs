@@ -9,7 +9,7 @@ fn etc(path: &str) -> PathBuf {
     root().join("etc").join(path)
 }
 
-/// Checks the requirements for every pod: the restricted Pod Security Standard, and UR-53.
+/// Checks the requirements for every pod, such as the restricted Pod Security Standard.
 #[track_caller]
 fn is_restricted(manifests: &str) {
     for line in [
@@ -26,7 +26,7 @@ fn is_restricted(manifests: &str) {
 }
 
 #[test]
-fn ur_53_the_deployment_and_the_cron_job_are_valid_and_restricted() {
+fn the_deployment_and_the_cron_job_are_valid_and_restricted() {
     let Some(tools) = KubernetesTools::find() else { return };
     for (path, kind, words) in [
         ("kubernetes/base", "deployment/dynflare", "--alive"),

@@ -23,7 +23,7 @@ fn notes(detection: &Value) -> String {
 }
 
 #[test]
-fn ur_14_selects_the_stable_global_address_among_addresses_of_all_kinds() {
+fn selects_the_stable_global_address_among_addresses_of_all_kinds() {
     let Some(lab) = Lab::new(LabTopology::Plain) else { return };
     lab.ip(
         LabHost::HOME,
@@ -87,7 +87,7 @@ const ADVERTISING: &str = "interface lan0 {
 ";
 
 #[test]
-fn ur_14_selects_the_stable_address_in_the_advertised_preferred_prefix() {
+fn selects_the_stable_address_in_the_advertised_preferred_prefix() {
     let Some(lab) = Lab::new(LabTopology::Plain) else { return };
     if !installed(&["radvd"]) {
         return;

@@ -3,17 +3,17 @@
 //! Each kind of source has its own file. The tests need root, `ip` and `nft`, and are reported as skipped without
 //! them.
 
-mod every;
-mod ground;
+mod all_sources;
+mod change_during_detection;
+mod forged_responses;
 mod home_ipv6;
-mod hostile;
 mod interface;
-mod midway;
 mod panel;
 mod router;
 mod running;
+mod self_test;
+mod silent_name_servers;
 mod triggers;
-mod unresolved;
 mod uplinks;
 mod vpn;
 mod whoami;

@@ -1,10 +1,10 @@
 //! A running daemon in a small simulated Internet with one kind of problem per file.
 
-mod confirmed;
-mod early;
-mod hole;
-mod nameless;
-mod slow;
+mod broken_ipv6;
+mod broken_resolver;
+mod confirmation;
+mod slow_network;
+mod start_without_network;
 
 use crate::lab::{combined_output, dynflare};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};

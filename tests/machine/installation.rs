@@ -1,6 +1,6 @@
 //! `dynflare service install` on a running machine, and what is left after a restart and after `service uninstall`.
 
-use crate::machine::world::World;
+use crate::machine::servers::World;
 use dynflare_testkit::machine::{MachineBuilder, PROGRAM, SystemdMachine};
 
 const INSTALLED: &str = "/usr/local/bin/dynflare";

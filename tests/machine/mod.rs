@@ -2,13 +2,13 @@
 //!
 //! The tests need root, `systemd-nspawn`, `ip` and `nft`, and are reported as skipped without them.
 
-mod beside;
+mod commands_as_root;
+mod daemon_service;
 mod installation;
-mod life;
+mod own_server_guide;
 mod packages;
 mod sandbox;
-mod service;
+mod serve_service;
+mod servers;
 mod unit;
 mod vps;
-mod walk;
-mod world;

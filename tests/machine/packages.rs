@@ -1,6 +1,6 @@
 //! The distribution packages: installed on a running machine, used there, and removed again.
 
-use crate::machine::world::World;
+use crate::machine::servers::World;
 use dynflare_testkit::cargo::cargo;
 use dynflare_testkit::machine::SystemdMachine;
 use dynflare_testkit::requirements::installed;

@@ -1,9 +1,9 @@
 //! A single round inside the sandbox of the systemd unit.
 
-use crate::machine::world::World;
+use crate::machine::servers::World;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn ur_53_a_round_works_without_privileges_and_with_a_read_only_file_system() {
+async fn a_round_works_without_privileges_and_with_a_read_only_file_system() {
     let Some(world) = World::new() else { return };
     let once = "Type=oneshot\nExecStart=\nExecStart=/opt/dynflare\nRestart=no\nWatchdogSec=0\n\
                 ExecStartPost=/bin/sh -c 'while read -r word rest; do echo $$word $$rest; done < /proc/self/status; \

@@ -1,6 +1,6 @@
 //! Checks of the systemd unit files without running them.
 
-use crate::machine::world::{SERVICE, SOCKET, inside};
+use crate::machine::servers::{SERVICE, SOCKET, inside};
 use dynflare_testkit::machine::analyze;
 use std::path::PathBuf;
 use std::process::Output;

@@ -176,7 +176,7 @@ async fn does_not_follow_redirects() {
 }
 
 #[tokio::test]
-async fn ur_11_refuses_a_body_beyond_the_limit_with_or_without_a_content_length() {
+async fn refuses_a_body_beyond_the_limit_with_or_without_a_content_length() {
     let announced = scripted("HTTP/1.1 200 OK\r\ncontent-length: 1000000000\r\n\r\n", Then::Idle).await;
     let endless = TestHttpServer::with_connection_handler("http", loopback().await, |mut tcp| async move {
         head(&mut tcp).await;
@@ -199,7 +199,7 @@ async fn accepts_a_body_of_exactly_the_maximum_size() {
 }
 
 #[tokio::test]
-async fn ur_11_the_timeout_covers_the_whole_exchange() {
+async fn the_timeout_covers_the_whole_exchange() {
     let begun = Arc::new(Notify::new());
     let signal = Arc::clone(&begun);
     let server = TestHttpServer::with_connection_handler("http", loopback().await, move |mut tcp| {

@@ -1,11 +1,11 @@
 //! The HTTP client with real servers on loopback: HTTP/1.1, HTTP/2, TLS, and servers with errors.
 
 mod exchange;
-mod far;
 mod key_exchange;
 mod proxies;
+mod refused_requests;
+mod round_trips;
 mod trust;
-mod turned_away;
 
 use dynflare_net::http::{Client, HttpRequest, Method};
 use dynflare_net::{ConnectionRoute, Network, NetworkSettings};

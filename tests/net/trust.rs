@@ -110,7 +110,7 @@ async fn refuses_an_expired_certificate_and_mentions_the_clock() {
 }
 
 #[tokio::test]
-async fn ur_50_refuses_a_certificate_that_is_not_valid_yet_and_mentions_the_clock() {
+async fn refuses_a_certificate_that_is_not_valid_yet_and_mentions_the_clock() {
     let error = refusal(&["127.0.0.1"], CertificateValidity::ToCome).await;
     assert!(error.to_string().contains("is not valid before 2100-01-01 00:00 UTC"), "{error}");
     let fault = error.into_fault(RequestEffect::Write);

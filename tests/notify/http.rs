@@ -385,7 +385,7 @@ async fn answering(
 }
 
 #[tokio::test]
-async fn ur_48_reads_the_waiting_time_from_the_header_or_the_services_body() {
+async fn reads_the_waiting_time_from_the_header_or_the_services_body() {
     for (kind, headers, body, seconds) in [
         ("slack", &[("retry-after", "37")][..], "", 37.0),
         ("slack", &[], "", -1.0),
@@ -456,7 +456,7 @@ async fn error_messages_contain_the_text_of_the_service() {
 }
 
 #[tokio::test]
-async fn ur_60_does_not_repeat_a_message_if_the_connection_closes() {
+async fn does_not_repeat_a_message_if_the_connection_closes() {
     let count = Arc::new(Mutex::new(0));
     let counter = Arc::clone(&count);
     let server = TestHttpServer::with_connection_handler("http", loopback().await, move |mut tcp| {
@@ -475,7 +475,7 @@ async fn ur_60_does_not_repeat_a_message_if_the_connection_closes() {
 }
 
 #[tokio::test]
-async fn ur_45_errors_contain_no_secrets() {
+async fn errors_contain_no_secrets() {
     let mut closed = loopback().await.local_addr().expect("bound").to_string();
     closed.insert_str(0, "http://");
     for settings in [

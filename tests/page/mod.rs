@@ -1,5 +1,5 @@
 //! The status page in a real browser: its content, appearance and protection.
 
-mod life;
-mod looks;
-mod stage;
+mod appearance;
+mod fixture;
+mod interaction;

@@ -120,7 +120,7 @@ async fn reads_values_of_every_type_as_they_were_written() {
 }
 
 #[tokio::test]
-async fn ur_22_keeps_other_values_of_the_rrset() {
+async fn keeps_other_values_of_the_rrset() {
     every_transport(async |case| {
         let name = case.name("");
         case.server.change(&format!("update add {name} 60 A 192.0.2.1\nupdate add {name} 60 A 198.51.100.1"));
@@ -133,7 +133,7 @@ async fn ur_22_keeps_other_values_of_the_rrset() {
 }
 
 #[tokio::test]
-async fn ur_18_keeps_records_of_other_types_at_the_name() {
+async fn keeps_records_of_other_types_at_the_name() {
     every_server(async |case| {
         let name = case.name("");
         case.server.change(&format!(
@@ -233,7 +233,7 @@ async fn creates_changes_and_deletes_an_rrset_below_a_wildcard_cname() {
 }
 
 #[tokio::test]
-async fn ur_30_names_a_conflicting_cname() {
+async fn names_a_conflicting_cname() {
     every_server(async |case| {
         let name = case.name("");
         case.server.change(&format!("update add {name} 60 CNAME other.example.org."));

@@ -6,7 +6,7 @@ use dynflare_provider::Adapter;
 use std::sync::Arc;
 
 #[tokio::test]
-async fn ur_33_ur_34_finds_the_zone_by_its_soa_record() {
+async fn finds_the_zone_by_its_soa_record() {
     every_transport(async |case| {
         case.server.change("update add alias.example.org 60 CNAME www.example.com.");
         // The response contains the SOA record of the target's zone, which contains the alias, too.

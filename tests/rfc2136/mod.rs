@@ -15,11 +15,11 @@ use dynflare_testkit::nameserver::{self, KEYS, NameServerKind, TestNameServer};
 use std::net::SocketAddr;
 
 mod change;
-mod doubt;
 mod locate;
 mod race;
 mod refusal;
-mod secure;
+mod tls_and_proxy;
+mod untrusted_responses;
 
 /// A server with one transport and address family.
 struct TestCase<'s> {

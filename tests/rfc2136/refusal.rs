@@ -154,7 +154,7 @@ async fn reports_a_server_that_is_not_running() {
 }
 
 #[tokio::test]
-async fn ur_45_no_error_contains_the_secret() {
+async fn no_error_contains_the_secret() {
     every_server(async |case| {
         let wrong = TestKey { secret: KEYS[1].secret, ..KEYS[0] };
         let adapter = adapter(case.server.v4(), Rfc2136Transport::Udp, Some(wrong));

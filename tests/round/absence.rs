@@ -1,6 +1,6 @@
 //! Rounds in which an address family is missing or its detection fails.
 
-use crate::round::stage::{Account, Play, Says, key, outcomes};
+use crate::round::fixture::{Account, Play, Says, key, outcomes};
 use dynflare::round::RoundMode;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::record_policy::FamilyRequirement;
@@ -112,7 +112,7 @@ async fn does_not_skip_a_family_that_was_requested_explicitly() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn ur_16_a_family_without_an_answer_does_not_block_the_other() {
+async fn a_family_without_an_answer_does_not_block_the_other() {
     let account = Account::default();
     let play = Play { v6: Says::Nothing, ..Play::new(&account) };
     assert_eq!(outcomes(&play.records(&both()).await), ["changed", "not-agreed"]);

@@ -1,6 +1,6 @@
 //! Addresses that were detected through a VPN or a transparent proxy.
 
-use crate::round::stage::{Account, Play, Says, VOICES, key, outcomes};
+use crate::round::fixture::{Account, Play, Says, VOICES, key, outcomes};
 use dynflare::report::cause::address_warning;
 use dynflare::report::cause::explain;
 use dynflare::report::clean::Cleaner;

@@ -1,12 +1,12 @@
 //! Complete rounds with scripted adapters and sources.
 
 mod absence;
-mod breaking;
-mod conditions;
 mod detours;
-mod keeping;
+mod faulty_adapters;
+mod fixture;
 mod new_names;
 mod push;
-mod stage;
-mod temporary;
+mod record_policies;
+mod saved_state;
+mod temporary_ipv6;
 mod uplinks;

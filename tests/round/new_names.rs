@@ -1,7 +1,7 @@
 //! Names that get their first record at a provider with whole RRsets.
 
-use crate::confirm::played::{Place, a, answer, delegation};
-use crate::round::stage::{Account, Play, key, name, outcomes};
+use crate::confirm::simulated::{Place, a, answer, delegation};
+use crate::round::fixture::{Account, Play, key, name, outcomes};
 use dynflare::report::event::RecordOutcome;
 use dynflare::round::RoundMode;
 use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal};

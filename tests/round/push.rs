@@ -1,7 +1,7 @@
 //! Rounds with write-only providers: which addresses are sent together, repeated or deleted.
 
-use crate::confirm::played::{NEW, OLD, Place, a, answer, asked};
-use crate::round::stage::{Account, Play, Says, key, outcomes};
+use crate::confirm::simulated::{NEW, OLD, Place, a, answer, asked};
+use crate::round::fixture::{Account, Play, Says, key, outcomes};
 use dynflare::confirm::Confirmer;
 use dynflare::report::event::KnowledgeOrigin;
 use dynflare::report::{cause, clean::Cleaner};
@@ -112,7 +112,7 @@ async fn round(adapter: &Scripted, keys: &[RrSetKey], saved_state: SavedState, n
 }
 
 #[tokio::test(start_paused = true)]
-async fn ur_55_passes_both_addresses_of_a_name_together_if_one_request_accepts_both() {
+async fn passes_both_addresses_of_a_name_together_if_one_request_accepts_both() {
     for (per_call, expected) in [
         (PushFamilyScope::BothFamilies, vec!["A=203.0.113.7+ AAAA=2001:db8::7+"]),
         (PushFamilyScope::WholeName, vec!["A=203.0.113.7+ AAAA=2001:db8::7+"]),
@@ -170,7 +170,7 @@ async fn notes_that_an_unknown_address_of_the_other_family_is_replaced() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn ur_16_waits_if_an_update_would_delete_the_other_familys_unknown_address() {
+async fn waits_if_an_update_would_delete_the_other_familys_unknown_address() {
     let adapter = Scripted { per_call: PushFamilyScope::WholeName, ..Scripted::default() };
     for mode in [RoundMode::Plan, RoundMode::Apply] {
         let undecided = Play { v4: Says::Nothing, mode, ..play(SavedState::default(), NOW) };
@@ -235,7 +235,7 @@ async fn does_not_wait_for_a_family_that_the_machine_does_not_have() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn ur_31b_sends_the_addresses_again_after_the_account_changed() {
+async fn sends_the_addresses_again_after_the_account_changed() {
     let adapter = Scripted { per_call: PushFamilyScope::WholeName, ..Scripted::default() };
     let saved_state = round(&adapter, &both(), SavedState::default(), NOW).await.saved_state;
     adapter.calls();
@@ -303,7 +303,7 @@ async fn an_update_without_a_result_is_unconfirmed_and_repeated() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn ur_54_sends_nothing_to_a_refused_account_until_its_settings_change() {
+async fn sends_nothing_to_a_refused_account_until_its_settings_change() {
     let adapter = Scripted::default();
     let refused = round(&adapter.doing(Does::RefusesTheAccount), &both(), SavedState::default(), NOW).await;
     assert_eq!(outcomes(&refused), ["failed", "failed"]);

@@ -1,6 +1,6 @@
 //! Records that follow the first working uplink: what causes a change to the next one, and what does not.
 
-use crate::round::stage::{Account, Play, Says, VOICES, key, outcomes};
+use crate::round::fixture::{Account, Play, Says, VOICES, key, outcomes};
 use dynflare::round::{Interrupt, RoundOutcome};
 use dynflare_core::address::Family;
 use dynflare_core::record::RecordType;

@@ -1,12 +1,12 @@
 //! Scripted scenarios of the daemon, one per TOML file. Each runs twice: with the scheduler alone ([`script`]), and
-//! with the daemon's event loop and a simulated clock ([`played`]).
+//! with the daemon's event loop and a simulated clock ([`event_loop`]).
 //!
 //! A step contains a time (`at`, or without it the scheduler's next wake-up), an `event`, and all expected actions
 //! (`then`, in the words of [`script`]). `due` limits the time of the next wake-up. The tests of rounds are in
 //! `tests/round`.
 
-mod endings;
-mod played;
+mod event_loop;
+mod round_results;
 mod script;
 
 use dynflare::daemon::{ConfigLoader, DaemonActions, DefaultDaemonActions};
@@ -49,7 +49,7 @@ fn every_scenario_passes_with_the_scheduler() {
 
 #[test]
 fn every_scenario_passes_with_the_event_loop() {
-    assert_eq!(failed(played::play), Vec::<String>::new());
+    assert_eq!(failed(event_loop::play), Vec::<String>::new());
 }
 
 #[test]
@@ -65,7 +65,7 @@ fn a_confirmation_of_an_older_change_does_not_confirm_a_newer_one() {
         ]";
     let state = |seen: &str| {
         let scenario = toml::from_str(&scenario.replace("SEEN", seen)).expect("a scenario");
-        let status = played::play_with(&scenario, 1, "confirmed");
+        let status = event_loop::play_with(&scenario, 1, "confirmed");
         status.records[0].confirmation.as_ref().expect("servers are asked").state.clone()
     };
     assert_eq!(state("70"), "waiting");
@@ -85,7 +85,7 @@ fn a_round_counts_as_failed_once_if_providers_fail_after_its_end() {
     let after = |first: &str, second: &str| {
         let scenario = scenario.replace("FIRST", first).replace("SECOND", second);
         let scenario = toml::from_str(&scenario).expect("a scenario");
-        let status = played::play_with(&scenario, 1, "late");
+        let status = event_loop::play_with(&scenario, 1, "late");
         let round = status.round.as_ref().expect("a round has ended");
         (status.counters.rounds, status.counters.rounds_failed, round.fine)
     };
@@ -106,7 +106,7 @@ fn status_shows_an_unanswered_provider_after_a_configuration_reload() {
           { at = 11, event = \"loaded\" },\n\
         ]";
     let scenario = toml::from_str(scenario).expect("a scenario");
-    let status = played::play_with(&scenario, 1, "waiting");
+    let status = event_loop::play_with(&scenario, 1, "waiting");
     let shown = state_text(&status.records[0], status.at);
     assert_eq!(shown.as_deref(), Some("waiting for the provider for 9 s"));
 }

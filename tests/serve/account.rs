@@ -1,7 +1,7 @@
 //! `dynflare serve account add`: relative names belong to the user's own zone. Without a known zone, no account is
 //! created.
 
-use super::standing::Folder;
+use super::configuration::Folder;
 use std::fs;
 use std::process::Output;
 

@@ -1,7 +1,7 @@
 //! ACME certificates from Pebble, a real certificate authority for tests.
 
 mod attempts;
+mod challenges;
 mod handshakes;
+mod renewal_information;
 mod site;
-mod suggestion;
-mod ways;

@@ -1,7 +1,7 @@
 //! Two instances of `dynflare serve` with one database, as in the guide "Several servers": its commands and
 //! configurations are used with the real servers.
 
-use super::standing::{Folder, Serving, get};
+use super::configuration::{Folder, Serving, get};
 use super::updates::{base64, update, word};
 use dynflare_testkit::cluster::{ServerCluster, ZONE};
 use dynflare_testkit::nameserver::{dig, read};

@@ -1,6 +1,6 @@
 //! `dynflare serve init`: it creates usable files and does not overwrite existing ones.
 
-use super::standing::Folder;
+use super::configuration::Folder;
 use dynflare_testkit::machine::analyze;
 use std::fs;
 

@@ -5,20 +5,20 @@ mod account;
 mod acme;
 #[cfg(unix)]
 mod cluster;
+pub(crate) mod configuration;
 #[cfg(unix)]
 mod control;
+mod echo_command;
 mod init;
-mod kept;
 mod limits;
 #[cfg(unix)]
 mod name_server;
-mod program;
+mod persistent_connections;
 mod proxies;
 mod released;
 #[cfg(unix)]
 mod reload;
-mod signed;
-pub(crate) mod standing;
+mod signed_responses;
 mod status;
 #[cfg(unix)]
 mod stun;

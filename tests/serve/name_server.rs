@@ -1,6 +1,6 @@
 //! The name server of `dynflare serve`: its addresses, zones inside each other, the `whoami` name, and its file.
 
-use super::standing::{Folder, Serving, get};
+use super::configuration::{Folder, Serving, get};
 use dynflare_testkit::nameserver::{clients_installed, dig};
 use dynflare_testkit::port;
 use std::fs;

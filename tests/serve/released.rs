@@ -4,7 +4,7 @@
 //! The files are unchanged. The server had a zone of its own and one at a test server with the API of Cloudflare, which
 //! was stopped before the last two updates. A test certificate authority has issued its certificate.
 
-use super::standing::{Folder, Serving, get};
+use super::configuration::{Folder, Serving, get};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::nameserver::{clients_installed, read};

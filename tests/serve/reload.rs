@@ -1,7 +1,7 @@
 //! Configuration reloads of a running server: every client request is answered, and a configuration that cannot be
 //! applied changes nothing.
 
-use super::standing::{Folder, Serving, get};
+use super::configuration::{Folder, Serving, get};
 use dynflare_testkit::port;
 use std::net::{SocketAddr, TcpListener, TcpStream, UdpSocket};
 use std::slice::from_ref;

@@ -147,7 +147,7 @@ async fn health_checks_are_answered_quickly_despite_many_slow_connections() {
 }
 
 #[tokio::test]
-async fn ur_58_a_name_that_resolves_to_another_address_is_still_healthy() {
+async fn a_name_that_resolves_to_another_address_is_still_healthy() {
     let stage = Stage::new("127.0.0.1:0").await;
     stage.status.send_modify(|status| {
         let confirmation =

@@ -1,7 +1,7 @@
 //! Update requests to the real program, which changes records at a provider, at a server that supports DNS UPDATE, or
 //! in its own zone.
 
-use super::standing::{Folder, Serving, ask, get};
+use super::configuration::{Folder, Serving, ask, get};
 use crate::cli::sessions::PiHole;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakeZone};
 use dynflare_testkit::http_server::TestHttpServer;

@@ -158,7 +158,7 @@ impl HomeState {
                 self.triggers.push(RELOAD);
             }
             HomeEvent::OptionEditInDashboard => {
-                self.referee.edit(&mut self.random, |record| record.option ^= true)
+                self.referee.edit(&mut self.random, |record| record.option ^= true);
             }
             HomeEvent::AddressEditInDashboard => self.referee.edit(&mut self.random, |record| {
                 let other = if record.address.contains(':') { "2001:db8:ffff::1" } else { "198.51.100.99" };

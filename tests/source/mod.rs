@@ -4,11 +4,11 @@
 mod dns;
 mod interface;
 mod local;
-mod own;
 mod panel;
 mod router;
 mod stun;
-mod stun_own;
+mod stun_responder;
+mod user_defined;
 mod web;
 
 use dynflare_core::address::Family;

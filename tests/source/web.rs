@@ -54,7 +54,7 @@ async fn a_request_uses_one_connection() {
 }
 
 #[tokio::test]
-async fn ur_1_rejects_the_page_of_a_captive_portal() {
+async fn rejects_the_page_of_a_captive_portal() {
     let page = format!("<!DOCTYPE html><html><p>Log in. Your address is {TRUE}</p></html>");
     let echo = FakeEcho::http(EchoAnswer::Text(page)).await;
     let detection = detect(&[source(echo.base())], &panel(1)).await;
@@ -66,7 +66,7 @@ async fn ur_1_rejects_the_page_of_a_captive_portal() {
 }
 
 #[tokio::test]
-async fn ur_2_rejects_an_address_in_an_unsuccessful_response() {
+async fn rejects_an_address_in_an_unsuccessful_response() {
     for (status, expected) in [
         (201, "answered with an unexpected status (HTTP 201)"),
         (302, "answered with a redirect, which is not followed (HTTP 302)"),
@@ -84,7 +84,7 @@ async fn ur_2_rejects_an_address_in_an_unsuccessful_response() {
 }
 
 #[tokio::test]
-async fn ur_45_masks_credentials_of_the_request_that_a_page_repeats() {
+async fn masks_credentials_of_the_request_that_a_page_repeats() {
     let reply = "error /my?key=k+ey/se%2Fcret9: no key k ey/se/cret9, nor hunter2-hunter2";
     let server = FakeEcho::http(EchoAnswer::Reply(200, reply.into())).await;
     let key = "Authorization".parse().expect("a name");
@@ -98,7 +98,7 @@ async fn ur_45_masks_credentials_of_the_request_that_a_page_repeats() {
 }
 
 #[tokio::test]
-async fn ur_2_does_not_follow_redirects() {
+async fn does_not_follow_redirects() {
     let elsewhere = echo(TRUE).await;
     let to = format!("{}/ip", elsewhere.base());
     let server = TestHttpServer::http(handler(move |_| {
@@ -126,7 +126,7 @@ async fn reports_the_requested_waiting_time() {
 }
 
 #[tokio::test]
-async fn ur_3_ignores_addresses_in_headers() {
+async fn ignores_addresses_in_headers() {
     let server = TestHttpServer::http(handler(|_| async {
         let mut response = reply(200, "");
         for name in ["set-cookie", "x-real-ip", "cf-connecting-ip"] {
@@ -139,7 +139,7 @@ async fn ur_3_ignores_addresses_in_headers() {
 }
 
 #[tokio::test]
-async fn ur_4_rejects_an_address_of_cloudflares_network() {
+async fn rejects_an_address_of_cloudflares_network() {
     let trace = FakeEcho::http(EchoAnswer::Text("h=127.0.0.1\nip=104.18.0.0\nwarp=off\n".to_owned())).await;
     assert_eq!(
         alone(built_in("cloudflare", trace.base())).await,
@@ -153,7 +153,7 @@ async fn ur_4_rejects_an_address_of_cloudflares_network() {
 }
 
 #[tokio::test]
-async fn ur_8_rejects_addresses_that_are_not_public() {
+async fn rejects_addresses_that_are_not_public() {
     let v4 = ["10.20.10.22", "192.168.1.2", "100.64.0.9", "169.254.7.7", "127.0.0.1", "0.0.0.0"];
     for address in v4 {
         let echo = echo(address).await;
@@ -183,7 +183,7 @@ async fn ur_8_rejects_addresses_that_are_not_public() {
 }
 
 #[tokio::test]
-async fn ur_8_and_9_over_ipv6_accepts_only_public_ipv6_addresses() {
+async fn over_ipv6_accepts_only_public_ipv6_addresses() {
     let network = network();
     for (text, believed) in [
         ("2001:db8::7", true),
@@ -211,7 +211,7 @@ async fn ur_8_and_9_over_ipv6_accepts_only_public_ipv6_addresses() {
 }
 
 #[tokio::test]
-async fn ur_9_rejects_an_address_of_the_other_family_and_uses_only_the_requested_one() {
+async fn rejects_an_address_of_the_other_family_and_uses_only_the_requested_one() {
     let echo = echo("2001:db8::7").await;
     assert_eq!(
         alone(source(echo.base())).await,
@@ -229,7 +229,7 @@ async fn ur_9_rejects_an_address_of_the_other_family_and_uses_only_the_requested
 }
 
 #[tokio::test]
-async fn ur_10_rejects_two_addresses() {
+async fn rejects_two_addresses() {
     for text in ["203.0.113.7\n203.0.113.8\n", "203.0.113.7203.0.113.8", "203.0.113.7, 203.0.113.8"] {
         let echo = FakeEcho::http(EchoAnswer::Text(text.to_owned())).await;
         let outcome = alone(source(echo.base())).await.expect_err("refused");
@@ -238,7 +238,7 @@ async fn ur_10_rejects_two_addresses() {
 }
 
 #[tokio::test]
-async fn ur_11_refuses_a_response_that_is_too_long() {
+async fn refuses_a_response_that_is_too_long() {
     const ENDLESS: &str = "HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n";
     const CHUNK: &[u8] = b"10\r\n203.0.113.7     \r\n";
     const HUGE: &str = "HTTP/1.1 200 OK\r\ncontent-length: 1073741824\r\n\r\n203.0.113.7";
@@ -249,7 +249,7 @@ async fn ur_11_refuses_a_response_that_is_too_long() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn ur_11_a_slow_response_ends_at_the_timeout_and_the_other_sources_decide() {
+async fn a_slow_response_ends_at_the_timeout_and_the_other_sources_decide() {
     const DRIP: &str = "HTTP/1.1 200 OK\r\ncontent-length: 4000\r\n\r\n";
     let slow = raw(DRIP, Some((b"2", Duration::from_secs(1)))).await;
     assert_eq!(
@@ -263,7 +263,7 @@ async fn ur_11_a_slow_response_ends_at_the_timeout_and_the_other_sources_decide(
 }
 
 #[tokio::test]
-async fn ur_12_ignores_sources_with_an_unknown_name_or_an_expired_certificate() {
+async fn ignores_sources_with_an_unknown_name_or_an_expired_certificate() {
     let authority = CertificateAuthority::new();
     let identity = authority.issue(&["127.0.0.1"], CertificateValidity::Over);
     let over = FakeEcho::https(&identity, EchoAnswer::address("198.51.100.66")).await;
@@ -343,7 +343,7 @@ const PROXY: &str = "DYNFLARE_TEST_PROXY";
     clippy::disallowed_methods,
     reason = "the test starts itself in a child process with other variables"
 )]
-async fn ur_13_a_proxy_in_the_environment_is_not_used() {
+async fn a_proxy_in_the_environment_is_not_used() {
     if std::env::var_os(PROXY).is_some() {
         let echo = echo(TRUE).await;
         assert_eq!(alone(source(echo.base())).await, Ok(opinion(TRUE)));
@@ -352,7 +352,7 @@ async fn ur_13_a_proxy_in_the_environment_is_not_used() {
     let proxy = echo("198.51.100.66").await;
     let myself = std::env::current_exe().expect("a test is a program");
     let mut child = tokio::process::Command::new(myself);
-    child.args(["--exact", "source::web::ur_13_a_proxy_in_the_environment_is_not_used"]).env(PROXY, "1");
+    child.args(["--exact", "source::web::a_proxy_in_the_environment_is_not_used"]).env(PROXY, "1");
     for name in ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"] {
         child.env(name, proxy.base()).env(name.to_lowercase(), proxy.base());
     }

@@ -1,8 +1,8 @@
 //! Sources that find out the public address by a request to this machine through a tunnel. The public end of the
 //! tunnel is simulated or real (nginx, haproxy, ssh, localtunnel).
 
-mod played;
 mod real;
+mod simulated;
 
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{QuorumRules, QuorumTimeouts, VotingRule};

@@ -35,6 +35,7 @@ impl Output {
     }
 
     /// The same output for a service, which never waits for the reader. At the end, call [`Self::finish`].
+    #[must_use]
     pub fn in_background(&self) -> Self {
         let (format, time) = (self.format, TimeFormatter::local());
         let describe_gap = move |count| {

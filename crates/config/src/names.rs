@@ -52,7 +52,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_37_names_are_normalised_without_duplicates() {
+    fn names_are_normalised_without_duplicates() {
         for (text, expected) in [
             ("Home.Example.COM.", "home.example.com"),
             ("Home", "home.example.com"),

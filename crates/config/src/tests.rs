@@ -13,10 +13,10 @@ mod mistakes;
 mod name_only;
 #[cfg(feature = "setup")]
 mod other_client;
-mod own;
 mod schedule;
 mod secrets;
 mod syntax;
+mod user_defined;
 
 /// A temporary directory that is deleted on drop.
 struct Scratch(PathBuf);

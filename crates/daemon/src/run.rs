@@ -71,7 +71,7 @@ enum BackgroundOutcome {
 /// What ended the wait of the loop.
 enum WakeUp {
     Event(DaemonEvent),
-    RoundEnded(Result<RoundOutcome, JoinError>),
+    RoundEnded(Box<Result<RoundOutcome, JoinError>>),
     LateResults(Vec<RecordEvent>),
     Background(BackgroundOutcome),
     ReplicaChanged,
@@ -240,7 +240,7 @@ impl Daemon {
                 trigger = self.dependencies.triggers.recv() => WakeUp::Event(self.triggered(trigger.as_ref())),
                 Some(background) = self.background_results.recv() => WakeUp::Background(background),
                 // A late outcome of a round must be processed after the end of the round.
-                result = round_result(&mut self.running) => WakeUp::RoundEnded(result),
+                result = round_result(&mut self.running) => WakeUp::RoundEnded(Box::new(result)),
                 Some(events) = self.late_results.recv() => WakeUp::LateResults(events),
                 () = watch_results_changed(&mut self.dependencies.watcher_states) => WakeUp::WatchersChanged,
                 () = replica_changed(&mut self.dependencies.replica) => WakeUp::ReplicaChanged,
@@ -248,7 +248,7 @@ impl Daemon {
             };
             match wake_up {
                 WakeUp::Event(event) => return event,
-                WakeUp::RoundEnded(result) => return DaemonEvent::RoundEnded(self.round_ended(result)),
+                WakeUp::RoundEnded(result) => return DaemonEvent::RoundEnded(self.round_ended(*result)),
                 WakeUp::LateResults(events) => return self.note_late_results(events),
                 WakeUp::Background(BackgroundOutcome::Loaded(config))
                     if self.scheduler.is_loading_config() =>

@@ -105,9 +105,9 @@ impl Network {
     ) -> Result<TcpStream, NetError> {
         let begin = |phase| {
             if phase == RequestPhase::Resolve {
-                self.note_lookup(host)
+                self.note_lookup(host);
             } else {
-                self.note_lookup_end()
+                self.note_lookup_end();
             }
             begin(phase);
         };

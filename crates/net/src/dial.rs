@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn ur_51_an_unresponsive_address_only_delays_the_next_one_by_250_ms() {
+    async fn an_unresponsive_address_only_delays_the_next_one_by_250_ms() {
         let (address, _queued, _listener) = black_hole().await;
         let good = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("loopback has free ports");
         let good = good.local_addr().expect("a bound listener has an address");

@@ -383,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_50_a_wrong_clock_is_reported_and_the_request_is_retried() {
+    fn a_wrong_clock_is_reported_and_the_request_is_retried() {
         let error = NetError::Certificate {
             name: "api.example.com".to_owned(),
             reason: ServerCertificateError::NotYetValid { begin: 1_767_225_600, now: 60 },

@@ -60,7 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_48_retry_after_is_a_number_of_seconds_or_a_date() {
+    fn retry_after_is_a_number_of_seconds_or_a_date() {
         assert_eq!(wait("37", 0), Some(37));
         assert_eq!(wait("Sun, 06 Nov 1994 08:49:37 GMT", EXAMPLE - 300), Some(300));
         assert_eq!(wait("Sun, 06 Nov 1994 08:49:37 GMT", EXAMPLE + 1), Some(0));

@@ -296,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_45_an_invalid_proxy_is_rejected_without_repeating_it() {
+    fn an_invalid_proxy_is_rejected_without_repeating_it() {
         for bad in [
             "",
             "http://",

@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_48_respects_a_requested_delay() {
+    fn respects_a_requested_delay() {
         let rate_limited =
             |seconds| fault(FaultClass::RateLimited).with_retry_after(Some(Duration::from_secs(seconds)));
         assert_eq!(
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_60_does_not_repeat_a_message_that_may_have_arrived() {
+    fn does_not_repeat_a_message_that_may_have_arrived() {
         let unconfirmed = fault(FaultClass::Unconfirmed);
         assert_eq!(
             decide_retry(1, &unconfirmed, NotificationResendEffect::Duplicate, 0),

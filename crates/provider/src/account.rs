@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_45_credentials_are_removed_from_text_and_debug_output() {
+    fn credentials_are_removed_from_text_and_debug_output() {
         let account = account(&[("token", "s3cret/s3cret"), ("user", "s3cret")]);
         let text = "token s3cret/s3cret, as sent s3cret%2Fs3cret, user s3cret";
         assert_eq!(account.mask_text(text), "token ***, as sent ***, user ***");

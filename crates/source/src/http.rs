@@ -321,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_10_rejects_several_addresses_instead_of_joining_or_choosing() {
+    fn rejects_several_addresses_instead_of_joining_or_choosing() {
         for body in [
             "203.0.113.7\n203.0.113.8",
             "203.0.113.7 203.0.113.8",
@@ -346,7 +346,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_9_rejects_an_address_of_the_other_family() {
+    fn rejects_an_address_of_the_other_family() {
         assert_eq!(v4("2001:db8::7", &AnswerFormat::Text), "answered with an IPv6 address instead of IPv4");
         let fault = read(b"203.0.113.7", &AnswerFormat::Text, &base(), Family::V6).expect_err("refused");
         assert_eq!(fault.what, "answered with an IPv4 address instead of IPv6");

@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_6_a_url_of_a_built_in_operator_shares_its_vote() {
+    fn a_url_of_a_built_in_operator_shares_its_vote() {
         assert_eq!(read("url:https://api64.ipify.org?format=json#/ip").1, "ipify");
         assert_eq!(read("url:https://www.cloudflare.com/cdn-cgi/trace").1, "cloudflare");
         assert_eq!(read("url:https://icanhazip.com").1, "cloudflare");
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_6_another_spelling_of_a_host_gives_no_second_vote() {
+    fn another_spelling_of_a_host_gives_no_second_vote() {
         for (one, other) in [
             ("https://icanhazip.com", "https://ICANHAZIP.com."),
             ("https://icanhazip.com", "https://icanhazip.com.:8443/other"),
@@ -341,7 +341,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_6_a_name_server_of_a_built_in_operator_shares_its_vote() {
+    fn a_name_server_of_a_built_in_operator_shares_its_vote() {
         assert_eq!(read("dns:tls://1.1.1.1/whoami.cloudflare/TXT/CH").1, "cloudflare");
         assert_eq!(read("dns:tls://1.1.1.1#example.net/whoami.cloudflare/TXT/CH").1, "cloudflare");
         assert_eq!(read("dns:https://one.one.one.one/dns-query?name=a").1, "cloudflare");

@@ -212,7 +212,7 @@ fn the_examples_in_the_help_are_valid() {
 }
 
 #[test]
-fn ur_45_an_error_does_not_contain_a_secret() {
+fn an_error_does_not_contain_a_secret() {
     for line in [
         "--cloudflare-api-tokn s3cret",
         "--cloudflare-api-tokn=s3cret",

@@ -60,10 +60,10 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
         "",
         "dynflare serve$",
         "it needs a server on the internet",
-        "tests/machine/walk.rs",
+        "tests/machine/own_server_guide.rs",
         "commands(\"Set up the server\")",
     ),
-    ("", "dynflare serve --echo$", "it is a daemon", "tests/serve/program.rs", "\"serve\""),
+    ("", "dynflare serve --echo$", "it is a daemon", "tests/serve/echo_command.rs", "\"serve\""),
     ("", "dynflare service install", "it changes the system", "tests/machine/installation.rs", "\"install\""),
     (
         "",
@@ -85,7 +85,7 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
         "",
         "dynflare serve account list",
         "it needs a server",
-        "tests/machine/walk.rs",
+        "tests/machine/own_server_guide.rs",
         "dynflare serve account list",
     ),
     (
@@ -164,7 +164,7 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         "docs/guide/installation.md",
         "nix profile install",
         "nix is not installed here",
-        Some(("tests/house/packages.rs", "flake")),
+        Some(("tests/conventions/packages.rs", "flake")),
     ),
     ("docs/guide/installation.md", "opkg install ./dynflare_*.ipk$", ROUTER, OPENWRT),
     ("docs/guide/installation.md", "uci ", ROUTER, OPENWRT),
@@ -197,7 +197,7 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         "docs/guide/service.md",
         "docker run --detach --name dynflare ",
         "it needs Docker",
-        Some(("tests/install/image.rs", "fn ur_53_the_container_needs_only_variables")),
+        Some(("tests/install/image.rs", "fn the_container_needs_only_variables")),
     ),
     ("docs/guide/status-page.md", "systemctl stop dynflare$", SEPARATE_SYSTEM, SOCKET),
     ("docs/guide/status-page.md", "systemctl enable --now dynflare.socket$", SEPARATE_SYSTEM, SOCKET),
@@ -217,10 +217,11 @@ type Foreign = (&'static str, &'static str, &'static str, Option<(&'static str, 
 const CLUSTER_SERVERS: &str = "it needs the servers";
 const CLUSTER: Option<(&str, &str)> = Some(("crates/testkit/src/cluster.rs", "blocks(\"sh\")"));
 const SEPARATE_SYSTEM: &str = "it needs a separate system";
-const SOCKET: Option<(&str, &str)> = Some(("tests/machine/life.rs", "\"dynflare.socket\""));
+const SOCKET: Option<(&str, &str)> = Some(("tests/machine/daemon_service.rs", "\"dynflare.socket\""));
 const ROUTER: &str = "it needs a router";
 const OPENWRT: Option<(&str, &str)> = Some(("tests/install/openwrt/test.sh", "/etc/init.d/dynflare restart"));
 const CROSS: &str = "it needs a cross compiler";
 const OTHER_SYSTEMS: Option<(&str, &str)> = Some((".github/workflows/systems.yml", "macos"));
 const IMPORTED: Option<(&str, &str)> = Some(("tests/import/guides.rs", "commands(section)"));
-const WALKED: Option<(&str, &str)> = Some(("tests/machine/walk.rs", "commands(\"Set up the server\")"));
+const WALKED: Option<(&str, &str)> =
+    Some(("tests/machine/own_server_guide.rs", "commands(\"Set up the server\")"));

@@ -83,7 +83,7 @@ fn ignores_irrelevant_changes() {
 const BOOTING: LabHost = LabHost("booting");
 
 #[test]
-fn ur_17_reports_a_network_that_becomes_available_after_boot() {
+fn reports_a_network_that_becomes_available_after_boot() {
     let Some(mut lab) = Lab::new(LabTopology::Plain) else { return };
     lab.add(BOOTING);
     at(&lab, BOOTING, async || {

@@ -1,7 +1,7 @@
 //! Failed orders and renewals, and the certificate that stays in use meanwhile.
 
 use super::site::{NAME, Place, binding, notes};
-use crate::serve::standing::{Folder, Serving};
+use crate::serve::configuration::{Folder, Serving};
 use dynflare_server::acme::ChallengeKind;
 use dynflare_testkit::pebble::{BINDING, Pebble, PebbleOptions};
 

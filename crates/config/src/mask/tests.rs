@@ -23,7 +23,7 @@ fn no_secret_is_harmless() {
 }
 
 #[test]
-fn ur_45_values_are_hidden_unless_their_key_is_harmless() {
+fn values_are_hidden_unless_their_key_is_harmless() {
     for (text, expected) in [
         ("panel = 5 # five\n", "panel = 5 # ***\n"),
         ("token = \"s3cret\"\n", "token = \"***\"\n"),
@@ -73,7 +73,7 @@ fn no_secret_of_any_provider_has_a_harmless_name() {
 }
 
 #[test]
-fn ur_45_masks_secrets_inside_harmless_values() {
+fn masks_secrets_inside_harmless_values() {
     for (text, expected) in [
         ("https://u:s3?c/r@et@ns1.example.org/ip", "https://***"),
         ("https://u:s3c/r@et@ns1.example.org/ip", "https://***@ns1.example.org/ip"),
@@ -103,7 +103,7 @@ fn ur_45_masks_secrets_inside_harmless_values() {
 }
 
 #[test]
-fn ur_45_masks_a_password_that_contains_quotes() {
+fn masks_a_password_that_contains_quotes() {
     for password in ["s3\"cret", "s3`cret", "\"s3cret\"", "s3\" `c\"ret"] {
         for quote in ['`', '"'] {
             let message = format!("`url`: {quote}https://u:{password}@h/ip?k=v{quote} is no `server`");
@@ -115,7 +115,7 @@ fn ur_45_masks_a_password_that_contains_quotes() {
 }
 
 #[test]
-fn ur_45_an_unclosed_bracket_or_quote_does_not_reveal_what_follows() {
+fn an_unclosed_bracket_or_quote_does_not_reveal_what_follows() {
     for text in [
         "records = [\"a:b:c:d\"\n[providers.cloudflare]\ntoken = \"s3cret\"",
         "records = [\"a:b:c:d\",\ntoken = \"s3cret\"",
@@ -142,7 +142,7 @@ fn deeply_nested_brackets_neither_overflow_nor_reveal_a_secret() {
 }
 
 #[test]
-fn ur_45_masks_secrets_in_invalid_toml() {
+fn masks_secrets_in_invalid_toml() {
     for text in [
         "token = \"s3cret",
         "token = \"s3cret\npanel = 5",

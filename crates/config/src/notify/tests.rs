@@ -124,7 +124,7 @@ fn reports_errors_with_their_location_and_a_hint() {
 }
 
 #[test]
-fn ur_45_an_invalid_secret_is_not_shown() {
+fn an_invalid_secret_is_not_shown() {
     for text in [
         "[notify.slack]\nwebhook_url = \"s3cret-s3cret\"",
         "[notify.slack]\nwebhook_url = \"https://u:s3cret@hooks.example.org/s3cret\"",
@@ -139,7 +139,7 @@ fn ur_45_an_invalid_secret_is_not_shown() {
 }
 
 #[test]
-fn ur_45_the_parts_of_a_secret_url_are_secrets() {
+fn the_parts_of_a_secret_url_are_secrets() {
     let url =
         "https://hooks.example.org/services/T0000000000/B00000000000/s3crets3crets3cret?key=s3crets3cret";
     let errors: Vec<String> = secret_parts(url).map(|part| part.expose().to_owned()).collect();

@@ -87,7 +87,7 @@ fn a_name_means_both_address_types_in_the_zone_that_contains_it() {
 }
 
 #[test]
-fn ur_37_names_in_records_are_normalised() {
+fn names_in_records_are_normalised() {
     for (text, zone, expected) in [
         ("c:Example.COM.:A:Home.Example.COM.", Some("example.com"), "home.example.com"),
         ("c:example.com:A:@", Some("example.com"), "example.com"),

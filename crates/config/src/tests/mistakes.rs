@@ -412,7 +412,7 @@ fn reports_invalid_variables_by_name() {
 }
 
 #[test]
-fn ur_20_rejects_a_comment_without_the_owner_mark() {
+fn rejects_a_comment_without_the_owner_mark() {
     let comment = "cloudflare:example.org:A:a?comment=dynflare";
     let environment = [("DYNFLARE_OWNER", "attic"), ("RECORDS", comment)];
     let errors = Case { file: "", world: environment, arguments: &[], secrets: SecretsToRead::None }

@@ -13,7 +13,7 @@ fn token(result: Loaded) -> (String, Vec<String>) {
 }
 
 #[test]
-fn ur_40_removes_what_was_copied_by_mistake_with_a_note() {
+fn removes_what_was_copied_by_mistake_with_a_note() {
     for (text, note) in [
         ("tok-en_1", ""),
         ("tok-en_1\n", "removed line breaks from the token"),
@@ -44,7 +44,7 @@ fn ur_40_removes_what_was_copied_by_mistake_with_a_note() {
 }
 
 #[test]
-fn ur_41_accepts_tokens_of_every_format() {
+fn accepts_tokens_of_every_format() {
     for text in [
         "Sn3lZJTBX6kkg7OdcBUAxOO963GEIyGQ-_TOFYY1",
         "cfut_Sn3lZJTBX6kkg7OdcBUAxOO963GEIyGQqnFTOFYY12345678",
@@ -112,7 +112,7 @@ fn reads_a_secret_in_a_file_that_powershell_has_written() {
 }
 
 #[test]
-fn ur_42_reports_a_global_key_in_the_place_of_a_token() {
+fn reports_a_global_key_in_the_place_of_a_token() {
     for text in ["0123456789abcdef0123456789abcdef01234", "cfk_0123456789"] {
         for name in ["CLOUDFLARE_API_TOKEN", "CF_API_TOKEN", "CLOUDFLARE_API_KEY", "CF_API_KEY"] {
             let errors = from_world([(name, text), ("RECORDS", RECORD)]).expect_err(name);
@@ -399,7 +399,7 @@ fn all(findings: &[Diagnostic]) -> String {
 }
 
 #[test]
-fn ur_45_no_output_contains_a_secret() {
+fn no_output_contains_a_secret() {
     let files = [
         "[providers.cloudflare]\ntoken = \"s3cret-s3cret\"",
         "[providers.cloudflare]\ntokn = \"s3cret-s3cret\"",
@@ -483,7 +483,7 @@ fn ur_45_no_output_contains_a_secret() {
 }
 
 #[test]
-fn ur_45_hides_a_token_in_the_place_of_a_harmless_value() {
+fn hides_a_token_in_the_place_of_a_harmless_value() {
     const TOKEN: &str = "cfut_Sn3lZJTBX6kkg7OdcBUAxOO963GEIyGQqnFTOFYY12345678";
     let file = format!("version = 1\npool = [\"url:https://ip.example.org/u/{TOKEN}\"]\nquorum = 1\n");
     assert_eq!(good(from_file(&file)).0.secrets()[0].expose(), TOKEN);

@@ -19,7 +19,7 @@ fn host(text: &str) -> HostId {
 }
 
 #[test]
-fn ur_8_refuses_addresses_that_are_not_public() {
+fn refuses_addresses_that_are_not_public() {
     for text in [
         "10.20.10.22",
         "192.168.1.2",
@@ -56,7 +56,7 @@ fn ur_8_refuses_addresses_that_are_not_public() {
 }
 
 #[test]
-fn ur_4_refuses_addresses_of_cloudflare() {
+fn refuses_addresses_of_cloudflare() {
     for text in [
         "104.18.0.0",
         "172.67.1.1",
@@ -235,7 +235,7 @@ fn the_tables_are_sorted_and_contain_valid_blocks() {
 }
 
 #[test]
-fn ur_15_a_new_prefix_keeps_subnet_and_host_id() {
+fn a_new_prefix_keeps_subnet_and_host_id() {
     let server = host("::3:0:0:0:1234");
     for (network, expected) in
         [("2001:db8:0:1100::/56", "2001:db8:0:1103::1234"), ("2001:db8:0:2200::/56", "2001:db8:0:2203::1234")]

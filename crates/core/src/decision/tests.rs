@@ -1,6 +1,6 @@
 //! Tests of decisions, with the helpers of the tests of plans.
 
 mod decisions;
-mod lives;
+mod random_histories;
 mod repeats;
 mod takeover;

@@ -128,7 +128,7 @@ fn an_address_of_the_wrong_family_counts_as_unknown() {
 }
 
 #[test]
-fn ur_15_host_addresses_follow_the_prefix() {
+fn host_addresses_follow_the_prefix() {
     let template = wish(RecordType::Aaaa, &[])
         .with_host_ids(
             hosts(&["::3:0:0:0:1234", "mac(00:00:5e:00:53:01)", "::3:0:0:0:1234"], 56).expect("hosts"),
@@ -261,7 +261,7 @@ fn errors_name_what_is_missing() {
 }
 
 #[test]
-fn ur_15_host_ids_only_need_the_network() {
+fn host_ids_only_need_the_network() {
     let prefix = hosts(&["::3:0:0:0:1234"], 56).expect("the host identifier is valid");
     let with = wish(RecordType::Aaaa, &[]).with_host_ids(prefix).expect("the content uses IPv6");
     assert_eq!(with.needs(), [(Family::V6, AddressPart::Network(56))]);

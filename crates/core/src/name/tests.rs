@@ -18,7 +18,7 @@ fn zone_of(text: &str, all: &[&str]) -> Option<alloc::string::String> {
 }
 
 #[test]
-fn ur_33_a_zone_must_match_whole_labels() {
+fn a_zone_must_match_whole_labels() {
     let all = ["example.com", "subexample.com"];
     assert_eq!(zone_of("a.subexample.com", &all).as_deref(), Some("subexample.com"));
     assert_eq!(zone_of("a.example.com", &all).as_deref(), Some("example.com"));
@@ -27,7 +27,7 @@ fn ur_33_a_zone_must_match_whole_labels() {
 }
 
 #[test]
-fn ur_33b_finds_zones_without_a_public_suffix_list() {
+fn finds_zones_without_a_public_suffix_list() {
     assert_eq!(zone_of("host.mydomain.co.uk", &["mydomain.co.uk"]).as_deref(), Some("mydomain.co.uk"));
     assert_eq!(zone_of("a.b.c.example.com", &["example.com"]).as_deref(), Some("example.com"));
     assert_eq!(zone_of("test.testzone.org", &["zone.org"]), None);
@@ -35,7 +35,7 @@ fn ur_33b_finds_zones_without_a_public_suffix_list() {
 }
 
 #[test]
-fn ur_34_the_longest_zone_matches_in_any_order() {
+fn the_longest_zone_matches_in_any_order() {
     for all in [["example.com", "b.example.com"], ["b.example.com", "example.com"]] {
         assert_eq!(zone_of("a.b.example.com", &all).as_deref(), Some("b.example.com"));
         assert_eq!(zone_of("b.example.com", &all).as_deref(), Some("b.example.com"));
@@ -44,7 +44,7 @@ fn ur_34_the_longest_zone_matches_in_any_order() {
 }
 
 #[test]
-fn ur_37_all_notations_of_a_name_are_equal() {
+fn all_notations_of_a_name_are_equal() {
     let zone = name("Example.COM.");
     assert_eq!(zone.as_str(), "example.com");
     for text in ["Home.Example.COM.", "home.example.com", "HOME", "home"] {

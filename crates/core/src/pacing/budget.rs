@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_48_waits_when_the_limit_is_reached() {
+    fn waits_when_the_limit_is_reached() {
         let mut budget = cloudflare();
         assert!((0..1_200).all(|_| budget.take(at(10)).is_ok()));
         assert_eq!(budget.take(at(10)), Err(Duration::from_secs(300)));
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_48_sends_nothing_during_a_pause() {
+    fn sends_nothing_during_a_pause() {
         let mut budget = cloudflare();
         budget.start_cooldown(at(37), at(0));
         assert_eq!(budget.take(at(0)), Err(Duration::from_secs(37)));

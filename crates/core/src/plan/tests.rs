@@ -13,14 +13,14 @@ use alloc::vec;
 use alloc::vec::Vec;
 
 mod attributes;
-mod laws;
-mod only_one;
+mod properties;
 mod push;
 mod refresh;
 mod rrset;
+mod single_value;
 mod takeover;
-mod turns;
-mod ur;
+mod two_instances;
+mod user_cases;
 mod withdraw;
 
 pub(crate) const OURS: &str = "dynflare";

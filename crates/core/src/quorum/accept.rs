@@ -53,7 +53,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_8_refuses_addresses_that_are_not_public() {
+    fn refuses_addresses_that_are_not_public() {
         for text in [
             "10.20.10.22",
             "192.168.1.2",
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_4_refuses_addresses_of_cloudflare_by_name() {
+    fn refuses_addresses_of_cloudflare_by_name() {
         let refusal = check_address(address("104.18.0.0"), &[], &[]).expect_err("the address is refused");
         assert_eq!(refusal.to_string(), "Cloudflare (104.16.0.0/13)");
     }

@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_5_one_false_answer_of_three_is_outvoted() {
+    fn one_false_answer_of_three_is_outvoted() {
         assert_eq!(count_votes(&ballots(&[(0, B), (1, A), (2, A)]), &majority(3)), QuorumOutcome::Agreed(A));
         assert_eq!(count_votes(&ballots(&[(0, A), (1, B), (2, C)]), &majority(3)), QuorumOutcome::Split);
         assert_eq!(
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_6_two_sources_of_one_operator_have_one_vote() {
+    fn two_sources_of_one_operator_have_one_vote() {
         let votes = ballots(&[(0, B), (0, B), (1, A), (2, A)]);
         assert_eq!(count_votes(&votes, &majority(3)), QuorumOutcome::Agreed(A));
         assert_eq!(count_votes(&votes[..3], &plurality(3)), QuorumOutcome::Split);

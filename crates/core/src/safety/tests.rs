@@ -185,7 +185,7 @@ fn flap_detection_can_be_disabled() {
 }
 
 #[test]
-fn ur_7_alternating_sources_cause_at_most_one_change() {
+fn alternating_sources_cause_at_most_one_change() {
     let mut recent: Vec<PastChange> = vec![];
     let mut current = A;
     for cycle in 0..10 {

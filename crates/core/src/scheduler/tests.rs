@@ -15,7 +15,7 @@ use alloc::vec;
 use core::net::IpAddr;
 use core::time::Duration;
 
-mod beside;
+mod passing_failures;
 mod recovery;
 mod replicas;
 
@@ -270,7 +270,7 @@ fn a_slow_provider_does_not_delay_others_and_is_retried_after_its_answer() {
 }
 
 #[test]
-fn ur_56_shutdown_waits_briefly_for_a_slow_provider() {
+fn shutdown_waits_briefly_for_a_slow_provider() {
     let mut scheduler = settled();
     scheduler.handle_event(now(10), DaemonEvent::Noticed(RoundTrigger::Kick));
     scheduler
@@ -284,7 +284,7 @@ fn ur_56_shutdown_waits_briefly_for_a_slow_provider() {
 }
 
 #[test]
-fn ur_48_a_requested_pause_applies_to_one_account_only() {
+fn a_requested_pause_applies_to_one_account_only() {
     let mut scheduler = settled();
     scheduler.handle_event(now(10), DaemonEvent::Noticed(RoundTrigger::Kick));
     let limited = AttemptOutcome::Failed(FaultClass::RateLimited, Some(Duration::from_secs(37)));
@@ -474,7 +474,7 @@ fn an_invalid_configuration_keeps_the_old_one_and_is_reported_once() {
 }
 
 #[test]
-fn ur_56_shutdown_finishes_writes_within_five_seconds() {
+fn shutdown_finishes_writes_within_five_seconds() {
     let mut timing = timing();
     timing.on_stop = CleanupPolicy::Delete;
     let mut scheduler = Scheduler::new(wants(timing), now(0), 1);

@@ -9,7 +9,7 @@ fn seen(network: u16, host: u16) -> Opinion {
 }
 
 #[test]
-fn ur_15_three_sources_that_see_the_same_network_are_enough() {
+fn three_sources_that_see_the_same_network_are_enough() {
     let mut play = Play::about(&ten(), &[AddressPart::Network(64)], QuorumRules::default());
     for turn in 0..3 {
         assert_eq!(play.outcome(), None);

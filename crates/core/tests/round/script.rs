@@ -144,7 +144,7 @@ fn counts_only_one_answer_of_each_source_that_was_asked() {
 }
 
 #[test]
-fn ur_5_three_different_answers_are_no_agreement() {
+fn three_different_answers_are_no_agreement() {
     let mut play = Play::start(&[0, 1, 2].map(voter), &[], majority(3), 1);
     play.answer(0, A);
     play.answer(1, B);
@@ -154,7 +154,7 @@ fn ur_5_three_different_answers_are_no_agreement() {
 }
 
 #[test]
-fn ur_5_two_against_two_is_no_agreement_even_if_more_sources_exist() {
+fn two_against_two_is_no_agreement_even_if_more_sources_exist() {
     let mut play = Play::start(&ten(), &[], majority(4), 1);
     for (turn, opinion) in [A, A, B, B].into_iter().enumerate() {
         play.answer(turn, opinion);
@@ -164,7 +164,7 @@ fn ur_5_two_against_two_is_no_agreement_even_if_more_sources_exist() {
 }
 
 #[test]
-fn ur_5_outvotes_one_wrong_answer_of_three() {
+fn outvotes_one_wrong_answer_of_three() {
     for liar in 0..3 {
         let mut play = Play::start(&[0, 1, 2].map(voter), &[], majority(3), 1);
         let mut turn = 0;
@@ -178,7 +178,7 @@ fn ur_5_outvotes_one_wrong_answer_of_three() {
 }
 
 #[test]
-fn ur_6_counts_only_one_source_of_each_operator() {
+fn counts_only_one_source_of_each_operator() {
     let candidates = [0, 0, 0, 1, 1, 2].map(voter);
     for seed in 0..200 {
         let mut play = Play::start(&candidates, &[], majority(3), seed);
@@ -195,7 +195,7 @@ fn ur_6_counts_only_one_source_of_each_operator() {
 }
 
 #[test]
-fn ur_6_asks_no_second_source_of_an_operator_that_has_answered() {
+fn asks_no_second_source_of_an_operator_that_has_answered() {
     let candidates = [0, 0, 0, 1, 2].map(voter);
     for seed in 0..50 {
         let mut play = Play::start(&candidates, &[], majority(5), seed);
@@ -208,7 +208,7 @@ fn ur_6_asks_no_second_source_of_an_operator_that_has_answered() {
 }
 
 #[test]
-fn ur_7_two_of_five_sources_with_alternating_answers_do_not_change_the_outcome() {
+fn two_of_five_sources_with_alternating_answers_do_not_change_the_outcome() {
     let candidates = [0, 1, 2, 3, 4].map(voter);
     for seed in 0..200 {
         let mut play = Play::start(&candidates, &[], majority(5), seed);

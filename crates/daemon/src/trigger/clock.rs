@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_49_a_suspend_is_not_a_set_clock() {
+    fn a_suspend_is_not_a_set_clock() {
         assert_eq!(after(8 * HOUR + 2_300, 2_000, Some(8 * HOUR + 2_000)), [Trigger::Resumed]);
         assert_eq!(after(8 * HOUR, 2_000, None), [Trigger::Resumed]);
     }
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_49_a_much_too_long_interval_is_a_suspend() {
+    fn a_much_too_long_interval_is_a_suspend() {
         let previous = ClockReadings { wall: 1_800_000_000_000, without_suspend: 70_000, with_suspend: None };
         let after = |wall, awake| {
             triggers_after_wait(

@@ -190,7 +190,7 @@ fn only_the_owner_can_read_the_file() {
 }
 
 #[test]
-fn ur_52_a_corrupt_file_is_renamed_and_the_run_continues() {
+fn a_corrupt_file_is_renamed_and_the_run_continues() {
     for content in
         ["", "{", "[]", "{\"version\": 1}", "{\"version\": \"1\", \"places\": []}", "\u{0}\u{0}\u{0}"]
     {
@@ -214,7 +214,7 @@ fn ur_52_a_corrupt_file_is_renamed_and_the_run_continues() {
 }
 
 #[test]
-fn ur_52_a_file_with_an_invalid_name_or_type_is_corrupt() {
+fn a_file_with_an_invalid_name_or_type_is_corrupt() {
     let document = |name: &str, rtype: &str| {
         let directory = Directory::new();
         let record_key = serde_json::json!({ "account": "home", "name": name, "type": rtype });
@@ -234,7 +234,7 @@ fn ur_52_a_file_with_an_invalid_name_or_type_is_corrupt() {
 const NEWER: &str = "{\"version\": 2, \"something\": \"new\"}";
 
 #[test]
-fn ur_52_a_file_of_a_newer_version_is_reported_and_never_changed() {
+fn a_file_of_a_newer_version_is_reported_and_never_changed() {
     let directory = Directory::new();
     fs::write(directory.file(), NEWER).expect("written");
     let (mut store, saved_state, warning) = load(&directory.0);
@@ -326,7 +326,7 @@ fn a_named_pipe_instead_of_the_file_does_not_block() {
 }
 
 #[test]
-fn ur_52_an_unreadable_file_is_not_changed() {
+fn an_unreadable_file_is_not_changed() {
     // A directory in place of the file cannot be read by any user.
     let directory = Directory::new();
     fs::create_dir_all(directory.file().join("inside")).expect("made");
@@ -414,7 +414,7 @@ fn a_file_that_is_damaged_during_a_run_is_renamed_before_the_next_save() {
 }
 
 #[test]
-fn ur_52_warns_if_the_directory_cannot_be_created() {
+fn warns_if_the_directory_cannot_be_created() {
     let directory = Directory::new();
     let file = directory.0.join("file");
     fs::write(&file, "").expect("written");
@@ -430,7 +430,7 @@ fn ur_52_warns_if_the_directory_cannot_be_created() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn ur_52_warns_if_the_directory_is_read_only() {
+fn warns_if_the_directory_is_read_only() {
     // Not even root can create files there.
     let (mut store, _) = open(Path::new("/proc"));
     let warning = store.save(&remembered()).expect("a warning");
@@ -439,14 +439,14 @@ fn ur_52_warns_if_the_directory_is_read_only() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn ur_52_writing_to_a_full_disk_fails() {
+fn writing_to_a_full_disk_fails() {
     let device = fs::OpenOptions::new().write(true).open("/dev/full").expect("the device");
     let error = write_and_sync(device, b"memory").expect_err("no space");
     assert_eq!(error.kind(), std::io::ErrorKind::StorageFull);
 }
 
 #[test]
-fn ur_52_a_failed_write_keeps_the_previous_file() {
+fn a_failed_write_keeps_the_previous_file() {
     let directory = Directory::new();
     let (mut store, _) = open(&directory.0);
     assert!(store.save(&remembered()).is_none());

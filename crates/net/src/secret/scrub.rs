@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_45_credentials_are_masked_in_every_encoding() {
+    fn credentials_are_masked_in_every_encoding() {
         let masker = SecretMasker::new(&["pass/word 1", "me:pass/word 1"]);
         let text = "pass/word 1, pass%2Fword%201, pass%2fword%201, pass%2Fword+1, \
                     Basic bWU6cGFzcy93b3JkIDE=, cGFzcy93b3JkIDE";

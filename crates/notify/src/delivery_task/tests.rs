@@ -129,7 +129,7 @@ async fn gives_up_after_five_attempts_and_continues_with_the_next_message() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn ur_48_respects_a_requested_delay_exactly() {
+async fn respects_a_requested_delay_exactly() {
     let rate_limited =
         Fault::new(FaultClass::RateLimited, "slow down").with_retry_after(Some(Duration::from_secs(90)));
     let mut environment = World::new([Act::Fail(rate_limited)]);
@@ -139,7 +139,7 @@ async fn ur_48_respects_a_requested_delay_exactly() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn ur_60_a_hanging_target_blocks_neither_the_caller_nor_another_target() {
+async fn a_hanging_target_blocks_neither_the_caller_nor_another_target() {
     let (hanging, mut working) = (World::new([Act::Hang]), World::new([]));
     for number in 0..100 {
         // Adding a message does not even yield to the runtime.

@@ -271,7 +271,7 @@ fn the_json_object_contains_the_event_and_the_message() {
 }
 
 #[test]
-fn ur_45_no_known_secret_is_in_a_message() {
+fn no_known_secret_is_in_a_message() {
     let cleaner = Cleaner::new(vec![Secret::new("s3cret-s3cret")]);
     let secret_text = || "the server said s3cret-s3cret\r\nBcc: x".to_owned();
     let mut failing = event(HistoryEventDetails::Failing { times: 3, since: THEN, cause: secret_text() });

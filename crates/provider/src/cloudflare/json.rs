@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_37_normalizes_names_and_addresses() {
+    fn normalizes_names_and_addresses() {
         let at = |name: &str, content: &str| {
             let record = listed(json!({ "id": "1", "name": name, "type": "AAAA", "content": content }));
             record.map(|record| (record.key.name.to_string(), record.content))

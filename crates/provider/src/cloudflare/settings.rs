@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_41_accepts_every_token_format_before_the_first_request() {
+    fn accepts_every_token_format_before_the_first_request() {
         for text in [
             "Sn3lZJTBX6kkg7OdcBUAxOO963GEIyGQ-_TOFYY1",
             "cfut_Sn3lZJTBX6kkg7OdcBUAxOO963GEIyGQqnFTOFYY12345678",
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_42_detects_a_global_key_in_place_of_a_token_and_vice_versa() {
+    fn detects_a_global_key_in_place_of_a_token_and_vice_versa() {
         let hex = "0123456789abcdef0123456789abcdef01234";
         assert!(token(hex).wrong_kind_hint().is_some_and(|hint| hint.contains("global API key")));
         assert!(token("cfk_abc").wrong_kind_hint().is_some_and(|hint| hint.contains("global API key")));
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_45_debug_output_headers_and_messages_do_not_show_the_credential() {
+    fn debug_output_headers_and_messages_do_not_show_the_credential() {
         for credential in [token("token-very-secret"), key("key-very-secret")] {
             let headers = credential.headers().expect("plain text");
             let shown = format!("{credential:?} {headers:?}");

@@ -11,7 +11,7 @@
 //! deleted. An RRset is read again immediately before it is written.
 //!
 //! To add a provider, create its file in [`api`], add it to the list there, and add its fake server to
-//! `tests/battery/fakes`.
+//! `tests/rest_providers/fakes`.
 
 mod adapter;
 mod api;

@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_50_a_wrong_clock_has_a_hint_and_is_retried() {
+    fn a_wrong_clock_has_a_hint_and_is_retried() {
         let refusal = Rfc2136Refusal {
             rcode: Rcode::NOTAUTH,
             tsig: Some(TsigRcode::BADTIME),

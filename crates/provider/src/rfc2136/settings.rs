@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_45_errors_and_debug_output_do_not_contain_the_secret() {
+    fn errors_and_debug_output_do_not_contain_the_secret() {
         let key = |secret: &str| TsigKey {
             name: "dynflare".into(),
             algorithm: TsigAlgorithm::Sha256,

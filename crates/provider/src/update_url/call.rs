@@ -384,7 +384,7 @@ url = "https://example.com/update"
     }
 
     #[test]
-    fn ur_55_includes_the_known_other_address_if_the_call_replaces_both() {
+    fn includes_the_known_other_address_if_the_call_replaces_both() {
         let known = [step("a.example.org", "192.0.2.1", "2001:db8::9")];
         assert_eq!(shown("per_call = \"one-family\"", &known), ["a.example.org[0] 192.0.2.1"]);
         assert_eq!(shown("per_call = \"both-families\"", &known), ["a.example.org[0] 192.0.2.1"]);

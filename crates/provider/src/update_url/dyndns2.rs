@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_54_interprets_every_return_code() {
+    fn interprets_every_return_code() {
         for (body, meaning, wait) in [
             ("good 192.0.2.1", ReplyMeaning::Updated, None),
             ("good", ReplyMeaning::Updated, None),
@@ -213,14 +213,14 @@ mod tests {
     }
 
     #[test]
-    fn ur_54_rejects_empty_html_and_unknown_replies() {
+    fn rejects_empty_html_and_unknown_replies() {
         for body in ["", "\n\n", "<html><body>good</body></html>", "wonderful", "w", "wh", "goodbye"] {
             assert_eq!(meanings(body, 1), None, "{body}");
         }
     }
 
     #[test]
-    fn ur_54_assigns_lines_to_names_in_order() {
+    fn assigns_lines_to_names_in_order() {
         assert_eq!(
             meanings("good 192.0.2.1\nnohost\nnochg 192.0.2.1\n", 3),
             Some(vec![

@@ -126,7 +126,7 @@ fn invalid_lines_are_skipped_and_counted() {
 }
 
 #[test]
-fn ur_52_a_failed_write_causes_one_warning_and_is_repeated() {
+fn a_failed_write_causes_one_warning_and_is_repeated() {
     let folder = Folder::new();
     // A directory in place of the file cannot be written by any user.
     let blocker = folder.0.join(FILE_NAME);

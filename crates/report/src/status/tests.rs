@@ -52,7 +52,7 @@ fn a_daemon_without_a_successful_check_is_starting() {
 }
 
 #[test]
-fn ur_58_health_does_not_depend_on_the_name_servers() {
+fn health_does_not_depend_on_the_name_servers() {
     let confirmation = Confirmation { servers: 4, state: "partly".into(), ..Confirmation::default() };
     let record = RecordStatus { right: true, confirmation: Some(confirmation), ..RecordStatus::default() };
     assert_eq!(DaemonStatus { records: vec![record], ..status() }.health(1_100), Ok(()));

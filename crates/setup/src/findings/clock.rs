@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_50_a_clock_of_1970_is_wrong_even_if_all_servers_agree() {
+    fn a_clock_of_1970_is_wrong_even_if_all_servers_agree() {
         let message = "this machine's clock shows 1970-01-01 00:01 UTC, which is wrong";
         assert_eq!(findings(60, &[], &[]), [(FindingLevel::Error, message.to_owned())]);
         assert_eq!(findings(60, &[0, 0], &[]), [(FindingLevel::Error, message.to_owned())]);

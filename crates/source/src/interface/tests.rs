@@ -84,7 +84,7 @@ fn all_selects_every_qualifying_address_with_the_best_first() {
 }
 
 #[test]
-fn ur_8_a_private_ipv4_address_does_not_mean_that_there_is_no_address() {
+fn a_private_ipv4_address_does_not_mean_that_there_is_no_address() {
     let criteria = AddressCriteria::default();
     let snapshot = NetworkSnapshot::sample(&[("192.168.77.50/24", 0x80, u32::MAX)]);
     let selection = criteria.judge(&snapshot, Family::V4, &AddressFilters::default()).expect("an interface");

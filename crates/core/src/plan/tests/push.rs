@@ -57,7 +57,7 @@ fn deletes_only_what_was_pushed() {
 }
 
 #[test]
-fn ur_31_repeats_a_failed_push() {
+fn repeats_a_failed_push() {
     // Only confirmed pushes are saved, so after a failure the state still contains the old address.
     let before = strings(&["192.0.2.1"]);
     let wanted = desired(&["192.0.2.7"]);

@@ -1,7 +1,7 @@
 //! Tests of writing unchanged values again, which applies only to managed values.
 
 use super::super::{ObservedValue, PlanNote, RefreshState, RrSetPlan, RrSetReplacement};
-use super::laws::{subsets, texts};
+use super::properties::{subsets, texts};
 use super::{desired, plan_rrset, rrset};
 use alloc::borrow::ToOwned;
 use alloc::string::String;

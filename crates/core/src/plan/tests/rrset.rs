@@ -23,7 +23,7 @@ fn plan(observed: &RrSet, desired: &DesiredRrSet, published: &[&str]) -> RrSetPl
 }
 
 #[test]
-fn ur_22_keeps_other_values_of_the_set() {
+fn keeps_other_values_of_the_set() {
     let observed = rrset(300, &["192.0.2.1", "198.51.100.1", "203.0.113.1"]);
     let plan = plan(&observed, &desired(&["192.0.2.7"]), &["192.0.2.1"]);
     let values = strings(&["192.0.2.7", "198.51.100.1", "203.0.113.1"]);

@@ -1,7 +1,7 @@
 //! Tests of deleting all managed records, starting from all combinations of up to four records.
 
 use super::super::RecordChange;
-use super::laws::{mark, marked, starts, subsets, texts};
+use super::properties::{mark, marked, starts, subsets, texts};
 use super::{after, after_all, contents, desired, plan_records, plan_rrset, record, rrset};
 use crate::desired::Ownership;
 use crate::record::{Record, RecordType};
@@ -68,7 +68,7 @@ fn removes_managed_values_of_a_set_and_keeps_all_others() {
 
 #[test]
 fn records_and_rrset_plans_leave_the_same_set() {
-    for start in super::laws::common_starts() {
+    for start in super::properties::common_starts() {
         let values = contents(&start);
         let published: Vec<String> =
             marked(&start, Ownership::Ours).iter().map(|record| record.content.clone()).collect();

@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn ur_17_a_new_default_route_is_a_change() {
+    fn a_new_default_route_is_a_change() {
         let snapshot = NetworkSnapshot::sample(&[("192.0.2.5/24", 0, 60)]);
         let route = snapshot.routes[0];
         let stranded = WatchedInterfaces::from_snapshot(&snapshot.clone().stranded());

@@ -64,7 +64,7 @@ fn another_cause_and_a_recovery_are_saved_at_once() {
 #[test]
 fn a_source_that_always_fails_is_saved_when_its_breaker_opens() {
     let failures = saved_minutes(|state, now| {
-        state.tracks.note("amazon", Family::V4, SourceRequestOutcome::Failed, now)
+        state.tracks.note("amazon", Family::V4, SourceRequestOutcome::Failed, now);
     });
     assert_eq!(failures, [0, 5, 10, 15, 25, 45, 85]);
 }

@@ -160,7 +160,7 @@ fn every_code_has_its_own_message_and_hint() {
 }
 
 #[test]
-fn ur_43_five_kinds_of_rejected_credentials_have_different_messages() {
+fn five_kinds_of_rejected_credentials_have_different_messages() {
     let malformed = EnvelopeError {
         error_chain: vec![error(6111, "Invalid format for Authorization header")],
         ..error(6003, "Invalid request headers")
@@ -216,7 +216,7 @@ fn the_most_specific_code_with_a_message_determines_the_fault() {
 }
 
 #[test]
-fn ur_42_a_rejected_token_that_looks_like_a_global_key_has_a_hint() {
+fn a_rejected_token_that_looks_like_a_global_key_has_a_hint() {
     let credential = CloudflareCredential::Token(Secret::new("0123456789abcdef0123456789abcdef01234"));
     let context = CloudflareErrorContext { credential: &credential, zone: None, key: None };
     let fault =
@@ -239,7 +239,7 @@ fn the_hint_for_a_rejected_global_key_suggests_a_token() {
 }
 
 #[test]
-fn ur_45_quoted_messages_do_not_contain_the_credential() {
+fn quoted_messages_do_not_contain_the_credential() {
     let fault = judge(&answer(403, &[], ""), &[error(9109, "bad token cfut_very-secret")], READ).fault;
     assert_eq!(fault.said.as_deref(), Some("bad token ***"));
     let fault = judge_page(&answer(403, &[], "<p>cfut_very-secret</p>"), READ).fault;
@@ -247,7 +247,7 @@ fn ur_45_quoted_messages_do_not_contain_the_credential() {
 }
 
 #[test]
-fn ur_48_a_rate_limit_fault_contains_the_time_to_wait() {
+fn a_rate_limit_fault_contains_the_time_to_wait() {
     let wait = |headers: &[(&'static str, &'static str)]| {
         let errors = [error(971, "Please wait")];
         let fault = judge(&answer(429, headers, ""), &errors, WRITE).fault;
@@ -353,7 +353,7 @@ fn unknown_codes_are_described_by_their_status() {
 }
 
 #[test]
-fn ur_25b_repeats_with_the_whole_record_only_if_no_other_cause_is_known() {
+fn repeats_with_the_whole_record_only_if_no_other_cause_is_known() {
     let wants =
         |status, code| judge(&answer(status, &[], ""), &[error(code, "")], WRITE).may_want_whole_record();
     for code in [1004, 9021, 9207, 4242] {

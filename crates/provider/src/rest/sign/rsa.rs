@@ -81,8 +81,8 @@ mod tests {
     use serde_json::json;
 
     /// The key of RFC 7515, appendix A.2.
-    const PKCS8: &str = include_str!("../../../../../tests/battery/keys/rfc7515-a2.pem");
-    const PKCS1: &str = include_str!("../../../../../tests/battery/keys/rfc7515-a2-pkcs1.pem");
+    const PKCS8: &str = include_str!("../../../../../tests/rest_providers/keys/rfc7515-a2.pem");
+    const PKCS1: &str = include_str!("../../../../../tests/rest_providers/keys/rfc7515-a2-pkcs1.pem");
 
     #[test]
     fn matches_the_signature_in_rfc_7515() {

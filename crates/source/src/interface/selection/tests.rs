@@ -37,7 +37,7 @@ fn pair(address: &str, reason: &str) -> (String, String) {
 }
 
 #[test]
-fn ur_14_selects_the_stable_global_address_and_explains_the_others() {
+fn selects_the_stable_global_address_and_explains_the_others() {
     let selection = judged(
         &AddressCriteria::default(),
         Family::V6,

@@ -1,0 +1,46 @@
+//! The appearance of the status page in both colour schemes and at several widths, and the accessibility check of
+//! axe.
+
+use crate::page::fixture::{Stage, all_states, now, past};
+use dynflare::page::{PageContent, TimeFormatter, document};
+use dynflare_testkit::browser::Browser;
+use serde_json::json;
+use std::path::Path;
+
+/// Also writes the documents to `target/status-pages`, where they can be opened without a daemon.
+#[test]
+fn the_document_is_small_in_every_state() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("target/status-pages");
+    std::fs::create_dir_all(&folder).expect("a folder in the target folder");
+    let now = now();
+    for (name, status) in all_states(now) {
+        let past = if name == "starting" { Vec::new() } else { past(now) };
+        let page =
+            document(PageContent { status: &status, events: &past, now, clock: &TimeFormatter::utc() });
+        std::fs::write(folder.join(format!("{name}.html")), &page).expect("the folder is writable");
+        assert!(page.len() < 40_000, "{name}: {} bytes", page.len());
+    }
+}
+
+#[tokio::test]
+async fn every_state_is_accessible_and_fits_the_width() {
+    let Some(mut browser) = Browser::start() else { return };
+    for (name, status) in all_states(now()) {
+        let stage = Stage::showing(status, &past(now())).await;
+        for (scheme, width) in [("light", 1280), ("dark", 320)] {
+            browser.open(&stage.url(), json!({ "scheme": scheme, "width": width })).await;
+            browser.evaluate("document.querySelectorAll('details').forEach(one => one.open = true)").await;
+            browser.picture(&format!("{name}-{scheme}-{width}")).await;
+            let axe = browser.axe().await;
+            assert_eq!(
+                (&axe["violations"], &axe["incomplete"]),
+                (&json!([]), &json!([])),
+                "{name} {scheme} {width}"
+            );
+            assert!(axe["passes"].as_u64() > Some(20), "{axe}");
+            let page_width = browser.evaluate("document.documentElement.scrollWidth").await;
+            assert!(page_width.as_u64() <= Some(width), "{name} {scheme} {width}: {page_width}");
+            assert_eq!(browser.reported_problems().await, json!([]));
+        }
+    }
+}

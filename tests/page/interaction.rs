@@ -1,0 +1,223 @@
+//! Using the status page: live updates, without scripts, by keyboard, and with hostile texts and foreign origins.
+
+use crate::page::fixture::{Stage, now, ordinary, past, troubled};
+use dynflare::report::status::DaemonStatus;
+use dynflare_testkit::browser::Browser;
+use serde_json::{Value, json};
+use std::sync::Arc;
+
+/// A text that tries to run scripts in the page.
+const HOSTILE: &str = "\"'></code></table></main><script>window.hit=1</script><img src=x onerror=window.hit=2><svg onload=window.hit=3>";
+
+/// The text of each row in the table of records.
+async fn records(browser: &mut Browser) -> Vec<String> {
+    browser.text("#records tbody tr").await
+}
+
+#[tokio::test]
+async fn a_change_appears_without_reloading_the_page_and_keeps_the_focus() {
+    let Some(mut browser) = Browser::start() else { return };
+    let stage = Stage::showing(ordinary(now()), &past(now())).await;
+    browser.open(&stage.url(), json!({})).await;
+    browser.wait_until("document.getElementById('live').textContent === 'Live'").await;
+    browser.evaluate("window.same = true; document.querySelector('details summary').click(); document.querySelector('details summary').focus()").await;
+    assert!(records(&mut browser).await[2].contains("Up to date"));
+    stage.status.send_replace(Arc::new(troubled(now())));
+    browser
+        .wait_until("document.querySelector('#records tbody tr:nth-child(3)').innerText.includes('Failing')")
+        .await;
+    let kept = "[window.same, document.activeElement.tagName, document.querySelector('details').open, document.title, !!document.getElementById('problems-title')]";
+    let expected = json!([true, "SUMMARY", true, "3 problems · Dynflare", true]);
+    assert_eq!(browser.evaluate(kept).await, expected);
+    stage.status.send_replace(Arc::new(ordinary(now())));
+    browser
+        .wait_until(
+            "document.title === 'Up to date · Dynflare' && !document.getElementById('problems-title')",
+        )
+        .await;
+    assert_eq!(browser.reported_problems().await, json!([]));
+}
+
+#[tokio::test]
+async fn shows_that_the_daemon_is_gone_and_reconnects_when_it_is_back() {
+    let Some(mut browser) = Browser::start() else { return };
+    let stage = Stage::showing(ordinary(now()), &[]).await;
+    browser.open(&stage.url(), json!({})).await;
+    browser.wait_until("document.getElementById('live').textContent === 'Live'").await;
+    let at = stage.server.address();
+    drop(stage);
+    browser.wait_until("document.getElementById('live').textContent.startsWith('Disconnected')").await;
+    let _again = Stage::at(at, troubled(now()), &[]).await;
+    browser.wait_until("document.getElementById('live').textContent === 'Live'").await;
+    browser.wait_until("document.title === '3 problems · Dynflare'").await;
+}
+
+#[tokio::test]
+async fn without_scripts_the_page_shows_the_same_content_and_how_to_refresh_it() {
+    let Some(mut browser) = Browser::start() else { return };
+    let stage = Stage::showing(troubled(now()), &past(now())).await;
+    browser.open(&stage.url(), json!({})).await;
+    let parts = "#problems h3, .solution, #records tbody th, #overview code, #changes code, #details summary";
+    let with_scripts = browser.text(parts).await;
+    browser.open(&stage.url(), json!({ "script": false })).await;
+    let without_scripts = browser.text(parts).await;
+    assert!(with_scripts.len() > 25, "{with_scripts:?}");
+    assert_eq!(without_scripts, with_scripts);
+    let offered = browser.text("noscript .live").await.join(" ");
+    assert!(offered.contains("Reload"), "{offered}");
+    browser.picture("troubled-without-scripts").await;
+}
+
+#[tokio::test]
+async fn all_controls_are_reachable_by_keyboard_with_a_visible_focus() {
+    let Some(mut browser) = Browser::start() else { return };
+    let stage = Stage::showing(troubled(now()), &past(now())).await;
+    browser.open(&stage.url(), json!({})).await;
+    let mut reached = Vec::new();
+    for _ in 0..20 {
+        browser.press("Tab").await;
+        let code = "(() => { const e = document.activeElement, s = getComputedStyle(e), b = e.getBoundingClientRect(); \
+                    return [e.innerText ?? '', s.outlineStyle !== 'none' && parseFloat(s.outlineWidth) >= 2, b.width > 0 && b.left >= 0 && b.top >= 0]; })()";
+        let seen = browser.evaluate(code).await;
+        if seen[0].as_str().is_none_or(|text| text.len() > 100) {
+            break;
+        }
+        assert_eq!((&seen[1], &seen[2]), (&json!(true), &json!(true)), "{seen}");
+        reached.push(seen[0].as_str().unwrap_or_default().to_owned());
+    }
+    let expected = [
+        "Skip to the status",
+        "3 problems",
+        "https://dash.cloudflare.com/profile/api-tokens",
+        "Services for IPv4",
+        "Services for IPv6",
+        "Reliability of the services",
+        "Name servers",
+        "Triggers",
+        "Counters",
+        "Past problems",
+        "status",
+        "metrics",
+        "health",
+    ];
+    assert!(
+        reached.len() == expected.len()
+            && reached.iter().zip(expected).all(|(text, start)| text.starts_with(start)),
+        "{reached:?}"
+    );
+    browser.open(&stage.url(), json!({})).await;
+    browser.press("Tab").await;
+    browser.picture("focus").await;
+    browser.press("Enter").await;
+    assert_eq!(
+        browser.evaluate("[location.hash, document.activeElement.id]").await,
+        json!(["#main", "main"])
+    );
+    browser.evaluate("document.querySelector('details summary').focus()").await;
+    browser.press("Enter").await;
+    assert_eq!(browser.evaluate("document.querySelector('details').open").await, json!(true));
+    let roles = "[...document.querySelectorAll('header, main, footer, section')].every(e => e.tagName !== 'SECTION' || document.getElementById(e.getAttribute('aria-labelledby')))";
+    assert_eq!(browser.evaluate(roles).await, json!(true), "every section is labelled by its heading");
+}
+
+/// Replaces every text in a value with the hostile one.
+fn poisoned(value: Value) -> Value {
+    match value {
+        Value::String(_) => HOSTILE.into(),
+        Value::Array(items) => items.into_iter().map(poisoned).collect(),
+        Value::Object(fields) => fields
+            .into_iter()
+            .map(|(key, field)| match key.as_str() {
+                // An address is a parsed type, so it cannot contain other text.
+                "address" => (key, field),
+                _ => (key, poisoned(field)),
+            })
+            .collect(),
+        Value::Null | Value::Bool(_) | Value::Number(_) => value,
+    }
+}
+
+#[tokio::test]
+async fn hostile_texts_are_shown_and_never_run() {
+    let Some(mut browser) = Browser::start() else { return };
+    let status = serde_json::to_value(troubled(now())).expect("the value can be serialized");
+    let status: DaemonStatus =
+        serde_json::from_value(poisoned(status)).expect("the changed JSON is a valid status");
+    let mut news = past(now());
+    for one in &mut news {
+        let record = one.record.as_mut().expect("every one has a record");
+        (record.name, record.account) = (HOSTILE.into(), HOSTILE.into());
+        let mut value = serde_json::to_value(&one.details).expect("the value can be serialized");
+        for field in ["from", "to"] {
+            if value.get(field).is_some() {
+                value[field] = json!([HOSTILE]);
+            }
+        }
+        one.details = serde_json::from_value(value).expect("the changed JSON is a valid status");
+    }
+    let stage = Stage::showing(status.clone(), &news).await;
+    for scheme in ["light", "dark"] {
+        browser.open(&stage.url(), json!({ "scheme": scheme, "width": 360 })).await;
+        browser.wait_until("document.getElementById('live').textContent === 'Live'").await;
+        // The next status is inserted by the page's script.
+        let version = format!("{HOSTILE} {scheme}");
+        stage.status.send_replace(Arc::new(DaemonStatus { version, ..status.clone() }));
+        let is_updated = format!("document.getElementById('foot').innerText.includes('{scheme}')");
+        browser.wait_until(&is_updated).await;
+        let found = "[window.hit ?? null, document.querySelectorAll('script').length, document.querySelectorAll('img, svg[onload]').length]";
+        assert_eq!(browser.evaluate(found).await, json!([null, 1, 0]));
+        assert_eq!(browser.reported_problems().await, json!([]));
+        let words = browser.text("body").await.join(" ");
+        assert!(words.matches("<script>window.hit=1</script>").count() > 20, "{words}");
+    }
+    browser.picture("hostile").await;
+}
+
+#[tokio::test]
+async fn rejects_rebound_host_names_and_requests_from_other_origins() {
+    let Some(mut browser) = Browser::start() else { return };
+    let stage = Stage::showing(ordinary(now()), &[]).await;
+    let port = stage.server.address().port();
+    // The browser resolves this name to 127.0.0.1, like after a DNS rebinding attack.
+    for path in ["", "events", "status", "metrics"] {
+        let answer = browser.open(&format!("http://rebound.example.org:{port}/{path}"), json!({})).await;
+        assert_eq!(answer["status"], 421, "{path}");
+        let text = browser.text("body").await.join(" ");
+        assert!(!text.contains("203.0.113.77") && text.contains("unknown host name"), "{text}");
+    }
+    // A page of another origin that sends requests without the user's knowledge.
+    let other = Stage::showing(DaemonStatus::default(), &[]).await;
+    browser.open(&format!("{}status", other.url()), json!({})).await;
+    let ask = format!("fetch('{}status').then(() => 'read', () => 'refused')", stage.url());
+    assert_eq!(browser.evaluate(&ask).await, "refused");
+    let ask =
+        format!("fetch('{}', {{mode: 'no-cors'}}).then(answer => answer.type, () => 'refused')", stage.url());
+    assert_eq!(browser.evaluate(&ask).await, "refused", "even an opaque response is refused");
+    let frame = format!(
+        "new Promise(done => {{ const frame = document.createElement('iframe'); frame.src = '{}'; \
+         frame.onload = () => {{ let seen; try {{ seen = frame.contentDocument?.body?.innerText ?? 'closed'; }} catch {{ seen = 'closed'; }} done(seen); }}; \
+         document.body.append(frame); }})",
+        stage.url()
+    );
+    let seen = browser.evaluate(&frame).await;
+    assert!(!seen.as_str().unwrap_or_default().contains("203.0.113.77"), "{seen}");
+}
+
+#[tokio::test]
+async fn the_response_headers_forbid_foreign_scripts() {
+    let Some(mut browser) = Browser::start() else { return };
+    let stage = Stage::showing(ordinary(now()), &[]).await;
+    let answer = browser.open(&stage.url(), json!({})).await;
+    let headers = &answer["headers"];
+    assert_eq!(headers["content-security-policy"], dynflare::page::POLICY.as_str());
+    assert_eq!(
+        (&headers["cache-control"], &headers["x-content-type-options"]),
+        (&json!("no-store"), &json!("nosniff"))
+    );
+    // Styles and scripts that do not belong to the page have no effect, even if they are inserted.
+    let put = "(() => { const s = document.createElement('script'); s.textContent = 'window.hit = 1'; document.body.append(s); \
+               document.body.setAttribute('onclick', 'window.hit = 2'); document.body.click(); return window.hit ?? null; })()";
+    assert_eq!(browser.evaluate(put).await, json!(null));
+    let complaints = browser.reported_problems().await.to_string();
+    assert!(complaints.contains("Content Security Policy"), "{complaints}");
+}

@@ -1,0 +1,154 @@
+//! deSEC, based on <https://desec.readthedocs.io/en/latest/dns/rrsets.html> and `recorded/desec.toml`.
+
+use crate::fake::{Fake, Features, Reply, unknown, with};
+use crate::fake_request::Asked;
+use crate::host_names::HostNames;
+use crate::running_fake::{World, key, name};
+use crate::store::{Store, absolute, page, relative};
+use dynflare_core::plan::RrSetReplacement;
+use dynflare_core::record::RecordType;
+use serde_json::{Value, json};
+
+pub(crate) struct Desec;
+
+const TOKEN: &str = "s3cr3tGuhfNVZxZ4UyvFQmMVqHWs";
+/// The minimum TTL of a domain.
+fn least(zone: &str) -> u32 {
+    if zone.ends_with(".dedyn.io") { 60 } else { 3600 }
+}
+
+/// The number of zones per page. The real API uses 500.
+const PAGE: usize = 100;
+
+fn not_found() -> Reply {
+    with(404, &json!({ "detail": "Not found." }))
+}
+
+fn invalid(member: &str) -> Reply {
+    with(400, &json!({ member: ["Ensure this value is greater than or equal to 3600."] }))
+}
+
+/// The values in a request; `None` if one has an invalid format.
+fn values(asked: &Asked, zone: &str, rtype: &str) -> Option<Vec<String>> {
+    let records = asked.json["records"].as_array()?;
+    records.iter().map(|value| HostNames::Dotted.read_quoted(rtype, value.as_str()?, zone)).collect()
+}
+
+impl Fake for Desec {
+    fn id(&self) -> &'static str {
+        "desec"
+    }
+
+    fn features(&self) -> Features {
+        Features {
+            line: None,
+            disabled: false,
+            foreign: false,
+            inherited_ttl: false,
+            short_ttl: Some(60),
+            attributes: "",
+        }
+    }
+
+    fn fields(&self) -> &'static [(&'static str, &'static str)] {
+        &[("token", TOKEN)]
+    }
+
+    fn lets_in(&self, asked: &Asked) -> bool {
+        asked.header("authorization") == Some(&format!("Token {TOKEN}"))
+    }
+
+    fn shut_out(&self) -> Reply {
+        with(401, &json!({ "detail": "Invalid token." }))
+    }
+
+    fn answer(&self, store: &mut Store, asked: &Asked) -> Reply {
+        let (method, route) = asked.route();
+        match (method, route.as_slice()) {
+            ("GET", ["domains", ""]) => {
+                let Some(cursor) = asked.asks("cursor") else { return unknown(asked) };
+                let number = cursor.strip_prefix(':').and_then(|cursor| cursor.parse().ok()).unwrap_or(1);
+                let zones: Vec<Value> = store
+                    .zones
+                    .iter()
+                    .map(|zone| json!({ "name": zone.name, "minimum_ttl": least(&zone.name) }))
+                    .collect();
+                let mut reply = with(200, &Value::Array(page(&zones, number, PAGE)));
+                let place = "https://desec.io/api/v1/domains/?cursor=";
+                let mut links = format!("<{place}>; rel=\"first\"");
+                if number > 1 {
+                    links = format!("{links}, <{place}%3A{}>; rel=\"prev\"", number - 1);
+                }
+                if number * PAGE < zones.len() {
+                    links = format!("{links}, <{place}%3A{}>; rel=\"next\"", number + 1);
+                }
+                reply.headers_mut().insert("link", links.parse().expect("a header"));
+                reply
+            }
+            (_, ["domains", zone, ..]) if store.zone(zone).is_none() => not_found(),
+            ("GET", ["domains", zone, ""]) => with(200, &json!({ "name": zone, "minimum_ttl": least(zone) })),
+            ("GET", ["domains", zone, "rrsets", ""]) => {
+                let (Some(name), Some(rtype)) = (asked.asks("subname"), asked.asks("type")) else {
+                    return unknown(asked);
+                };
+                let records = store.of(zone, Some(&absolute(name, zone)), Some(rtype));
+                let Some(first) = records.first() else { return with(200, &json!([])) };
+                let shown =
+                    records.iter().map(|record| HostNames::Dotted.show_quoted(rtype, &record.value, zone));
+                let values: Vec<String> = shown.collect();
+                let name = relative(&first.name, zone, "");
+                let set = json!({ "domain": zone, "subname": name, "name": format!("{}.", first.name),
+                    "type": rtype, "ttl": first.ttl, "records": values });
+                with(200, &json!([set]))
+            }
+            ("POST", ["domains", zone, "rrsets", ""]) => {
+                let (name, rtype) = (absolute(asked.text("/subname"), zone), asked.text("/type"));
+                let Some(ttl) = asked.ttl("/ttl").filter(|ttl| *ttl >= least(zone)) else {
+                    return invalid("ttl");
+                };
+                let Some(values) = values(asked, zone, rtype) else { return invalid("records") };
+                if values.is_empty() || !store.of(zone, Some(&name), Some(rtype)).is_empty() {
+                    return invalid("records");
+                }
+                store.replace(zone, (&name, rtype), &values, ttl);
+                with(201, &asked.json)
+            }
+            ("PATCH", ["domains", zone, "rrsets", name, rtype, ""]) => {
+                let name = absolute(name, zone);
+                let Some(before) = store.of(zone, Some(&name), Some(rtype)).first().map(|record| record.ttl)
+                else {
+                    return not_found();
+                };
+                let ttl = asked.ttl("/ttl");
+                if ttl.is_some_and(|ttl| ttl < least(zone)) {
+                    return invalid("ttl");
+                }
+                let Some(values) = values(asked, zone, rtype) else { return invalid("records") };
+                store.replace(zone, (&name, rtype), &values, ttl.unwrap_or(before));
+                if values.is_empty() { with(204, &Value::Null) } else { with(200, &asked.json) }
+            }
+            ("DELETE", ["domains", zone, "rrsets", name, rtype, ""]) => {
+                store.replace(zone, (&absolute(name, zone), rtype), &[], 0);
+                with(204, &Value::Null)
+            }
+            _ => unknown(asked),
+        }
+    }
+}
+
+#[tokio::test]
+async fn accepts_shorter_ttls_below_dedyn_io() {
+    const DYNAMIC: &str = "example.dedyn.io";
+    let world = World::filled(&Desec, |store| store.add_zone(DYNAMIC)).await;
+    let (zone, at) = (name(DYNAMIC), key(DYNAMIC, RecordType::A));
+    let zone = world.adapter.find_zone(Some(&zone), &at.name).await.expect("the zone is found");
+    for ttl in [300, 60] {
+        let expect = world.adapter.get(&zone, &at).await.expect("the RRset can be read");
+        // A new RRset has Dynflare's default TTL, which deSEC would refuse in other domains.
+        assert_eq!(expect.ttl, Some(300));
+        let step = RrSetReplacement { expect, values: vec!["192.0.2.1".to_owned()], ttl };
+        world.adapter.replace(&zone, &step).await.expect("the TTL is accepted");
+        assert_eq!(world.adapter.get(&zone, &at).await.expect("the RRset can be read").ttl, Some(ttl));
+    }
+    assert_eq!(world.get(&key("home.example.org", RecordType::A)).await.ttl, Some(3600));
+}

@@ -1,0 +1,260 @@
+//! The fake APIs, one file per provider, and all test cases for each of them.
+
+mod adguard_home;
+mod alidns;
+mod arvancloud;
+mod autodns;
+mod azure;
+mod baiducloud;
+mod bunny;
+mod civo;
+mod cloudns;
+mod conoha;
+mod cpanel;
+mod desec;
+mod designate;
+mod digitalocean;
+mod directadmin;
+mod dnsimple;
+mod dnsla;
+mod dnspod;
+mod dnsservices;
+mod domeneshop;
+mod dreamhost;
+mod dynu;
+mod easydns;
+mod edgedns;
+mod edgeone_dns;
+mod exoscale;
+mod externaldns;
+mod gandi;
+mod gcore;
+mod gehirn;
+mod glesys;
+mod godaddy;
+mod googleclouddns;
+mod hestiacp;
+mod hetzner_cloud;
+mod hostingde;
+mod hostinger;
+mod huaweicloud;
+mod infoblox;
+mod infomaniak;
+mod internetbs;
+mod inwx;
+mod ionos;
+mod ionos_cloud;
+mod lightsail;
+mod linode;
+mod luadns;
+mod mikrotik;
+mod mythicbeasts;
+mod namecheap;
+mod namecom;
+mod namesilo;
+mod netcup;
+mod netcup_clouddns;
+mod netlify;
+mod nfsn;
+mod njalla;
+mod ns1;
+mod oci;
+mod opnsense;
+mod ovh;
+mod pihole;
+mod plesk;
+mod porkbun;
+mod powerdns;
+mod rcodezero;
+mod regfish;
+mod route53;
+mod safedns;
+mod scaleway;
+mod selectel;
+mod servercow;
+mod simply;
+mod spaceship;
+mod stackit;
+mod technitium;
+mod tencentcloud;
+mod transip;
+mod ultradns;
+mod unifi;
+mod united_domains;
+mod vercel;
+mod volcengine;
+mod vultr;
+mod webhook;
+mod websupport;
+mod wedos;
+mod yandexcloud;
+mod zoneeu;
+
+use crate::fake::Fake;
+
+/// Creates a test for each case.
+macro_rules! cases {
+    ($fake:expr; $($case:ident)*) => {
+        $(
+            #[tokio::test]
+            async fn $case() {
+                crate::cases::$case(&$fake).await;
+            }
+        )*
+    };
+}
+
+/// Creates a test for every case.
+macro_rules! all_cases {
+    ($fake:expr) => {
+        cases! { $fake;
+            a_change_never_leaves_the_name_without_an_address
+            a_write_during_an_outage_is_unconfirmed
+            a_write_whose_connection_closes_is_unconfirmed
+            a_write_without_a_response_is_unconfirmed
+            changes_one_of_several_values_and_keeps_the_others
+            creates_an_address_record
+            deletes_a_record_and_nothing_else
+            does_not_overwrite_a_concurrent_change
+            finds_an_alias
+            hides_records_of_the_provider
+            ignores_disabled_records
+            keeps_a_short_ttl
+            keeps_an_inherited_ttl
+            keeps_other_attributes
+            keeps_the_record_of_another_line
+            reading_sends_no_write_request
+            reads_all_pages_of_long_lists
+            reads_texts_as_they_were_written
+            rejects_an_html_page_instead_of_a_response
+            reports_a_missing_zone
+            reports_refused_credentials
+            respects_the_minimum_ttl_of_the_provider
+            sends_old_values_as_the_api_wrote_them
+            supports_internationalized_zone_names
+            supports_the_apex_and_wildcards
+            updates_the_old_address_on_every_line
+            waits_after_a_rate_limit
+            writes_complete_host_names
+        }
+    };
+}
+
+/// Creates all tests for each of these providers, which are sorted by identifier.
+macro_rules! fakes {
+    ($($provider:ident $fake:ident)*) => {
+        /// All fake APIs.
+        pub(crate) fn all() -> Vec<&'static dyn Fake> {
+            vec![$(&$provider::$fake),*]
+        }
+
+        mod each {
+            $(
+                mod $provider {
+                    use crate::fakes::$provider::$fake;
+
+                    all_cases! { $fake }
+                }
+            )*
+        }
+    };
+}
+
+fakes! {
+    adguard_home AdGuardHome
+    alidns Alidns
+    arvancloud Arvancloud
+    autodns AutoDns
+    azure Azure
+    baiducloud Baiducloud
+    bunny Bunny
+    civo Civo
+    cloudns Cloudns
+    conoha Conoha
+    cpanel CPanel
+    desec Desec
+    designate Designate
+    digitalocean DigitalOcean
+    directadmin DirectAdmin
+    dnsimple DnSimple
+    dnsla DnsLa
+    dnspod Dnspod
+    dnsservices DnsServices
+    domeneshop Domeneshop
+    dreamhost DreamHost
+    dynu Dynu
+    easydns EasyDns
+    edgedns EdgeDns
+    edgeone_dns EdgeoneDns
+    exoscale Exoscale
+    externaldns Externaldns
+    gandi Gandi
+    gcore Gcore
+    gehirn Gehirn
+    glesys Glesys
+    godaddy GoDaddy
+    googleclouddns Googleclouddns
+    hestiacp HestiaCp
+    hetzner_cloud HetznerCloud
+    hostingde HostingDe
+    hostinger Hostinger
+    huaweicloud Huaweicloud
+    infoblox Infoblox
+    infomaniak Infomaniak
+    internetbs InternetBs
+    inwx Inwx
+    ionos Ionos
+    ionos_cloud IonosCloud
+    lightsail Lightsail
+    linode Linode
+    luadns LuaDns
+    mikrotik MikroTik
+    mythicbeasts MythicBeasts
+    namecheap Namecheap
+    namecom NameCom
+    namesilo NameSilo
+    netcup Netcup
+    netcup_clouddns NetcupCloudDns
+    netlify Netlify
+    nfsn Nfsn
+    njalla Njalla
+    ns1 Ns1
+    oci Oci
+    opnsense OpnSense
+    ovh Ovh
+    pihole PiHole
+    plesk Plesk
+    porkbun Porkbun
+    powerdns PowerDns
+    rcodezero RcodeZero
+    regfish Regfish
+    route53 Route53
+    safedns SafeDns
+    scaleway Scaleway
+    selectel Selectel
+    servercow Servercow
+    simply Simply
+    spaceship Spaceship
+    stackit Stackit
+    technitium Technitium
+    tencentcloud Tencentcloud
+    transip Transip
+    ultradns UltraDns
+    unifi UniFi
+    united_domains UnitedDomains
+    vercel Vercel
+    volcengine Volcengine
+    vultr Vultr
+    webhook Webhook
+    websupport Websupport
+    wedos Wedos
+    yandexcloud Yandexcloud
+    zoneeu ZoneEu
+}
+
+/// Accounts with a classic API key use another API.
+mod classic_godaddy {
+    use super::godaddy::ClassicGoDaddy;
+
+    all_cases! { ClassicGoDaddy }
+}

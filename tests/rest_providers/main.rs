@@ -1,0 +1,36 @@
+//! Runs the same test cases for every REST adapter over real sockets. For each provider, there is a fake API based on
+//! its documentation and on recorded exchanges.
+//!
+//! A new provider needs a file in `fakes/`, a line in `fakes!`, and a file in `recorded/` if exchanges with
+//! the real API were recorded.
+
+mod cases;
+mod fake;
+mod fake_request;
+mod fakes;
+mod host_names;
+mod peers;
+mod recorded;
+mod running_fake;
+mod signature_check;
+mod signatures;
+mod store;
+
+use dynflare_provider::{registry, rest};
+
+#[test]
+fn every_rest_adapter_has_a_fake_api() {
+    let here: Vec<&str> = fakes::all().iter().map(|fake| fake.id()).collect();
+    // Cloudflare features other than DNS records have separate tests in `tests/custom_providers`.
+    let there = rest::ROWS.iter().map(|row| row.info.id).filter(|id| !id.starts_with("cloudflare-"));
+    let there: Vec<&str> = there.collect();
+    assert_eq!(here, there);
+}
+
+#[test]
+fn every_provider_marked_as_recorded_has_recorded_exchanges() {
+    for row in rest::ROWS {
+        let claims = matches!(row.info.evidence, registry::ProviderTestEvidence::Recorded(_));
+        assert!(!claims || recorded::exists(row.info.id), "{}", row.info.id);
+    }
+}
