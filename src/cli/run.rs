@@ -18,8 +18,8 @@ use dynflare_daemon::status_server::status_pages::StatusPageData;
 use dynflare_daemon::trigger::TriggerWatchers;
 use dynflare_daemon::{self as daemon, ConfigLoadError, ConfigLoadResult, DaemonDependencies, Replica};
 use dynflare_engine::confirm;
+use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::LoadedState;
-use dynflare_engine::state_writer::StateWriter;
 use dynflare_net::http_server;
 use dynflare_report::event::LogEvent;
 use dynflare_report::history::History;
@@ -97,8 +97,7 @@ pub(super) async fn run(
         confirmation_settings: confirm::ConfirmationSettings::default(),
         service,
         replica,
-        saved_state,
-        state_writer: file.map(StateWriter::new),
+        state: StateHandle::new(saved_state, file),
         wall_clock: dynflare_engine::now,
         seed: dynflare_engine::seed(),
     };

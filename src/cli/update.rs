@@ -9,9 +9,9 @@ use dynflare_config::round_setup::{self, RoundSetup};
 use dynflare_config::{ConfigNotice, Settings};
 use dynflare_daemon::discovery;
 use dynflare_daemon::{self as daemon, SingleRunOutcome};
-use dynflare_engine::round::{RoundMode, RoundOutcome, StateStore};
+use dynflare_engine::round::{RoundMode, RoundOutcome};
+use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::LoadedState;
-use dynflare_engine::state_writer::SingleRunWriter;
 use dynflare_provider::RequestBudgets;
 use dynflare_report::event::{OutcomeSeverity, RecordEvent};
 use dynflare_report::history::{self, History};
@@ -22,7 +22,6 @@ use dynflare_report::{breakers, json};
 use serde_json::{Value, json};
 use std::fmt::Display;
 use std::io::{self, IsTerminal};
-use std::sync::Arc;
 
 /// The options of `dynflare update`.
 #[derive(clap::Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -83,7 +82,6 @@ pub(super) async fn run(
         RoundCommand::Update => RoundMode::Apply,
         RoundCommand::DryRun | RoundCommand::Plan => RoundMode::Plan,
     };
-    let state_writer = file.map(SingleRunWriter::new).map(Arc::new);
     let (network, mut settings) = (round_setup::network(settings), settings.clone());
     let problems =
         discovery::find_services(&mut settings, &network, &mut saved_state, dynflare_engine::now());
@@ -91,11 +89,11 @@ pub(super) async fn run(
     notes.extend(problems.iter().map(|problem| note(&output.cleaner.clean(problem))));
     let settings = &settings;
     let setup = RoundSetup::with_network(network, settings, &RequestBudgets::new());
-    let mut round = setup.round(settings, setup.records.clone(), saved_state, mode);
+    let state = StateHandle::new(saved_state, file).for_single_run();
+    let mut round = setup.round(settings, setup.records.clone(), state.clone(), mode);
     if arguments.force {
         round.skip_waiting_times();
     }
-    round.state_store = state_writer.clone().map(|state_writer| state_writer as Arc<dyn StateStore>);
     let notifications =
         (command == RoundCommand::Update).then(|| Notifications::new(settings, setup.network()));
     notifications.iter().for_each(Notifications::round_began);
@@ -108,18 +106,20 @@ pub(super) async fn run(
     if let Some(notifications) = &notifications {
         let outcomes: Vec<bool> = outcome.records.iter().map(is_up_to_date).collect();
         let is_done = |record: usize| outcomes.get(record) == Some(&true);
-        discovery::forget_deleted_names(settings, &mut outcome.saved_state, is_done);
+        let (now, mut saved_state) = (dynflare_engine::now(), state.lock());
+        discovery::forget_deleted_names(settings, &mut saved_state, is_done);
         let SingleRunOutcome { events, status } = daemon::evaluate_single_run(
             settings,
             &setup,
-            &mut outcome,
-            dynflare_engine::now(),
+            &outcome.records,
+            &mut saved_state,
+            now,
             &output.cleaner,
         );
         // The state contains which changes are in the history, so the history is written first.
         let history_warning = append_to_history(settings, &events);
-        let warning = state_writer
-            .and_then(|state_writer| state_writer.finish(&outcome.saved_state, dynflare_engine::now()));
+        drop(saved_state);
+        let warning = state.finish_run(now);
         notes.extend(warning.iter().map(|warning| note(warning)));
         notes.extend(history_warning.iter().map(|warning| note(warning)));
         notifications.notify(&events);

@@ -1,10 +1,11 @@
 //! Addresses that were detected through a VPN or a transparent proxy.
 
+use super::fixture::FinishedRound;
 use crate::round::fixture::{Account, Play, Says, VOICES, key, outcomes};
 use dynflare::report::cause::address_warning;
 use dynflare::report::cause::explain;
 use dynflare::report::clean::Cleaner;
-use dynflare::round::{ReviewSetup, RoundMode, RoundOutcome};
+use dynflare::round::{ReviewSetup, RoundMode};
 use dynflare_core::address::Family;
 use dynflare_core::detour::RouteHistory;
 use dynflare_core::record::RecordType;
@@ -37,11 +38,11 @@ fn through_vpn(account: &Account, memory: SavedState) -> Play {
     Play { v4, v6, memory, review: vpn(&[&Family::BOTH]), ..Play::new(account) }
 }
 
-async fn both(play: Play) -> RoundOutcome {
+async fn both(play: Play) -> FinishedRound {
     play.records(&[key(HOME, RecordType::A), key(HOME, RecordType::Aaaa)]).await
 }
 
-async fn only(rtype: RecordType, play: Play) -> RoundOutcome {
+async fn only(rtype: RecordType, play: Play) -> FinishedRound {
     play.records(&[key(HOME, rtype)]).await
 }
 
@@ -54,12 +55,12 @@ async fn at_home() -> (Account, SavedState) {
 }
 
 /// The cause and the hint of a failing record.
-fn problem(finished: &RoundOutcome, record: usize) -> String {
+fn problem(finished: &FinishedRound, record: usize) -> String {
     let explanation = explain(&finished.records[record], &Cleaner::default()).expect("the record fails");
     format!("{}; {}", explanation.cause, explanation.hint.expect("a hint"))
 }
 
-fn warnings(finished: &RoundOutcome) -> Vec<String> {
+fn warnings(finished: &FinishedRound) -> Vec<String> {
     finished
         .detections
         .iter()

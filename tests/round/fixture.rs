@@ -3,8 +3,7 @@
 use dynflare::confirm::Confirmer;
 use dynflare::report::event::RecordOutcome;
 use dynflare::round::{
-    DetectionSetup, Interrupt, LateResultSender, ManagedRecord, ReviewSetup, Round, RoundMode, RoundOutcome,
-    StateStore, Uplink,
+    DetectionSetup, Interrupt, LateResultSender, ManagedRecord, ReviewSetup, Round, RoundMode, Uplink,
 };
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::desired::{DesiredRrSet, OwnerMark, RecordTemplate};
@@ -17,6 +16,9 @@ use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::safety::SafetyLimits;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::UplinkSelection;
+use dynflare_engine::detection::DetectionReport;
+use dynflare_engine::event::RecordEvent;
+use dynflare_engine::state::{StateHandle, StateStore};
 use dynflare_net::BoxFuture;
 use dynflare_net::{Network, NetworkSettings, SocketBinding};
 use dynflare_provider::{Adapter, ProviderZone, PushAdapter, RecordAdapter, RecordFilter, RrSetAdapter};
@@ -367,12 +369,12 @@ impl Play {
         }
     }
 
-    pub(crate) async fn records(self, keys: &[RrSetKey]) -> RoundOutcome {
+    pub(crate) async fn records(self, keys: &[RrSetKey]) -> FinishedRound {
         let adapter = Adapter::Records(Arc::new(self.account.clone()));
         self.run(keys, [adapter].into()).await
     }
 
-    pub(crate) async fn sets(self, keys: &[RrSetKey]) -> RoundOutcome {
+    pub(crate) async fn sets(self, keys: &[RrSetKey]) -> FinishedRound {
         let adapter = Adapter::RrSets(Arc::new(self.account.clone()));
         self.run(keys, [adapter].into()).await
     }
@@ -381,7 +383,7 @@ impl Play {
         self,
         keys: &[RrSetKey],
         adapter: impl PushAdapter + Clone + 'static,
-    ) -> RoundOutcome {
+    ) -> FinishedRound {
         let adapter = || Adapter::Push(Arc::new(adapter.clone()));
         self.run(keys, [adapter(), adapter()].into()).await
     }
@@ -419,7 +421,7 @@ impl Play {
     }
 
     /// Runs the round with one adapter for the default route, and optionally a second one for the uplink.
-    async fn run(self, keys: &[RrSetKey], adapters: Vec<Adapter>) -> RoundOutcome {
+    async fn run(self, keys: &[RrSetKey], adapters: Vec<Adapter>) -> FinishedRound {
         let wanted = |key: &RrSetKey| ManagedRecord {
             account: "account".to_owned(),
             zone: None,
@@ -436,29 +438,41 @@ impl Play {
         let allow = ["203.0.113.0/24", "198.51.100.0/24", "2001:db8::/32"];
         let allow = allow.map(|block| block.parse().expect("a prefix")).to_vec();
         let detecting = self.detecting(&allow);
-        Round {
-            records: keys.iter().map(wanted).collect(),
+        let records = keys.iter().map(wanted).collect();
+        let mut state = StateHandle::new(self.memory, None);
+        if let Some(keeper) = self.keeper {
+            state = state.with_store(keeper);
+        }
+        let round = Round {
+            records,
             accounts: Arc::new(
                 ["account", "account by fibre"].map(str::to_owned).into_iter().zip(adapters).collect(),
             ),
             credential_sources: Arc::default(),
             detection: detecting,
             limits: SafetyLimits { allow, ..SafetyLimits::default() },
-            saved_state: self.memory,
+            state: state.clone(),
             now: self.now,
             mode: self.mode,
             interrupt: self.interrupt,
-            state_store: self.keeper,
             late_results: self.late,
             write_permit: None,
             name_servers: self.name_servers,
-        }
-        .run()
-        .await
+        };
+        let outcome = round.run().await;
+        let saved_state = state.lock().clone();
+        FinishedRound { records: outcome.records, detections: outcome.detections, saved_state }
     }
 }
 
+/// The outcome of a round, and the state at its end.
+pub(crate) struct FinishedRound {
+    pub(crate) records: Vec<RecordEvent>,
+    pub(crate) detections: Vec<Arc<DetectionReport>>,
+    pub(crate) saved_state: SavedState,
+}
+
 /// The names of the outcomes, in the order of the records.
-pub(crate) fn outcomes(finished: &RoundOutcome) -> Vec<&'static str> {
+pub(crate) fn outcomes(finished: &FinishedRound) -> Vec<&'static str> {
     finished.records.iter().map(|record| RecordOutcome::as_str(&record.outcome)).collect()
 }

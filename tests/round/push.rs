@@ -1,11 +1,12 @@
 //! Rounds with write-only providers: which addresses are sent together, repeated or deleted.
 
+use super::fixture::FinishedRound;
 use crate::confirm::simulated::{NEW, OLD, Place, a, answer, asked};
 use crate::round::fixture::{Account, Play, Says, key, outcomes};
 use dynflare::confirm::Confirmer;
 use dynflare::report::event::KnowledgeOrigin;
 use dynflare::report::{cause, clean::Cleaner};
-use dynflare::round::{RoundMode, RoundOutcome};
+use dynflare::round::RoundMode;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{PlanEffect, PlanNote};
 use dynflare_core::record::{RecordType, RrSetKey};
@@ -107,7 +108,7 @@ fn play(saved_state: SavedState, now: u64) -> Play {
     Play { memory: saved_state, now, ..Play::new(&Account::default()) }
 }
 
-async fn round(adapter: &Scripted, keys: &[RrSetKey], saved_state: SavedState, now: u64) -> RoundOutcome {
+async fn round(adapter: &Scripted, keys: &[RrSetKey], saved_state: SavedState, now: u64) -> FinishedRound {
     play(saved_state, now).pushes(keys, adapter.clone()).await
 }
 

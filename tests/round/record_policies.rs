@@ -1,7 +1,8 @@
 //! Rounds that delete records because the address is gone or the daemon stops, and rounds that refresh records.
 
+use super::fixture::FinishedRound;
 use crate::round::fixture::{Account, Play, Says, Write, key, outcomes};
-use dynflare::round::{RoundMode, RoundOutcome};
+use dynflare::round::RoundMode;
 use dynflare_core::plan::{KnownValues, PlanNote};
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_core::record_policy::{CleanupPolicy, RecordPolicy};
@@ -26,7 +27,7 @@ fn created(values: &[&str]) -> SavedState {
 }
 
 /// Runs a round at `now` in which the machine has no address.
-async fn without(account: &Account, saved_state: SavedState, now: u64) -> RoundOutcome {
+async fn without(account: &Account, saved_state: SavedState, now: u64) -> FinishedRound {
     Play { v4: Says::NoAddress, memory: saved_state, now, conditions: deleting(), ..Play::new(account) }
         .records(&home())
         .await

@@ -1,9 +1,9 @@
 //! The state that is saved before and after an RRset is written, in case the process ends in between.
 
 use crate::round::fixture::{Account, Play, Says, Write, key, outcomes};
-use dynflare::round::StateStore;
 use dynflare_core::record::{AccountRrSetKey, RecordType};
 use dynflare_core::saved_state::SavedState;
+use dynflare_engine::state::StateStore;
 use dynflare_net::BoxFuture;
 use std::sync::{Arc, Mutex, PoisonError};
 

@@ -1,7 +1,8 @@
 //! Records that follow the first working uplink: what causes a change to the next one, and what does not.
 
+use super::fixture::FinishedRound;
 use crate::round::fixture::{Account, Play, Says, VOICES, key, outcomes};
-use dynflare::round::{Interrupt, RoundOutcome};
+use dynflare::round::Interrupt;
 use dynflare_core::address::Family;
 use dynflare_core::record::RecordType;
 use dynflare_core::saved_state::SavedState;
@@ -18,7 +19,7 @@ fn play(account: &Account, memory: SavedState, fibre: [Says; VOICES]) -> Play {
     Play { uplinks, memory, ..Play::new(account) }
 }
 
-async fn round(play: Play) -> RoundOutcome {
+async fn round(play: Play) -> FinishedRound {
     play.records(&[key(HOME, RecordType::A)]).await
 }
 

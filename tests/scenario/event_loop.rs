@@ -17,6 +17,7 @@ use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{DetectionPath, RoundCause};
+use dynflare_engine::state::StateHandle;
 use dynflare_net::BoxFuture;
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -112,19 +113,17 @@ impl Scripted {
     /// Checks that a round starts with the last saved state, and saves an intended value.
     fn intends(&self, round: &Round) -> impl Future<Output = ()> + Send + 'static {
         let mut world = self.world();
+        let mut state = round.state.lock();
         // Incidents and details are managed by the loop itself.
-        world.memory.merge_details(&SavedState::default(), &round.saved_state);
-        world.memory.troubles = round.saved_state.troubles.clone();
-        assert_eq!(round.saved_state, world.memory, "the round has the last saved state");
+        world.memory.merge_details(&SavedState::default(), &state);
+        world.memory.troubles = state.troubles.clone();
+        assert_eq!(*state, world.memory, "the round has the last saved state");
         let place = round.records[0].account_rrset_key();
         let value = format!("203.0.113.{}", 100 + world.memory.managed_values(&place).len());
         world.memory.note_intended(&place, &[value]);
-        let (keeper, saved_state) = (round.state_store.clone(), world.memory.clone());
-        async move {
-            if let Some(keeper) = keeper {
-                keeper.save(saved_state).await;
-            }
-        }
+        state.clone_from(&world.memory);
+        let handle = round.state.clone();
+        async move { handle.save().await }
     }
 }
 
@@ -300,8 +299,7 @@ fn parts(
         },
         service: ServiceManager::default(),
         replica: None,
-        saved_state: SavedState::default(),
-        state_writer: None,
+        state: StateHandle::default(),
         wall_clock: wall,
         seed,
     }
@@ -360,7 +358,7 @@ impl Player<'_> {
             ["withdrawn"] => {
                 let mut world = self.scripted.world();
                 let (_, asked) = world.withdrawing.take().expect("the records are being deleted");
-                let _gone = asked.send(finished(Vec::new(), None, world.memory.clone()));
+                let _gone = asked.send(finished(Vec::new(), None));
                 None
             }
             ["answered", place, word] => {
@@ -394,7 +392,7 @@ impl Player<'_> {
         let rest = rest.into_iter().map(|(managed, _)| (initial(&managed), (managed, late.clone())));
         world.unanswered.extend(rest);
         let records = records.iter().map(|(managed, word)| ended(managed, word)).collect();
-        let _gone = end.send(finished(records, agreed, world.memory.clone()));
+        let _gone = end.send(finished(records, agreed));
     }
 
     /// Returns the actions since the last call.

@@ -10,7 +10,6 @@ use dynflare_core::plan::{PlanEffect, PlanRefusal};
 use dynflare_core::quorum::{Opinion, QuorumOutcome as Agreed, Verdict};
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::safety;
-use dynflare_core::saved_state::SavedState;
 use dynflare_source::{Detection, Source};
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -107,11 +106,7 @@ fn heard(agreed: IpAddr) -> Arc<DetectionReport> {
     Arc::new(DetectionReport::new(detection, sources.into(), None))
 }
 
-pub(crate) fn finished(
-    records: Vec<RecordEvent>,
-    agreed: Option<IpAddr>,
-    saved_state: SavedState,
-) -> RoundOutcome {
+pub(crate) fn finished(records: Vec<RecordEvent>, agreed: Option<IpAddr>) -> RoundOutcome {
     let detections = agreed.map(heard).into_iter().collect();
-    RoundOutcome { records, detections, saved_state, open_breakers: Vec::new() }
+    RoundOutcome { records, detections, open_breakers: Vec::new() }
 }

@@ -19,8 +19,8 @@ use dynflare::report::status::DaemonStatus;
 use dynflare::report::status::last_run::LastRunRecords;
 use dynflare::round::{Round, RoundMode, RoundOutcome};
 use dynflare::state_file::{self, LoadedState, StateFile};
-use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{DetectionPath, RoundCause};
+use dynflare_engine::state::StateHandle;
 use dynflare_net::BoxFuture;
 use dynflare_provider::RequestBudgets;
 use home::{Home, now};
@@ -66,12 +66,19 @@ async fn month_with_cron(seed: u64) {
         }
         if minute % 5 == 0 && !home.lock().is_asleep() {
             let LoadedState { file, saved_state, .. } = StateFile::open(folder.path());
-            let round = setup.round(&settings, setup.records.clone(), saved_state, RoundMode::Apply);
-            let mut outcome = home.clone().check(round).await;
-            let run =
-                daemon::evaluate_single_run(&settings, &setup, &mut outcome, now(), &Cleaner::default());
+            let state = StateHandle::new(saved_state, file).for_single_run();
+            let round = setup.round(&settings, setup.records.clone(), state.clone(), RoundMode::Apply);
+            let records = home.clone().check(round).await.records;
+            let run = daemon::evaluate_single_run(
+                &settings,
+                &setup,
+                &records,
+                &mut state.lock(),
+                now(),
+                &Cleaner::default(),
+            );
             home.lock().referee.note_events(&run.events);
-            let warning = file.expect("a file").save_after_run(&outcome.saved_state, now());
+            let warning = state.finish_run(now());
             assert!(warning.is_none(), "{warning:?}");
             let saved_state = state_file::load_read_only(folder.path()).saved_state;
             status = LastRunRecords::new(&saved_state, Vec::new(), None).status(Some(now()));
@@ -117,8 +124,7 @@ async fn month_with_daemon(seed: u64) {
         confirmation_settings: ConfirmationSettings::default(),
         service: ServiceManager::default(),
         replica: None,
-        saved_state: SavedState::default(),
-        state_writer: None,
+        state: StateHandle::default(),
         wall_clock: now,
         seed,
     };

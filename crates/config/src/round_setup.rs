@@ -10,6 +10,7 @@ use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
 use dynflare_engine::round::{
     DetectionHistory, DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode, Uplink,
 };
+use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::{self, LoadedState, StateFile};
 use dynflare_engine::{now, seed};
 use dynflare_net::{Network, NetworkSettings};
@@ -210,20 +211,20 @@ impl RoundSetup {
         &self,
         settings: &Settings,
         records: Vec<ManagedRecord>,
-        saved_state: SavedState,
+        state: StateHandle,
         mode: RoundMode,
     ) -> Round {
+        let detection = detection_setup(settings, &self.network, &state.lock());
         Round {
             accounts: Arc::clone(&self.accounts),
             credential_sources: Arc::clone(&self.credential_sources),
             records,
-            detection: detection_setup(settings, &self.network, &saved_state),
+            detection,
             limits: settings.limits(),
-            saved_state,
+            state,
             now: now(),
             mode,
             interrupt: Interrupt::never(),
-            state_store: None,
             late_results: None,
             write_permit: None,
             name_servers: settings

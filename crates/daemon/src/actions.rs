@@ -3,8 +3,8 @@
 //! The loop starts these actions and never waits for them. Tests can replace them, to control their duration
 //! and result.
 
-use super::dependencies::{ConfigLoadResult, ConfigLoader};
 use super::trigger::Sentinel;
+use dynflare_config::Settings;
 use dynflare_core::scheduler::{DetectionPath, RoundCause};
 use dynflare_engine::round::{Round, RoundOutcome};
 use dynflare_net::BoxFuture;
@@ -16,6 +16,27 @@ use tokio::time::timeout;
 /// The time limit for loading a configuration. A program that provides a secret has 10 s, and there may be
 /// several.
 const LOAD_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// A loaded configuration with messages for the user, or a one-line error.
+pub type ConfigLoadResult = Result<(Settings, Vec<String>), ConfigLoadError>;
+
+/// Why the configuration cannot be used.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ConfigLoadError {
+    /// All errors in one line.
+    pub reason: String,
+    /// What the user can do, if there is only one error.
+    pub hint: Option<String>,
+}
+
+impl From<String> for ConfigLoadError {
+    fn from(reason: String) -> Self {
+        Self { reason, hint: None }
+    }
+}
+
+/// Loads the configuration.
+pub type ConfigLoader = Arc<dyn Fn() -> ConfigLoadResult + Send + Sync>;
 
 /// Implements the actions. Dropping a future cancels its action.
 pub trait DaemonActions: Send + Sync {

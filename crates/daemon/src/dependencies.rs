@@ -1,40 +1,18 @@
 //! The dependencies of the daemon, which the command line provides and tests can replace.
 
-use super::actions::DaemonActions;
+use super::actions::{ConfigLoader, DaemonActions};
 use super::lease::Replica;
 use super::service::ServiceManager;
 use super::trigger::{Trigger, WatcherStates};
 use dynflare_config::Settings;
-use dynflare_core::saved_state::SavedState;
 use dynflare_engine::confirm;
-use dynflare_engine::state_writer::StateWriter;
+use dynflare_engine::state::StateHandle;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::LogEvent;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::status::DaemonStatus;
 use std::sync::Arc;
 use tokio::sync::{mpsc, watch};
-
-/// A loaded configuration with messages for the user, or a one-line error.
-pub type ConfigLoadResult = Result<(Settings, Vec<String>), ConfigLoadError>;
-
-/// Why the configuration cannot be used.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ConfigLoadError {
-    /// All errors in one line.
-    pub reason: String,
-    /// What the user can do, if there is only one error.
-    pub hint: Option<String>,
-}
-
-impl From<String> for ConfigLoadError {
-    fn from(reason: String) -> Self {
-        Self { reason, hint: None }
-    }
-}
-
-/// Loads the configuration.
-pub type ConfigLoader = Arc<dyn Fn() -> ConfigLoadResult + Send + Sync>;
 
 /// Logs events that belong together, without the current secrets.
 pub type LogEventSink = Box<dyn Fn(&[LogEvent], &Cleaner)>;
@@ -77,10 +55,8 @@ pub struct DaemonDependencies {
     pub service: ServiceManager,
     /// This process as one of several replicas. `None` if it is the only one.
     pub replica: Option<Replica>,
-    /// The saved state of earlier runs.
-    pub saved_state: SavedState,
-    /// Writes the state file.
-    pub state_writer: Option<StateWriter>,
+    /// The state of earlier runs.
+    pub state: StateHandle,
     /// Returns the seconds since 1970-01-01 UTC.
     pub wall_clock: fn() -> u64,
     /// The random seed for jitter and backoff.

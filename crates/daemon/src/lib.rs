@@ -16,7 +16,7 @@ mod kubernetes;
 mod last_attempts;
 mod lease;
 pub mod page;
-mod record_details;
+mod recorder;
 mod run;
 pub mod service;
 mod shared_state;
@@ -26,11 +26,8 @@ mod status_tracker;
 mod translate;
 pub mod trigger;
 
-pub use actions::{DaemonActions, DefaultDaemonActions};
-pub use dependencies::{
-    ConfigLoadError, ConfigLoadResult, ConfigLoader, DaemonDependencies, HistoryEventSink, LogEventSink,
-    RoundEvent,
-};
+pub use actions::{ConfigLoadError, ConfigLoadResult, ConfigLoader, DaemonActions, DefaultDaemonActions};
+pub use dependencies::{DaemonDependencies, HistoryEventSink, LogEventSink, RoundEvent};
 use dynflare_config::Settings;
 use dynflare_report::status::DaemonStatus;
 pub use lease::Replica;

@@ -9,12 +9,13 @@ mod services;
 mod shutdown;
 mod triggers;
 
+use super::actions::ConfigLoadResult;
 use super::clock::DaemonClock;
 use super::confirmation;
-use super::dependencies::{ConfigLoadResult, DaemonDependencies, RoundEvent};
+use super::dependencies::{DaemonDependencies, RoundEvent};
 use super::last_attempts::LastAttempts;
 use super::lease::Replica;
-use super::record_details::note_details;
+use super::recorder::{self, RecordNews};
 use super::shared_state::SharedState;
 use super::status_tracker::StatusTracker;
 use super::translate;
@@ -34,7 +35,6 @@ use dynflare_engine::state_file::StateFileWarning;
 use dynflare_provider::RequestBudgets;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::{LogEvent, RecordEvent, RecordOutcome};
-use dynflare_report::history;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::status::{Confirmation, DaemonStatus, RoundStatus};
 use dynflare_report::words::pluralize;
@@ -132,9 +132,10 @@ impl Daemon {
     /// Creates the daemon without sending any requests.
     pub(super) fn new(
         mut settings: Settings,
-        mut dependencies: DaemonDependencies,
+        dependencies: DaemonDependencies,
     ) -> (Self, watch::Receiver<Arc<DaemonStatus>>) {
-        services::restore(&mut settings, &mut dependencies.saved_state);
+        let state = SharedState::new(dependencies.state.clone());
+        services::restore(&mut settings, &mut state.get());
         let budgets = RequestBudgets::new();
         let setup = RoundSetup::new(&settings, &budgets);
         let sentinel = Arc::new(sentinel(&settings, &setup));
@@ -142,13 +143,11 @@ impl Daemon {
         let now = clock.now();
         let scheduler =
             Scheduler::new(translate::scheduler_settings(&settings, &setup), now, dependencies.seed)
-                .with_incidents(&dependencies.saved_state.troubles, now);
+                .with_incidents(&state.get().troubles, now);
         let mut tracker = StatusTracker::new(now.wall);
         tracker.set_records(&setup.records, now.wall);
         tracker.services = services::statuses(&settings);
         tracker.interval = interval(&settings);
-        let state =
-            SharedState::new(std::mem::take(&mut dependencies.saved_state), dependencies.state_writer.take());
         let (background_sender, background_results) = mpsc::unbounded_channel();
         let (late_sender, late_results) = mpsc::unbounded_channel();
         let status = tracker.status(&scheduler, now);
@@ -303,7 +302,7 @@ impl Daemon {
 
     /// Adopts the state and incidents that other processes have saved.
     fn refresh_state(&mut self) {
-        self.state.refresh();
+        self.state.handle.refresh();
         self.scheduler.sync_incidents(&self.state.get().troubles, self.clock.now());
     }
 
@@ -323,22 +322,15 @@ impl Daemon {
         if std::mem::take(&mut self.lift_suspensions) {
             self.state.get().lift_suspensions();
         }
-        let state = self.state_for_round();
-        let mut round = self.setup.round(&self.settings, managed, state, self.round_mode());
+        self.adopt_writer_state();
+        let mut round =
+            self.setup.round(&self.settings, managed, self.state.handle.clone(), self.round_mode());
         self.limit_to_term(&mut round);
         self.notify_round(&RoundEvent::Began);
         let (interrupter, interrupt) = Interrupt::new();
         round.interrupt = interrupt;
-        let state = self.state.new_round_store();
-        round.state_store = Some(Arc::new(state.clone()));
         round.late_results = Some(self.late_sender.clone());
-        let (round, store) = (self.dependencies.actions.round(round, cause), state.clone());
-        let task = tokio::spawn(async move {
-            let mut outcome = round.await;
-            // Adopt the state immediately, because late outcomes of the round are newer.
-            store.merge(std::mem::take(&mut outcome.saved_state));
-            outcome
-        });
+        let task = tokio::spawn(self.dependencies.actions.round(round, cause));
         let records = records.into_iter().map(|(record, _)| record).collect();
         let started = Instant::now();
         let stopped_asking = false;
@@ -399,13 +391,11 @@ impl Daemon {
             return outcome;
         }
         let now = self.clock.now().wall;
-        let is_new = self.tracker.note(record, &event, now, &self.cleaner);
-        let changes = history::unreported_changes(&event, &mut self.state.get(), now, &self.cleaner);
+        let RecordNews { is_new, changes, warnings } =
+            recorder::record(&mut self.tracker, &mut self.state.get(), record, &event, now, &self.cleaner);
         if !changes.is_empty() && matches!(event.outcome, RecordOutcome::Changed(..)) {
             self.confirm(&event);
         }
-        let warnings = note_details(&event, &mut self.state.get(), now, &self.cleaner);
-        self.tracker.note_details(record, &self.state.get());
         self.unpublished.extend(changes.into_iter().chain(warnings.iter().cloned()));
         // The replica that makes a pending change logs it.
         if outcome != AttemptOutcome::LeftToWriter {

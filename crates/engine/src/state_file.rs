@@ -247,13 +247,6 @@ impl StateFile {
         saved_state
     }
 
-    /// Writes the changes between two states. Meanwhile, other processes may have saved changes that neither
-    /// contains.
-    pub fn save_change(&mut self, before: &SavedState, after: &SavedState) -> Option<StateFileWarning> {
-        let saved_state = Self::merge(self.base.clone().unwrap_or_default(), before, after);
-        self.save(&saved_state)
-    }
-
     /// Whether a later process would act and report in the same way with the file as with `saved_state`.
     pub fn decides_as(&self, saved_state: &SavedState) -> bool {
         self.base.as_ref().is_some_and(|base| idle::is_equivalent(base, saved_state))

@@ -14,11 +14,11 @@ use dynflare_core::quorum::QuorumRules;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::safety::SafetyLimits;
-use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::round::{
     DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode, RoundOutcome,
 };
+use dynflare_engine::state::StateHandle;
 use dynflare_net::secret::Secret;
 use dynflare_net::{Network, NetworkSettings};
 use dynflare_presentation::TsigAlgorithm;
@@ -178,11 +178,10 @@ impl DemoEnvironment {
                 changes_per_hour: usize::MAX,
                 ..SafetyLimits::default()
             },
-            saved_state: SavedState::default(),
+            state: StateHandle::default(),
             now: 0,
             mode,
             interrupt: Interrupt::never(),
-            state_store: None,
             late_results: None,
             write_permit: None,
             name_servers: None,

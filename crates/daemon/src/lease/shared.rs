@@ -4,12 +4,18 @@ use super::keeper::LeaseRequest;
 use super::state_text;
 use dynflare_core::quantity::format_size;
 use dynflare_core::saved_state::SavedState;
+use dynflare_engine::state::StateStore;
+use dynflare_net::BoxFuture;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 
 /// The maximum size of the state in bytes. Kubernetes allows 256 KiB for all annotations of an object. That is
 /// enough for about 10,000 names.
 pub(super) const MAX_SIZE: usize = 250_000;
+
+/// How long a write waits until the state is stored.
+const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Stores the state in one term.
 #[derive(Clone)]
@@ -59,7 +65,7 @@ impl LeaseStateWriter {
 
     /// Stores the shared part of a state, unless it is already stored. The receiver completes when the API server has
     /// accepted it, or has failed to.
-    pub(crate) fn save(&self, saved_state: &SavedState) -> Option<oneshot::Receiver<()>> {
+    pub(crate) fn start_saving(&self, saved_state: &SavedState) -> Option<oneshot::Receiver<()>> {
         let shared = saved_state.shared_part();
         let mut stored = self.stored.lock().unwrap_or_else(PoisonError::into_inner);
         if stored.is_newer || stored.state.as_ref() == Some(&shared) {
@@ -89,5 +95,18 @@ impl LeaseStateWriter {
     /// The last problem, if it was not reported yet.
     pub(crate) fn take_warning(&self) -> Option<String> {
         self.stored.lock().unwrap_or_else(PoisonError::into_inner).warning.take()
+    }
+}
+
+impl StateStore for LeaseStateWriter {
+    fn save(&self, state: SavedState) -> BoxFuture<'_, ()> {
+        let stored = self.start_saving(&state);
+        Box::pin(async move {
+            if let Some(stored) = stored {
+                // Without it, the next writer knows less and changes less. The lease may soon expire, so a write must not
+                // wait long.
+                let _in_time = tokio::time::timeout(TIMEOUT, stored).await;
+            }
+        })
     }
 }

@@ -1,7 +1,7 @@
 //! Reloads the configuration in the background and applies it if it is valid.
 
 use super::{BackgroundOutcome, Daemon, interval, sentinel, services};
-use crate::dependencies::{ConfigLoadError, ConfigLoadResult};
+use crate::actions::{ConfigLoadError, ConfigLoadResult};
 use crate::translate;
 use dynflare_config::RecordSettings;
 use dynflare_config::round_setup::RoundSetup;

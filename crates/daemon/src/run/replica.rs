@@ -3,7 +3,6 @@
 use super::Daemon;
 use crate::Replica;
 use dynflare_config::Settings;
-use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{DaemonEvent, RoundTrigger};
 use dynflare_engine::round::{Round, RoundMode};
 use dynflare_report::event::{ApplyProgress, LogEvent, RecordEvent, RecordOutcome};
@@ -20,16 +19,14 @@ impl Daemon {
         if is_writer { RoundMode::Apply } else { RoundMode::Plan }
     }
 
-    /// The state for a new round. While another replica writes, its state shows what it has sent to providers that do not
-    /// return their records.
-    pub(super) fn state_for_round(&self) -> SavedState {
-        let mut state = self.state.get().clone();
+    /// While another replica writes, its state shows what it has sent to providers that do not return their records.
+    pub(super) fn adopt_writer_state(&self) {
         if let Some(mut shared) = self.dependencies.replica.as_ref().and_then(Replica::writer_state) {
+            let mut state = self.state.get();
             // This replica observes the services itself.
             shared.services = std::mem::take(&mut state.services);
             state.adopt_shared_part(shared);
         }
-        state
     }
 
     /// Limits the writes of a round to the current term.

@@ -4,12 +4,11 @@
 use super::{BackgroundOutcome, Daemon};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::record_policy::CleanupPolicy;
-use dynflare_engine::round::{ManagedRecord, Round, RoundMode, RoundOutcome};
+use dynflare_engine::round::{ManagedRecord, RoundMode, RoundOutcome};
 use dynflare_report::event::{LogEvent, RecordEvent, RecordOutcome};
 use dynflare_report::history;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
 use dynflare_report::words;
-use std::sync::Arc;
 
 #[cfg(test)]
 mod tests;
@@ -40,26 +39,17 @@ impl Daemon {
 
     /// Starts the round that deletes managed records.
     pub(super) fn withdraw(&mut self) {
-        self.state.refresh();
+        self.state.handle.refresh();
         let records = self.setup.records.clone();
-        let state = self.state.get().clone();
+        let state = self.state.handle.clone();
         let round = self.setup.round(&self.settings, records, state, RoundMode::Apply).for_shutdown();
         self.close_late_results();
-        let store = self.state.new_round_store();
         self.withdrawing = round.iter().flat_map(|round| round.records.clone()).collect();
-        let task = round.map(|round| {
-            let state_store = Arc::new(store.clone());
-            self.dependencies.actions.withdraw(Round { state_store: Some(state_store), ..round })
-        });
+        let task = round.map(|round| self.dependencies.actions.withdraw(round));
         let sender = self.background_sender.clone();
         self.background.spawn(async move {
             let outcome = match task {
-                Some(task) => {
-                    let mut outcome = task.await;
-                    // The state may have changed since the start of the round.
-                    store.merge(std::mem::take(&mut outcome.saved_state));
-                    Some(Box::new(outcome))
-                }
+                Some(task) => Some(Box::new(task.await)),
                 None => None,
             };
             let _ended = sender.send(BackgroundOutcome::Withdrawn(outcome));

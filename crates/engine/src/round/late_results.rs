@@ -75,7 +75,7 @@ pub(super) fn follow(
                     remaining.remove(index);
                     context.check_absence(*index, record_event, offline);
                 }
-                context.save_state().await;
+                context.round.state.save().await;
                 send(events);
             }
         };

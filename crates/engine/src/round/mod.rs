@@ -20,7 +20,6 @@ mod new_names;
 mod push;
 mod reconcile;
 mod review;
-mod state_store;
 mod write_permit;
 mod zone;
 mod zone_lookup;
@@ -28,6 +27,7 @@ mod zone_lookup;
 use crate::confirm::Confirmer;
 use crate::detection::DetectionReport;
 use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
+use crate::state::StateHandle;
 pub use breakers::OpenBreaker;
 use detections::RunningDetections;
 pub use detections::{DetectionPath, DetectionSetup, Uplink};
@@ -44,14 +44,13 @@ use evidence::UplinkSelector;
 pub use interrupt::{Interrupt, Interrupter};
 use isolated_tasks::IsolatedTasks;
 pub use late_results::LateResultSender;
+use late_results::RecordGroupTasks;
 pub use managed_record::ManagedRecord;
 pub use mode::RoundMode;
 pub use review::{DetectionHistory, LocalNetworkReader, ReviewSetup};
-pub use state_store::StateStore;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, MutexGuard};
 pub use write_permit::WritePermit;
 use zone_lookup::ZonePermits;
 
@@ -67,16 +66,14 @@ pub struct Round {
     pub detection: DetectionSetup,
     /// The limits of the safety checks.
     pub limits: SafetyLimits,
-    /// The saved state of earlier rounds.
-    pub saved_state: SavedState,
+    /// The state of earlier rounds. The round changes it, and saves it around each write.
+    pub state: StateHandle,
     /// The current time, in seconds since 1970.
     pub now: u64,
     /// Whether to apply the changes.
     pub mode: RoundMode,
     /// Interrupts the detections.
     pub interrupt: Interrupt,
-    /// Saves the state during the round. Without it, a crash loses the changes to the state.
-    pub state_store: Option<Arc<dyn StateStore>>,
     /// Receives late results of slow providers. Without it, the round waits for all providers.
     pub late_results: Option<LateResultSender>,
     /// The permission to write. Without it, writing is always permitted.
@@ -93,8 +90,6 @@ pub struct RoundOutcome {
     pub records: Vec<RecordEvent>,
     /// The results of the detections, IPv4 first.
     pub detections: Vec<Arc<DetectionReport>>,
-    /// The state for the next round.
-    pub saved_state: SavedState,
     /// Sources that have failed so often that they are now asked last for a while.
     pub open_breakers: Vec<OpenBreaker>,
 }
@@ -102,16 +97,10 @@ pub struct RoundOutcome {
 /// The shared data of a running round.
 struct RoundContext {
     round: Round,
-    state: Mutex<SavedState>,
     /// The results of earlier rounds for each uplink.
     uplink_history: UplinkHistory,
     /// The index of the first record with each account and name.
     first_records: BTreeMap<(String, DomainName), usize>,
-    /// How often saving the state was requested.
-    save_requests: AtomicU64,
-    /// Locked while the state is being saved, so that an older state never replaces a newer one. Contains how many of
-    /// the requests are done.
-    save_lock: tokio::sync::Mutex<u64>,
     /// Limits how many zones of an account are updated at the same time.
     zone_permits: ZonePermits,
     /// How many searches for the correct zone of a record had no result.
@@ -119,6 +108,11 @@ struct RoundContext {
 }
 
 impl RoundContext {
+    /// Locks the state.
+    fn state(&self) -> MutexGuard<'_, SavedState> {
+        self.round.state.lock()
+    }
+
     /// Whether the provider need not be asked about a record unless its desired values change.
     fn is_settled(&self, index: usize) -> bool {
         let managed = &self.round.records[index];
@@ -240,9 +234,10 @@ impl Round {
         values.filter_map(|value| value.parse().ok()).collect()
     }
 
-    /// Runs the round.
-    pub async fn run(mut self) -> RoundOutcome {
-        let mut state = std::mem::take(&mut self.saved_state);
+    /// Starts the detections, and a task for each group of records.
+    fn start(mut self) -> (Arc<RoundContext>, RecordGroupTasks, RunningDetections) {
+        let handle = self.state.clone();
+        let mut state = handle.lock();
         if self.mode.writes() {
             state.zones.prune(self.now);
         }
@@ -280,19 +275,17 @@ impl Round {
         let history = Arc::new(DetectionHistory::new(&self.records, &state));
         let (detections, detection_tasks) = self.detection.prepare(&needs, &history, &self.interrupt);
         let earlier = state.uplinks.clone();
+        drop(state);
         let context = Arc::new(RoundContext {
             round: self,
-            state: Mutex::new(state),
             uplink_history: earlier,
             first_records,
-            save_requests: AtomicU64::default(),
-            save_lock: tokio::sync::Mutex::default(),
             zone_permits,
             failed_zone_searches: tokio::sync::Mutex::default(),
         });
         context.announce_zone_lookups(&groups);
 
-        let mut tasks = IsolatedTasks::start(groups.into_iter().map(|(group, indices)| {
+        let tasks = IsolatedTasks::start(groups.into_iter().map(|(group, indices)| {
             let task = zone::update_group(Arc::clone(&context), group, indices.clone(), detections.clone());
             (indices, task)
         }));
@@ -300,6 +293,12 @@ impl Round {
         for task in detection_tasks {
             tokio::spawn(task);
         }
+        (context, tasks, detections)
+    }
+
+    /// Runs the round.
+    pub async fn run(self) -> RoundOutcome {
+        let (context, mut tasks, detections) = self.start();
         let mut records = late_results::collect_in_time(&context, &mut tasks, &detections).await;
         let running = detections;
         let detections = running.wait_for_all().await;
@@ -315,15 +314,9 @@ impl Round {
         {
             context.note_outage();
         }
-        let state = context.state().clone();
         let remaining =
             (0..context.round.records.len()).filter(|index| !records.contains_key(index)).collect();
         late_results::follow(context, tasks, remaining, offline);
-        RoundOutcome {
-            records: records.into_values().collect(),
-            detections,
-            saved_state: state,
-            open_breakers: opened,
-        }
+        RoundOutcome { records: records.into_values().collect(), detections, open_breakers: opened }
     }
 }

@@ -24,7 +24,7 @@ use dynflare_provider::push::{
     PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError,
 };
 use std::collections::BTreeSet;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// A record whose update is being sent.
@@ -87,12 +87,12 @@ impl ZoneReconciler<'_> {
             push.previous = self.state().last_push(&record_key);
             self.state().note_push(&record_key, self.context.round.now);
         }
-        self.context.save_state().await;
+        self.context.round.state.save().await;
         let results = self.send(&pushes, &blocked).await;
         for (push, result) in pushes.into_iter().zip(results) {
             events.push((push.index, self.pushed(push, result)));
         }
-        self.context.save_results().await;
+        self.context.round.state.save_results().await;
         events
     }
 
@@ -330,10 +330,5 @@ impl super::RoundContext {
                 state.note_push_outdated(&managed.account_rrset_key());
             }
         }
-    }
-
-    /// Locks the state of the round.
-    pub(super) fn state(&self) -> std::sync::MutexGuard<'_, SavedState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

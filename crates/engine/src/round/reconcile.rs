@@ -106,7 +106,7 @@ impl ZoneReconciler<'_> {
                 }
             }
             if is_missing {
-                self.context.save_state().await;
+                self.context.round.state.save().await;
             }
         }
         listing
@@ -234,7 +234,7 @@ impl ZoneReconciler<'_> {
             }
         }
         if any_done {
-            self.context.save_results().await;
+            self.context.round.state.save_results().await;
         }
         open
     }
@@ -264,7 +264,7 @@ impl ZoneReconciler<'_> {
             }
         }
         if any {
-            self.context.save_state().await;
+            self.context.round.state.save().await;
         }
     }
 

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 impl StateFile {
     /// Applies the changes between `base` and `current` to `merged`.
-    pub fn merge(mut merged: SavedState, base: &SavedState, current: &SavedState) -> SavedState {
+    pub(super) fn merge(mut merged: SavedState, base: &SavedState, current: &SavedState) -> SavedState {
         let (before, after): (BTreeMap<_, _>, BTreeMap<_, _>) =
             (base.entries().collect(), current.entries().collect());
         for (key, entry) in &after {

@@ -3,7 +3,7 @@
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
 use dynflare_core::saved_state::{SavedRrSetState, SavedState};
-use dynflare_engine::round::StateStore;
+use dynflare_engine::state::StateStore;
 use dynflare_net::BoxFuture;
 use dynflare_server::database::{Database, OpenRecord};
 use serde::{Deserialize, Serialize};

@@ -15,6 +15,7 @@ use super::zone_round::{ZoneRound, ZoneRoundRecord};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::record::RrSetKey;
 use dynflare_core::saved_state::SavedState;
+use dynflare_engine::state::StateHandle;
 use dynflare_report::event::LogEvent;
 use dynflare_server::database::{
     Database, DatabaseError, FinishedRecord, MAX_LEASE, OpenRecord, RequestedUpdate, StoreOutcome,
@@ -260,16 +261,18 @@ impl SharedZone {
         }
         read_state(state, &context.account, &records);
         let store = SharedStateStore::new((&self.database, zone, &self.holder), state);
-        let round = ZoneRound { zone, context: &context, state_store: Some(Arc::new(store)), now: claim.now };
+        let handle = StateHandle::new(std::mem::take(state), None).with_store(Arc::new(store));
+        let round = ZoneRound { zone, context: &context, state: &handle, now: claim.now };
         let desired = records.iter().map(|record| (record.update.key.clone(), desired(record))).collect();
         *session = Some((Arc::clone(&context), Instant::now() + super::zone_queue::SESSION_IDLE_TIMEOUT));
-        let Some(mut results) = self.while_held((claimed, *lease), round.run(desired, state)).await else {
+        let Some(mut results) = self.while_held((claimed, *lease), round.run(desired)).await else {
             *lease = (*lease * 2).min(MAX_LEASE);
             let keys: Vec<RrSetKey> = records.into_iter().map(|record| record.update.key).collect();
             self.database.recheck(zone, &keys).await?;
             return Ok(NextStep::Continue);
         };
         *lease = MIN_LEASE;
+        *state = std::mem::take(&mut handle.lock());
         self.queue.rounds.fetch_add(1, Ordering::Relaxed);
         limit_delays(&mut results);
         let fault = zone_fault(&results);

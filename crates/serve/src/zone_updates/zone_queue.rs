@@ -12,10 +12,8 @@ use dynflare_core::address::Family;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
-use dynflare_core::saved_state::SavedState;
-use dynflare_engine::round::StateStore;
+use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::{LoadedState, StateFile};
-use dynflare_engine::state_writer::StateWriter;
 use dynflare_report::event::LogEvent;
 use dynflare_server::update::account::HostnamePattern;
 use dynflare_server::update::audit::AuditEntry;
@@ -225,8 +223,7 @@ struct Worker {
     cooldown: UpdateCooldown,
     /// The fault that caused the cooldown of the whole zone.
     fault: Option<Fault>,
-    state: SavedState,
-    state_writer: Option<StateWriter>,
+    state: StateHandle,
     pending_file: Option<PendingUpdatesFile>,
     /// Outcomes that are sent to the clients after the state has been saved.
     answers: Vec<(oneshot::Sender<UpdateOutcome>, UpdateOutcome)>,
@@ -247,8 +244,7 @@ impl Worker {
             pending: BTreeMap::new(),
             cooldown: UpdateCooldown::default(),
             fault: None,
-            state: SavedState::default(),
-            state_writer: None,
+            state: StateHandle::default(),
             pending_file: None,
             answers: Vec::new(),
             log_sender,
@@ -256,11 +252,11 @@ impl Worker {
             session: None,
         };
         let Some(folder) = folder else { return worker };
-        let LoadedState { file: store, saved_state: state, warning } = StateFile::open(&folder);
+        let LoadedState { file, saved_state, warning } = StateFile::open(&folder);
         if let Some(warning) = warning {
             worker.notice(warning.to_string());
         }
-        (worker.state, worker.state_writer) = (state, store.map(StateWriter::new));
+        worker.state = StateHandle::new(saved_state, file);
         let (file, updates) = PendingUpdatesFile::open(&folder);
         worker.pending_file = Some(file);
         match updates {
@@ -319,17 +315,17 @@ impl Worker {
             let round = zone_round::ZoneRound {
                 zone: &self.queue.zone,
                 context: &context,
-                state_store: self.state_writer.clone().map(|writer| Arc::new(writer) as Arc<dyn StateStore>),
+                state: &self.state,
                 now: dynflare_engine::now(),
             };
-            let results = round.run(desired, &mut self.state).await;
+            let results = round.run(desired).await;
             self.session = Some((Arc::clone(&context), Instant::now() + SESSION_IDLE_TIMEOUT));
-            if let Some(warning) = self.state_writer.as_ref().and_then(StateWriter::take_warning) {
+            if let Some(warning) = self.state.take_warning() {
                 self.notice(warning.to_string());
             }
             self.queue.rounds.fetch_add(1, Ordering::Relaxed);
             if self.pending_file.is_none() && self.last_cleanup.elapsed() > CLEANUP_INTERVAL {
-                zone_round::forget_old_changes(&mut self.state, dynflare_engine::now());
+                zone_round::forget_old_changes(&mut self.state.lock(), dynflare_engine::now());
                 self.last_cleanup = Instant::now();
             }
             self.apply_results(results);

@@ -9,7 +9,8 @@ use dynflare_core::record::{AccountRrSetKey, RecordAttributes, RrSetKey};
 use dynflare_core::record_policy::{CleanupPolicy, FamilyRequirement, RecordPolicy};
 use dynflare_core::saved_state::{SavedRrSetState, SavedState};
 use dynflare_core::uplink::UplinkSelection;
-use dynflare_engine::round::{Interrupt, ManagedRecord, Round, RoundMode, StateStore};
+use dynflare_engine::round::{Interrupt, ManagedRecord, Round, RoundMode};
+use dynflare_engine::state::StateHandle;
 use dynflare_provider::Adapter;
 use dynflare_report::event::RecordEvent;
 use dynflare_server::update::handler::DesiredAddress;
@@ -29,7 +30,8 @@ pub(super) struct ZoneRoundRecord {
 pub(super) struct ZoneRound<'t> {
     pub(super) zone: &'t DomainName,
     pub(super) context: &'t ZoneContext,
-    pub(super) state_store: Option<Arc<dyn StateStore>>,
+    /// What the rounds of the zone must know about earlier ones.
+    pub(super) state: &'t StateHandle,
     /// The current time, in seconds since 1970.
     pub(super) now: u64,
 }
@@ -38,16 +40,14 @@ pub(super) struct ZoneRound<'t> {
 const HOUR: u64 = 60 * 60;
 
 impl ZoneRound<'_> {
-    /// Runs the round. `stored_state` contains the state that the next round needs.
-    pub(super) async fn run(
-        &self,
-        wanted: Vec<(RrSetKey, DesiredAddress<IpAddr>)>,
-        stored_state: &mut SavedState,
-    ) -> Vec<ZoneRoundRecord> {
+    /// Runs the round, and saves the state.
+    pub(super) async fn run(&self, wanted: Vec<(RrSetKey, DesiredAddress<IpAddr>)>) -> Vec<ZoneRoundRecord> {
         let now = self.now;
         let state = match &self.context.up_to_date_check {
-            UpToDateCheck::EarlierRounds => std::mem::take(stored_state),
-            UpToDateCheck::LocalZone(reader) => self.local_state(reader.as_ref(), &wanted, stored_state, now),
+            UpToDateCheck::EarlierRounds => self.state.clone(),
+            UpToDateCheck::LocalZone(reader) => {
+                StateHandle::new(self.local_state(reader.as_ref(), &wanted), None)
+            }
         };
         let round = Round {
             records: wanted.iter().map(|(key, desired)| self.managed_record(key, *desired)).collect(),
@@ -55,34 +55,28 @@ impl ZoneRound<'_> {
             credential_sources: Arc::default(),
             detection: self.context.detection.clone(),
             limits: self.context.limits.clone(),
-            saved_state: state,
+            state: state.clone(),
             now,
             mode: RoundMode::Apply,
             interrupt: Interrupt::never(),
-            state_store: self.state_store.clone(),
             late_results: None,
             write_permit: None,
             name_servers: None,
         };
         let outcome = round.run().await;
         match &self.context.up_to_date_check {
-            UpToDateCheck::EarlierRounds => {
-                *stored_state = outcome.saved_state;
-                stored_state.prune(now);
-            }
+            UpToDateCheck::EarlierRounds => self.state.lock().prune(now),
             UpToDateCheck::LocalZone(_) => {
-                for (record_key, entry) in outcome.saved_state.entries() {
+                for (record_key, entry) in state.lock().entries() {
                     let changes = entry.changes.clone();
-                    stored_state.restore(
+                    self.state.lock().restore(
                         record_key.clone(),
                         SavedRrSetState { changes, ..SavedRrSetState::default() },
                     );
                 }
             }
         }
-        if let Some(store) = &self.state_store {
-            store.save(stored_state.clone()).await;
-        }
+        self.state.save().await;
         let events = outcome.records.into_iter().zip(wanted);
         events
             .map(|(event, (key, desired))| ZoneRoundRecord {
@@ -100,16 +94,14 @@ impl ZoneRound<'_> {
         &self,
         reader: &dyn LocalZoneReader,
         desired: &[(RrSetKey, DesiredAddress<IpAddr>)],
-        stored_state: &SavedState,
-        now: u64,
     ) -> SavedState {
         let mut state = SavedState::default();
         for (key, _) in desired {
             let record_key = self.account_rrset_key(key);
             let entry = SavedRrSetState {
                 published: reader.addresses(key).iter().map(ToString::to_string).collect(),
-                written: Some(now),
-                changes: stored_state.changes(&record_key).to_vec(),
+                written: Some(self.now),
+                changes: self.state.lock().changes(&record_key).to_vec(),
                 ..SavedRrSetState::default()
             };
             state.restore(record_key, entry);

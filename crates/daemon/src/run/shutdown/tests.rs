@@ -10,8 +10,8 @@ use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_core::scheduler::{DetectionPath, RoundCause};
 use dynflare_engine::confirm::ConfirmationSettings;
 use dynflare_engine::round::{Round, RoundOutcome};
+use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::{LoadedState, StateFile};
-use dynflare_engine::state_writer::StateWriter;
 use dynflare_net::BoxFuture;
 use dynflare_report::event::{ApplyProgress, RecordEvent, RecordOutcome};
 use std::collections::BTreeMap;
@@ -29,7 +29,7 @@ struct Actions {
     may_end: Arc<Notify>,
 }
 
-fn outcome(round: Round) -> RoundOutcome {
+fn outcome(round: &Round) -> RoundOutcome {
     let fault = Fault::new(FaultClass::Denied, "the token is wrong");
     let event = |record: &dynflare_engine::round::ManagedRecord| {
         let outcome = RecordOutcome::Failed(fault.clone(), ApplyProgress::Nothing);
@@ -38,7 +38,6 @@ fn outcome(round: Round) -> RoundOutcome {
     RoundOutcome {
         records: round.records.iter().map(event).collect(),
         detections: Vec::new(),
-        saved_state: round.saved_state,
         open_breakers: Vec::new(),
     }
 }
@@ -46,7 +45,7 @@ fn outcome(round: Round) -> RoundOutcome {
 impl DaemonActions for Actions {
     fn round(&self, round: Round, _: RoundCause) -> BoxFuture<'static, RoundOutcome> {
         self.has_failed.notify_one();
-        Box::pin(std::future::ready(outcome(round)))
+        Box::pin(std::future::ready(outcome(&round)))
     }
 
     fn withdraw(&self, round: Round) -> BoxFuture<'static, RoundOutcome> {
@@ -54,7 +53,7 @@ impl DaemonActions for Actions {
         Box::pin(async move {
             actions.is_deleting.notify_one();
             actions.may_end.notified().await;
-            outcome(round)
+            outcome(&round)
         })
     }
 
@@ -85,8 +84,7 @@ fn dependencies(
         confirmation_settings: ConfirmationSettings::default(),
         service: ServiceManager::default(),
         replica: None,
-        saved_state,
-        state_writer: file.map(StateWriter::new),
+        state: StateHandle::new(saved_state, file),
         wall_clock: || 1_800_000_000,
         seed: 1,
     }

@@ -8,6 +8,7 @@ use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::round::RoundMode;
+use dynflare_engine::state::StateHandle;
 use dynflare_net::Network;
 use dynflare_provider::{Adapter, CredentialPermissions, RequestBudgets};
 use dynflare_report::clean::Cleaner;
@@ -22,7 +23,8 @@ pub(super) fn plan_changes(
     network: &Network,
 ) -> impl Future<Output = Vec<RecordEvent>> + Send + use<> {
     let setup = RoundSetup::with_network(network.clone(), settings, &RequestBudgets::new());
-    let round = setup.round(settings, setup.records.clone(), saved_state, RoundMode::Plan);
+    let round =
+        setup.round(settings, setup.records.clone(), StateHandle::new(saved_state, None), RoundMode::Plan);
     async move {
         let outcome = round.run().await;
         setup.close().await;

@@ -6,8 +6,8 @@ use dynflare_command::output::Output;
 use dynflare_command::progress;
 use dynflare_config::Diagnostic;
 use dynflare_config::round_setup::{self, RoundSetup};
-use dynflare_core::saved_state::SavedState;
 use dynflare_engine::round::RoundMode;
+use dynflare_engine::state::StateHandle;
 use dynflare_notify as notify;
 use dynflare_provider::RequestBudgets;
 use dynflare_report::block::Block;
@@ -37,7 +37,7 @@ pub(super) async fn plan(session: &InitSession<'_>) -> ChangePreview {
     };
     let cleaner = Cleaner::new(settings.secrets());
     let setup = RoundSetup::new(&settings, &RequestBudgets::new());
-    let round = setup.round(&settings, setup.records.clone(), SavedState::default(), RoundMode::Plan);
+    let round = setup.round(&settings, setup.records.clone(), StateHandle::default(), RoundMode::Plan);
     let outcome = progress::show_while("previewing the changes", session.output, round.run()).await;
     setup.close().await;
     let results = RoundResults {

@@ -1,20 +1,49 @@
-//! Saves what the status shows about a record in addition to its outcome, and reports each warning once.
+//! Turns the result for a record into its status, and into events for the history and the notifications. The daemon and
+//! single runs both use this, so they report the same.
 //!
 //! A check does not always learn everything: the provider may fail, or need not be asked. What is not learned stays as
 //! it was, so that a warning neither disappears too early nor is reported again.
 
+use super::status_tracker::StatusTracker;
 use dynflare_core::saved_state::{RecordDetails, RecordWarning, SavedState};
 use dynflare_report::cause::explain;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::{OutcomeSeverity, RecordEvent, RecordOutcome};
+use dynflare_report::history;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
 use dynflare_report::warning::warnings;
 
 /// How many seconds must be between two notifications that a change waits. An address can alternate for hours.
 const DELAY_NOTIFICATION_INTERVAL: u64 = 60 * 60;
 
-/// Updates the details of a record. Returns the events for the history and the notifications.
-pub(super) fn note_details(
+/// What a result adds to the earlier ones.
+pub(super) struct RecordNews {
+    /// Whether the result is more than a repeated problem.
+    pub(super) is_new: bool,
+    /// The changes that are not in the history yet.
+    pub(super) changes: Vec<HistoryEvent>,
+    /// The warnings that were not reported yet.
+    pub(super) warnings: Vec<HistoryEvent>,
+}
+
+/// Notes the result for the record with this index in the status and in the state.
+pub(super) fn record(
+    tracker: &mut StatusTracker,
+    state: &mut SavedState,
+    index: usize,
+    event: &RecordEvent,
+    now: u64,
+    cleaner: &Cleaner,
+) -> RecordNews {
+    let is_new = tracker.note(index, event, now, cleaner);
+    let changes = history::unreported_changes(event, state, now, cleaner);
+    let warnings = note_details(event, state, now, cleaner);
+    tracker.note_details(index, state);
+    RecordNews { is_new, changes, warnings }
+}
+
+/// Saves what the status shows about a record in addition to its outcome. Returns the new warnings.
+fn note_details(
     event: &RecordEvent,
     state: &mut SavedState,
     now: u64,
