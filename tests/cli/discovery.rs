@@ -101,7 +101,7 @@ async fn a_container_has_a_record_while_it_runs() {
 #[tokio::test]
 async fn an_unreachable_platform_deletes_nothing_and_the_next_daemon_remembers_its_names() {
     let Some(mut host) = ContainerHost::start() else { return };
-    let mut daemon = daemon(lab().await, "outage", &format!("docker = \"{}\"", host.address()));
+    let mut daemon = daemon(lab().await, "docker-outage", &format!("docker = \"{}\"", host.address()));
     host.run("web", &[("dynflare.name", "web.example.org")]);
     reaches(&daemon.lab, &["web.example.org"]).await;
 

@@ -107,12 +107,14 @@ async fn shows_what_a_running_daemon_cannot_update() {
     begin_outage(&lab);
     let config = lab.config(&format!("records = {RECORDS:?}"));
     let daemon = Daemon::start_in(lab, "outage", &Start { config: &config, ..Start::default() });
+    let mut shown = String::new();
     let is_shown = async {
-        while !daemon.asked(&["history"]).await.stderr.contains(FAILURE) {
+        while !shown.contains(FAILURE) {
             sleep(Duration::from_millis(50)).await;
+            shown = daemon.asked(&["history"]).await.stderr;
         }
     };
-    timeout(Duration::from_secs(60), is_shown).await.expect("the failure is shown before it lasts");
+    assert!(timeout(Duration::from_secs(60), is_shown).await.is_ok(), "{shown}");
     daemon.stop().await;
 }
 
