@@ -1,4 +1,4 @@
-//! The commands of the program: one file per command, and the dispatch from arguments to an exit code.
+//! The dispatch from arguments to an exit code, and most commands of the client, one file each.
 //!
 //! Only commands print, through `dynflare_command::output`. Only `main` ends the process.
 

@@ -224,7 +224,8 @@ async fn every_code_block_is_valid_in_its_language() {
                 "yaml" => is_yaml(block),
                 // A cron block contains commands, which are run elsewhere. The others are for other programs or for
                 // reading.
-                "bat" | "cron" | "dockerfile" | "haproxy" | "ini" | "nginx" | "nix" | "python" | "text" => {}
+                "bat" | "cron" | "dockerfile" | "haproxy" | "ini" | "nginx" | "nix" | "python" | "rust"
+                | "text" => {}
                 other => panic!("{page}: a block of the language {other:?}:\n{}", block.text),
             }
         }

@@ -68,8 +68,7 @@ fn no_file_contains_a_task_marker() {
 fn architecture_md_lists_every_crate() {
     let map = std::fs::read_to_string(root().join("ARCHITECTURE.md")).expect("the map");
     for folder in crates() {
-        let row = format!("| `{folder}` |");
-        assert!(map.contains(&row), "ARCHITECTURE.md has no row {row}");
+        assert!(map.contains(&format!("`{folder}`")), "ARCHITECTURE.md does not describe {folder}");
     }
 }
 

@@ -1,7 +1,7 @@
 //! The configuration: defaults, file, environment and arguments, in this order.
 //!
-//! Every value keeps its origin, and one run reports all errors. Only this crate interprets environment
-//! variables, and it receives them as a value. The result is [`Settings`]: parsed, checked and complete.
+//! Every value keeps its origin, and one run reports all errors. This crate receives the environment
+//! variables as a value. The result is [`Settings`]: parsed, checked and complete.
 //!
 //! A list in a higher layer replaces the one below: with `-r` on the command line, only these records are
 //! used. Secrets are read last, and only those of accounts that a record uses. They are never shown: quotes

@@ -28,7 +28,6 @@ use dialogue::{
 };
 use draft::InitContext;
 #[cfg(unix)]
-pub(crate) use draft::set_arguments;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;

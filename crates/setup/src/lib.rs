@@ -2,6 +2,9 @@
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
+#![cfg(feature = "enabled")]
+
+mod argument_settings;
 pub mod doctor;
 pub mod findings;
 pub mod generate;

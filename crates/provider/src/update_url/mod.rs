@@ -1,7 +1,7 @@
 //! Providers that need only one GET or POST request per update, described by TOML files.
 //!
 //! A provider is a TOML file in this folder and a line in `builtin`. `docs/guide/own-provider.md` describes the
-//! format. This module contains the adapter that turns updates into requests according to such a definition.
+//! format, and CONTRIBUTING.md the additional keys. `adapter` turns updates into requests according to such a definition.
 //! The caller decides which updates are needed.
 
 mod adapter;

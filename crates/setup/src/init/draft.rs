@@ -2,12 +2,13 @@
 
 use super::dialogue::{CredentialAnswer, Dialogue};
 use super::notification::NotificationDraft;
+use crate::argument_settings::set_arguments;
 use dynflare_config::{
     self as config, ConfigArguments, ConfigEditor, Diagnostic, Environment, SecretsToRead, Settings,
 };
 use dynflare_net::BaseUrl;
 use dynflare_provider::registry::{AccountField, ProviderInfo};
-use std::path::{Path, absolute};
+use std::path::Path;
 use toml_edit::Value;
 
 /// The prefix of the environment variables that contain the secrets before there are files for them.
@@ -87,29 +88,6 @@ pub(super) fn text(dialogue: &Dialogue, context: &InitContext, reference: impl F
         notification.add_to(&mut file, &reference);
     }
     file.to_string()
-}
-
-/// Writes the settings among the arguments to a file.
-pub(crate) fn set_arguments(file: &mut ConfigEditor, arguments: &ConfigArguments) {
-    for (key, values) in arguments.values() {
-        let Some(last) = values.last() else { continue };
-        let value: Value = match (key, last.parse::<u32>()) {
-            ("pool", _) => values.iter().collect(),
-            ("ca_file", _) => values.iter().map(|path| absolute_path(path)).collect(),
-            ("allow" | "deny", _) => {
-                values.iter().flat_map(|value| value.split(',')).map(str::trim).collect()
-            }
-            ("state_dir", _) => absolute_path(last).into(),
-            ("panel" | "quorum", Ok(number)) => i64::from(number).into(),
-            _ => last.into(),
-        };
-        file.set(&[key], value);
-    }
-}
-
-/// The absolute path, which is valid in every working directory.
-fn absolute_path(path: &str) -> String {
-    absolute(path).map_or_else(|_| path.to_owned(), |path| path.display().to_string())
 }
 
 /// Checks arguments and environment before the first question, so that no answer is blamed for their errors.

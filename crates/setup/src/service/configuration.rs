@@ -4,8 +4,8 @@
 use super::extension::extend;
 use super::files::{CreatedFiles, InstalledFile, SECRET};
 use super::init_system::InitSystem;
+use crate::argument_settings::set_arguments;
 use crate::generate::{SERVICE_CONFIG, SERVICE_CONFIG_DIR, absolute_path};
-use crate::init::set_arguments;
 use dynflare_command::options::Invocation;
 use dynflare_config::{
     self as config, ConfigArguments, ConfigNotice, Diagnostic, Environment, SecretsToRead, SeparatedConfig,
