@@ -27,7 +27,6 @@ use dialogue::{
     Dialogue, DialogueFeedback, DialogueStep, QuestionTopic, SetupLookup, UserAnswer, UserChoice,
 };
 use draft::InitContext;
-#[cfg(unix)]
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
