@@ -94,12 +94,14 @@ impl Prometheus {
             .spawn()
             .expect("prometheus starts");
         let mut lines = BufReader::new(child.stderr.take().expect("a pipe")).lines();
-        let mut at = None;
+        let (mut at, mut is_ready) = (None, false);
         while let Some(line) = lines.next_line().await.expect("text") {
             if line.contains("msg=\"Listening on\"") {
                 at = line.rsplit("address=").next().map(str::to_owned);
             }
-            if line.contains("Server is ready") {
+            // The two messages can come in either order.
+            is_ready |= line.contains("Server is ready");
+            if is_ready && at.is_some() {
                 break;
             }
         }

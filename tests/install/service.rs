@@ -80,7 +80,9 @@ impl FakeSystem {
         }
         system.write("etc/passwd", "root:x:0:0:root:/root:/bin/sh\nada:x:1000:1000::/home/ada:/bin/sh\n");
         let program = system.root.join("opt/dynflare");
-        fs::copy(env!("CARGO_BIN_EXE_dynflare"), program).expect("the program can be copied");
+        // If this process opened the file, children of other tests could inherit it, and the program would be "busy".
+        let copied = Command::new("cp").arg(env!("CARGO_BIN_EXE_dynflare")).arg(program).status();
+        assert!(copied.expect("cp starts").success());
         Some(system)
     }
 
