@@ -15,7 +15,7 @@ use dynflare_engine::state_file::LoadedState;
 use dynflare_provider::RequestBudgets;
 use dynflare_report::event::{OutcomeSeverity, RecordEvent};
 use dynflare_report::history::{self, History};
-use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
 use dynflare_report::human::DetailLevel;
 use dynflare_report::round_text::{self, RoundResults};
 use dynflare_report::{breakers, json};
@@ -140,13 +140,16 @@ pub(super) async fn run(
                 .map(|breaker| note(&breakers::describe_open_breaker(breaker, &output.cleaner))),
         );
     }
+    let paused: Vec<RecordIdentity> =
+        settings.paused.iter().map(|record| RecordIdentity::from(&record.account_rrset_key())).collect();
     if output.format == OutputFormat::Json {
-        output.json(&value(&outcome, exit, output));
+        output.json(&value(&outcome, &paused, exit, output));
         notes.iter().filter(|_| output.detail > DetailLevel::Quiet).for_each(|note| output.error(note));
     } else {
         let report = RoundResults {
             records: &outcome.records,
             detections: &outcome.detections,
+            paused: &paused,
             recovered: &recovered,
             notes: &notes,
         };
@@ -186,10 +189,10 @@ fn append_to_history(settings: &Settings, events: &[HistoryEvent]) -> Option<his
     History::open(settings.state_dir.value.as_deref()?).extend(events)
 }
 
-fn value(outcome: &RoundOutcome, exit: Exit, output: &Output) -> Value {
-    let record = |event: &RecordEvent| json::record(event, &output.cleaner);
+fn value(outcome: &RoundOutcome, paused: &[RecordIdentity], exit: Exit, output: &Output) -> Value {
+    let records = outcome.records.iter().map(|event| json::record(event, &output.cleaner));
     json!({
-        "records": outcome.records.iter().map(record).collect::<Vec<_>>(),
+        "records": records.chain(paused.iter().map(json::paused_record)).collect::<Vec<_>>(),
         "detections": outcome.detections.iter().map(|one| json::detection(one, &output.cleaner)).collect::<Vec<_>>(),
         "exit": exit.code(),
     })

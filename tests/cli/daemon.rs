@@ -73,6 +73,19 @@ impl Daemon {
         program(all, vec![("STATE_DIRECTORY".to_owned(), self.state.display().to_string())]).await
     }
 
+    /// Returns the output of `dynflare status` as soon as it contains `wanted`. Fails after a minute without it.
+    pub(crate) async fn shows(&self, wanted: &str) -> String {
+        let end = tokio::time::Instant::now() + MESSAGE_TIMEOUT;
+        loop {
+            let status = self.asked(&["status"]).await.stdout;
+            if status.contains(wanted) {
+                return status;
+            }
+            assert!(tokio::time::Instant::now() < end, "the status does not contain {wanted:?}:\n{status}");
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    }
+
     pub(crate) fn signal(&self, signal: Signal) {
         let id = self.child.id().and_then(|id| i32::try_from(id).ok()).and_then(Pid::from_raw);
         kill_process(id.expect("the process is running"), signal).expect("the process belongs to the test");

@@ -50,6 +50,8 @@ mod other_client;
 mod ownership;
 #[cfg(unix)]
 mod page;
+#[cfg(unix)]
+mod paused;
 mod prefix;
 mod privacy;
 mod providers;

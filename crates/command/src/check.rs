@@ -8,7 +8,7 @@ use crate::table::table;
 use dynflare_config::{EffectiveSetting, ServeSettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_report::shell::adapt_commands;
-use dynflare_report::words::pluralize;
+use dynflare_report::words::{join_and, pluralize};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -23,12 +23,13 @@ pub fn print_summary(settings: &Settings, output: &Output) -> Exit {
     }
     let operators: BTreeSet<&str> =
         settings.pool.value.iter().map(|source| source.operator.as_str()).collect();
-    let (records, accounts) = (settings.records.len(), settings.accounts.len());
-    let names: BTreeSet<&DomainName> = settings.records.iter().map(|record| &record.key().name).collect();
+    let (records, accounts) = (settings.all_records().count(), settings.accounts.len());
+    let names: BTreeSet<&DomainName> = settings.all_records().map(|record| &record.key().name).collect();
     match output.format {
         OutputFormat::Json => output.json(&json!({
             "right": true,
             "records": records,
+            "paused": settings.paused.len(),
             "accounts": accounts,
             "sources": settings.pool.value.len(),
             "operators": operators.len(),
@@ -60,6 +61,10 @@ pub fn print_summary(settings: &Settings, output: &Output) -> Exit {
                 settings.rules.quorum(),
                 serve_note.collect::<String>(),
             ));
+            let paused: Vec<String> = settings.paused.iter().map(|record| record.key().to_string()).collect();
+            if !paused.is_empty() {
+                output.line(&format!("paused: {}", join_and(&paused)));
+            }
         }
     }
     Exit::Success

@@ -5,16 +5,14 @@ use crate::options::OutputFormat;
 use crate::output::Output;
 use crate::state_dirs::StateDirs;
 use dynflare_config::{self as config, Environment, RecordSettings, SecretsToRead, Settings};
-use dynflare_core::record::AccountRrSetKey;
 use dynflare_engine::state_file::{self, LoadedState, StateFileWarning};
 use dynflare_report::history;
 use dynflare_report::history_event::RecordIdentity;
 use dynflare_report::human::DetailLevel;
-use dynflare_report::status::last_run::LastRunRecords;
+use dynflare_report::status::last_run::{ConfiguredRecords, LastRunRecords};
 use dynflare_report::status::{DaemonStatus, text};
 use dynflare_report::style::Style;
 use serde_json::json;
-use std::collections::BTreeSet;
 use std::path::Path;
 
 /// What to do if the service is installed but does not run.
@@ -36,22 +34,18 @@ pub struct Args {
 pub fn configured_records(
     environment: &Environment,
     arguments: &config::ConfigArguments,
-) -> Option<BTreeSet<RecordIdentity>> {
+) -> Option<ConfiguredRecords> {
     let (settings, _) = config::load(environment, arguments, SecretsToRead::None).ok()?;
-    records_of(&settings)
+    Some(records_of(&settings))
 }
 
-/// The records of this configuration, if their accounts are known.
-fn records_of(settings: &Settings) -> Option<BTreeSet<RecordIdentity>> {
-    // Only the service may have the credentials that determine the account of a name.
-    if settings.records.iter().any(|record| record.account.is_empty()) {
-        return None;
+fn records_of(settings: &Settings) -> ConfiguredRecords {
+    let identity = |record: &RecordSettings| RecordIdentity::from(&record.account_rrset_key());
+    let has_accounts = settings.all_records().all(|record| !record.account.is_empty());
+    ConfiguredRecords {
+        all: has_accounts.then(|| settings.all_records().map(identity).collect()),
+        paused: settings.paused.iter().map(identity).collect(),
     }
-    let record_key = |record: &RecordSettings| AccountRrSetKey {
-        account: record.account.clone(),
-        key: record.template.key().clone(),
-    };
-    Some(settings.records.iter().map(|record| RecordIdentity::from(&record_key(record))).collect())
 }
 
 /// The status of the first daemon that answers, or what the last run has saved in `last_run`.
@@ -61,7 +55,7 @@ pub async fn current(folders: &StateDirs, last_run: &Path, settings: &Settings) 
             return status;
         }
     }
-    LastRun::read(last_run, records_of(settings).as_ref()).status()
+    LastRun::read(last_run, Some(&records_of(settings))).status()
 }
 
 /// Prints the status of the first daemon that answers. `configured` returns the configured records: without a
@@ -69,7 +63,7 @@ pub async fn current(folders: &StateDirs, last_run: &Path, settings: &Settings) 
 pub async fn run(
     arguments: Args,
     folders: &StateDirs,
-    configured: impl FnOnce() -> Option<BTreeSet<RecordIdentity>>,
+    configured: impl FnOnce() -> Option<ConfiguredRecords>,
     output: &Output,
 ) -> Exit {
     let mut reasons = Vec::new();
@@ -140,8 +134,8 @@ pub async fn run(
 }
 
 /// What to do if Dynflare has never run. `configured` are the configured records, unless the configuration is invalid.
-fn first_step(configured: Option<&BTreeSet<RecordIdentity>>) -> &'static str {
-    match configured {
+fn first_step(configured: Option<&ConfiguredRecords>) -> &'static str {
+    match configured.and_then(|records| records.all.as_ref()) {
         None => "run `dynflare check` to find the errors in the configuration",
         Some(records) if records.is_empty() => "run `dynflare init` to create a configuration",
         Some(_) => {
@@ -224,13 +218,12 @@ struct LastRun {
 }
 
 impl LastRun {
-    fn read(folder: &Path, configured: Option<&BTreeSet<RecordIdentity>>) -> Self {
+    fn read(folder: &Path, configured: Option<&ConfiguredRecords>) -> Self {
         let LoadedState { saved_state, warning, .. } = state_file::load_read_only(folder);
         // `dynflare history` reports why a history cannot be read.
         let history = history::read(folder).unwrap_or_default();
         let at = state_file::last_run(folder, &saved_state, dynflare_engine::now());
-        // An empty list proves nothing: the records may be arguments in a crontab.
-        let configured = configured.filter(|configured| at.is_some() && !configured.is_empty());
+        let configured = configured.filter(|_| at.is_some());
         Self { at, records: LastRunRecords::new(&saved_state, history.events, configured), warning }
     }
 

@@ -156,7 +156,7 @@ impl DiscoverySettings {
 impl Settings {
     /// The names of the records in the configuration.
     fn configured_names(&self) -> BTreeSet<&DomainName> {
-        let configured = self.records.iter().filter(|record| record.service.is_none());
+        let configured = self.all_records().filter(|record| record.service.is_none());
         configured.map(|record| &record.key().name).collect()
     }
 

@@ -286,6 +286,7 @@ impl SettingsLoader {
         let mut settings = Settings {
             general,
             records,
+            paused: Vec::new(),
             discovery,
             unused_accounts,
             uplinks,
@@ -310,6 +311,7 @@ impl SettingsLoader {
             rows: Vec::new(),
         };
         settings.rows = effective::rows(&settings, &self.layers);
+        settings.paused = settings.records.extract_if(.., |record| record.is_paused).collect();
         if self.errors.is_empty() {
             return Ok((settings, self.notes));
         }

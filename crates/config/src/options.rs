@@ -74,6 +74,11 @@ pub const OPTIONS: &[RecordOption] = &[
         set: |options, value| store(&mut options.overrides.on_stop, parse_cleanup_policy(value)),
     },
     RecordOption {
+        key: "paused",
+        description: "`true`: leave the record as it is; it is not read, updated or deleted until you remove the option",
+        set: |options, value| store(&mut options.paused, value.boolean()),
+    },
+    RecordOption {
         key: "prefix_len",
         description: "length of the network prefix for `host_id`, 1 to 127 (default: 64)",
         set: |options, value| {
@@ -135,6 +140,7 @@ pub(super) struct RecordOptions {
     content: Vec<(ContentTemplate, ConfigLocation)>,
     enforce: Option<bool>,
     host_id: Vec<HostId>,
+    paused: Option<bool>,
     prefix_len: Option<u8>,
     proxied: Option<bool>,
     tags: Option<Vec<String>>,
@@ -343,6 +349,10 @@ impl RecordOptions {
     /// The policies that are set for this record.
     pub(super) fn overrides(&self) -> RecordPolicyOverrides {
         self.overrides
+    }
+
+    pub(super) fn is_paused(&self) -> bool {
+        self.paused == Some(true)
     }
 
     pub(super) fn zone_id(&self) -> Option<String> {

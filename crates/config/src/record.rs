@@ -14,7 +14,7 @@ use super::record_policy::RecordPolicyOverrides;
 use super::value::LocatedValue;
 use dynflare_core::desired::{OwnerMark, RecordTemplate};
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{RecordAttributes, RecordType, RrSetKey};
+use dynflare_core::record::{AccountRrSetKey, RecordAttributes, RecordType, RrSetKey};
 use dynflare_core::record_notation::{NotationField, RecordNotation, is_full_name, split_options};
 use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::service_names::{ServiceNeed, ServiceRequest};
@@ -51,6 +51,8 @@ pub struct RecordSettings {
     pub policy: RecordPolicy,
     /// The service that requests the name. `None` for a configured record.
     pub service: Option<ServiceRequest>,
+    /// Whether the record is left as it is.
+    pub is_paused: bool,
     /// The policies that are set for this record.
     pub(super) overrides: RecordPolicyOverrides,
     /// The names of uplinks, as written.
@@ -65,6 +67,11 @@ impl RecordSettings {
         self.template.key()
     }
 
+    /// The key in the saved state.
+    pub fn account_rrset_key(&self) -> AccountRrSetKey {
+        AccountRrSetKey { account: self.account.clone(), key: self.key().clone() }
+    }
+
     /// Whether the record is deleted because its service has ended.
     pub fn has_ended(&self) -> bool {
         self.service.as_ref().is_some_and(|service| service.need == ServiceNeed::Ended)
@@ -77,23 +84,13 @@ impl RecordSettings {
 
     /// Whether both have the same settings, regardless of their origin.
     pub fn is_equivalent(&self, other: &Self) -> bool {
-        (
-            &self.account,
-            &self.zone,
-            &self.zone_id,
-            self.family_requirement,
-            &self.template,
-            &self.uplink_selection,
-            self.overrides,
-        ) == (
-            &other.account,
-            &other.zone,
-            &other.zone_id,
-            other.family_requirement,
-            &other.template,
-            &other.uplink_selection,
-            other.overrides,
-        )
+        self.account == other.account
+            && (&self.zone, &self.zone_id) == (&other.zone, &other.zone_id)
+            && self.family_requirement == other.family_requirement
+            && self.template == other.template
+            && self.uplink_selection == other.uplink_selection
+            && self.overrides == other.overrides
+            && self.is_paused == other.is_paused
     }
 }
 
@@ -164,6 +161,7 @@ pub(super) fn parse_record_settings(
                 Ok(template) => records.push(RecordSettings {
                     policy: RecordPolicy::default(),
                     service: None,
+                    is_paused: options.is_paused(),
                     overrides: options.overrides(),
                     uplink_selection: options.uplink_options().0,
                     uplinks: options.uplink_options().1,

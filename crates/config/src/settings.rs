@@ -28,8 +28,10 @@ use std::sync::Arc;
 pub struct Settings {
     /// The settings whose values do not depend on others.
     pub general: GeneralSettings,
-    /// The records, in the order of the configuration, with one entry per account, name and type.
+    /// The records that are updated, in the order of the configuration, with one entry per account, name and type.
     pub records: Vec<RecordSettings>,
+    /// The records with `paused=true`. They are checked like the others, and their accounts are loaded.
+    pub paused: Vec<RecordSettings>,
     /// The platforms whose services request names.
     pub discovery: Option<DiscoverySettings>,
     /// The accounts that the records use, by name.
@@ -124,9 +126,14 @@ impl Settings {
         }
     }
 
+    /// The records that are updated, and then the paused ones.
+    pub fn all_records(&self) -> impl Iterator<Item = &RecordSettings> {
+        self.records.iter().chain(&self.paused)
+    }
+
     /// Whether the configuration leads to no records at all.
     pub fn is_without_records(&self) -> bool {
-        self.records.is_empty() && self.discovery.is_none()
+        self.records.is_empty() && self.paused.is_empty() && self.discovery.is_none()
     }
 
     /// The error if no records are configured.

@@ -21,7 +21,6 @@ use super::status_tracker::StatusTracker;
 use super::translate;
 use super::trigger::{self, Sentinel};
 use dynflare_config::Settings;
-use dynflare_config::calendar::Schedule;
 use dynflare_config::round_setup::{self, RoundSetup};
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
@@ -145,9 +144,7 @@ impl Daemon {
             Scheduler::new(translate::scheduler_settings(&settings, &setup), now, dependencies.seed)
                 .with_incidents(&state.get().troubles, now);
         let mut tracker = StatusTracker::new(now.wall);
-        tracker.set_records(&setup.records, now.wall);
-        tracker.services = services::statuses(&settings);
-        tracker.interval = interval(&settings);
+        tracker.configure(&settings, &setup.records, &state.get(), now.wall);
         let (background_sender, background_results) = mpsc::unbounded_channel();
         let (late_sender, late_results) = mpsc::unbounded_channel();
         let status = tracker.status(&scheduler, now);
@@ -573,14 +570,6 @@ async fn wait_until(due: Option<Instant>) {
     match due {
         Some(due) => sleep_until(due).await,
         None => std::future::pending().await,
-    }
-}
-
-/// The regular interval between rounds, in seconds.
-fn interval(settings: &Settings) -> Option<u64> {
-    match settings.schedule.value {
-        Schedule::Every(interval) => Some(interval.as_secs()),
-        Schedule::Times(_) | Schedule::EventsOnly => None,
     }
 }
 

@@ -144,7 +144,7 @@ impl ServiceManager {
 /// The status in one line: the number of names that are up to date, the first problem, and the addresses.
 pub fn status_line(status: &DaemonStatus) -> String {
     let mut parts = Vec::new();
-    if status.round.is_none() {
+    if status.is_starting() {
         parts.push("the first check is running".to_owned());
     } else {
         let up_to_date = status.count_names(&[RecordCondition::UpToDate]);

@@ -40,7 +40,7 @@ pub fn evaluate_single_run(
     scheduler.handle_event(now, DaemonEvent::Tick);
     let (mut tracker, mut report, mut events) =
         (StatusTracker::new(now.wall), RoundReport::default(), Vec::new());
-    tracker.set_records(&setup.records, now.wall);
+    tracker.configure(settings, &setup.records, state, now.wall);
     for (record, event) in records.iter().enumerate() {
         report.endings.push((record, translate::attempt_outcome(event)));
         let news = recorder::record(&mut tracker, state, record, event, now.wall, cleaner);

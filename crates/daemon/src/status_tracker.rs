@@ -2,6 +2,8 @@
 
 use super::clock::DaemonClock;
 use super::translate;
+use dynflare_config::calendar::Schedule;
+use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::address::Family;
 use dynflare_core::desired::DesiredRrSet;
 use dynflare_core::fault::FaultClass;
@@ -11,6 +13,7 @@ use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::saved_state::{RecordDetails, SavedState};
 use dynflare_core::scheduler::{CurrentTime, DetectionPath, IncidentNotification, Scheduler};
+use dynflare_core::service_names::{ServiceNeed, ServiceRequest};
 use dynflare_engine::round::ManagedRecord;
 use dynflare_report::cause;
 use dynflare_report::clean::Cleaner;
@@ -19,7 +22,7 @@ use dynflare_report::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity, StoredBallot};
 use dynflare_report::status::{
     AddressStatus, Confirmation, DaemonCounters, DaemonStatus, DetectionSummary, LeaseStatus, NextRound,
-    RecordStatus, RoundStatus, ServiceStatus, TriggerStatus,
+    PAUSED, RecordStatus, RoundStatus, ServiceStatus, TriggerStatus,
 };
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -47,6 +50,24 @@ fn family_number(family: Family) -> u8 {
     }
 }
 
+fn service_status(request: &ServiceRequest) -> ServiceStatus {
+    ServiceStatus { title: request.service.clone(), running: request.need == ServiceNeed::Running }
+}
+
+/// The status of a paused record, with the values of its last update.
+fn paused_status(record: &RecordSettings, state: &SavedState, now: u64) -> RecordStatus {
+    let record_key = record.account_rrset_key();
+    RecordStatus {
+        record: RecordIdentity::from(&record_key),
+        values: state.published(&record_key).map(<[String]>::to_vec),
+        state: PAUSED.to_owned(),
+        right: true,
+        since: now,
+        proxied: state.details(&record_key).is_some_and(|details| details.proxied),
+        ..RecordStatus::default()
+    }
+}
+
 /// The collected status.
 #[derive(Debug, Default)]
 pub(super) struct StatusTracker {
@@ -62,9 +83,9 @@ pub(super) struct StatusTracker {
     /// What the user can do about it.
     pub(super) config_hint: Option<String>,
     pub(super) started: u64,
-    pub(super) interval: Option<u64>,
-    /// The service of each record.
-    pub(super) services: Vec<Option<ServiceStatus>>,
+    /// The regular interval between rounds, in seconds.
+    interval: Option<u64>,
+    paused: Vec<RecordStatus>,
     pub(super) lease: Option<LeaseStatus>,
 }
 
@@ -74,11 +95,22 @@ impl StatusTracker {
         Self { started, ..Self::default() }
     }
 
-    /// Replaces the list of records and keeps the status of those that remain.
-    pub(super) fn set_records(&mut self, records: &[ManagedRecord], now: u64) {
+    /// Applies new settings with their records, and keeps the status of the records that remain.
+    pub(super) fn configure(
+        &mut self,
+        settings: &Settings,
+        records: &[ManagedRecord],
+        state: &SavedState,
+        now: u64,
+    ) {
+        self.interval = match settings.schedule.value {
+            Schedule::Every(interval) => Some(interval.as_secs()),
+            Schedule::Times(_) | Schedule::EventsOnly => None,
+        };
+        self.paused = settings.paused.iter().map(|record| paused_status(record, state, now)).collect();
         let old = std::mem::take(&mut self.keys).into_iter().zip(std::mem::take(&mut self.entries));
         let mut old: BTreeMap<AccountRrSetKey, Entry> = old.collect();
-        for record in records {
+        for record in &settings.records {
             let record_key = record.account_rrset_key();
             let mut entry = old.remove(&record_key).unwrap_or_else(|| Entry {
                 status: RecordStatus {
@@ -92,6 +124,7 @@ impl StatusTracker {
             // The record may have new settings, so it must be checked again.
             entry.up_to_date_values = None;
             entry.reported = None;
+            entry.status.service = record.service.as_ref().map(service_status);
             self.keys.push(record_key);
             self.entries.push(entry);
         }
@@ -345,7 +378,6 @@ impl StatusTracker {
             failures: scheduler.failures(index),
             next_try: scheduler.next_try(index).map(to_wall_clock),
             unanswered: entry.status.unanswered.filter(|_| scheduler.is_awaiting_answer(index)),
-            service: self.services.get(index).cloned().flatten(),
             ..entry.status.clone().with_details(&entry.details)
         };
         let next = scheduler.next_round();
@@ -362,7 +394,7 @@ impl StatusTracker {
             next: next
                 .map(|(at, cause)| NextRound { at: to_wall_clock(at), cause: cause.as_str().to_owned() }),
             addresses: self.addresses.values().cloned().collect(),
-            records: self.entries.iter().enumerate().map(record).collect(),
+            records: self.entries.iter().enumerate().map(record).chain(self.paused.clone()).collect(),
             triggers: self.triggers.values().cloned().collect(),
             config_mistake: self.config_mistake.clone(),
             config_hint: self.config_hint.clone().filter(|_| self.config_mistake.is_some()),

@@ -4,7 +4,9 @@ use super::cause;
 use super::clean::Cleaner;
 use super::detection::{DetectionReport, SourceOutcome, SourceReport};
 use super::event::{ApplyProgress, LogEvent, RecordEvent, RecordOutcome, Steps};
+use super::history_event::RecordIdentity;
 use super::nat::NatReport;
+use super::status::PAUSED;
 use super::warning::warnings;
 use super::words;
 use crate::cause::hold_reason;
@@ -91,6 +93,11 @@ pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
         RecordOutcome::Unconfirmed(failure) => put(&mut object, "fault", fault(failure, cleaner)),
     }
     object
+}
+
+/// Formats a paused record like the outcome of the others.
+pub fn paused_record(RecordIdentity { account, name, rtype }: &RecordIdentity) -> Value {
+    json!({ "account": account, "name": name, "type": rtype, "zone": null, "outcome": PAUSED, "notes": [] })
 }
 
 /// Formats a detection with the answers of the sources.

@@ -27,6 +27,8 @@ pub struct RoundResults<'a> {
     pub records: &'a [RecordEvent],
     /// The results of the address detection.
     pub detections: &'a [Arc<DetectionReport>],
+    /// The records that were left out, because they are paused.
+    pub paused: &'a [RecordIdentity],
     /// The records that are up to date again after an incident.
     pub recovered: &'a [HistoryEvent],
     /// Notes that do not concern a record, as complete texts.
@@ -43,6 +45,7 @@ pub fn update_blocks(report: &RoundResults<'_>, detail: DetailLevel, cleaner: &C
     blocks.extend(writer.errors());
     if detail >= DetailLevel::All {
         blocks.extend(writer.other_records());
+        blocks.extend(writer.paused_records());
     }
     blocks.extend(writer.notes());
     if detail >= DetailLevel::All {
@@ -89,6 +92,7 @@ pub fn preview_blocks(report: &RoundResults<'_>, detail: DetailLevel, cleaner: &
     if detail >= DetailLevel::Verbose {
         blocks.extend(writer.other_records());
     }
+    blocks.extend(writer.paused_records());
     blocks.extend(writer.notes());
     blocks
 }
@@ -210,6 +214,10 @@ impl<'a> RoundWriter<'a> {
         group(outcomes).into_iter().map(|(text, records)| self.line(&records, &text)).collect()
     }
 
+    fn paused_records(&self) -> Option<Block> {
+        (!self.report.paused.is_empty()).then(|| self.line(self.report.paused, "paused"))
+    }
+
     /// The errors. Records with the same error share one message.
     fn errors(&self) -> Vec<Block> {
         let errors = self.report.records.iter().filter_map(|record| {
@@ -286,12 +294,15 @@ impl<'a> RoundWriter<'a> {
     /// How many records have which outcome, without pending changes: `1 record updated, 3 up to date`.
     fn counts(&self) -> Option<String> {
         use OutcomeKind::{Different, Failed, Outdated, Skipped, UpToDate, Updated};
+        let count =
+            |kind| self.report.records.iter().filter(|record| OutcomeKind::of(record) == kind).count();
+        let outcomes = [Updated, Failed, Different, UpToDate, Outdated, Skipped];
+        let outcomes = outcomes.map(|kind| (count(kind), kind.text())).into_iter();
         let mut counts = Vec::new();
-        for kind in [Updated, Failed, Different, UpToDate, Outdated, Skipped] {
-            let count = self.report.records.iter().filter(|record| OutcomeKind::of(record) == kind).count();
+        for (count, text) in outcomes.chain([(self.report.paused.len(), "paused".to_owned())]) {
             if count > 0 {
                 let number = if counts.is_empty() { pluralize(count, "record") } else { count.to_string() };
-                counts.push(format!("{number} {}", kind.text()));
+                counts.push(format!("{number} {text}"));
             }
         }
         (!counts.is_empty()).then(|| counts.join(", "))

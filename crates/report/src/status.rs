@@ -20,6 +20,9 @@ pub mod text;
 pub use condition::RecordCondition;
 pub use dynflare_engine::confirm::Confirmation;
 
+/// The state of a record with `paused=true`.
+pub const PAUSED: &str = "paused";
+
 /// The status report.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct DaemonStatus {
@@ -46,7 +49,7 @@ pub struct DaemonStatus {
     pub next: Option<NextRound>,
     /// The addresses of this machine.
     pub addresses: Vec<AddressStatus>,
-    /// The records, in the order of the configuration.
+    /// The records, in the order of the configuration. The paused ones are last.
     pub records: Vec<RecordStatus>,
     /// The triggers.
     pub triggers: Vec<TriggerStatus>,
@@ -130,6 +133,11 @@ impl DaemonStatus {
             failing => format!("; {} failing", words::pluralize(failing, "name")),
         };
         Err(format!("{}{failing}", self.last_success(now)))
+    }
+
+    /// Whether the first round has not ended yet. There is none as long as no record needs an update.
+    pub fn is_starting(&self) -> bool {
+        self.round.is_none() && self.records.iter().any(|record| record.state != PAUSED)
     }
 
     /// The condition of each name, which is the worst one of its records. Users think of names: they rarely know that
@@ -277,9 +285,9 @@ pub struct RecordStatus {
     pub zone: Option<String>,
     /// The last known values. `None` if they were never read or written.
     pub values: Option<Vec<String>>,
-    /// The outcome of the last round (`unchanged`, `changed`, `failed` and so on), or `new`.
+    /// The outcome of the last round (`unchanged`, `changed`, `failed` and so on), `new` or `paused`.
     pub state: String,
-    /// Whether the record is up to date.
+    /// Whether the record is up to date, or needs no update.
     pub right: bool,
     /// Since when `right` has its current value.
     pub since: u64,

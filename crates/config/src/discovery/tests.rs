@@ -67,6 +67,14 @@ fn services_get_neither_configured_names_nor_names_of_other_domains() {
 }
 
 #[test]
+fn services_do_not_get_paused_names() {
+    let mut settings =
+        load(&format!("records = [\"web.example.org?paused=true\"]\n{DOCKER}"), &[]).expect("valid");
+    let (records, _) = records(&mut settings, "web.example.org", request(ServiceNeed::Running, &[]));
+    assert_eq!((records.len(), settings.records.len(), settings.paused.len()), (0, 0, 2));
+}
+
+#[test]
 fn an_invalid_option_is_reported_and_ignored() {
     let mut settings = load(DOCKER, &[]).expect("valid");
     let requested = request(ServiceNeed::Running, &[("ttl", "soon")]);

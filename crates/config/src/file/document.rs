@@ -382,7 +382,7 @@ pub(crate) fn unknown(
     };
     let option_hint = || {
         let is_option = OPTIONS.iter().any(|option| option.key == name) && !is_account_key(name);
-        let value = if matches!(name, "enforce" | "proxied") { "true" } else { "…" };
+        let value = if matches!(name, "enforce" | "paused" | "proxied") { "true" } else { "…" };
         is_option.then(|| {
             format!("this is an option of a record: write `\"home.example.org?{name}={value}\"` in `records`")
         })

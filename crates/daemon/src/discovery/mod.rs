@@ -100,8 +100,7 @@ pub(crate) fn note_groups(
     settings.retain_service_names(&mut state.services);
     state.forget_ended_services(discovery.grace);
     let requested = state.services.requests(discovery.grace);
-    let configured: BTreeSet<&DomainName> =
-        settings.records.iter().map(|record| &record.key().name).collect();
+    let configured: BTreeSet<&DomainName> = settings.all_records().map(|record| &record.key().name).collect();
     state.forget_deleted_records(now, |name| configured.contains(name) || requested.contains_key(name));
     problems
 }

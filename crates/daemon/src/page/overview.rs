@@ -25,17 +25,17 @@ pub(super) enum OverallStatus {
 
 impl OverallStatus {
     pub(super) fn new(status: &DaemonStatus, problems: usize) -> Self {
-        use RecordCondition::{AddressGone, EndsSoon, Skipped, UpToDate};
+        use RecordCondition::{AddressGone, EndsSoon, Paused, Skipped, UpToDate};
         let is_each = |expected: &[RecordCondition]| {
             status.records.iter().all(|record| expected.contains(&record.condition()))
         };
         if problems > 0 {
             Self::Problems(problems)
-        } else if status.round.is_none() {
+        } else if status.is_starting() {
             Self::Starting
-        } else if is_each(&[UpToDate, Skipped]) {
+        } else if is_each(&[UpToDate, Skipped, Paused]) {
             Self::UpToDate
-        } else if is_each(&[UpToDate, Skipped, AddressGone, EndsSoon]) {
+        } else if is_each(&[UpToDate, Skipped, Paused, AddressGone, EndsSoon]) {
             Self::AddressGone
         } else {
             Self::Updating
@@ -139,7 +139,9 @@ fn summarize(
     problems: &[PageProblem<'_>],
 ) -> (StatusIcon, String) {
     let conditions = status.name_conditions().into_iter();
-    let active: Vec<_> = conditions.filter(|condition| *condition != RecordCondition::Skipped).collect();
+    let active: Vec<_> = conditions
+        .filter(|condition| !matches!(condition, RecordCondition::Skipped | RecordCondition::Paused))
+        .collect();
     let total = active.len();
     let count = |is_counted: fn(&RecordCondition) -> bool| {
         active.iter().filter(|condition| is_counted(condition)).count()

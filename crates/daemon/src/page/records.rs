@@ -84,6 +84,7 @@ fn describe_state(record: &RecordStatus) -> (StatusIcon, &'static str) {
         RecordCondition::NotChecked => (StatusIcon::Waiting, "Not checked yet"),
         RecordCondition::AwaitsProvider => (StatusIcon::Waiting, "Waiting for the provider"),
         RecordCondition::AwaitsWriter => (StatusIcon::Waiting, "Waiting for another replica"),
+        RecordCondition::Paused => (StatusIcon::Waiting, "Paused"),
         RecordCondition::NotConfigured => (StatusIcon::Waiting, "Not in this configuration"),
         RecordCondition::Different => (StatusIcon::Bad, "Not up to date"),
         RecordCondition::Outdated => (StatusIcon::Bad, "Outdated"),

@@ -1,11 +1,10 @@
 //! Reloads the configuration in the background and applies it if it is valid.
 
-use super::{BackgroundOutcome, Daemon, interval, sentinel, services};
+use super::{BackgroundOutcome, Daemon, sentinel};
 use crate::actions::{ConfigLoadError, ConfigLoadResult};
 use crate::translate;
-use dynflare_config::RecordSettings;
 use dynflare_config::round_setup::RoundSetup;
-use dynflare_core::record::AccountRrSetKey;
+use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::scheduler::DaemonEvent;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::LogEvent;
@@ -53,34 +52,34 @@ impl Daemon {
                 self.check_lease_setting(&settings);
                 self.repeat_service_reports(&settings);
                 self.add_services(&mut settings);
-                if let Some(notice) = removed_records_notice(&self.settings.records, &settings.records) {
+                if let Some(notice) = removed_records_notice(&self.settings, &settings) {
                     self.report(&LogEvent::Notice(notice));
                 }
-                let previous = std::mem::replace(&mut self.setup, RoundSetup::new(&settings, &self.budgets));
-                self.background.spawn(async move { previous.close().await });
-                self.sentinel = Arc::new(sentinel(&settings, &self.setup));
-                self.settings = settings;
-                let now = self.clock.now().wall;
-                self.tracker.set_records(&self.setup.records, now);
-                self.last_attempts.retain(&self.setup.records);
-                self.tracker.services = services::statuses(&self.settings);
-                self.tracker.interval = interval(&self.settings);
+                self.replace_settings(RoundSetup::new(&settings, &self.budgets), settings);
+                self.sentinel = Arc::new(sentinel(&self.settings, &self.setup));
                 self.report(&LogEvent::Lifecycle("the configuration was reloaded".to_owned()));
                 DaemonEvent::Loaded(Ok(Box::new(translate::scheduler_settings(&self.settings, &self.setup))))
             }
         }
     }
+
+    /// Continues with other records or settings.
+    pub(super) fn replace_settings(&mut self, setup: RoundSetup, settings: Settings) {
+        let previous = std::mem::replace(&mut self.setup, setup);
+        self.background.spawn(async move { previous.close().await });
+        self.settings = settings;
+        self.tracker.configure(&self.settings, &self.setup.records, &self.state.get(), self.clock.now().wall);
+        self.last_attempts.retain(&self.setup.records);
+    }
 }
 
 /// Reminds the user of records that the new configuration no longer contains. After the next change of the address, they
 /// would point at another customer of the Internet provider.
-fn removed_records_notice(old: &[RecordSettings], new: &[RecordSettings]) -> Option<String> {
-    let kept: BTreeSet<_> = new.iter().map(RecordSettings::key).collect();
-    let removed = old.iter().filter(|record| record.service.is_none() && !kept.contains(record.key()));
-    let removed: Vec<RecordIdentity> = removed
-        .map(|record| AccountRrSetKey { account: record.account.clone(), key: record.key().clone() })
-        .map(|record_key| RecordIdentity::from(&record_key))
-        .collect();
+fn removed_records_notice(old: &Settings, new: &Settings) -> Option<String> {
+    let kept: BTreeSet<_> = new.all_records().map(RecordSettings::key).collect();
+    let removed = old.all_records().filter(|record| record.service.is_none() && !kept.contains(record.key()));
+    let removed: Vec<RecordIdentity> =
+        removed.map(|record| RecordIdentity::from(&record.account_rrset_key())).collect();
     if removed.is_empty() {
         return None;
     }

@@ -12,7 +12,6 @@ use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{AttemptOutcome, RoundReport};
 use dynflare_core::service_names::{ServiceNeed, ServiceRequest};
 use dynflare_report::event::LogEvent;
-use dynflare_report::status::ServiceStatus;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -40,15 +39,6 @@ pub(super) fn restore(settings: &mut Settings, state: &mut SavedState) {
     state.services.note_interruption(grace);
     // The first report of the platform repeats the problems.
     let _reported_later = settings.set_services(&state.services.requests(grace));
-}
-
-/// The service of each record, for the status.
-pub(super) fn statuses(settings: &Settings) -> Vec<Option<ServiceStatus>> {
-    let status = |request: &ServiceRequest| ServiceStatus {
-        title: request.service.clone(),
-        running: request.need == ServiceNeed::Running,
-    };
-    settings.records.iter().map(|record| record.service.as_ref().map(status)).collect()
 }
 
 impl Daemon {
@@ -153,14 +143,9 @@ impl Daemon {
     pub(super) fn replace_services(&mut self) {
         let mut settings = self.settings.clone();
         self.add_services(&mut settings);
-        self.settings = settings;
-        let setup = RoundSetup::with_network(self.setup.network().clone(), &self.settings, &self.budgets);
-        let previous = std::mem::replace(&mut self.setup, setup);
-        self.background.spawn(async move { previous.close().await });
+        let setup = RoundSetup::with_network(self.setup.network().clone(), &settings, &self.budgets);
+        self.replace_settings(setup, settings);
         let now = self.clock.now();
-        self.tracker.set_records(&self.setup.records, now.wall);
-        self.last_attempts.retain(&self.setup.records);
-        self.tracker.services = statuses(&self.settings);
         self.scheduler.replace_records(translate::scheduler_settings(&self.settings, &self.setup), now);
     }
 

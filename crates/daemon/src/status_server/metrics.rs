@@ -208,9 +208,12 @@ pub const METRICS: &[Metric] = &[
     Metric {
         name: "dynflare_record_right",
         kind: MetricKind::Gauge,
-        help: "1 if the record is up to date.",
+        help: "1 if the record is up to date; missing while it is paused.",
         labels: RECORD,
-        read: |status, _| status.records.iter().map(|item| (record_labels(item), flag(item.right))).collect(),
+        read: |status, _| {
+            let active = status.records.iter().filter(|item| item.state != dynflare_report::status::PAUSED);
+            active.map(|item| (record_labels(item), flag(item.right))).collect()
+        },
     },
     Metric {
         name: "dynflare_round_duration_seconds",

@@ -89,7 +89,7 @@ fn detection() -> Arc<DetectionReport> {
 type WriteBlocks = fn(&RoundResults<'_>, DetailLevel, &Cleaner) -> Vec<Block>;
 
 fn text(blocks: WriteBlocks, records: &[RecordEvent], notes: &[String], detail: DetailLevel) -> String {
-    let report = RoundResults { records, detections: &[detection()], recovered: &[], notes };
+    let report = RoundResults { records, detections: &[detection()], paused: &[], recovered: &[], notes };
     let blocks = blocks(&report, detail, &Cleaner::default());
     blocks.iter().map(Block::plain).collect::<Vec<_>>().join("\n")
 }

@@ -23,6 +23,8 @@ pub enum RecordCondition {
     EndsSoon,
     /// It has the current address and the configured options.
     UpToDate,
+    /// The user has paused it.
+    Paused,
     /// An earlier run with another configuration has updated it.
     NotConfigured,
     /// It needs no value, because this machine has no address for it.
@@ -44,6 +46,7 @@ impl RecordCondition {
             "absent" if record.values.as_ref().is_none_or(Vec::is_empty) => Self::Skipped,
             "absent" => Self::AddressGone,
             "grace" => Self::EndsSoon,
+            super::PAUSED => Self::Paused,
             super::text::NOT_CONFIGURED => Self::NotConfigured,
             _ => Self::UpToDate,
         }

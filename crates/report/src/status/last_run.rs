@@ -1,12 +1,28 @@
 //! The status without a daemon, from the saved state and the history.
 
-use super::{DaemonStatus, RecordStatus, RoundStatus, text};
+use super::{DaemonStatus, PAUSED, RecordStatus, RoundStatus, text};
 use crate::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
 use dynflare_core::incident::IncidentEntry;
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::{RecordDetails, SavedState};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
+
+/// The records of a configuration.
+#[derive(Clone, Debug, Default)]
+pub struct ConfiguredRecords {
+    /// All records. `None` if the account of one is unknown: only the service may have the credentials that determine it.
+    pub all: Option<BTreeSet<RecordIdentity>>,
+    /// The paused records. Their account is empty if it is unknown.
+    pub paused: BTreeSet<RecordIdentity>,
+}
+
+impl ConfiguredRecords {
+    fn is_paused(&self, record: &RecordIdentity) -> bool {
+        self.paused.contains(record)
+            || self.paused.contains(&RecordIdentity { account: String::new(), ..record.clone() })
+    }
+}
 
 /// What is known about the records after the last run.
 #[derive(Default)]
@@ -25,16 +41,27 @@ struct KnownRecord {
     last: Option<HistoryEvent>,
     incident: Option<IncidentEntry>,
     details: RecordDetails,
-    is_configured: bool,
+    usage: RecordUsage,
+}
+
+/// What the configuration says about a record.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum RecordUsage {
+    #[default]
+    Active,
+    Paused,
+    Removed,
 }
 
 impl LastRunRecords {
-    /// Collects the records. `configured` are those of the configuration, if they are known.
+    /// Collects the records. `configuration` contains those that are configured now, if they are known.
     pub fn new(
         saved_state: &SavedState,
         history: Vec<HistoryEvent>,
-        configured: Option<&BTreeSet<RecordIdentity>>,
+        configuration: Option<&ConfiguredRecords>,
     ) -> Self {
+        // An empty list proves nothing: the records may be arguments in a crontab.
+        let configured = configuration.and_then(|records| records.all.as_ref()).filter(|all| !all.is_empty());
         let mut records: BTreeMap<RecordIdentity, KnownRecord> = BTreeMap::new();
         for (record_key, entry) in saved_state.entries() {
             let (values, is_saved) = (entry.published.clone(), entry.written.is_some());
@@ -69,8 +96,13 @@ impl LastRunRecords {
         let services = saved_state.services.requests(u64::MAX);
         let services: BTreeSet<&str> = services.keys().map(DomainName::as_str).collect();
         for (record, known) in &mut records {
-            known.is_configured = configured.is_none_or(|configured| configured.contains(record))
-                || services.contains(record.name.as_str());
+            if configuration.is_some_and(|records| records.is_paused(record)) {
+                known.usage = RecordUsage::Paused;
+            } else if configured.is_some_and(|all| !all.contains(record))
+                && !services.contains(record.name.as_str())
+            {
+                known.usage = RecordUsage::Removed;
+            }
         }
         Self(records)
     }
@@ -92,23 +124,24 @@ impl LastRunRecords {
 }
 
 impl KnownRecord {
-    /// The incident, unless the record has no address any more and can therefore no longer fail. Its recovery is
-    /// only reported once there is an address again.
+    /// The incident, unless the record is paused or has no address any more, and can therefore no longer fail. Its
+    /// recovery is only reported once it is updated again.
     fn current_incident(&self) -> Option<&IncidentEntry> {
-        self.incident.as_ref().filter(|_| !self.left_over)
+        self.incident.as_ref().filter(|_| !self.left_over && self.usage != RecordUsage::Paused)
     }
 
     fn status(&self, record: &RecordIdentity) -> RecordStatus {
         // A record that was removed from the configuration is not updated any more, so it cannot fail.
-        let incident = self.current_incident().filter(|_| self.is_configured);
+        let incident = self.current_incident().filter(|_| self.usage == RecordUsage::Active);
         let (state, cause) = match incident {
             Some(incident) if incident.cause.is_empty() => ("failed", Some("unknown".to_owned())),
             Some(incident) => ("failed", Some(incident.cause.clone())),
+            None if self.usage == RecordUsage::Paused => (PAUSED, None),
             None if self.left_over => {
                 ("left-over", Some("this machine no longer has this address".to_owned()))
             }
             None if self.details.skipped => ("absent", None),
-            None if !self.is_configured => (text::NOT_CONFIGURED, None),
+            None if self.usage == RecordUsage::Removed => (text::NOT_CONFIGURED, None),
             None if self.values.is_empty() && self.written.is_none() => ("new", None),
             None => ("unchanged", None),
         };
@@ -133,6 +166,7 @@ impl KnownRecord {
             "account": record.account, "name": record.name, "type": record.rtype,
             "values": self.values, "written": self.written, "left_over": self.left_over, "failing": failing,
             "last_news": self.last, "proxied": self.details.proxied, "warnings": self.details.warnings,
+            "paused": self.usage == RecordUsage::Paused,
         })
     }
 }

@@ -71,8 +71,7 @@ fn headline(status: &DaemonStatus, now: u64) -> String {
             .map_or_else(|| "checking now".to_owned(), |time| format!("next check {time}")),
         None => "next check when the network changes".to_owned(),
     };
-    let is_starting =
-        status.round.is_none() && !status.records.is_empty() && !status.records.iter().any(is_failing);
+    let is_starting = status.is_starting() && !status.records.iter().any(is_failing);
     let state = if is_starting { "starting".to_owned() } else { summary(status, now) };
     let checks: Vec<String> = last.into_iter().chain([next]).collect();
     format!("{state} · {}", checks.join(", "))
@@ -109,6 +108,7 @@ fn summary(status: &DaemonStatus, now: u64) -> String {
         (RecordCondition::AddressGone, "without an address"),
         (RecordCondition::EndsSoon, "to be deleted"),
         (RecordCondition::AwaitsWriter, "waiting"),
+        (RecordCondition::Paused, "paused"),
         (RecordCondition::NotConfigured, "not configured"),
     ];
     let others = others.map(|(condition, state)| (count(&[condition]), state));
@@ -229,6 +229,7 @@ pub fn state_text(record: &RecordStatus, now: u64) -> Option<String> {
     let duration = |since| format_rounded_duration(now.saturating_sub(since));
     let text = match record.condition() {
         RecordCondition::UpToDate => return None,
+        RecordCondition::Paused => "paused",
         RecordCondition::NotConfigured => "not in this configuration",
         RecordCondition::Skipped => "skipped, no address",
         RecordCondition::AddressGone => "address is gone",

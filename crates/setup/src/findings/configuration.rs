@@ -25,7 +25,7 @@ pub fn judge(settings: &Settings, notices: &[Diagnostic], cleaner: &Cleaner) -> 
         FindingLevel::Ok,
         format!(
             "valid: {} at {}{server_note}",
-            pluralize(settings.records.len(), "record"),
+            pluralize(settings.all_records().count(), "record"),
             pluralize(settings.accounts.len(), "account")
         ),
     ));

@@ -306,7 +306,7 @@ fn from_command_line(
 fn record_texts(settings: &Settings) -> Vec<String> {
     // `A+AAAA` results in two records with the same text.
     let mut seen = BTreeSet::new();
-    settings.records.iter().map(|record| &record.text).filter(|text| seen.insert(*text)).cloned().collect()
+    settings.all_records().map(|record| &record.text).filter(|text| seen.insert(*text)).cloned().collect()
 }
 
 /// Loads the new configuration as the service will, without the user's variables.

@@ -43,6 +43,7 @@ pub(super) async fn plan(session: &InitSession<'_>) -> ChangePreview {
     let results = RoundResults {
         records: &outcome.records,
         detections: &outcome.detections,
+        paused: &[],
         recovered: &[],
         notes: &[],
     };
