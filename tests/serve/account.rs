@@ -59,3 +59,11 @@ fn without_a_configuration_uses_the_server_name_as_the_zone_or_reports_an_error(
         assert!(said.contains(why) && said.contains("`--host "), "{more:?}: {said}");
     }
 }
+
+#[test]
+fn shows_the_server_field_for_both_kinds_of_unifi_gateways() {
+    let output = text(&add(&Folder::new("account-unifi"), &["tv", "--server", "ddns.example.net"]).stdout);
+    let field = |heading| output.lines().skip_while(|line| !line.starts_with(heading)).nth(1);
+    assert_eq!(field("# UniFi:"), Some("ddns.example.net/nic/update?hostname=%h&myip=%i"));
+    assert_eq!(field("# UniFi Security Gateway"), Some("ddns.example.net"));
+}

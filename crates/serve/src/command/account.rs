@@ -294,13 +294,16 @@ fn router_examples((server, name): (&str, &str), hosts: &[String], secret: &str)
     let host = without_host_id(&hosts[0]);
     let has_devices = hosts.iter().any(|host| host.contains("?host_id="));
     let prefix = if has_devices { "&ip6lanprefix=<ip6lanprefix>" } else { "" };
-    // UniFi passes its fields to inadyn, which takes the text after the server's name as the path.
+    // UniFi passes its fields to inadyn, which takes the text after the server's name as the path. The Security
+    // Gateway uses ddclient, which appends the path itself.
     let path = "/nic/update?hostname=%h&myip=%i";
     format!(
         "# FRITZ!Box: provider \"user-defined\", domain name {host}, user name {name}, the password, and the update URL\n\
          https://{server}/nic/update?hostname=<domain>&myip=<ipaddr>,<ip6addr>{prefix}\n\n\
          # UniFi: service \"custom\", hostname {host}, username {name}, the password, and the server\n\
          {server}{path}\n\n\
+         # UniFi Security Gateway (USG): service \"dyndns\", the same hostname, username and password, and the server\n\
+         {server}\n\n\
          # ddclient\nssl=yes\nprotocol=dyndns2\nserver={server}\nlogin={name}\npassword='{secret}'\n{host}\n\n\
          # inadyn\ncustom own {{\n    username = {name}\n    password = {secret}\n    \
          hostname = {host}\n    ddns-server = {server}\n    ddns-path = \"{path}\"\n}}"
