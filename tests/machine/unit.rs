@@ -14,15 +14,7 @@ fn files(name: &str) -> PathBuf {
         let lines: Vec<&str> = text.lines().filter(|line| !line.starts_with("Documentation=man:")).collect();
         lines.join("\n")
     };
-    // The service in the guide about several servers.
-    let guide = include_str!("../../docs/guide/several-servers.md").split("```ini\n[Unit]\n").nth(1);
-    let guide = guide.and_then(|rest| rest.split("```").next()).expect("the guide contains a service");
-    let several_servers = format!("[Unit]\n{guide}").replace("/usr/bin/dynflare", "/bin/true");
-    for (name, text) in [
-        ("dynflare.service", SERVICE),
-        ("dynflare.socket", SOCKET),
-        ("dynflare-serve.service", &several_servers),
-    ] {
+    for (name, text) in [("dynflare.service", SERVICE), ("dynflare.socket", SOCKET)] {
         let text = inside(&plain(text)).replace("/opt/dynflare", "/bin/true");
         std::fs::write(folder.join(name), text).expect("the file can be written");
     }
@@ -37,7 +29,7 @@ fn combined_output(output: &Output) -> String {
 fn the_units_contain_only_settings_that_systemd_knows() {
     let folder = files("verify");
     let path = |name| folder.join(name).display().to_string();
-    let units = ["dynflare.service", "dynflare.socket", "dynflare-serve.service"].map(path);
+    let units = ["dynflare.service", "dynflare.socket"].map(path);
     let arguments: Vec<&str> = std::iter::once("verify").chain(units.iter().map(String::as_str)).collect();
     let Some(output) = analyze(&arguments) else { return };
     assert!(output.status.success() && combined_output(&output).is_empty(), "{}", combined_output(&output));

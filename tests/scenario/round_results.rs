@@ -85,6 +85,7 @@ pub(crate) fn ended(managed: &ManagedRecord, word: &str) -> RecordEvent {
             KnowledgeOrigin::Provider
         },
         service: None,
+        had_unclear_write: false,
         next_try: None,
     }
 }

@@ -1,6 +1,9 @@
 //! Two instances of `dynflare serve` with one database, as in the guide "Several servers": its commands and
 //! configurations are used with the real servers.
 
+mod faults;
+mod seeded;
+
 use super::configuration::{Folder, Serving, get};
 use super::updates::{base64, update, word};
 use dynflare_testkit::cluster::{ServerCluster, ZONE};
@@ -76,12 +79,18 @@ fn wait_until(what: &str, is_done: impl Fn() -> bool) {
     }
 }
 
-/// The number of records that are not written or must be checked again.
+/// The addresses of a name at a PowerDNS server.
+fn addresses(cluster: &ServerCluster, index: usize, host: &str) -> Vec<String> {
+    read(cluster.name_server(index), host, "A").into_iter().map(|(_, value)| value).collect()
+}
+
+fn is_acknowledged(answer: &str) -> bool {
+    answer.starts_with("good ") || answer.starts_with("nochg ")
+}
+
+/// The number of records that are not written.
 fn open_records(cluster: &ServerCluster) -> String {
-    cluster
-        .sql("SELECT count(*) FROM dynflare.record WHERE done < sequence OR recheck IS NOT NULL")
-        .trim()
-        .to_owned()
+    cluster.sql("SELECT count(*) FROM dynflare.record WHERE done < sequence").trim().to_owned()
 }
 
 #[test]
@@ -108,7 +117,7 @@ fn no_update_is_lost_when_an_instance_is_killed() {
                         // Like a router, it repeats an update until the server has accepted it.
                         wait_until(&format!("{host} was not updated"), || {
                             let answer = get(balancer, &update(&host, &address), login);
-                            ["good", "nochg"].iter().any(|code| word(&answer).starts_with(code))
+                            is_acknowledged(word(&answer))
                         });
                         accepted.fetch_add(1, Ordering::Relaxed);
                     }
@@ -125,15 +134,15 @@ fn no_update_is_lost_when_an_instance_is_killed() {
         // It returns, as after an upgrade.
         first = Instance::start(&cluster, 0);
     });
-    // A request of the killed instance may reach the name server late. Therefore, its last records are checked again after
-    // a minute, which is now.
+    // A request of the killed instance may reach the name server late. Therefore, its last records are checked again.
     let (late, old) = (name(0, 0), address(0, 0, 0));
     cluster.sql(&format!(
         "\\connect pdns
         UPDATE records SET content = '{old}' WHERE type = 'A' AND name = '{late}';
         \\connect dynflare
-        UPDATE dynflare.record SET recheck = now() WHERE recheck IS NOT NULL OR name = '{late}'"
+        UPDATE dynflare.record SET recheck = now() WHERE name = '{late}'"
     ));
+    wait_until("the late write is not undone", || addresses(&cluster, 0, &late) != [old.as_str()]);
     wait_until("updates are still open", || open_records(&cluster) == "0");
     let numbers = (0..CLIENTS).flat_map(|client| (0..NAMES_PER_CLIENT).map(move |number| (client, number)));
     let expected: BTreeMap<String, String> = numbers
@@ -165,9 +174,10 @@ fn instances_share_values_accounts_and_lockouts_and_wait_for_the_database() {
     assert_eq!(second.set(&host, "198.18.0.2", &home), "good 198.18.0.2");
     // An instance must not rely on what it has written itself.
     assert_eq!(first.set(&host, "198.18.0.1", &home), "good 198.18.0.1");
-    let shown =
-        || read(cluster.name_server(1), &host, "A").into_iter().map(|(_, value)| value).collect::<Vec<_>>();
-    assert_eq!(shown(), ["198.18.0.1"]);
+    assert_eq!(addresses(&cluster, 1, &host), ["198.18.0.1"]);
+    // Resolvers remember for only a minute that a name does not exist.
+    let (_, soa) = &read(cluster.name_server(1), ZONE, "SOA")[0];
+    assert!(soa.starts_with("ns1.example.org. ") && soa.ends_with(" 60"), "{soa}");
 
     // Without the database, nothing changes, and everything continues as soon as it is back.
     cluster.stop_database();

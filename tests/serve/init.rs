@@ -107,3 +107,26 @@ fn the_generated_systemd_units_are_valid_and_sandboxed() {
         .expect("systemd-analyze is installed");
     assert!(output.status.success(), "{}{}", output_text(&output.stdout), output_text(&output.stderr));
 }
+
+#[cfg(unix)]
+#[test]
+fn the_service_for_several_servers_is_sandboxed_and_needs_no_socket() {
+    let folder = Folder::new("init-several");
+    let guide = include_str!("../../docs/guide/several-servers.md");
+    let commands = guide.split("```sh\n").find(|block| block.starts_with("dynflare serve init"));
+    let commands =
+        commands.and_then(|block| block.split("useradd").next()).expect("the guide creates a service");
+    let script = format!("dynflare() {{ \"$0\" \"$@\"; }}\n{}", commands.replace("/etc/systemd/system/", ""));
+    let mut shell = std::process::Command::new("sh");
+    shell.args(["-e", "-c", &script, env!("CARGO_BIN_EXE_dynflare")]).current_dir(&folder.0);
+    assert!(shell.status().expect("there is a shell").success());
+    let path = folder.0.join("dynflare-serve.service");
+    let service = fs::read_to_string(&path).expect("the file was written");
+    let service = service.replace("man:dynflare(1) ", "").replace("/usr/bin/dynflare", "/bin/true");
+    fs::write(&path, service).expect("the file can be written");
+    let path = path.display().to_string();
+    for arguments in [&["verify", &path][..], &["security", "--offline=true", "--threshold=15", &path]] {
+        let Some(output) = analyze(arguments) else { return };
+        assert!(output.status.success() && output.stderr.is_empty(), "{output:?}");
+    }
+}

@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
 
 /// Creates an account. Returns its configuration and the headers of its client.
-fn account(folder: &Folder, hosts: &[&str]) -> (String, String) {
+pub(super) fn account(folder: &Folder, hosts: &[&str]) -> (String, String) {
     account_of("box", folder, hosts)
 }
 

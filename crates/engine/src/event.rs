@@ -40,6 +40,8 @@ pub struct RecordEvent {
     pub next_try: Option<u64>,
     /// The service that requests the name. `None` for a configured record.
     pub service: Option<ServiceRequest>,
+    /// Whether the result of a write was unclear. The provider may still apply it, even if a second attempt has succeeded.
+    pub had_unclear_write: bool,
 }
 
 impl RecordEvent {
@@ -58,6 +60,7 @@ impl RecordEvent {
             knowledge_origin: KnowledgeOrigin::Provider,
             next_try: None,
             service: None,
+            had_unclear_write: false,
         }
     }
 

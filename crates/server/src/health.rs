@@ -101,9 +101,9 @@ impl HttpService for HealthPages {
     }
 }
 
-/// Returns whether the server works, and a report with all problems. If a provider is down, the server is
-/// still healthy, because a restart would not help, but the report is not `fine`. Without its database, it is unhealthy, so
-/// that a load balancer uses the other instances.
+/// Returns whether the server works, and a report with all problems. If a provider is down, a single server is still
+/// healthy, because a restart would not help, but the report is not `fine`. An instance that cannot reach its database, or
+/// that can write none of its zones, is unhealthy, so that a load balancer uses the others.
 fn health(
     zones: &[(DomainName, ZoneQueueStatus)],
     certificate: Option<CertificateStatus>,
@@ -112,7 +112,8 @@ fn health(
 ) -> (bool, Value) {
     let has_certificate =
         certificate.as_ref().is_none_or(|status| status.valid_until.is_some_and(|expiry| expiry > now));
-    let healthy = has_certificate && database_error.is_none();
+    let is_cut_off = !zones.is_empty() && zones.iter().all(|(_, zone)| zone.is_unreachable);
+    let healthy = has_certificate && database_error.is_none() && !is_cut_off;
     let failing = certificate.and_then(|status| status.last_error);
     let is_fine = healthy && failing.is_none() && zones.iter().all(|(_, zone)| zone.fault.is_none());
     let zones: Vec<Value> = zones
@@ -212,7 +213,7 @@ mod tests {
         let now = UNIX_EPOCH + 100 * DAY;
         let zone = |error| {
             let status =
-                ZoneQueueStatus { pending_updates: 1, rounds: 1, up_to_date_records: 0, fault: error };
+                ZoneQueueStatus { pending_updates: 1, rounds: 1, is_unreachable: false, fault: error };
             [(DomainName::parse("example.org").expect("a name"), status)]
         };
         let fault = Some(Fault::new(FaultClass::Unavailable, "no answer"));
@@ -237,11 +238,29 @@ mod tests {
     }
 
     #[test]
+    fn an_instance_is_unhealthy_only_if_it_can_write_none_of_its_zones() {
+        let is_healthy = |unreachable: &[bool]| {
+            let zone = |is_unreachable: &bool| {
+                let status = ZoneQueueStatus {
+                    pending_updates: 0,
+                    rounds: 1,
+                    is_unreachable: *is_unreachable,
+                    fault: None,
+                };
+                (DomainName::parse("example.org").expect("a name"), status)
+            };
+            health(&unreachable.iter().map(zone).collect::<Vec<_>>(), None, None, UNIX_EPOCH).0
+        };
+        assert!(is_healthy(&[]) && is_healthy(&[false]) && is_healthy(&[true, false]));
+        assert!(!is_healthy(&[true]) && !is_healthy(&[true, true]));
+    }
+
+    #[test]
     fn the_metrics_are_written_byte_for_byte_as_released() {
         let status = |name, pending_updates, rounds, error| {
             (
                 DomainName::parse(name).expect("a name"),
-                ZoneQueueStatus { pending_updates, rounds, up_to_date_records: 0, fault: error },
+                ZoneQueueStatus { pending_updates, rounds, is_unreachable: false, fault: error },
             )
         };
         let fault = Some(Fault::new(FaultClass::Unavailable, "no answer"));

@@ -115,7 +115,7 @@ impl Server {
             .transpose()?;
         let handler = Arc::clone(&writer) as Arc<dyn UpdateHandler>;
         let endpoint = UpdateEndpoint::new(endpoint_settings, handler, audit_log, Arc::clone(&counters));
-        let endpoint = Arc::new(endpoint.map_err(|error| no_random_numbers(&error))?);
+        let endpoint = Arc::new(endpoint.map_err(|error| no_random_numbers(&error))?.refusing_after_pauses());
         let services = SharedServices::new(http_services(options, identity.as_ref(), &endpoint)?);
         let health = HealthReporter::new(health_inputs(
             (&writer, database.as_ref()),

@@ -94,6 +94,7 @@ fn finished_record(record: OpenRecord) -> FinishedRecord {
         is_current: true,
         answer: String::new(),
         wait: None,
+        recheck: None,
         state: None,
     }
 }
@@ -106,6 +107,7 @@ async fn after_a_restored_backup_no_record_counts_as_up_to_date() {
     assert_eq!(stored_count(&database, &old).await, 1);
     finish(&database, "first").await;
     assert_eq!(stored_count(&database, &old).await, 0, "it is up to date");
+    server.sql("dynflare", "UPDATE dynflare.record SET recheck = now()");
     let backup = server.run("pg_dump --clean dynflare", "");
     assert_eq!(stored_count(&database, &new).await, 1);
     finish(&database, "first").await;
@@ -115,6 +117,8 @@ async fn after_a_restored_backup_no_record_counts_as_up_to_date() {
     server.sql("dynflare", &format!("BEGIN;\n{backup}\nCOMMIT;"));
     let error = store(&database, &old).await.expect_err("the tables are others");
     assert!(error.to_string().contains("restored from a backup"), "{error}");
+    let state = database.claim(&zone(), "first", LEASE).await.expect("the database works").state;
+    assert!(matches!(state, ZoneClaimState::Idle), "a check would write the old value: {state:?}");
     assert_eq!(stored_count(&database, &old).await, 1, "the provider may have a newer value");
     assert!(database.accounts().version > accounts);
 }
@@ -157,9 +161,7 @@ async fn the_next_instance_checks_the_records_of_one_that_was_killed_again() {
     let busy = next.claim(&zone(), "next", LEASE).await.expect("the database works").state;
     assert!(matches!(busy, ZoneClaimState::Busy), "{busy:?}");
     wait_for(&server, "SELECT held_until < now() FROM dynflare.zone", "t").await;
-    finish(&next, "next").await;
-    let state = "SELECT done = sequence, recheck > now() FROM dynflare.record";
-    assert_eq!(server.sql("dynflare", state).trim(), "t|t");
+    assert!(matches!(&claim(&next, "next").await[..], [record] if record.is_recheck));
     assert!(!killed.renew(&zone(), "killed", LEASE).await.expect("the database works"));
 }
 
@@ -266,6 +268,66 @@ async fn connects_with_a_verified_certificate_or_over_a_unix_socket() {
     let directory = server.data().display().to_string().replace('/', "%2F");
     let local = url.replace("127.0.0.1", &directory);
     assert_eq!(stored_count(&connect(&local), &updates).await, 1);
+}
+
+#[tokio::test]
+async fn the_url_can_name_the_authority_and_a_client_certificate() {
+    let Some(server) = PostgresServer::start() else { return };
+    let authority = CertificateAuthority::new();
+    let file = |name: &str, text: &str| {
+        let path = server.data().join(name);
+        std::fs::write(&path, text).expect("the directory can be written");
+        path.display().to_string()
+    };
+    let (root, client) = (file("root.pem", authority.pem()), authority.loopback());
+    server.sql("postgres", &format!("ALTER SYSTEM SET ssl_ca_file = '{root}'"));
+    server.use_certificate(&authority.loopback());
+    let (certificate, key) =
+        (file("client.pem", &client.pem().certificate), file("client.key", &client.pem().key));
+    let url = server.add_database("dynflare");
+    let options =
+        format!("sslrootcert={root}&sslcert={certificate}&sslkey={key}&target_session_attrs=primary");
+    let database = connect(&format!("{url}?{options}"));
+    assert_eq!(stored_count(&database, &[update("home", "198.18.0.1")]).await, 1);
+    let query = "SELECT client_serial IS NOT NULL FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) \
+                 WHERE usename = 'dynflare'";
+    assert_eq!(server.sql("dynflare", query).trim(), "t");
+}
+
+/// PostgreSQL 17 and newer close the connection otherwise. Older versions have no direct TLS.
+#[tokio::test]
+async fn direct_tls_offers_the_protocol_of_postgresql() {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("loopback has free ports");
+    let address = listener.local_addr().expect("an address");
+    let database = connect(&format!("postgres://dynflare@{address}/dynflare?sslnegotiation=direct"));
+    let offered = async {
+        let (stream, _) = listener.accept().await.expect("a connection");
+        let handshake =
+            tokio_rustls::LazyConfigAcceptor::new(rustls::server::Acceptor::default(), stream).await;
+        let handshake = handshake.expect("the connection begins with TLS");
+        handshake.client_hello().alpn().into_iter().flatten().map(<[u8]>::to_vec).collect::<Vec<_>>()
+    };
+    let (offered, _closed) = tokio::join!(offered, database.list_accounts());
+    assert_eq!(offered, [b"postgresql"]);
+}
+
+#[tokio::test]
+async fn an_update_that_waits_for_the_connection_is_not_stored_after_its_time_limit() {
+    let Some(server) = PostgresServer::start() else { return };
+    let url = server.add_database("dynflare");
+    let (first, second) = (connect(&url), connect(&url));
+    assert_eq!(stored_count(&first, &[update("home", "198.18.0.1")]).await, 1);
+    let version = first.accounts().version.expect("the accounts were read");
+    // A new connection reads this table.
+    let lock = server.lock_table("dynflare", "dynflare.settings IN ACCESS EXCLUSIVE MODE");
+    let (zone, old) = (zone(), [update("home", "198.18.0.2")]);
+    let unlock = async {
+        tokio::time::sleep(Duration::from_secs(6)).await;
+        drop(lock);
+    };
+    let (stored, ()) = tokio::join!(second.store(&zone, &old, version, HOUR), unlock);
+    stored.expect_err("the client may have sent a newer address");
+    assert_eq!(server.sql("dynflare", "SELECT address FROM dynflare.record").trim(), "198.18.0.1");
 }
 
 #[tokio::test]

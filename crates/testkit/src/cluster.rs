@@ -6,13 +6,15 @@
 
 use crate::nameserver::clients_installed;
 use crate::port;
-use crate::postgres::{PASSWORD, PostgresServer};
+use crate::postgres::{PASSWORD, PostgresServer, TableLock};
 use crate::process::{RunningServer, TemporaryDirectory, command};
 use crate::requirements::installed;
+use rustix::process::{Pid, Signal, kill_process};
 use std::fs::{self, Permissions};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
+use std::sync::{Mutex, MutexGuard};
 
 /// The zone of the guide.
 pub const ZONE: &str = "dyn.example.org";
@@ -26,8 +28,8 @@ pub struct ServerCluster {
     key: PathBuf,
     balancer: u16,
     name_servers: [u16; 2],
-    /// Everything but the database.
-    servers: Vec<RunningServer>,
+    name_server_processes: [Mutex<Option<RunningServer>>; 2],
+    balancer_process: Option<RunningServer>,
     database: PostgresServer,
     directory: TemporaryDirectory,
 }
@@ -59,7 +61,8 @@ impl ServerCluster {
             key: directory.0.join("dns.key"),
             balancer: free(),
             name_servers: [free(), free()],
-            servers: Vec::new(),
+            name_server_processes: Default::default(),
+            balancer_process: None,
             database: PostgresServer::start()?,
             directory,
         };
@@ -84,7 +87,7 @@ impl ServerCluster {
         self.database.run(&replace(blocks[1], &[("--host db.example.org", "--quiet")]), "");
     }
 
-    fn set_up_name_servers(&mut self) {
+    fn set_up_name_servers(&self) {
         let config = self.blocks("ini")[0];
         for (index, port) in self.name_servers.into_iter().enumerate() {
             let folder = self.directory.0.join(format!("pdns{index}"));
@@ -106,10 +109,45 @@ impl ServerCluster {
         let key = format!("hmac-sha256:dynflare:{}\n", secret.expect("the last command prints the key"));
         fs::write(&self.key, key).expect("the directory can be written");
         fs::set_permissions(&self.key, Permissions::from_mode(0o600)).expect("it is our own file");
-        for (index, port) in self.name_servers.into_iter().enumerate() {
-            let mut server = command("pdns_server");
-            server.arg(format!("--config-dir={}", self.directory.0.join(format!("pdns{index}")).display()));
-            self.servers.push(RunningServer::start(server, port));
+        for index in [0, 1] {
+            self.start_name_server(index);
+        }
+    }
+
+    fn name_server_process(&self, index: usize) -> MutexGuard<'_, Option<RunningServer>> {
+        self.name_server_processes[index].lock().expect("no panic")
+    }
+
+    /// Starts a PowerDNS server, 0 or 1, that is not running.
+    pub fn start_name_server(&self, index: usize) {
+        let mut server = command("pdns_server");
+        server.arg(format!("--config-dir={}", self.directory.0.join(format!("pdns{index}")).display()));
+        *self.name_server_process(index) = Some(RunningServer::start(server, self.name_servers[index]));
+    }
+
+    /// Kills a PowerDNS server.
+    pub fn kill_name_server(&self, index: usize) {
+        *self.name_server_process(index) = None;
+    }
+
+    /// Pauses a PowerDNS server during a function.
+    pub fn with_paused_name_server(&self, index: usize, meanwhile: impl FnOnce()) {
+        let pid = Pid::from_child(&self.name_server_process(index).as_ref().expect("it is running").child);
+        kill_process(pid, Signal::STOP).expect("it is our own process");
+        meanwhile();
+        kill_process(pid, Signal::CONT).expect("it is our own process");
+    }
+
+    /// Locks a table of the database `pdns` or `dynflare` against changes, as `CREATE INDEX` does.
+    #[track_caller]
+    pub fn lock_table(&self, database: &str, table: &str) -> TableLock {
+        self.database.lock_table(database, &format!("{table} IN SHARE MODE"))
+    }
+
+    /// Updates the statistics of all tables. A running PostgreSQL does this itself after a while.
+    pub fn analyze(&self) {
+        for database in ["dynflare", "pdns"] {
+            self.database.sql(database, "ANALYZE");
         }
     }
 
@@ -130,7 +168,7 @@ impl ServerCluster {
         fs::write(&path, config).expect("the directory can be written");
         let mut haproxy = command("haproxy");
         haproxy.arg("-db").arg("-f").arg(path);
-        self.servers.push(RunningServer::start(haproxy, self.balancer));
+        self.balancer_process = Some(RunningServer::start(haproxy, self.balancer));
     }
 
     /// The configuration of an instance of `dynflare serve`, 0 or 1. Requests and updates are not limited.

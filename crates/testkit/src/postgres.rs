@@ -9,11 +9,11 @@ use crate::skipped::note_skipped;
 use crate::tls::{PemPair, TestCertificate};
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
-use std::io::Write as _;
+use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::unix::fs::{PermissionsExt as _, chown};
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 /// The password of all users except the administrator, who needs none.
@@ -30,6 +30,17 @@ pub struct PostgresServer {
     port: u16,
     server: Option<RunningServer>,
     directory: TemporaryDirectory,
+}
+
+/// A transaction that locks a table. It ends when the value is dropped.
+#[derive(Debug)]
+pub struct TableLock(Child);
+
+impl Drop for TableLock {
+    fn drop(&mut self) {
+        // This closes the input of `psql`, which then ends.
+        let _ended = self.0.wait();
+    }
 }
 
 impl PostgresServer {
@@ -111,6 +122,31 @@ impl PostgresServer {
     pub fn sql(&self, database: &str, statements: &str) -> String {
         let options = "--no-psqlrc --quiet --tuples-only --no-align --set ON_ERROR_STOP=1";
         self.run(&format!("psql {options} {database}"), statements)
+    }
+
+    /// Locks a table, such as `records IN SHARE MODE`.
+    #[track_caller]
+    pub fn lock_table(&self, database: &str, table: &str) -> TableLock {
+        let mut psql = self.command("psql");
+        psql.args([
+            "--no-psqlrc",
+            "--quiet",
+            "--set",
+            "ON_ERROR_STOP=1",
+            "-h",
+            "127.0.0.1",
+            "-U",
+            "postgres",
+        ]);
+        psql.args(["-p", &self.port.to_string(), database]).stdin(Stdio::piped()).stdout(Stdio::piped());
+        let mut lock = TableLock(psql.spawn().expect("an installed program starts"));
+        let (input, output) =
+            (lock.0.stdin.as_mut().expect("a pipe"), lock.0.stdout.as_mut().expect("a pipe"));
+        writeln!(input, "BEGIN; LOCK TABLE {table};\n\\echo locked").expect("psql reads its input");
+        let mut line = String::new();
+        BufReader::new(output).read_line(&mut line).expect("a pipe");
+        assert_eq!(line, "locked\n", "{table}");
+        lock
     }
 
     /// Allows connections with TLS and this certificate.

@@ -183,6 +183,12 @@ pub(crate) const FOREIGN: &[Foreign] = &[
     ("docs/guide/several-servers.md", "createdb --owner ", CLUSTER_SERVERS, CLUSTER),
     ("docs/guide/several-servers.md", "psql --host db.example.org ", CLUSTER_SERVERS, CLUSTER),
     ("docs/guide/several-servers.md", "pdnsutil ", CLUSTER_SERVERS, CLUSTER),
+    (
+        "docs/guide/several-servers.md",
+        "sed /^Requires=/d ",
+        SEPARATE_SYSTEM,
+        Some(("tests/serve/init.rs", "the_service_for_several_servers")),
+    ),
     ("docs/guide/several-servers.md", "useradd --system ", SEPARATE_SYSTEM, WALKED),
     ("docs/guide/several-servers.md", "chown root:dynflare-serve /etc/dynflare/", SEPARATE_SYSTEM, None),
     ("docs/guide/several-servers.md", "chmod 640 /etc/dynflare/", SEPARATE_SYSTEM, None),

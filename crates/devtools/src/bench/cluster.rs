@@ -13,7 +13,7 @@ use std::time::Instant;
 /// The simultaneous connections to the load balancer.
 const CLIENTS: u32 = 100;
 
-/// The names, each updated by one client.
+/// The names in the zone, each updated by one client. PowerDNS needs more time for a change in a larger zone.
 const NAMES: u32 = 2_000;
 
 /// How often each name is updated without a change.
@@ -102,6 +102,8 @@ fn measure_instances(program: &Path, guide: &str, instances: usize) -> Result<Cl
     // The load balancer checks each instance once per second.
     std::thread::sleep(std::time::Duration::from_secs(3));
     send_updates(cluster.balancer(), &token, NAMES, 0)?;
+    // Without statistics for the new rows, PostgreSQL chooses slow plans.
+    cluster.analyze();
     let start = Instant::now();
     send_updates(cluster.balancer(), &token, NAMES, 1)?;
     let changed = f64::from(NAMES) / start.elapsed().as_secs_f64();
@@ -167,7 +169,8 @@ fn request(
 
 /// The results as text.
 pub(super) fn section(rates: &[ClusterRates]) -> String {
-    let mut text = String::new();
+    let mut text =
+        format!("A zone with {NAMES} names, after ANALYZE, and {CLIENTS} clients. By number of instances:\n");
     for ClusterRates { instances, changed, unchanged } in rates {
         writeln!(text, "{instances}: {changed:.0} changes, {unchanged:.0} unchanged addresses per second")
             .expect("writing to a String");

@@ -156,6 +156,7 @@ impl ZoneReconciler<'_> {
         let todo = targets.into_iter().map(|target| PendingRecord { target, failed_attempt: None }).collect();
         let mut events = IndexedRecordEvents::new();
         let mut open = self.try_once(listing, todo, &mut events).await;
+        let unclear: BTreeSet<usize> = open.iter().map(|pending| pending.target.index).collect();
         for remaining in (0..MAX_ATTEMPTS).rev() {
             if open.is_empty() {
                 break;
@@ -167,6 +168,9 @@ impl ZoneReconciler<'_> {
             } else {
                 self.check_result(&listing, std::mem::take(&mut open), &mut events);
             }
+        }
+        for (index, event) in &mut events {
+            event.had_unclear_write = unclear.contains(index);
         }
         events
     }

@@ -89,6 +89,12 @@ fn changed(path: &Path) -> Option<SystemTime> {
 }
 
 fn config(chain: &Path, key: &Path) -> Result<Arc<ServerConfig>, String> {
+    let pair = load_certified_key(chain, key)?;
+    Ok(Arc::new(server_config(Arc::new(SingleCertAndKey::from(pair)), HTTP)))
+}
+
+/// Reads a certificate chain and its private key. The error is as in [`FileCertificate::load`].
+pub fn load_certified_key(chain: &Path, key: &Path) -> Result<CertifiedKey, String> {
     let error_text = |path: &Path, reason: String| format!("{}: {reason}", path.display());
     let read = |path: &Path| {
         std::fs::read(path).map_err(|error| {
@@ -104,9 +110,8 @@ fn config(chain: &Path, key: &Path) -> Result<Arc<ServerConfig>, String> {
     }
     let private = PrivateKeyDer::from_pem_slice(&read(key)?)
         .map_err(|_| error_text(key, "it contains no private key in PEM format".to_owned()))?;
-    let pair = CertifiedKey::from_der(certificates, private, &dynflare_tls::crypto_provider())
-        .map_err(|error| error_text(chain, error.to_string().to_lowercase()))?;
-    Ok(Arc::new(server_config(Arc::new(SingleCertAndKey::from(pair)), HTTP)))
+    CertifiedKey::from_der(certificates, private, &dynflare_tls::crypto_provider())
+        .map_err(|error| error_text(chain, error.to_string().to_lowercase()))
 }
 
 /// The ALPN protocol name of HTTP/1.1.

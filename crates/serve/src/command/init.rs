@@ -78,7 +78,7 @@ pub(super) fn run(arguments: &Args, output: &Output) -> Exit {
     };
     let files = [
         ("serve.toml", configuration(&plan, arguments, &account.file), FileMode::Secret),
-        ("dynflare-serve.service", SERVICE.to_owned(), FileMode::Usual),
+        ("dynflare-serve.service", service(&std::env::current_exe().unwrap_or_default()), FileMode::Usual),
         ("dynflare-serve.socket", socket(&plan), FileMode::Usual),
         ("Containerfile", CONTAINER.to_owned(), FileMode::Usual),
     ];
@@ -205,6 +205,16 @@ fn configuration(new_server: &NewServer, arguments: &Args, account: &ConfigEdito
     file.to_string()
 }
 
+/// The service. It runs the program of a package, unless this program was installed by hand as in the README.
+fn service(program: &Path) -> String {
+    let by_hand = "/usr/local/bin/dynflare";
+    if program == Path::new(by_hand) {
+        SERVICE.replace("/usr/bin/dynflare", by_hand)
+    } else {
+        SERVICE.to_owned()
+    }
+}
+
 fn socket(new_server: &NewServer) -> String {
     let mut lines = String::from("ListenStream=[::]:443\nListenStream=[::]:80\n");
     for address in &new_server.dns {
@@ -294,6 +304,17 @@ fn write(path: &Path, text: &str, mode: FileMode) -> std::io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_service_runs_the_installed_program() {
+        for (program, expected) in [
+            ("/usr/local/bin/dynflare", "\nExecStart=/usr/local/bin/dynflare serve "),
+            ("/usr/bin/dynflare", "\nExecStart=/usr/bin/dynflare serve "),
+            ("/home/user/dynflare", "\nExecStart=/usr/bin/dynflare serve "),
+        ] {
+            assert!(service(Path::new(program)).contains(expected), "{program}");
+        }
+    }
 
     #[test]
     fn the_name_server_leaves_the_loopback_addresses_to_the_system_resolver() {

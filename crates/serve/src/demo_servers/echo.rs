@@ -4,19 +4,12 @@
 //! some sources return a wrong one.
 
 use dynflare_core::address::Family;
-use http_body_util::Full;
-use hyper::body::{Bytes, Incoming};
-use hyper::header::{CONTENT_TYPE, HeaderValue};
-use hyper::server::conn::http1;
-use hyper::service::service_fn;
-use hyper::{Request, Response};
-use hyper_util::rt::TokioIo;
-use std::convert::Infallible;
+use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
+use dynflare_net::http_server::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::{Arc, Mutex, PoisonError};
-use tokio::net::{TcpListener, TcpStream};
-use tokio::task::JoinSet;
+use tokio::net::TcpListener;
 
 /// The answer of one or more sources. Clones share it.
 #[derive(Clone, Debug)]
@@ -39,12 +32,19 @@ impl DemoAddress {
     }
 }
 
+impl HttpService for DemoAddress {
+    fn answer<'a>(&'a self, _: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
+        ServerResponse::text(200, self.get()).into()
+    }
+
+    fn begins_with_proxy_header(&self, _: SocketAddr) -> bool {
+        false
+    }
+}
+
 /// A running source; it stops when dropped.
 #[derive(Debug)]
-pub struct DemoEchoServer {
-    address: SocketAddr,
-    _task: JoinSet<()>,
-}
+pub struct DemoEchoServer(HttpServer);
 
 impl DemoEchoServer {
     /// Listens on a free port of the family's loopback address and answers every request with `answer` and a newline.
@@ -55,51 +55,23 @@ impl DemoEchoServer {
             Family::V6 => IpAddr::V6(Ipv6Addr::LOCALHOST),
         };
         let listener = TcpListener::bind((loopback, 0)).await?;
-        let address = listener.local_addr()?;
-        let mut task = JoinSet::new();
-        task.spawn(listen(listener, answer));
-        Ok(Self { address, _task: task })
+        HttpServer::start(listener, None, HttpServerLimits::default(), Arc::new(answer)).map(Self)
     }
 
     /// Its URL, `http://127.0.0.1:PORT/`.
     pub fn url(&self) -> String {
-        format!("http://{}/", self.address)
+        format!("http://{}/", self.0.address())
     }
-}
-
-async fn listen(listener: TcpListener, address: DemoAddress) {
-    // Connections end with the listener.
-    let mut connections = JoinSet::new();
-    loop {
-        tokio::select! {
-            accepted = listener.accept() => match accepted {
-                Ok((stream, _)) => { connections.spawn(serve(stream, address.clone())); }
-                // The process may have no free file descriptors. Other tasks may close some before the next
-                // attempt.
-                Err(_) => tokio::task::yield_now().await,
-            },
-            Some(_) = connections.join_next() => {}
-        }
-    }
-}
-
-async fn serve(stream: TcpStream, address: DemoAddress) {
-    let service = service_fn(|_: Request<Incoming>| {
-        let mut response = Response::new(Full::new(Bytes::from(format!("{}\n", address.get()))));
-        response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("text/plain"));
-        async { Ok::<_, Infallible>(response) }
-    });
-    // The client may close the connection early, which is not an error.
-    let _ = http1::Builder::new().serve_connection(TokioIo::new(stream), service).await;
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
+    use tokio::net::TcpStream;
 
     async fn ask(source: &DemoEchoServer) -> io::Result<String> {
-        let mut stream = TcpStream::connect(source.address).await?;
+        let mut stream = TcpStream::connect(source.0.address()).await?;
         stream.write_all(b"GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n").await?;
         let mut answer = String::new();
         stream.read_to_string(&mut answer).await?;
@@ -117,7 +89,7 @@ mod tests {
             assert!(answer.ends_with("\r\n\r\n203.0.113.7\n"), "{answer}");
             current.set("203.0.113.8");
             assert!(ask(&source).await.expect("the source answers").ends_with("\r\n\r\n203.0.113.8\n"));
-            let address = source.address;
+            let address = source.0.address();
             drop(source);
             dynflare_testkit::port::wait_until_closed(address).await;
         }

@@ -10,8 +10,8 @@ use tokio::time::Instant;
 const BACKOFF: Backoff = Backoff { first: Duration::from_secs(2), cap: Duration::from_secs(300) };
 
 /// How long to wait after this number of consecutive failures.
-pub(super) fn retry_delay(failures: u32, reason: &RetryReason, random: u64) -> Duration {
-    BACKOFF.after(failures, random).max(reason.min_wait.unwrap_or_default())
+pub(super) fn retry_delay(failures: u32, reason: &RetryReason) -> Duration {
+    BACKOFF.after(failures, dynflare_engine::seed()).max(reason.min_wait.unwrap_or_default())
 }
 
 /// The number of consecutive failures and the end of the cooldown.
@@ -22,10 +22,15 @@ pub(super) struct UpdateCooldown {
 }
 
 impl UpdateCooldown {
+    /// A wait without a failure.
+    pub(super) fn lasting(wait: Duration) -> Self {
+        Self { failures: 0, until: Some(Instant::now() + wait) }
+    }
+
     /// Notes a failure and extends the cooldown.
-    pub(super) fn failed(&mut self, reason: &RetryReason, random: u64) {
+    pub(super) fn failed(&mut self, reason: &RetryReason) {
         self.failures = self.failures.saturating_add(1);
-        self.until = Some(Instant::now() + retry_delay(self.failures, reason, random));
+        self.until = Some(Instant::now() + retry_delay(self.failures, reason));
     }
 
     /// Ends the cooldown after a success or when there is a reason to retry immediately.

@@ -5,7 +5,8 @@
 //! change needs no API call. A round uses [`dynflare_engine::round`] with the usual plans, safety checks, saved state
 //! and ownership. Only the address detection is skipped, because the client sends its address. Updates that
 //! could not be written are saved by [`pending_file`] and retried until they succeed or are replaced. If several
-//! instances share a database, [`shared_zone`] replaces the memory and the files.
+//! instances share a database, [`shared_zone`] replaces the memory and the files. Both check a record again after a
+//! write with an unknown result ([`unsettled`]).
 //!
 //! The endpoint checks permissions ([`dynflare_server::update`]).
 
@@ -16,8 +17,10 @@ mod outcome;
 mod pending_file;
 mod round_log;
 mod saved_answer;
+mod session;
 mod shared_state;
 mod shared_zone;
+mod unsettled;
 mod up_to_date;
 mod zone_queue;
 mod zone_round;
@@ -35,13 +38,14 @@ use dynflare_engine::round::DetectionSetup;
 use dynflare_net::BoxFuture;
 use dynflare_provider::{Adapter, RequestBudgets};
 use dynflare_report::event::LogEvent;
-use dynflare_server::database::Database;
-use dynflare_server::update::audit::AuditLog;
+use dynflare_server::database::{Database, RequestedUpdate};
+use dynflare_server::update::audit::{AuditEntry, AuditLog};
 use dynflare_server::update::handler::{
     DesiredAddress, HostnameUpdate, PATIENCE, UpdateHandler, UpdateOutcome, UpdateRefusal, ZoneQueueStatus,
     ZoneWriter,
 };
 use dynflare_server::update::permissions::UpdatePermissions;
+use outcome::WriteOutcome;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -77,6 +81,24 @@ pub struct ZoneContext {
     pub up_to_date_check: UpToDateCheck,
     /// The audit log, for updates whose client has disconnected. The server closes it.
     pub audit_log: Weak<AuditLog>,
+}
+
+impl ZoneContext {
+    /// The adapter of the zone's provider.
+    fn adapter(&self) -> &Adapter {
+        self.accounts.get(&self.account).expect("invariant: the configuration has the account of each zone")
+    }
+
+    /// Adds the final outcome of an update to the audit log, after its client got another answer.
+    fn note_late_outcome(&self, request: &RequestedUpdate, outcome: &WriteOutcome) {
+        let RequestedUpdate { key, address, identity } = request;
+        let desired = address.map_or(DesiredAddress::Offline, DesiredAddress::Address);
+        if let Some(audit) = self.audit_log.upgrade()
+            && let Some(entry) = AuditEntry::for_postponed_update(identity, key, desired, &outcome.answer())
+        {
+            audit.note(entry);
+        }
+    }
 }
 
 /// How to find out whether a record is up to date without asking the provider.
@@ -142,25 +164,28 @@ impl UpdateDispatcher {
         Arc::clone(&self.queues.read().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Starts an update. The outcome is available immediately if the record is up to date.
-    fn start_update(&self, update: &HostnameUpdate) -> StartedUpdate {
+    /// Starts an update. Returns a receiver for each record that may not be up to date, or `None` if there is no zone.
+    fn start_update(&self, update: &HostnameUpdate) -> Option<Vec<oneshot::Receiver<UpdateOutcome>>> {
         let queues = self.queues();
-        let Some(queue) = find_queue(&queues, &update.name) else {
-            return StartedUpdate::Finished(UpdateOutcome::Refused(UpdateRefusal::NoZone));
-        };
+        let mut zones = std::iter::successors(Some(update.name.clone()), DomainName::parent);
+        let queue = zones.find_map(|zone| queues.get(&zone))?;
         let mut receivers = Vec::new();
         for family in Family::BOTH {
-            let desired = update.for_family(family);
+            let address = match update.for_family(family) {
+                DesiredAddress::Keep => continue,
+                DesiredAddress::Address(address) => Some(address),
+                DesiredAddress::Offline => None,
+            };
             let key = RrSetKey { name: update.name.clone(), rtype: RecordType::from(family) };
-            if desired != DesiredAddress::Keep && !queue.is_record_up_to_date(&key, desired) {
-                receivers.push(queue.enqueue(key, desired, update));
+            if !queue.is_record_up_to_date(&key, address) {
+                receivers.push(queue.enqueue(RequestedUpdate {
+                    key,
+                    address,
+                    identity: update.identity.clone(),
+                }));
             }
         }
-        if receivers.is_empty() {
-            StartedUpdate::Finished(UpdateOutcome::Unchanged)
-        } else {
-            StartedUpdate::Pending(receivers)
-        }
+        Some(receivers)
     }
 }
 
@@ -180,50 +205,28 @@ impl Drop for UpdateDispatcher {
     }
 }
 
-/// The queue of the longest zone that contains a name.
-fn find_queue<'l>(
-    queues: &'l BTreeMap<DomainName, Arc<ZoneQueue>>,
-    name: &DomainName,
-) -> Option<&'l Arc<ZoneQueue>> {
-    let mut at = Some(name.clone());
-    while let Some(zone) = at {
-        if let Some(queue) = queues.get(&zone) {
-            return Some(queue);
-        }
-        at = zone.parent();
-    }
-    None
-}
-
-enum StartedUpdate {
-    Finished(UpdateOutcome),
-    Pending(Vec<oneshot::Receiver<UpdateOutcome>>),
-}
-
 impl UpdateHandler for UpdateDispatcher {
     fn set(&self, updates: Vec<HostnameUpdate>) -> BoxFuture<'_, Vec<UpdateOutcome>> {
-        let started: Vec<StartedUpdate> = updates.iter().map(|update| self.start_update(update)).collect();
+        let started: Vec<_> = updates.iter().map(|update| self.start_update(update)).collect();
         Box::pin(async move {
             let until = tokio::time::Instant::now() + PATIENCE;
             let mut outcomes = Vec::with_capacity(started.len());
-            for one in started {
-                outcomes.push(match one {
-                    StartedUpdate::Finished(set) => set,
-                    StartedUpdate::Pending(receivers) => {
-                        let mut worst = UpdateOutcome::Unchanged;
-                        for one in receivers {
-                            let set = match tokio::time::timeout_at(until, one).await {
-                                Ok(Ok(set)) => set,
-                                Ok(Err(_)) => later("this server no longer manages the zone"),
-                                Err(_) => later(
-                                    "the provider has not responded yet, and the update is still pending",
-                                ),
-                            };
-                            worst = outcome::worse(worst, set);
+            for receivers in started {
+                let mut worst = match receivers {
+                    Some(_) => UpdateOutcome::Unchanged,
+                    None => UpdateOutcome::Refused(UpdateRefusal::NoZone),
+                };
+                for receiver in receivers.into_iter().flatten() {
+                    let outcome = match tokio::time::timeout_at(until, receiver).await {
+                        Ok(Ok(outcome)) => outcome,
+                        Ok(Err(_)) => later("this server no longer manages the zone"),
+                        Err(_) => {
+                            later("the provider has not responded yet, and the update is still pending")
                         }
-                        worst
-                    }
-                });
+                    };
+                    worst = outcome::worse(worst, outcome);
+                }
+                outcomes.push(worst);
             }
             outcomes
         })

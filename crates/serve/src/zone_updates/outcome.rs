@@ -20,6 +20,23 @@ pub(super) enum WriteOutcome {
     Retry(RetryReason),
 }
 
+impl WriteOutcome {
+    /// The outcome for the client.
+    pub(super) fn answer(&self) -> UpdateOutcome {
+        match self {
+            Self::Done(outcome) => outcome.clone(),
+            Self::Refused(refusal) => UpdateOutcome::Refused(refusal.clone()),
+            Self::Retry(reason) => UpdateOutcome::Postponed(reason.fault.clone()),
+        }
+    }
+
+    /// The outcome of an update that is no longer permitted.
+    pub(super) fn no_permission() -> Self {
+        let reason = "the account was removed, has new credentials, or may no longer update this name";
+        Self::Refused(UpdateRefusal::Rejected(reason.to_owned()))
+    }
+}
+
 /// Why an update must be retried.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct RetryReason {
@@ -29,6 +46,15 @@ pub(super) struct RetryReason {
     pub(super) scope: RetryScope,
     /// The minimum delay, if one is specified. Otherwise it depends on the number of failures.
     pub(super) min_wait: Option<Duration>,
+}
+
+impl RetryReason {
+    /// Whether the cause may be on this machine: its network, its name server or its credentials. Limits of the provider
+    /// apply to all machines.
+    pub(super) fn may_be_local(&self) -> bool {
+        self.fault.retry_after.is_none()
+            && !matches!(self.fault.class, FaultClass::RateLimited | FaultClass::Barred)
+    }
 }
 
 /// Which updates have to wait.

@@ -1,18 +1,19 @@
 //! Saves the updates that are not written yet, so that they continue after a restart or crash.
 //!
 //! The file is replaced atomically before the provider is called. An update that is reported to a client as
-//! accepted is therefore either written or in this file. The file only contains pending updates. A file that cannot be
+//! accepted is therefore either written or in this file. It also contains the updates with unsettled writes. A file that cannot be
 //! read, or that a newer version of Dynflare has written, is never changed. Pending updates are then lost when the
 //! process ends, and clients repeat them.
 
-use super::zone_queue::PendingUpdate;
+use super::unsettled::UnsettledWrites;
+use super::zone_round::OpenUpdate;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_net::atomic_file::{open_regular, replace};
 use dynflare_net::program::error_text;
-use dynflare_server::update::handler::{DesiredAddress, UpdateAccountIdentity};
+use dynflare_server::database::RequestedUpdate;
+use dynflare_server::update::handler::UpdateAccountIdentity;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::io::{self, ErrorKind, Read};
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -26,21 +27,11 @@ const VERSION: u32 = 1;
 /// The largest file that is read, in bytes: enough for several hundred thousand updates.
 const MAX_SIZE: u64 = 16 * 1024 * 1024;
 
-/// A saved update.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct ResumableUpdate {
-    pub(super) desired: DesiredAddress<IpAddr>,
-    pub(super) identity: UpdateAccountIdentity,
-}
-
-/// The saved updates of one zone.
-pub(super) type ResumableUpdates = BTreeMap<RrSetKey, ResumableUpdate>;
-
 /// The file with the saved updates.
 #[derive(Clone, Debug)]
 pub(super) struct PendingUpdatesFile {
     path: PathBuf,
-    written: ResumableUpdates,
+    written: Vec<OpenUpdate>,
     /// Whether the file contains other data that must not be lost.
     is_protected: bool,
 }
@@ -70,11 +61,13 @@ struct StoredUpdate {
     address: Option<IpAddr>,
     account: Arc<str>,
     credentials: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    unsettled: Option<UnsettledWrites>,
 }
 
 impl PendingUpdatesFile {
     /// Loads the saved updates. An invalid file is renamed. The error is a sentence for the log.
-    pub(super) fn open(folder: &Path) -> (Self, Result<ResumableUpdates, String>) {
+    pub(super) fn open(folder: &Path) -> (Self, Result<Vec<OpenUpdate>, String>) {
         let path = folder.join("wishes.json");
         let mut is_protected = true;
         let updates = match read(&path) {
@@ -108,19 +101,17 @@ impl PendingUpdatesFile {
     }
 
     /// Saves the pending updates if they have changed. Blocks until they are on the disk.
-    pub(super) fn write(&mut self, updates: ResumableUpdates) -> Result<(), String> {
+    pub(super) fn write(&mut self, updates: Vec<OpenUpdate>) -> Result<(), String> {
         if self.is_protected || updates == self.written {
             return Ok(());
         }
-        let line = |(key, update): (&RrSetKey, &ResumableUpdate)| StoredUpdate {
-            name: key.name.to_string(),
-            rtype: key.rtype.to_string(),
-            address: match update.desired {
-                DesiredAddress::Address(address) => Some(address),
-                DesiredAddress::Keep | DesiredAddress::Offline => None,
-            },
-            account: Arc::clone(&update.identity.account),
-            credentials: update.identity.credentials,
+        let line = |OpenUpdate { request, unsettled }: &OpenUpdate| StoredUpdate {
+            name: request.key.name.to_string(),
+            rtype: request.key.rtype.to_string(),
+            address: request.address,
+            account: Arc::clone(&request.identity.account),
+            credentials: request.identity.credentials,
+            unsettled: unsettled.clone(),
         };
         let stored = StoredUpdates { version: VERSION, wishes: updates.iter().map(line).collect() };
         let mut bytes =
@@ -145,13 +136,13 @@ impl From<String> for PendingFileError {
     }
 }
 
-fn read(path: &Path) -> Result<ResumableUpdates, PendingFileError> {
+fn read(path: &Path) -> Result<Vec<OpenUpdate>, PendingFileError> {
     let mut bytes = Vec::new();
     match open_regular(path).and_then(|file| file.take(MAX_SIZE + 1).read_to_end(&mut bytes)) {
         Ok(length) if length as u64 > MAX_SIZE => return Err(format!("larger than {MAX_SIZE} bytes").into()),
         Ok(_) => {}
         Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
-            return Ok(ResumableUpdates::new());
+            return Ok(Vec::new());
         }
         Err(error) => return Err(PendingFileError::Unreadable(error)),
     }
@@ -164,19 +155,9 @@ fn read(path: &Path) -> Result<ResumableUpdates, PendingFileError> {
         let name = DomainName::parse(&line.name).map_err(|error| format!("{:?}: {error}", line.name))?;
         let rtype: RecordType =
             line.rtype.parse().map_err(|_| format!("{:?} is not a valid record type", line.rtype))?;
-        let desired = line.address.map_or(DesiredAddress::Offline, DesiredAddress::Address);
-        let by = UpdateAccountIdentity { account: line.account, credentials: line.credentials };
-        Ok((RrSetKey { name, rtype }, ResumableUpdate { desired, identity: by }))
+        let identity = UpdateAccountIdentity { account: line.account, credentials: line.credentials };
+        let request = RequestedUpdate { key: RrSetKey { name, rtype }, address: line.address, identity };
+        Ok(OpenUpdate { request, unsettled: line.unsettled })
     };
     stored.wishes.into_iter().map(parse_update).collect()
-}
-
-/// Converts the pending updates to their saved form.
-pub(super) fn to_resumable_updates(pending: &BTreeMap<RrSetKey, PendingUpdate>) -> ResumableUpdates {
-    pending
-        .iter()
-        .map(|(key, pending)| {
-            (key.clone(), ResumableUpdate { desired: pending.desired, identity: pending.identity.clone() })
-        })
-        .collect()
 }

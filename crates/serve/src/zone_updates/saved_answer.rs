@@ -19,26 +19,19 @@ pub(super) enum SavedAnswer {
 impl SavedAnswer {
     /// Converts the outcome of a round.
     pub(super) fn of(outcome: &WriteOutcome) -> String {
-        let answer = match outcome {
-            WriteOutcome::Retry(reason) => return Self::fault(&reason.fault),
-            WriteOutcome::Done(UpdateOutcome::Unchanged) => Self::Unchanged,
-            WriteOutcome::Done(_) => Self::Changed,
-            WriteOutcome::Refused(UpdateRefusal::Foreign(reason)) => Self::Foreign(reason.clone()),
-            WriteOutcome::Refused(UpdateRefusal::Rejected(reason)) => Self::Rejected(reason.clone()),
-            WriteOutcome::Refused(UpdateRefusal::NoZone) => {
+        let answer = match outcome.answer() {
+            UpdateOutcome::Changed => Self::Changed,
+            UpdateOutcome::Unchanged => Self::Unchanged,
+            UpdateOutcome::Refused(UpdateRefusal::Foreign(reason)) => Self::Foreign(reason),
+            UpdateOutcome::Refused(UpdateRefusal::Rejected(reason)) => Self::Rejected(reason),
+            UpdateOutcome::Refused(UpdateRefusal::NoZone) => {
                 Self::Rejected("there is no such zone".to_owned())
             }
+            UpdateOutcome::Postponed(fault) => {
+                Self::Fault { class: fault.class.to_string(), reason: fault.what }
+            }
         };
-        answer.to_text()
-    }
-
-    /// Converts a fault.
-    pub(super) fn fault(fault: &Fault) -> String {
-        Self::Fault { class: fault.class.to_string(), reason: fault.what.clone() }.to_text()
-    }
-
-    fn to_text(&self) -> String {
-        serde_json::to_string(self).expect("invariant: strings can always be serialized")
+        serde_json::to_string(&answer).expect("invariant: strings can always be serialized")
     }
 
     /// Reads an outcome. If a newer version has written it in another form, the client tries again.

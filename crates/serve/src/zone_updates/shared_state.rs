@@ -1,5 +1,7 @@
 //! The saved state of single records in the shared database. It shows the next instance which values Dynflare manages.
 
+use super::unsettled::UnsettledWrites;
+use super::zone_round::OpenUpdate;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
 use dynflare_core::saved_state::{SavedRrSetState, SavedState};
@@ -19,61 +21,70 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 struct SavedRecordState {
     provider: String,
     state: SavedRrSetState,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    unsettled: Option<UnsettledWrites>,
 }
 
-/// Replaces the states of all records in `state` by those that were loaded.
-pub(super) fn read_state(state: &mut SavedState, provider: &str, records: &[OpenRecord]) {
+/// Replaces the states of all records in `state` by those that were loaded, and returns their updates.
+pub(super) fn read_state(
+    state: &mut SavedState,
+    provider: &str,
+    records: &[OpenRecord],
+    now: u64,
+) -> Vec<OpenUpdate> {
     let earlier: Vec<AccountRrSetKey> = state.entries().map(|(key, _)| key.clone()).collect();
     for key in earlier {
         state.forget(&key);
     }
-    for record in records {
-        let saved = record.state.as_deref().and_then(|text| serde_json::from_str(text).ok());
-        if let Some(SavedRecordState { provider: account, state: entry }) = saved
-            && account == provider
-        {
-            state.restore(AccountRrSetKey { account, key: record.update.key.clone() }, entry);
+    let read = |record: &OpenRecord| {
+        let mut unsettled = record.is_recheck.then(|| UnsettledWrites::new(now));
+        let saved =
+            record.state.as_deref().and_then(|text| serde_json::from_str::<SavedRecordState>(text).ok());
+        if let Some(saved) = saved.filter(|saved| saved.provider == provider) {
+            state.restore(
+                AccountRrSetKey { account: saved.provider, key: record.update.key.clone() },
+                saved.state,
+            );
+            unsettled = saved.unsettled.or(unsettled);
         }
-    }
+        OpenUpdate { request: record.update.clone(), unsettled }
+    };
+    records.iter().map(read).collect()
 }
 
-/// Converts the states of all records.
-pub(super) fn write_states(state: &SavedState) -> HashMap<RrSetKey, String> {
-    let to_text = |(key, entry): (&AccountRrSetKey, &SavedRrSetState)| {
-        let saved = SavedRecordState { provider: key.account.clone(), state: entry.clone() };
+/// Converts the states of the records of these updates.
+pub(super) fn write_states<'u>(
+    state: &SavedState,
+    provider: &str,
+    updates: impl IntoIterator<Item = &'u OpenUpdate>,
+) -> HashMap<RrSetKey, String> {
+    let entries: HashMap<_, _> = state.entries().map(|(key, entry)| (&key.key, entry)).collect();
+    let to_text = |OpenUpdate { request, unsettled }: &OpenUpdate| {
+        let state = entries.get(&request.key).copied().cloned().unwrap_or_default();
+        let saved = SavedRecordState { provider: provider.to_owned(), state, unsettled: unsettled.clone() };
         let text = serde_json::to_string(&saved).expect("invariant: the state can always be serialized");
-        (key.key.clone(), text)
+        (request.key.clone(), text)
     };
-    state.entries().map(to_text).collect()
+    updates.into_iter().map(to_text).collect()
 }
 
 /// Saves the state during a round.
 pub(super) struct SharedStateStore {
-    database: Arc<Database>,
-    zone: DomainName,
-    holder: String,
-    saved: Mutex<HashMap<RrSetKey, String>>,
-}
-
-impl SharedStateStore {
-    pub(super) fn new(
-        (database, zone, holder): (&Arc<Database>, &DomainName, &str),
-        state: &SavedState,
-    ) -> Self {
-        Self {
-            database: Arc::clone(database),
-            zone: zone.clone(),
-            holder: holder.to_owned(),
-            saved: Mutex::new(write_states(state)),
-        }
-    }
+    pub(super) database: Arc<Database>,
+    pub(super) zone: DomainName,
+    pub(super) holder: String,
+    pub(super) provider: String,
+    /// The updates of the round.
+    pub(super) updates: Vec<OpenUpdate>,
+    /// What the database contains.
+    pub(super) saved: Mutex<HashMap<RrSetKey, String>>,
 }
 
 impl StateStore for SharedStateStore {
     /// Waits until the state is saved, because another instance could otherwise not recognize the values that are written
     /// next. If that is no longer possible, the round is cancelled meanwhile.
     fn save(&self, state: SavedState) -> BoxFuture<'_, ()> {
-        let mut states = write_states(&state);
+        let mut states = write_states(&state, &self.provider, &self.updates);
         {
             let mut saved = self.saved.lock().unwrap_or_else(PoisonError::into_inner);
             states.retain(|key, state| saved.get(key) != Some(state));

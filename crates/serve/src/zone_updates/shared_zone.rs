@@ -3,16 +3,21 @@
 //!
 //! One task stores the requested values, so that a slow provider does not delay unchanged ones. Another one writes all
 //! values that are due, whichever instance has stored them, and then answers the clients of this instance.
+//!
+//! If the cause of a failure may be on this machine, only this instance pauses. It still stores updates, but leaves the
+//! writing to the others until it can read a record at the provider again.
 
-use super::ZoneContext;
 use super::cooldown::retry_delay;
-use super::outcome::{RetryReason, RetryScope, WriteOutcome};
-use super::round_log::RoundLog;
+use super::outcome::{RetryScope, WriteOutcome};
+use super::round_log::log_round;
 use super::saved_answer::SavedAnswer;
+use super::session::ZoneSession;
 use super::shared_state::{SharedStateStore, read_state, write_states};
 use super::zone_queue::{QueuedUpdate, ZoneQueue, lock};
-use super::zone_round::{ZoneRound, ZoneRoundRecord};
-use dynflare_core::fault::{Fault, FaultClass};
+use super::zone_round::{OpenUpdate, ZoneRound, ZoneRoundRecord, zone_fault};
+use super::{ZoneContext, later};
+use dynflare_core::fault::FaultClass;
+use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::state::StateHandle;
@@ -21,8 +26,7 @@ use dynflare_server::database::{
     Database, DatabaseError, FinishedRecord, MAX_LEASE, OpenRecord, RequestedUpdate, StoreOutcome,
     ZoneClaimState,
 };
-use dynflare_server::update::audit::AuditEntry;
-use dynflare_server::update::handler::{DesiredAddress, PATIENCE, UpdateOutcome, UpdateRefusal};
+use dynflare_server::update::handler::{PATIENCE, UpdateOutcome};
 use dynflare_server::update::permissions::UpdatePermissions;
 use std::collections::HashMap;
 use std::future::Future;
@@ -30,7 +34,8 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::{Notify, mpsc, oneshot};
-use tokio::time::{Instant, sleep, sleep_until, timeout};
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep, sleep_until};
 
 /// How often this instance looks for updates that another one has left, and for those whose delay is over.
 const IDLE_INTERVAL: Duration = Duration::from_secs(5);
@@ -51,9 +56,12 @@ const RENEWAL_INTERVAL: Duration = Duration::from_secs(1);
 /// It stops writing this long before the right ends.
 const LEASE_MARGIN: Duration = Duration::from_secs(1);
 
-/// How long an update can wait in the memory of this instance after its client has disconnected. When the database is
-/// available again, the client may have sent a newer value to another instance.
-const MAX_QUEUE_TIME: Duration = Duration::from_secs(2);
+/// How long an update can wait in the memory of this instance. When the database is available again, the client may have
+/// sent a newer value to another instance.
+const MAX_QUEUE_TIME: Duration = Duration::from_secs(3);
+
+/// How often an instance that cannot reach the provider tries to read a record.
+const PROBE_INTERVAL: Duration = Duration::from_secs(3);
 
 /// How long an update waits for an instance that permits it. During a reload, instances can have different accounts.
 const UNPERMITTED_TIMEOUT: Duration = Duration::from_secs(10 * 60);
@@ -73,11 +81,20 @@ pub(super) struct SharedZone {
     stored: Notify,
 }
 
+/// The state of the task that writes.
+struct WriterState {
+    saved_state: SavedState,
+    session: ZoneSession,
+    lease: Duration,
+    /// Contains a task as long as this instance leaves the writing to the others.
+    outage: JoinSet<()>,
+}
+
 /// What to do after trying to write.
 enum NextStep {
     /// There may be more to write.
     Continue,
-    /// Another instance is writing.
+    /// Another instance is writing, or is expected to.
     Watch,
     Pause,
 }
@@ -127,31 +144,26 @@ impl SharedZone {
     /// Stores updates, and answers those that change nothing. If there are several for one record, the last one counts.
     async fn store(&self, queued: Vec<QueuedUpdate>) {
         let mut senders: HashMap<RrSetKey, Vec<UpdateSender>> = HashMap::new();
-        let mut updates: HashMap<RrSetKey, RequestedUpdate> = HashMap::new();
-        let is_outdated =
-            |update: &QueuedUpdate| update.sender.is_closed() && update.queued_at.elapsed() > MAX_QUEUE_TIME;
-        for update in queued.into_iter().filter(|update| !is_outdated(update)) {
-            let QueuedUpdate { key, desired, identity, sender, queued_at: _ } = update;
-            let address = match desired {
-                DesiredAddress::Address(address) => Some(address),
-                DesiredAddress::Offline | DesiredAddress::Keep => None,
-            };
-            senders.entry(key.clone()).or_default().push(sender);
-            updates.insert(key.clone(), RequestedUpdate { key, address, identity });
-        }
-        let mut updates: Vec<RequestedUpdate> = updates.into_values().collect();
-        if updates.is_empty() {
-            return;
+        let mut updates: HashMap<RrSetKey, (RequestedUpdate, Instant)> = HashMap::new();
+        for QueuedUpdate { request, sender, queued_at } in queued {
+            senders.entry(request.key.clone()).or_default().push(sender);
+            updates.insert(request.key.clone(), (request, queued_at));
         }
         let stored = loop {
             let (context, permissions) = self.context();
-            updates.retain(|update| {
-                let is_permitted = permissions.allow(&update.identity, &update.key).is_some();
-                if !is_permitted {
-                    answer(senders.remove(&update.key), &no_permission());
-                }
-                is_permitted
+            updates.retain(|key, (update, queued_at)| {
+                let refusal = match permissions.allow(&update.identity, key) {
+                    None => WriteOutcome::no_permission().answer(),
+                    Some(_) if queued_at.elapsed() > MAX_QUEUE_TIME => later("the database is too slow"),
+                    Some(_) => return true,
+                };
+                answer(senders.remove(key).unwrap_or_default(), &refusal);
+                false
             });
+            let updates: Vec<RequestedUpdate> = updates.values().map(|(update, _)| update.clone()).collect();
+            if updates.is_empty() {
+                return;
+            }
             let version = self.database.accounts().version.unwrap_or(-1);
             let audit = context.audit_interval;
             match self.database.store(&self.queue.zone, &updates, version, audit).await {
@@ -169,7 +181,7 @@ impl SharedZone {
                 let mut waiting = lock(&self.waiting);
                 for (key, senders) in senders {
                     match stored.remove(&key) {
-                        None => answer(Some(senders), &UpdateOutcome::Unchanged),
+                        None => answer(senders, &UpdateOutcome::Unchanged),
                         Some(sequence) => {
                             let entry = waiting.entry(key).or_default();
                             entry.0 = entry.0.max(sequence);
@@ -178,36 +190,35 @@ impl SharedZone {
                     }
                 }
             }
-            Err(error) => {
-                let outcome = UpdateOutcome::Postponed(database_fault(&error));
-                for senders in senders.into_values() {
-                    answer(Some(senders), &outcome);
-                }
-            }
+            Err(error) => answer(senders.into_values().flatten(), &later(&error.to_string())),
         }
     }
 
     async fn write_updates(&self) {
-        let mut state = SavedState::default();
+        let mut writer = WriterState {
+            saved_state: SavedState::default(),
+            session: ZoneSession::default(),
+            lease: MIN_LEASE,
+            outage: JoinSet::new(),
+        };
         let mut is_new = true;
-        let mut session: Option<(Arc<ZoneContext>, Instant)> = None;
-        let mut lease = MIN_LEASE;
         while !self.has_ended() {
             is_new |= self.queue.reconfigured.swap(false, Ordering::AcqRel);
-            if is_new || session.as_ref().is_some_and(|(_, end)| *end <= Instant::now()) {
-                end_session(session.take()).await;
+            if is_new || writer.session.is_idle() {
+                writer.session.end().await;
             }
             let result = async {
                 if is_new {
+                    writer.outage.shutdown().await;
                     self.database.retry_now(&self.queue.zone).await?;
                     is_new = false;
                 }
-                let next = self.write_due(&mut state, &mut session, &mut lease).await?;
+                let next = self.write_due(&mut writer).await?;
                 self.answer_finished().await?;
                 Ok(next)
             };
             let next = result.await.unwrap_or_else(|error: DatabaseError| {
-                self.answer_all(&database_fault(&error));
+                self.answer_all(&later(&error.to_string()));
                 NextStep::Pause
             });
             let pause = match next {
@@ -216,32 +227,42 @@ impl SharedZone {
                 _ if self.queue.pending_count.load(Ordering::Relaxed) > 0 => PENDING_INTERVAL,
                 NextStep::Watch | NextStep::Pause => IDLE_INTERVAL,
             };
-            let _stored_or_late = timeout(pause, self.stored.notified()).await;
+            tokio::select! {
+                Some(_) = writer.outage.join_next() => {}
+                () = self.stored.notified() => {}
+                () = sleep(pause) => {}
+            }
         }
-        end_session(session).await;
+        writer.session.end().await;
     }
 
     /// Writes the updates that are due, if no other instance is writing the zone.
-    async fn write_due(
-        &self,
-        state: &mut SavedState,
-        session: &mut Option<(Arc<ZoneContext>, Instant)>,
-        lease: &mut Duration,
-    ) -> Result<NextStep, DatabaseError> {
+    async fn write_due(&self, writer: &mut WriterState) -> Result<NextStep, DatabaseError> {
         let zone = &self.queue.zone;
+        let may_write = writer.outage.is_empty();
+        self.queue.is_unreachable.fetch_and(!may_write, Ordering::Relaxed);
         let claimed = Instant::now();
-        let claim = self.database.claim(zone, &self.holder, *lease).await?;
+        let lease = if may_write { writer.lease } else { Duration::ZERO };
+        let claim = self.database.claim(zone, &self.holder, lease).await?;
         self.queue.pending_count.store(claim.pending_count, Ordering::Relaxed);
         let records = match claim.state {
             ZoneClaimState::Idle => {
-                *lock(&self.queue.fault) = None;
+                lock(&self.queue.fault).take_if(|_| may_write);
                 return Ok(NextStep::Pause);
             }
-            ZoneClaimState::Busy => return Ok(NextStep::Watch),
+            ZoneClaimState::Busy => {
+                // Another instance has failed after this one, so the clients would wait in vain.
+                if let Some(fault) =
+                    lock(&self.queue.fault).clone().filter(|_| !may_write && claim.failures > 1)
+                {
+                    self.answer_all(&UpdateOutcome::Postponed(fault));
+                }
+                return Ok(NextStep::Watch);
+            }
             ZoneClaimState::Paused(fault) => {
                 let fault = SavedAnswer::read_fault(&fault);
                 *lock(&self.queue.fault) = Some(fault.clone());
-                self.answer_all(&fault);
+                self.answer_all(&UpdateOutcome::Postponed(fault));
                 return Ok(NextStep::Pause);
             }
             ZoneClaimState::Held(records) => records,
@@ -252,55 +273,72 @@ impl SharedZone {
             |record: &OpenRecord| permissions.allow(&record.update.identity, &record.update.key).is_some();
         let (records, unpermitted): (Vec<_>, Vec<_>) = records.into_iter().partition(is_permitted);
         let expired = unpermitted.into_iter().filter(|record| record.age > UNPERMITTED_TIMEOUT);
-        let refused = WriteOutcome::Refused(UpdateRefusal::Rejected(NO_PERMISSION.to_owned()));
+        let refused = WriteOutcome::no_permission();
         let mut finished: Vec<FinishedRecord> =
-            expired.map(|record| finished_record(&record, &refused, record.state.clone())).collect();
+            expired.map(|record| finished_record(&record, &refused, record.state.clone(), None)).collect();
         if records.is_empty() {
             self.database.finish((zone, &self.holder), &finished, None).await?;
             return Ok(NextStep::Pause);
         }
-        read_state(state, &context.account, &records);
-        let store = SharedStateStore::new((&self.database, zone, &self.holder), state);
-        let handle = StateHandle::new(std::mem::take(state), None).with_store(Arc::new(store));
+        let keys: Vec<RrSetKey> = records.iter().map(|record| record.update.key.clone()).collect();
+        let updates = read_state(&mut writer.saved_state, &context.account, &records, claim.now);
+        let store = SharedStateStore {
+            database: Arc::clone(&self.database),
+            zone: zone.clone(),
+            holder: self.holder.clone(),
+            provider: context.account.clone(),
+            saved: Mutex::new(write_states(&writer.saved_state, &context.account, &updates)),
+            updates: updates.clone(),
+        };
+        let handle =
+            StateHandle::new(std::mem::take(&mut writer.saved_state), None).with_store(Arc::new(store));
         let round = ZoneRound { zone, context: &context, state: &handle, now: claim.now };
-        let desired = records.iter().map(|record| (record.update.key.clone(), desired(record))).collect();
-        *session = Some((Arc::clone(&context), Instant::now() + super::zone_queue::SESSION_IDLE_TIMEOUT));
-        let Some(mut results) = self.while_held((claimed, *lease), round.run(desired)).await else {
-            *lease = (*lease * 2).min(MAX_LEASE);
-            let keys: Vec<RrSetKey> = records.into_iter().map(|record| record.update.key).collect();
+        writer.session.extend(&context);
+        let Some(results) = self.while_held((claimed, lease), round.run(updates)).await else {
+            writer.lease = (lease * 2).min(MAX_LEASE);
             self.database.recheck(zone, &keys).await?;
             return Ok(NextStep::Continue);
         };
-        *lease = MIN_LEASE;
-        *state = std::mem::take(&mut handle.lock());
+        writer.lease = MIN_LEASE;
+        writer.saved_state = std::mem::take(&mut handle.lock());
         self.queue.rounds.fetch_add(1, Ordering::Relaxed);
-        limit_delays(&mut results);
-        let fault = zone_fault(&results);
-        *lock(&self.queue.fault) = fault.map(|reason| reason.fault.clone());
-        let fault = fault.map(|reason| {
-            (
-                SavedAnswer::fault(&reason.fault),
-                retry_delay(claim.failures + 1, reason, dynflare_engine::seed()),
-            )
-        });
-        let mut states = write_states(state);
-        let mut records: HashMap<RrSetKey, OpenRecord> =
-            records.into_iter().map(|record| (record.update.key.clone(), record)).collect();
-        let mut log = RoundLog::new(zone, &self.log_sender, true);
-        for ZoneRoundRecord { key, outcome, event, .. } in results {
-            if let Some(record) = records.remove(&key) {
-                finished.push(finished_record(&record, &outcome, states.remove(&key)));
-                note_late_outcome(&context, &record, &outcome);
+        log_round(zone, &results, true, &self.log_sender);
+        let pause = self.note_zone_fault(writer, &context, &results, claim.failures);
+        let updates = results.iter().map(|result| &result.update);
+        let mut states = write_states(&writer.saved_state, &context.account, updates);
+        for (record, ZoneRoundRecord { update, outcome, .. }) in records.iter().zip(&results) {
+            let recheck = update.unsettled.as_ref().map(|writes| writes.next_check(claim.now));
+            finished.push(finished_record(record, outcome, states.remove(&record.update.key), recheck));
+            if record.age > PATIENCE && !matches!(outcome, WriteOutcome::Retry(_)) {
+                context.note_late_outcome(&record.update, outcome);
             }
-            log.record(&outcome, event);
         }
-        log.finish();
-        let fault = fault.as_ref().map(|(fault, wait)| (fault.as_str(), *wait));
-        if !self.database.finish((zone, &self.holder), &finished, fault).await? {
-            let keys: Vec<RrSetKey> = finished.into_iter().map(|record| record.key).collect();
+        let pause = pause.as_ref().map(|(fault, wait)| (fault.as_str(), *wait));
+        if !self.database.finish((zone, &self.holder), &finished, pause).await? {
             self.database.recheck(zone, &keys).await?;
         }
         Ok(NextStep::Continue)
+    }
+
+    /// Notes whether a round has failed for the whole zone, after this number of earlier failures. Returns the saved form
+    /// of the fault, and how long all instances have to wait.
+    fn note_zone_fault(
+        &self,
+        writer: &mut WriterState,
+        context: &Arc<ZoneContext>,
+        results: &[ZoneRoundRecord],
+        failures: u32,
+    ) -> Option<(String, Duration)> {
+        let failure = zone_fault(results);
+        *lock(&self.queue.fault) = failure.as_ref().map(|(reason, _)| reason.fault.clone());
+        let (reason, update) = failure?;
+        let mut wait = retry_delay(failures + 1, &reason);
+        if reason.may_be_local() {
+            self.queue.is_unreachable.store(reason.fault.class == FaultClass::Unavailable, Ordering::Relaxed);
+            let (zone, own_wait) = (self.queue.zone.clone(), std::mem::take(&mut wait));
+            writer.outage.spawn(wait_for_provider(zone, Arc::clone(context), update.clone(), own_wait));
+        }
+        Some((SavedAnswer::of(&WriteOutcome::Retry(reason)), wait))
     }
 
     /// Does the work as long as this instance may write the zone, and renews this right. Returns `None` if it has ended.
@@ -343,8 +381,8 @@ impl SharedZone {
             senders.retain(|sender| !sender.is_closed());
             let Some(saved) = answers.get(key) else { return !senders.is_empty() };
             if saved.done >= *sequence || saved.is_waiting {
-                let outcome = saved.answer.as_deref().map_or_else(no_permission, SavedAnswer::read);
-                answer(Some(std::mem::take(senders)), &outcome);
+                let refused = || WriteOutcome::no_permission().answer();
+                answer(senders.drain(..), &saved.answer.as_deref().map_or_else(refused, SavedAnswer::read));
             }
             !senders.is_empty()
         });
@@ -352,97 +390,48 @@ impl SharedZone {
     }
 
     /// Answers all waiting clients. Their updates are stored, and will be written later.
-    fn answer_all(&self, fault: &Fault) {
-        let outcome = UpdateOutcome::Postponed(fault.clone());
-        for (_, (_, senders)) in lock(&self.waiting).drain() {
-            answer(Some(senders), &outcome);
-        }
+    fn answer_all(&self, outcome: &UpdateOutcome) {
+        answer(lock(&self.waiting).drain().flat_map(|(_, (_, senders))| senders), outcome);
     }
 }
 
-const NO_PERMISSION: &str = "the account was removed, has new credentials, or may no longer update this name";
-
-fn no_permission() -> UpdateOutcome {
-    UpdateOutcome::Refused(UpdateRefusal::Rejected(NO_PERMISSION.to_owned()))
-}
-
-fn database_fault(error: &DatabaseError) -> Fault {
-    Fault::new(FaultClass::Unavailable, error.to_string())
-}
-
-fn answer(senders: Option<Vec<UpdateSender>>, outcome: &UpdateOutcome) {
-    for sender in senders.into_iter().flatten() {
+fn answer(senders: impl IntoIterator<Item = UpdateSender>, outcome: &UpdateOutcome) {
+    for sender in senders {
         // The client may have disconnected.
         let _heard = sender.send(outcome.clone());
     }
 }
 
-async fn end_session(session: Option<(Arc<ZoneContext>, Instant)>) {
-    if let Some((context, _)) = session
-        && let Some(adapter) = context.accounts.get(&context.account)
-    {
-        adapter.close().await;
+/// Waits for this time, and then until the record of an update can be read. Other instances write the zone meanwhile.
+async fn wait_for_provider(zone: DomainName, context: Arc<ZoneContext>, update: OpenUpdate, wait: Duration) {
+    sleep(wait).await;
+    let state = StateHandle::default();
+    let round = ZoneRound { zone: &zone, context: &context, state: &state, now: dynflare_engine::now() };
+    while !round.is_reachable(&update).await {
+        sleep(PROBE_INTERVAL).await;
     }
 }
 
-fn desired(record: &OpenRecord) -> DesiredAddress<std::net::IpAddr> {
-    record.update.address.map_or(DesiredAddress::Offline, DesiredAddress::Address)
-}
-
-/// A provider that is available for some records does not delay the whole zone. A name server may have dropped a few of
-/// many queries.
-fn limit_delays(results: &mut [ZoneRoundRecord]) {
-    if results.iter().any(|result| matches!(result.outcome, WriteOutcome::Done(_))) {
-        for result in results {
-            if let WriteOutcome::Retry(reason) = &mut result.outcome
-                && reason.fault.class == FaultClass::Unavailable
-            {
-                reason.scope = RetryScope::Name;
-            }
-        }
-    }
-}
-
-/// The reason why the whole zone has to wait.
-fn zone_fault(results: &[ZoneRoundRecord]) -> Option<&RetryReason> {
-    results.iter().find_map(|result| match &result.outcome {
-        WriteOutcome::Retry(reason) if reason.scope == RetryScope::Zone => Some(reason),
-        WriteOutcome::Done(_) | WriteOutcome::Refused(_) | WriteOutcome::Retry(_) => None,
-    })
-}
-
-fn finished_record(record: &OpenRecord, outcome: &WriteOutcome, state: Option<String>) -> FinishedRecord {
+fn finished_record(
+    record: &OpenRecord,
+    outcome: &WriteOutcome,
+    state: Option<String>,
+    recheck: Option<Duration>,
+) -> FinishedRecord {
     let wait = match outcome {
         WriteOutcome::Done(_) | WriteOutcome::Refused(_) => None,
-        // The zone has a delay of its own.
+        // The zone or this instance has a delay of its own.
         WriteOutcome::Retry(reason) if reason.scope == RetryScope::Zone => Some(Duration::ZERO),
-        WriteOutcome::Retry(reason) => {
-            Some(retry_delay(record.failures + 1, reason, dynflare_engine::seed()))
-        }
+        WriteOutcome::Retry(reason) => Some(retry_delay(record.failures + 1, reason)),
     };
     FinishedRecord {
         key: record.update.key.clone(),
         sequence: record.sequence,
         is_recheck: record.is_recheck,
-        is_current: matches!(outcome, WriteOutcome::Done(_)),
+        is_current: matches!(outcome, WriteOutcome::Done(_)) && recheck.is_none(),
         answer: SavedAnswer::of(outcome),
         wait,
+        recheck,
         state,
-    }
-}
-
-/// Adds the outcome to the audit log if the client got another answer before.
-fn note_late_outcome(context: &ZoneContext, record: &OpenRecord, outcome: &WriteOutcome) {
-    let outcome = match outcome {
-        WriteOutcome::Done(outcome) => outcome.clone(),
-        WriteOutcome::Refused(refusal) => UpdateOutcome::Refused(refusal.clone()),
-        WriteOutcome::Retry(_) => return,
-    };
-    let RequestedUpdate { key, identity, .. } = &record.update;
-    if record.age > PATIENCE
-        && let Some(audit) = context.audit_log.upgrade()
-        && let Some(entry) = AuditEntry::for_postponed_update(identity, key, desired(record), &outcome)
-    {
-        audit.note(entry);
     }
 }

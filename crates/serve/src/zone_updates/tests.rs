@@ -1,5 +1,6 @@
 //! Tests updates with a fake provider that counts its calls, on a paused clock.
 
+mod late_writes;
 #[cfg(unix)]
 mod shared;
 
@@ -22,6 +23,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 struct Held {
     sets: Mutex<HashMap<RrSetKey, Vec<String>>>,
     fault: Mutex<Option<Fault>>,
+    /// How many of the next writes get no response and have no effect.
+    stalled_writes: AtomicUsize,
     reads: AtomicUsize,
     writes: AtomicUsize,
     ended_sessions: AtomicUsize,
@@ -60,6 +63,14 @@ impl RrSetAdapter for Fake {
     ) -> BoxFuture<'a, Result<(), Fault>> {
         Box::pin(async move {
             self.0.writes.fetch_add(1, Ordering::SeqCst);
+            if self
+                .0
+                .stalled_writes
+                .fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1))
+                .is_ok()
+            {
+                return Err(Fault::new(FaultClass::Unconfirmed, "no response"));
+            }
             self.0.sets.lock().expect("no panic").insert(step.expect.key.clone(), step.values.clone());
             Ok(())
         })

@@ -1,7 +1,6 @@
 //! Remembers which records are up to date, so that repeated updates need no API call.
 
 use dynflare_core::record::RrSetKey;
-use dynflare_server::update::handler::DesiredAddress;
 use std::collections::HashMap;
 use std::net::IpAddr;
 use std::time::Duration;
@@ -11,23 +10,18 @@ use tokio::time::Instant;
 /// many names at one provider indicate a mistake or an attack.
 const MAX_RECORDS: usize = 65_536;
 
-/// The values that the last rounds confirmed, with the time of the confirmation.
+/// The values that the last rounds confirmed, with the time of the confirmation. `None` is a deleted record.
 #[derive(Debug, Default)]
-pub(super) struct UpToDateRecords(HashMap<RrSetKey, (DesiredAddress<IpAddr>, Instant)>);
+pub(super) struct UpToDateRecords(HashMap<RrSetKey, (Option<IpAddr>, Instant)>);
 
 impl UpToDateRecords {
     /// Whether a record had the wanted value less than `audit` ago.
-    pub(super) fn is_up_to_date(
-        &self,
-        key: &RrSetKey,
-        desired: DesiredAddress<IpAddr>,
-        audit: Duration,
-    ) -> bool {
+    pub(super) fn is_up_to_date(&self, key: &RrSetKey, desired: Option<IpAddr>, audit: Duration) -> bool {
         self.0.get(key).is_some_and(|(current, since)| *current == desired && since.elapsed() < audit)
     }
 
     /// Notes that a record has the wanted value.
-    pub(super) fn note(&mut self, key: RrSetKey, desired: DesiredAddress<IpAddr>) {
+    pub(super) fn note(&mut self, key: RrSetKey, desired: Option<IpAddr>) {
         if self.0.len() >= MAX_RECORDS && !self.0.contains_key(&key) {
             self.0.clear();
         }
@@ -43,11 +37,6 @@ impl UpToDateRecords {
     pub(super) fn clear(&mut self) {
         self.0.clear();
     }
-
-    /// The number of remembered records.
-    pub(super) fn len(&self) -> usize {
-        self.0.len()
-    }
 }
 
 #[cfg(test)]
@@ -60,12 +49,12 @@ mod tests {
     async fn a_record_is_up_to_date_until_its_audit_is_due_or_it_is_forgotten() {
         let key =
             RrSetKey { name: DomainName::parse("home.example.org").expect("a name"), rtype: RecordType::A };
-        let desired = DesiredAddress::Address(IpAddr::from([203, 0, 113, 7]));
+        let desired = Some(IpAddr::from([203, 0, 113, 7]));
         let (audit, mut records) = (Duration::from_secs(3600), UpToDateRecords::default());
         assert!(!records.is_up_to_date(&key, desired, audit));
         records.note(key.clone(), desired);
         assert!(records.is_up_to_date(&key, desired, audit));
-        assert!(!records.is_up_to_date(&key, DesiredAddress::Offline, audit));
+        assert!(!records.is_up_to_date(&key, None, audit));
         tokio::time::advance(audit).await;
         assert!(!records.is_up_to_date(&key, desired, audit), "the audit is due");
         records.note(key.clone(), desired);

@@ -1,13 +1,15 @@
 //! The update queue of one zone, and the task that processes it in rounds.
 
 use super::cooldown::UpdateCooldown;
-use super::outcome::{RetryReason, RetryScope, WriteOutcome};
-use super::pending_file::{self, PendingUpdatesFile, ResumableUpdates};
-use super::round_log::RoundLog;
+use super::outcome::{RetryScope, WriteOutcome};
+use super::pending_file::PendingUpdatesFile;
+use super::round_log::log_round;
+use super::session::ZoneSession;
 use super::shared_zone::SharedZone;
+use super::unsettled::UnsettledWrites;
 use super::up_to_date::UpToDateRecords;
-use super::zone_round::{self, ZoneRoundRecord};
-use super::{HostnameUpdate, UpToDateCheck, ZoneContext};
+use super::zone_round::{self, OpenUpdate, ZoneRoundRecord};
+use super::{UpToDateCheck, ZoneContext};
 use dynflare_core::address::Family;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
@@ -15,11 +17,9 @@ use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::{LoadedState, StateFile};
 use dynflare_report::event::LogEvent;
+use dynflare_server::database::RequestedUpdate;
 use dynflare_server::update::account::HostnamePattern;
-use dynflare_server::update::audit::AuditEntry;
-use dynflare_server::update::handler::{
-    DesiredAddress, UpdateAccountIdentity, UpdateOutcome, UpdateRefusal, ZoneQueueStatus,
-};
+use dynflare_server::update::handler::{UpdateOutcome, UpdateRefusal, ZoneQueueStatus};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -32,9 +32,6 @@ use tokio::time::{Instant, sleep_until};
 
 /// How often old changes are removed from memory. Only needed for zones whose state is not saved.
 const CLEANUP_INTERVAL: Duration = Duration::from_secs(60);
-
-/// How long a session at the provider stays open without a round. Some providers limit the number of sessions.
-pub(super) const SESSION_IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The maximum number of names below a wildcard, which protects the memory against mistakes and attacks.
 const MAX_NAMES_BELOW: usize = 10_000;
@@ -53,6 +50,8 @@ pub(super) struct ZoneQueue {
     pub(super) pending_count: AtomicU64,
     pub(super) rounds: AtomicU64,
     pub(super) fault: Mutex<Option<Fault>>,
+    /// Whether this instance leaves the zone to others, because it cannot reach the provider.
+    pub(super) is_unreachable: AtomicBool,
     pub(super) wake_up: Notify,
     pub(super) reconfigured: AtomicBool,
     pub(super) ended: AtomicBool,
@@ -61,21 +60,32 @@ pub(super) struct ZoneQueue {
 
 /// A queued update of one record, whose client is waiting for the outcome.
 pub(super) struct QueuedUpdate {
-    pub(super) key: RrSetKey,
-    pub(super) desired: DesiredAddress<IpAddr>,
-    pub(super) identity: UpdateAccountIdentity,
+    pub(super) request: RequestedUpdate,
     pub(super) sender: oneshot::Sender<UpdateOutcome>,
     pub(super) queued_at: Instant,
 }
 
-/// An update that is not written yet, as far as is known.
+/// An update that is not written yet, as far as is known, or whose record must be checked again.
 #[derive(Debug)]
-pub(super) struct PendingUpdate {
-    pub(super) desired: DesiredAddress<IpAddr>,
-    pub(super) identity: UpdateAccountIdentity,
+struct PendingUpdate {
+    update: OpenUpdate,
+    /// Whether it only waits for the next check.
+    is_written: bool,
     cooldown: UpdateCooldown,
     fault: Option<Fault>,
     senders: Vec<oneshot::Sender<UpdateOutcome>>,
+}
+
+impl PendingUpdate {
+    fn new(update: OpenUpdate) -> Self {
+        Self {
+            update,
+            is_written: false,
+            cooldown: UpdateCooldown::default(),
+            fault: None,
+            senders: Vec::new(),
+        }
+    }
 }
 
 pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -101,6 +111,7 @@ impl ZoneQueue {
             pending_count: AtomicU64::new(0),
             rounds: AtomicU64::new(0),
             fault: Mutex::default(),
+            is_unreachable: AtomicBool::new(false),
             wake_up: Notify::new(),
             reconfigured: AtomicBool::new(false),
             ended: AtomicBool::new(false),
@@ -149,7 +160,7 @@ impl ZoneQueue {
 
     /// Whether a record is known to have the wanted value. This is unknown while another update of the record
     /// is queued or pending.
-    pub(super) fn is_record_up_to_date(&self, key: &RrSetKey, desired: DesiredAddress<IpAddr>) -> bool {
+    pub(super) fn is_record_up_to_date(&self, key: &RrSetKey, address: Option<IpAddr>) -> bool {
         let context = self.context();
         // Another instance may have changed a record in a shared database.
         if context.database.is_some() || lock(&self.pending_keys).contains(key) {
@@ -157,31 +168,18 @@ impl ZoneQueue {
         }
         match &context.up_to_date_check {
             UpToDateCheck::EarlierRounds => {
-                lock(&self.up_to_date).is_up_to_date(key, desired, context.audit_interval)
+                lock(&self.up_to_date).is_up_to_date(key, address, context.audit_interval)
             }
-            UpToDateCheck::LocalZone(reader) => {
-                let current = reader.addresses(key);
-                match desired {
-                    DesiredAddress::Address(address) => current == [address],
-                    DesiredAddress::Offline => current.is_empty(),
-                    DesiredAddress::Keep => true,
-                }
-            }
+            UpToDateCheck::LocalZone(reader) => reader.addresses(key) == address.as_slice(),
         }
     }
 
     /// Adds an update to the queue.
-    pub(super) fn enqueue(
-        &self,
-        key: RrSetKey,
-        desired: DesiredAddress<IpAddr>,
-        update: &HostnameUpdate,
-    ) -> oneshot::Receiver<UpdateOutcome> {
+    pub(super) fn enqueue(&self, request: RequestedUpdate) -> oneshot::Receiver<UpdateOutcome> {
         let (sender, receiver) = oneshot::channel();
         let mut queue = lock(&self.queue);
-        lock(&self.pending_keys).insert(key.clone());
-        let identity = update.identity.clone();
-        queue.push(QueuedUpdate { key, desired, identity, sender, queued_at: Instant::now() });
+        lock(&self.pending_keys).insert(request.key.clone());
+        queue.push(QueuedUpdate { request, sender, queued_at: Instant::now() });
         drop(queue);
         self.wake_up.notify_one();
         receiver
@@ -197,7 +195,7 @@ impl ZoneQueue {
     /// Updates the set of records that are queued or pending.
     fn update_pending_keys<'k>(&self, pending: impl Iterator<Item = &'k RrSetKey>) {
         let queue = lock(&self.queue);
-        let queued = queue.iter().map(|ask| ask.key.clone());
+        let queued = queue.iter().map(|update| update.request.key.clone());
         *lock(&self.pending_keys) = queued.chain(pending.cloned()).collect();
     }
 
@@ -206,7 +204,7 @@ impl ZoneQueue {
         ZoneQueueStatus {
             pending_updates: self.pending_count.load(Ordering::Relaxed),
             rounds: self.rounds.load(Ordering::Relaxed),
-            up_to_date_records: lock(&self.up_to_date).len(),
+            is_unreachable: self.is_unreachable.load(Ordering::Relaxed),
             fault: lock(&self.fault).clone(),
         }
     }
@@ -229,8 +227,7 @@ struct Worker {
     answers: Vec<(oneshot::Sender<UpdateOutcome>, UpdateOutcome)>,
     log_sender: mpsc::UnboundedSender<LogEvent>,
     last_cleanup: Instant,
-    /// The context of the last round, which may have left a session at the provider open, and when to end it.
-    session: Option<(Arc<ZoneContext>, Instant)>,
+    session: ZoneSession,
 }
 
 impl Worker {
@@ -249,7 +246,7 @@ impl Worker {
             answers: Vec::new(),
             log_sender,
             last_cleanup: Instant::now(),
-            session: None,
+            session: ZoneSession::default(),
         };
         let Some(folder) = folder else { return worker };
         let LoadedState { file, saved_state, warning } = StateFile::open(&folder);
@@ -266,16 +263,11 @@ impl Worker {
         worker
     }
 
-    fn resume(&mut self, updates: ResumableUpdates) {
-        for (key, update) in updates {
-            let pending = PendingUpdate {
-                desired: update.desired,
-                identity: update.identity,
-                cooldown: UpdateCooldown::default(),
-                fault: None,
-                senders: Vec::new(),
-            };
-            self.pending.insert(key, pending);
+    fn resume(&mut self, updates: Vec<OpenUpdate>) {
+        for mut update in updates {
+            // The last process may have ended during a write.
+            update.unsettled.get_or_insert(UnsettledWrites::new(dynflare_engine::now()));
+            self.pending.insert(update.request.key.clone(), PendingUpdate::new(update));
         }
         self.queue.wake_up.notify_one();
     }
@@ -292,14 +284,14 @@ impl Worker {
                 // Updates that arrived during the last round continue after the next start.
                 self.take_queued();
                 self.save_and_answer().await;
-                self.end_session().await;
+                self.session.end().await;
                 break;
             }
-            if self.session.as_ref().is_some_and(|(_, end)| *end <= Instant::now()) {
-                self.end_session().await;
+            if self.session.is_idle() {
+                self.session.end().await;
             }
             if self.queue.reconfigured.swap(false, Ordering::AcqRel) {
-                self.end_session().await;
+                self.session.end().await;
                 self.cooldown.reset();
                 self.pending.values_mut().for_each(|pending| pending.cooldown.reset());
             }
@@ -311,15 +303,14 @@ impl Worker {
                 continue;
             }
             let context = self.queue.context();
-            let desired = due.iter().map(|key| (key.clone(), self.pending[key].desired)).collect();
             let round = zone_round::ZoneRound {
                 zone: &self.queue.zone,
                 context: &context,
                 state: &self.state,
                 now: dynflare_engine::now(),
             };
-            let results = round.run(desired).await;
-            self.session = Some((Arc::clone(&context), Instant::now() + SESSION_IDLE_TIMEOUT));
+            let results = round.run(due).await;
+            self.session.extend(&context);
             if let Some(warning) = self.state.take_warning() {
                 self.notice(warning.to_string());
             }
@@ -330,15 +321,6 @@ impl Worker {
             }
             self.apply_results(results);
             self.save_and_answer().await;
-        }
-    }
-
-    /// Ends the session that the last round may have left open.
-    async fn end_session(&mut self) {
-        if let Some((context, _)) = self.session.take()
-            && let Some(adapter) = context.accounts.get(&context.account)
-        {
-            adapter.close().await;
         }
     }
 
@@ -355,8 +337,7 @@ impl Worker {
             Some(until) => Some(until),
             None => cooldowns.min(),
         };
-        let session_end = self.session.as_ref().map(|(_, end)| *end);
-        let next = next.into_iter().chain(session_end).min();
+        let next = next.into_iter().chain(self.session.deadline()).min();
         let wake_up = self.queue.wake_up.notified();
         match next {
             None => wake_up.await,
@@ -373,10 +354,10 @@ impl Worker {
         let updates = std::mem::take(&mut *lock(&self.queue.queue));
         let context = self.queue.context();
         let mut capacity: HashMap<DomainName, usize> = HashMap::new();
-        for QueuedUpdate { key, desired, identity, sender, queued_at: _ } in updates {
+        for QueuedUpdate { request, sender, queued_at: _ } in updates {
             if let Some(HostnamePattern::Subdomains { parent, .. }) =
-                context.permissions.allow(&identity, &key)
-                && !self.has_name(&context, &key.name)
+                context.permissions.allow(&request.identity, &request.key)
+                && !self.has_name(&context, &request.key.name)
             {
                 let remaining =
                     capacity.entry(parent.clone()).or_insert_with(|| self.room_below(&context, parent));
@@ -390,18 +371,12 @@ impl Worker {
                 *remaining = less;
             }
             let zone_fault = self.cooldown.until().and(self.fault.clone());
-            let pending = self.pending.entry(key).or_insert_with(|| PendingUpdate {
-                desired,
-                identity: identity.clone(),
-                cooldown: UpdateCooldown::default(),
-                fault: None,
-                senders: Vec::new(),
-            });
-            if pending.desired != desired {
-                pending.desired = desired;
+            let new = || PendingUpdate::new(OpenUpdate { request: request.clone(), unsettled: None });
+            let pending = self.pending.entry(request.key.clone()).or_insert_with(new);
+            if std::mem::take(&mut pending.is_written) || pending.update.request.address != request.address {
                 pending.cooldown.reset();
             }
-            pending.identity = identity;
+            pending.update.request = request;
             let record_fault = pending.cooldown.until().and(pending.fault.clone());
             match zone_fault.or(record_fault) {
                 // During a cooldown, a repeated update gets the previous fault without an API call.
@@ -442,90 +417,79 @@ impl Worker {
     /// update the name.
     fn drop_unpermitted(&mut self) {
         let context = self.queue.context();
-        let removed = self
-            .pending
-            .iter()
-            .filter(|(key, pending)| context.permissions.allow(&pending.identity, key).is_none());
+        let removed = self.pending.iter().filter(|(key, pending)| {
+            context.permissions.allow(&pending.update.request.identity, key).is_none()
+        });
         let removed: Vec<RrSetKey> = removed.map(|(key, _)| key.clone()).collect();
         for key in removed {
-            let reason = "the account was removed, has new credentials, or may no longer update this name";
-            self.answer(&key, &UpdateOutcome::Refused(UpdateRefusal::Rejected(reason.to_owned())));
+            self.finish(&key, &WriteOutcome::no_permission());
         }
     }
 
     /// The records to update now.
-    fn due(&self) -> Vec<RrSetKey> {
+    fn due(&self) -> Vec<OpenUpdate> {
         if self.cooldown.until().is_some() {
             return Vec::new();
         }
-        let due = self.pending.iter().filter(|(_, pending)| pending.cooldown.until().is_none());
-        due.take(MAX_UPDATES_PER_ROUND).map(|(key, _)| key.clone()).collect()
+        let due = self.pending.values().filter(|pending| pending.cooldown.until().is_none());
+        due.take(MAX_UPDATES_PER_ROUND).map(|pending| pending.update.clone()).collect()
     }
 
     /// Processes the results of a round.
     fn apply_results(&mut self, results: Vec<ZoneRoundRecord>) {
-        let mut zone_retry: Option<RetryReason> = None;
-        let local = matches!(self.queue.context().up_to_date_check, UpToDateCheck::LocalZone(_));
-        let log_sender = self.log_sender.clone();
-        let queue = Arc::clone(&self.queue);
-        let mut log = RoundLog::new(&queue.zone, &log_sender, !local);
-        for ZoneRoundRecord { key, desired, outcome, event } in results {
-            let is_done = matches!(outcome, WriteOutcome::Done(_));
-            log.record(&outcome, event);
-            let mut known = lock(&self.queue.up_to_date);
-            if is_done && !local {
-                known.note(key.clone(), desired);
-            } else {
-                known.forget(&key);
-            }
-            drop(known);
-            match outcome {
-                WriteOutcome::Done(answer) => self.answer(&key, &answer),
-                WriteOutcome::Refused(reason) => self.answer(&key, &UpdateOutcome::Refused(reason)),
-                WriteOutcome::Retry(retry) => {
-                    if let Some(pending) = self.pending.get_mut(&key) {
-                        pending.fault = Some(retry.fault.clone());
-                        let answer = UpdateOutcome::Postponed(retry.fault.clone());
-                        self.answers.extend(pending.senders.drain(..).map(|sender| (sender, answer.clone())));
-                        if retry.scope == RetryScope::Name {
-                            pending.cooldown.failed(&retry, dynflare_engine::seed());
-                        } else {
-                            zone_retry.get_or_insert(retry);
-                        }
-                    }
-                }
-            }
-        }
-        log.finish();
-        match &zone_retry {
-            Some(retry) => self.cooldown.failed(retry, dynflare_engine::seed()),
+        let is_local = matches!(self.queue.context().up_to_date_check, UpToDateCheck::LocalZone(_));
+        log_round(&self.queue.zone, &results, !is_local, &self.log_sender);
+        let zone_fault = zone_round::zone_fault(&results).map(|(reason, _)| reason);
+        match &zone_fault {
+            Some(reason) => self.cooldown.failed(reason),
             None => self.cooldown.reset(),
         }
-        self.fault = zone_retry.map(|retry| retry.fault);
+        self.fault = zone_fault.map(|reason| reason.fault);
+        for ZoneRoundRecord { update, outcome, .. } in results {
+            let key = update.request.key.clone();
+            if matches!(outcome, WriteOutcome::Done(_)) && !is_local {
+                lock(&self.queue.up_to_date).note(key.clone(), update.request.address);
+            } else {
+                lock(&self.queue.up_to_date).forget(&key);
+            }
+            if let WriteOutcome::Retry(reason) = &outcome
+                && let Some(pending) = self.pending.get_mut(&key)
+            {
+                (pending.update, pending.fault) = (update, Some(reason.fault.clone()));
+                self.answers.extend(pending.senders.drain(..).map(|sender| (sender, outcome.answer())));
+                if reason.scope == RetryScope::Name {
+                    pending.cooldown.failed(reason);
+                }
+                continue;
+            }
+            self.finish(&key, &outcome);
+            if let Some(writes) = &update.unsettled {
+                let cooldown = UpdateCooldown::lasting(writes.next_check(dynflare_engine::now()));
+                self.pending
+                    .insert(key, PendingUpdate { is_written: true, cooldown, ..PendingUpdate::new(update) });
+            }
+        }
     }
 
     /// Finishes an update. If all of its clients have disconnected, the outcome is added to the audit log.
-    fn answer(&mut self, key: &RrSetKey, outcome: &UpdateOutcome) {
+    fn finish(&mut self, key: &RrSetKey, outcome: &WriteOutcome) {
         let Some(pending) = self.pending.remove(key) else { return };
-        if pending.senders.iter().all(oneshot::Sender::is_closed)
-            && let Some(audit) = self.queue.context().audit_log.upgrade()
-            && let Some(entry) =
-                AuditEntry::for_postponed_update(&pending.identity, key, pending.desired, outcome)
-        {
-            audit.note(entry);
+        if pending.senders.iter().all(oneshot::Sender::is_closed) {
+            self.queue.context().note_late_outcome(&pending.update.request, outcome);
         }
-        self.answers.extend(pending.senders.into_iter().map(|sender| (sender, outcome.clone())));
+        self.answers.extend(pending.senders.into_iter().map(|sender| (sender, outcome.answer())));
     }
 
     /// Saves the pending updates, then sends the outcomes to the clients.
     async fn save_and_answer(&mut self) {
-        self.queue.pending_count.store(self.pending.len() as u64, Ordering::Relaxed);
+        let unwritten = self.pending.values().filter(|pending| !pending.is_written);
+        self.queue.pending_count.store(unwritten.count() as u64, Ordering::Relaxed);
         let first_fault = || self.pending.values().find_map(|pending| pending.fault.clone());
         *lock(&self.queue.fault) =
             self.fault.clone().filter(|_| !self.pending.is_empty()).or_else(first_fault);
         self.queue.update_pending_keys(self.pending.keys());
         if let Some(mut file) = self.pending_file.take() {
-            let updates = pending_file::to_resumable_updates(&self.pending);
+            let updates = self.pending.values().map(|pending| pending.update.clone()).collect();
             let written = tokio::task::spawn_blocking(move || {
                 let written = file.write(updates);
                 (file, written)

@@ -1,10 +1,13 @@
 //! Runs one round for the updates of a zone.
 
-use super::outcome::{WriteOutcome, to_write_outcome};
+use super::outcome::{RetryReason, RetryScope, WriteOutcome, to_write_outcome};
+use super::unsettled::UnsettledWrites;
 use super::{LocalZoneReader, UpToDateCheck, ZoneContext};
 use dynflare_core::address::{DetectedAddress, Family};
 use dynflare_core::desired::{AgreedAddresses, DriftPolicy, RecordTemplate};
+use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
+use dynflare_core::plan::KnownValues;
 use dynflare_core::record::{AccountRrSetKey, RecordAttributes, RrSetKey};
 use dynflare_core::record_policy::{CleanupPolicy, FamilyRequirement, RecordPolicy};
 use dynflare_core::saved_state::{SavedRrSetState, SavedState};
@@ -12,16 +15,22 @@ use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::round::{Interrupt, ManagedRecord, Round, RoundMode};
 use dynflare_engine::state::StateHandle;
 use dynflare_provider::Adapter;
-use dynflare_report::event::RecordEvent;
-use dynflare_server::update::handler::DesiredAddress;
+use dynflare_report::event::{RecordEvent, RecordOutcome};
+use dynflare_server::database::RequestedUpdate;
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 use std::sync::Arc;
+
+/// An update, and the earlier writes that may still change its record.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct OpenUpdate {
+    pub(super) request: RequestedUpdate,
+    pub(super) unsettled: Option<UnsettledWrites>,
+}
 
 /// The result for one record.
 pub(super) struct ZoneRoundRecord {
-    pub(super) key: RrSetKey,
-    pub(super) desired: DesiredAddress<IpAddr>,
+    /// The update after the round. The record must be checked again as long as it has unsettled writes.
+    pub(super) update: OpenUpdate,
     pub(super) outcome: WriteOutcome,
     pub(super) event: RecordEvent,
 }
@@ -41,29 +50,20 @@ const HOUR: u64 = 60 * 60;
 
 impl ZoneRound<'_> {
     /// Runs the round, and saves the state.
-    pub(super) async fn run(&self, wanted: Vec<(RrSetKey, DesiredAddress<IpAddr>)>) -> Vec<ZoneRoundRecord> {
+    pub(super) async fn run(&self, mut updates: Vec<OpenUpdate>) -> Vec<ZoneRoundRecord> {
         let now = self.now;
         let state = match &self.context.up_to_date_check {
-            UpToDateCheck::EarlierRounds => self.state.clone(),
+            UpToDateCheck::EarlierRounds => {
+                for update in &mut updates {
+                    self.adopt_unsettled(update);
+                }
+                self.state.clone()
+            }
             UpToDateCheck::LocalZone(reader) => {
-                StateHandle::new(self.local_state(reader.as_ref(), &wanted), None)
+                StateHandle::new(self.local_state(reader.as_ref(), &updates), None)
             }
         };
-        let round = Round {
-            records: wanted.iter().map(|(key, desired)| self.managed_record(key, *desired)).collect(),
-            accounts: Arc::<BTreeMap<String, Adapter>>::clone(&self.context.accounts),
-            credential_sources: Arc::default(),
-            detection: self.context.detection.clone(),
-            limits: self.context.limits.clone(),
-            state: state.clone(),
-            now,
-            mode: RoundMode::Apply,
-            interrupt: Interrupt::never(),
-            late_results: None,
-            write_permit: None,
-            name_servers: None,
-        };
-        let outcome = round.run().await;
+        let events = self.round(&updates, &state, RoundMode::Apply).run().await.records;
         match &self.context.up_to_date_check {
             UpToDateCheck::EarlierRounds => self.state.lock().prune(now),
             UpToDateCheck::LocalZone(_) => {
@@ -77,26 +77,83 @@ impl ZoneRound<'_> {
             }
         }
         self.state.save().await;
-        let events = outcome.records.into_iter().zip(wanted);
-        events
-            .map(|(event, (key, desired))| ZoneRoundRecord {
-                key,
-                desired,
-                outcome: to_write_outcome(&event),
-                event,
-            })
-            .collect()
+        let results = updates.into_iter().zip(events).map(|(update, event)| self.result(update, event));
+        let mut results: Vec<ZoneRoundRecord> = results.collect();
+        limit_delays(&mut results);
+        results
+    }
+
+    /// Whether the provider can be reached. Only reads the record of this update.
+    pub(super) async fn is_reachable(&self, update: &OpenUpdate) -> bool {
+        let events =
+            self.round(std::slice::from_ref(update), self.state, RoundMode::Plan).run().await.records;
+        !events.iter().any(|event| {
+            matches!(&event.outcome, RecordOutcome::Failed(fault, _) if fault.class == FaultClass::Unavailable)
+        })
+    }
+
+    fn round(&self, updates: &[OpenUpdate], state: &StateHandle, mode: RoundMode) -> Round {
+        Round {
+            records: updates.iter().map(|update| self.managed_record(update)).collect(),
+            accounts: Arc::<BTreeMap<String, Adapter>>::clone(&self.context.accounts),
+            credential_sources: Arc::default(),
+            detection: self.context.detection.clone(),
+            limits: self.context.limits.clone(),
+            state: state.clone(),
+            now: self.now,
+            mode,
+            interrupt: Interrupt::never(),
+            late_results: None,
+            write_permit: None,
+            name_servers: None,
+        }
+    }
+
+    /// Adds the writes that an interrupted round has left in the saved state, and makes the addresses of all unsettled
+    /// writes count as created by Dynflare.
+    fn adopt_unsettled(&self, OpenUpdate { request, unsettled }: &mut OpenUpdate) {
+        let (key, mut state) = (self.account_rrset_key(&request.key), self.state.lock());
+        let KnownValues { mut managed, mut created } = match self.context.adapter() {
+            Adapter::Records(_) => state.known_values(&key),
+            Adapter::RrSets(_) => state.known_rrset_values(&key),
+            // The saved state is all that is known about these records.
+            Adapter::Push(_) => return,
+        };
+        let published = state.published(&key).unwrap_or_default();
+        for address in
+            managed.iter().filter(|value| !published.contains(value)).flat_map(|value| value.parse())
+        {
+            *unsettled = Some(UnsettledWrites::add(unsettled.take(), Some(address), self.now));
+        }
+        if let Some(writes) = unsettled {
+            managed.extend(writes.addresses());
+            created.extend(writes.addresses());
+            state.note_known(&key, &KnownValues::new(managed, created), self.now);
+        }
+    }
+
+    fn result(
+        &self,
+        OpenUpdate { request, mut unsettled }: OpenUpdate,
+        event: RecordEvent,
+    ) -> ZoneRoundRecord {
+        // The built-in name server has finished a write when it reports the result.
+        if matches!(self.context.up_to_date_check, UpToDateCheck::EarlierRounds)
+            && (event.had_unclear_write || matches!(event.outcome, RecordOutcome::Unconfirmed(_)))
+        {
+            unsettled = Some(UnsettledWrites::add(unsettled, request.address, self.now));
+        }
+        let mut outcome = to_write_outcome(&event);
+        let unsettled =
+            unsettled.and_then(|writes| writes.after_round(request.address, &mut outcome, self.now));
+        ZoneRoundRecord { update: OpenUpdate { request, unsettled }, outcome, event }
     }
 
     /// The saved state for a local zone, in which all records count as managed: only clients that the same
     /// configuration permits can write them.
-    fn local_state(
-        &self,
-        reader: &dyn LocalZoneReader,
-        desired: &[(RrSetKey, DesiredAddress<IpAddr>)],
-    ) -> SavedState {
+    fn local_state(&self, reader: &dyn LocalZoneReader, updates: &[OpenUpdate]) -> SavedState {
         let mut state = SavedState::default();
-        for (key, _) in desired {
+        for key in updates.iter().map(|update| &update.request.key) {
             let record_key = self.account_rrset_key(key);
             let entry = SavedRrSetState {
                 published: reader.addresses(key).iter().map(ToString::to_string).collect(),
@@ -113,17 +170,14 @@ impl ZoneRound<'_> {
         AccountRrSetKey { account: self.context.account.clone(), key: key.clone() }
     }
 
-    fn managed_record(&self, key: &RrSetKey, desired: DesiredAddress<IpAddr>) -> ManagedRecord {
+    fn managed_record(&self, OpenUpdate { request, unsettled }: &OpenUpdate) -> ManagedRecord {
+        let key = &request.key;
         let context = self.context;
         let attributes = RecordAttributes { ttl: context.ttl, ..RecordAttributes::default() };
         let template = RecordTemplate::new(key.clone(), context.owner.clone(), Vec::new())
             .and_then(|template| template.with_attributes(attributes, DriftPolicy::Leave))
             .expect("invariant: an address record without a comment is always valid");
-        let observation = match desired {
-            DesiredAddress::Address(address) => DetectedAddress::Address(address),
-            DesiredAddress::Offline => DetectedAddress::NoAddress,
-            DesiredAddress::Keep => DetectedAddress::Unknown("no address was sent".to_owned()),
-        };
+        let observation = request.address.map_or(DetectedAddress::NoAddress, DetectedAddress::Address);
         let unknown = || DetectedAddress::Unknown("no address was sent".to_owned());
         let agreed = match key.rtype.family() {
             Some(Family::V4) => AgreedAddresses::new(observation, unknown()),
@@ -146,10 +200,37 @@ impl ZoneRound<'_> {
                 on_no_address: CleanupPolicy::Delete,
                 grace: 0,
                 on_stop: CleanupPolicy::Keep,
-                refresh_after: None,
+                refresh_after: unsettled
+                    .as_ref()
+                    .filter(|writes| writes.may_replace(request.address))
+                    .map(|_| 0),
             },
         }
     }
+}
+
+/// A provider that is available for some records does not delay the whole zone. A name server may have dropped a few of
+/// many queries.
+fn limit_delays(results: &mut [ZoneRoundRecord]) {
+    if results.iter().any(|result| matches!(result.outcome, WriteOutcome::Done(_))) {
+        for result in results {
+            if let WriteOutcome::Retry(reason) = &mut result.outcome
+                && reason.fault.class == FaultClass::Unavailable
+            {
+                reason.scope = RetryScope::Name;
+            }
+        }
+    }
+}
+
+/// The reason why the whole zone has to wait, and the update that has shown it.
+pub(super) fn zone_fault(results: &[ZoneRoundRecord]) -> Option<(RetryReason, &OpenUpdate)> {
+    results.iter().find_map(|result| match &result.outcome {
+        WriteOutcome::Retry(reason) if reason.scope == RetryScope::Zone => {
+            Some((reason.clone(), &result.update))
+        }
+        WriteOutcome::Done(_) | WriteOutcome::Refused(_) | WriteOutcome::Retry(_) => None,
+    })
 }
 
 /// Removes changes of a local zone that the safety checks no longer need.

@@ -2,7 +2,8 @@
 //! instance knows the current accounts.
 
 use super::Database;
-use super::connection::{DatabaseClient, DatabaseError};
+use super::connection::DatabaseError;
+use super::records::is_true;
 use crate::options::{NamePattern, UpdateAccountOptions};
 use crate::update::account::UpdateAccount;
 use crate::update::permissions::UpdatePermissions;
@@ -12,7 +13,6 @@ use dynflare_net::secret::Secret;
 use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError};
 use tokio_postgres::Row;
-use tokio_postgres::types::Type;
 
 const LOAD: &str = "SELECT s.accounts, a.name, a.password, a.token, a.names, a.types \
     FROM dynflare.settings s LEFT JOIN dynflare.account a ON true";
@@ -47,7 +47,7 @@ impl Database {
         if known.version == Some(version) {
             return Ok(known);
         }
-        let rows = self.connection.run(async |client| client.query_typed(LOAD, &[]).await).await?;
+        let rows = self.connection.query(LOAD, &[]).await?;
         let version = rows.first().map(|row| row.try_get(0)).transpose()?;
         let accounts = rows.iter().filter_map(|row| {
             let (name, account) = read_account(row)?;
@@ -62,7 +62,7 @@ impl Database {
 
     /// All accounts by name.
     pub async fn list_accounts(&self) -> Result<BTreeMap<String, UpdateAccountOptions>, DatabaseError> {
-        let rows = self.connection.run(async |client| client.query_typed(LOAD, &[]).await).await?;
+        let rows = self.connection.query(LOAD, &[]).await?;
         Ok(rows.iter().filter_map(read_account).collect())
     }
 
@@ -76,25 +76,12 @@ impl Database {
         let (password, token) = (text(&account.password), text(&account.token));
         let names: Vec<String> = account.names.iter().map(ToString::to_string).collect();
         let types: Vec<&str> = account.types.iter().map(|rtype| rtype.as_str()).collect();
-        let run = async |client: Arc<DatabaseClient>| {
-            let parameters: &[(&(dyn tokio_postgres::types::ToSql + Sync), Type)] = &[
-                (&name, Type::TEXT),
-                (&password, Type::TEXT),
-                (&token, Type::TEXT),
-                (&names, Type::TEXT_ARRAY),
-                (&types, Type::TEXT_ARRAY),
-            ];
-            client.query_typed_one(ADD, parameters).await?.try_get(0)
-        };
-        self.connection.run(run).await
+        is_true(&self.connection.query(ADD, &[&name, &password, &token, &names, &types]).await?)
     }
 
     /// Removes an account and its waiting updates. Returns whether it existed.
     pub async fn remove_account(&self, name: &str) -> Result<bool, DatabaseError> {
-        let run = async |client: Arc<DatabaseClient>| {
-            client.query_typed_one(REMOVE, &[(&name, Type::TEXT)]).await?.try_get(0)
-        };
-        self.connection.run(run).await
+        is_true(&self.connection.query(REMOVE, &[&name]).await?)
     }
 }
 

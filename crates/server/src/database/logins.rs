@@ -4,14 +4,13 @@
 //! not help to guess the passwords that were tried.
 
 use super::Database;
-use super::connection::{DatabaseClient, DatabaseError};
+use super::connection::DatabaseError;
 use crate::update::lockouts::{CredentialDigest, PastLogin};
 use crate::update::shared_logins::{SharedAccounts, SharedLoginStore};
 use dynflare_net::BoxFuture;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio_postgres::types::Type;
 
 /// More attempts than this do not change a lockout.
 const READ: &str =
@@ -29,9 +28,7 @@ const ADD: &str = "WITH expired AS (DELETE FROM dynflare.login WHERE secret IS N
 
 impl Database {
     async fn past_logins(&self, client_network: IpAddr) -> Result<(i64, Vec<PastLogin>), DatabaseError> {
-        let text = client_network.to_string();
-        let run = async |client: Arc<DatabaseClient>| client.query_typed(READ, &[(&text, Type::TEXT)]).await;
-        let rows = self.connection.run(run).await?;
+        let rows = self.connection.query(READ, &[&client_network.to_string()]).await?;
         let mut logins = Vec::new();
         let mut version = 0;
         for row in &rows {
@@ -45,22 +42,6 @@ impl Database {
             });
         }
         Ok((version, logins))
-    }
-
-    async fn note_login(
-        &self,
-        client_network: IpAddr,
-        account: CredentialDigest,
-        wrong_secret: Option<CredentialDigest>,
-    ) -> Result<(), DatabaseError> {
-        let (text, account) = (client_network.to_string(), account.cast_signed());
-        let wrong_secret = wrong_secret.map(CredentialDigest::cast_signed);
-        let run = async |client: Arc<DatabaseClient>| {
-            let parameters: &[(&(dyn tokio_postgres::types::ToSql + Sync), Type)] =
-                &[(&text, Type::TEXT), (&account, Type::INT8), (&wrong_secret, Type::INT8)];
-            client.execute_typed(ADD, parameters).await
-        };
-        self.connection.run(run).await.map(drop)
     }
 }
 
@@ -83,7 +64,11 @@ impl SharedLoginStore for Database {
         account: CredentialDigest,
         wrong_secret: Option<CredentialDigest>,
     ) -> BoxFuture<'_, Option<()>> {
-        Box::pin(async move { self.note_login(client_network, account, wrong_secret).await.ok() })
+        let (client, account) = (client_network.to_string(), account.cast_signed());
+        let wrong_secret = wrong_secret.map(CredentialDigest::cast_signed);
+        Box::pin(async move {
+            self.connection.query(ADD, &[&client, &account, &wrong_secret]).await.map(drop).ok()
+        })
     }
 
     fn shared_secret(&self) -> &[u8] {

@@ -11,7 +11,7 @@
 //!   seconds. A slow instance therefore cannot overwrite a newer value.
 //! * **Takeover:** updates that are not written yet are rows with `done < sequence`. Any instance finishes them. If the
 //!   previous one was interrupted, a request that it had already sent may reach the provider late. The affected records
-//!   are therefore checked again after a minute.
+//!   are therefore checked again (`recheck`), as after any write with an unknown result, and do not count as `confirmed`.
 //! * **Delays:** if the database executes an update after its time limit, nothing changes, because the router may already
 //!   have sent a newer value to another instance.
 //! * **Backups and failovers:** if the tables come from another server or a backup, no record counts as up to date until it
@@ -24,22 +24,26 @@
 mod accounts;
 mod connection;
 mod logins;
+mod parameter;
 mod records;
 mod schema;
+mod url;
 
-pub use connection::{DatabaseError, InvalidDatabaseUrl};
+pub use connection::DatabaseError;
 pub use records::{
     FinishedRecord, MAX_LEASE, OpenRecord, RecordAnswer, RequestedUpdate, StoreOutcome, ZoneClaim,
     ZoneClaimState,
 };
+pub use url::InvalidDatabaseUrl;
 
 use crate::event::ServerEventSink;
 use crate::update::shared_logins::SharedAccounts;
-use connection::{DatabaseConnection, DatabaseUrl};
+use connection::DatabaseConnection;
 use dynflare_core::name::DomainName;
 use dynflare_net::Network;
 use dynflare_net::secret::Secret;
 use std::sync::{Arc, RwLock};
+use url::DatabaseUrl;
 
 /// A shared database. The connection is opened with the first statement.
 pub struct Database {

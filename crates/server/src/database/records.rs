@@ -2,6 +2,7 @@
 
 use super::Database;
 use super::connection::{DatabaseClient, DatabaseError};
+use super::parameter::SqlParameter;
 use super::schema::{EMPTY, TOO_OLD, VERSION};
 use crate::update::handler::UpdateAccountIdentity;
 use dynflare_core::name::DomainName;
@@ -10,7 +11,7 @@ use std::collections::HashMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio_postgres::types::{ToSql, Type};
+use tokio::time::Instant;
 use tokio_postgres::{Error, Row};
 
 /// The longest time for which an instance may write a zone without renewing this right.
@@ -96,7 +97,7 @@ const CLAIM: &str = concat!(
     " BETWEEN 1 AND $5) LIMIT 1),
     held AS (
         INSERT INTO dynflare.zone AS z (name, holder, held_until)
-        SELECT $1, $2, now() + $3 * interval '1 second' FROM due
+        SELECT $1, $2, now() + $3 * interval '1 second' FROM due WHERE $3 > 0
         ON CONFLICT (name) DO UPDATE SET
             holder = excluded.holder, held_until = excluded.held_until, interrupted = z.holder IS NOT NULL
         WHERE (z.holder IS NULL OR z.holder = excluded.holder OR z.held_until < now()
@@ -112,27 +113,23 @@ const CLAIM: &str = concat!(
 );
 
 /// The previous holder did not finish. Its last requests may still reach the provider, so the affected records are
-/// checked again when that is no longer possible.
+/// checked again.
 const RECHECK_OPEN: &str = concat!(
     "WITH ",
     locked!("done < sequence"),
-    " UPDATE dynflare.record r SET recheck = now() + $2 * interval '1 second'",
+    " UPDATE dynflare.record r SET recheck = now(), confirmed = NULL",
     of_locked!()
 );
 
 const RECHECK: &str = concat!(
     "WITH ",
-    locked!("(name, type) IN (SELECT * FROM unnest($3::text[], $4::text[]))"),
-    " UPDATE dynflare.record r SET recheck = now() + $2 * interval '1 second'",
+    locked!("(name, type) IN (SELECT * FROM unnest($2::text[], $3::text[]))"),
+    " UPDATE dynflare.record r SET recheck = now(), confirmed = NULL",
     of_locked!()
 );
 
-/// The time after which a request that was sent to a provider cannot have an effect any more. Longer than the time
-/// limits of all adapters.
-const RECHECK_DELAY: Duration = Duration::from_secs(60);
-
 const LOAD: &str = concat!(
-    "SELECT name, type, address, sequence, account, credentials, failures, state, recheck <= now(),
+    "SELECT name, type, address, sequence, account, credentials, failures, state, recheck IS NOT NULL,
         extract(epoch FROM now() - requested)::float8
     FROM dynflare.record WHERE ",
     due!(),
@@ -140,7 +137,7 @@ const LOAD: &str = concat!(
 );
 
 const RENEW: &str = "UPDATE dynflare.zone SET held_until = now() + $3 * interval '1 second'
-    WHERE name = $1 AND holder = $2 AND held_until >= now()";
+    WHERE name = $1 AND holder = $2 AND held_until >= now() RETURNING true";
 
 const SAVE_STATES: &str = concat!(
     "WITH held AS (SELECT FROM dynflare.zone WHERE name = $1 AND holder = $2),",
@@ -159,7 +156,7 @@ const FINISH: &str = "WITH held AS (
         WHERE name = $1 AND holder = $2 RETURNING 1),
     results AS (
         SELECT * FROM unnest($5::text[], $6::text[], $7::bigint[], $8::boolean[], $9::text[], $10::float8[], $11::boolean[],
-            $12::text[]) AS u (name, type, sequence, is_current, answer, wait, is_recheck, state)),
+            $12::text[], $13::float8[]) AS u (name, type, sequence, is_current, answer, wait, is_recheck, state, recheck)),
     locked AS (
         SELECT r.name, r.type FROM dynflare.record r JOIN results u ON r.name = u.name AND r.type = u.type
         WHERE r.zone = $1 AND EXISTS (SELECT FROM held)
@@ -167,11 +164,12 @@ const FINISH: &str = "WITH held AS (
     changed AS (
         UPDATE dynflare.record r SET
             done = CASE WHEN u.wait IS NULL THEN greatest(r.done, u.sequence) ELSE r.done END,
-            confirmed = CASE WHEN u.is_current AND r.sequence = u.sequence THEN now() END,
+            confirmed = CASE WHEN u.is_current AND r.sequence = u.sequence AND (u.is_recheck OR r.recheck IS NULL)
+                THEN now() END,
             answer = u.answer,
             failures = CASE WHEN u.wait IS NULL OR r.sequence <> u.sequence THEN 0 ELSE r.failures + 1 END,
             retry = CASE WHEN r.sequence = u.sequence THEN now() + u.wait * interval '1 second' END,
-            recheck = CASE WHEN u.is_recheck AND u.wait IS NULL THEN NULL ELSE r.recheck END,
+            recheck = coalesce(now() + u.recheck * interval '1 second', CASE WHEN NOT u.is_recheck THEN r.recheck END),
             state = u.state
         FROM results u JOIN locked l ON l.name = u.name AND l.type = u.type
         WHERE r.zone = $1 AND r.name = u.name AND r.type = u.type)
@@ -186,15 +184,13 @@ const RETRY_ZONE: &str =
 
 const RETRY_RECORDS: &str = concat!(
     "WITH ",
-    locked!("done < sequence AND retry IS NOT NULL"),
+    locked!("(done < sequence OR recheck IS NOT NULL) AND retry IS NOT NULL"),
     " UPDATE dynflare.record r SET retry = NULL, failures = 0",
     of_locked!()
 );
 
-type Parameter<'a> = (&'a (dyn ToSql + Sync), Type);
-
 /// An update that a client has requested.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestedUpdate {
     /// The record.
     pub key: RrSetKey,
@@ -224,7 +220,7 @@ pub struct OpenRecord {
     pub failures: u32,
     /// What [`Database::finish`] has saved.
     pub state: Option<String>,
-    /// Whether it is only checked because an earlier round was interrupted.
+    /// Whether an earlier write may still reach the provider.
     pub is_recheck: bool,
     /// How long ago the update was requested.
     pub age: Duration,
@@ -250,7 +246,7 @@ pub struct ZoneClaim {
 pub enum ZoneClaimState {
     /// Nothing is due.
     Idle,
-    /// Another instance is writing.
+    /// Records are due, but another instance is writing, or the caller does not want to.
     Busy,
     /// All updates have to wait because of this fault, which [`Database::finish`] has saved.
     Paused(String),
@@ -267,12 +263,14 @@ pub struct FinishedRecord {
     pub sequence: i64,
     /// As in [`OpenRecord`].
     pub is_recheck: bool,
-    /// Whether the provider has the requested value.
+    /// Whether the provider has the requested value, and will keep it.
     pub is_current: bool,
     /// The outcome, for all clients that wait for it.
     pub answer: String,
     /// When to try again. `None` if the update is finished.
     pub wait: Option<Duration>,
+    /// When to check the record again, because an earlier write may still reach the provider.
+    pub recheck: Option<Duration>,
     /// What the next round needs to know about the record.
     pub state: Option<String>,
 }
@@ -304,26 +302,30 @@ impl Database {
         let accounts: Vec<&str> = updates.iter().map(|update| &*update.identity.account).collect();
         let credentials: Vec<i64> =
             updates.iter().map(|update| update.identity.credentials.cast_signed()).collect();
-        let audit = audit.as_secs_f64();
+        let (zone, version, audit) = (zone.as_str(), accounts_version, audit.as_secs_f64());
+        // The time for connecting counts, too.
+        let start = Instant::now();
         let run = async |client: Arc<DatabaseClient>| {
-            let parameters: &[Parameter<'_>] = &[
-                (&zone.as_str(), Type::TEXT),
-                (&names, Type::TEXT_ARRAY),
-                (&types, Type::TEXT_ARRAY),
-                (&addresses, Type::TEXT_ARRAY),
-                (&accounts, Type::TEXT_ARRAY),
-                (&credentials, Type::INT8_ARRAY),
-                (&accounts_version, Type::INT8),
-                (&audit, Type::FLOAT8),
-                (&VERSION, Type::INT4),
-                (&client.deadline(), Type::FLOAT8),
+            let deadline = client.deadline(start);
+            let parameters: &[&dyn SqlParameter] = &[
+                &zone,
+                &names,
+                &types,
+                &addresses,
+                &accounts,
+                &credentials,
+                &version,
+                &audit,
+                &VERSION,
+                &deadline,
             ];
-            client.query_typed(STORE, parameters).await
+            client.query(STORE, parameters).await
         };
         let rows = self.connection.run(run).await?;
         if self.check_version(rows.first(), 0).await?.try_get(5)? {
-            // The clock of the database was changed. The next connection uses the new time.
-            return Err(self.connection.reject(DatabaseError::new("its clock has changed")).await);
+            // The next connection reads the clock of the database again.
+            let error = DatabaseError::new("it has responded too late, or its clock has changed");
+            return Err(self.connection.reject(error).await);
         }
         let mut stored = HashMap::new();
         for row in &rows {
@@ -352,7 +354,7 @@ impl Database {
     }
 
     /// Tries to get the right to write a zone for this time (at most [`MAX_LEASE`]), and reads the records that are due.
-    /// `holder` identifies the caller.
+    /// `holder` identifies the caller. With a time of zero, it only reads the state of the zone.
     pub async fn claim(
         &self,
         zone: &DomainName,
@@ -360,21 +362,14 @@ impl Database {
         lease: Duration,
     ) -> Result<ZoneClaim, DatabaseError> {
         let (zone, lease, max_lease) = (zone.as_str(), lease.as_secs_f64(), MAX_LEASE.as_secs_f64());
-        let parameters: &[Parameter<'_>] = &[
-            (&zone, Type::TEXT),
-            (&holder, Type::TEXT),
-            (&lease, Type::FLOAT8),
-            (&max_lease, Type::FLOAT8),
-            (&VERSION, Type::INT4),
-        ];
-        let rows = self.query(CLAIM, parameters).await?;
+        let rows = self.connection.query(CLAIM, &[&zone, &holder, &lease, &max_lease, &VERSION]).await?;
         let row = self.check_version(rows.first(), 9).await?;
         let (is_due, is_held): (bool, bool) = (row.try_get(2)?, row.try_get(3)?);
         let is_paused = row.try_get::<_, Option<bool>>(5)? == Some(true);
         let state = match row.try_get::<_, Option<String>>(6)? {
             _ if is_held => {
                 if row.try_get(4)? {
-                    self.recheck_open(zone).await?;
+                    self.connection.query(RECHECK_OPEN, &[&zone]).await?;
                 }
                 ZoneClaimState::Held(self.load(zone).await?)
             }
@@ -391,26 +386,14 @@ impl Database {
         })
     }
 
-    async fn recheck_open(&self, zone: &str) -> Result<(), DatabaseError> {
-        let delay = RECHECK_DELAY.as_secs_f64();
-        self.query(RECHECK_OPEN, &[(&zone, Type::TEXT), (&delay, Type::FLOAT8)]).await.map(drop)
-    }
-
-    /// Checks these records again later, because their last round was interrupted.
+    /// Checks these records again, because their last round was interrupted.
     pub async fn recheck(&self, zone: &DomainName, keys: &[RrSetKey]) -> Result<(), DatabaseError> {
-        let delay = RECHECK_DELAY.as_secs_f64();
         let (names, types) = key_columns(keys);
-        let parameters: &[Parameter<'_>] = &[
-            (&zone.as_str(), Type::TEXT),
-            (&delay, Type::FLOAT8),
-            (&names, Type::TEXT_ARRAY),
-            (&types, Type::TEXT_ARRAY),
-        ];
-        self.query(RECHECK, parameters).await.map(drop)
+        self.connection.query(RECHECK, &[&zone.as_str(), &names, &types]).await.map(drop)
     }
 
     async fn load(&self, zone: &str) -> Result<Vec<OpenRecord>, DatabaseError> {
-        let rows = self.query(LOAD, &[(&zone, Type::TEXT), (&MAX_RECORDS, Type::INT8)]).await?;
+        let rows = self.connection.query(LOAD, &[&zone, &MAX_RECORDS]).await?;
         let mut records = Vec::with_capacity(rows.len());
         for row in &rows {
             let Some(key) = read_key(row, 0)? else { continue };
@@ -429,7 +412,7 @@ impl Database {
                 sequence: row.try_get(3)?,
                 failures: row.try_get::<_, i32>(6)?.cast_unsigned(),
                 state: row.try_get(7)?,
-                is_recheck: row.try_get::<_, Option<bool>>(8)? == Some(true),
+                is_recheck: row.try_get(8)?,
                 age: Duration::try_from_secs_f64(row.try_get(9)?).unwrap_or_default(),
             });
         }
@@ -443,13 +426,7 @@ impl Database {
         holder: &str,
         lease: Duration,
     ) -> Result<bool, DatabaseError> {
-        let lease = lease.as_secs_f64();
-        let run = async |client: Arc<DatabaseClient>| {
-            let parameters: &[Parameter<'_>] =
-                &[(&zone.as_str(), Type::TEXT), (&holder, Type::TEXT), (&lease, Type::FLOAT8)];
-            client.execute_typed(RENEW, parameters).await
-        };
-        Ok(self.connection.run(run).await? > 0)
+        is_true(&self.connection.query(RENEW, &[&zone.as_str(), &holder, &lease.as_secs_f64()]).await?)
     }
 
     /// Saves what a later round needs if this one is interrupted. Returns whether the caller may still write the zone.
@@ -461,14 +438,9 @@ impl Database {
     ) -> Result<bool, DatabaseError> {
         let (names, types) = key_columns(states.iter().map(|(key, _)| key));
         let states: Vec<&str> = states.iter().map(|(_, state)| state.as_str()).collect();
-        let parameters: &[Parameter<'_>] = &[
-            (&zone.as_str(), Type::TEXT),
-            (&holder, Type::TEXT),
-            (&names, Type::TEXT_ARRAY),
-            (&types, Type::TEXT_ARRAY),
-            (&states, Type::TEXT_ARRAY),
-        ];
-        is_true(&self.query(SAVE_STATES, parameters).await?)
+        is_true(
+            &self.connection.query(SAVE_STATES, &[&zone.as_str(), &holder, &names, &types, &states]).await?,
+        )
     }
 
     /// Saves the results of a round and ends the right to write the zone. With a fault, the whole zone waits for this
@@ -488,21 +460,25 @@ impl Database {
         let is_recheck: Vec<bool> = results.iter().map(|result| result.is_recheck).collect();
         let states: Vec<Option<&str>> = results.iter().map(|result| result.state.as_deref()).collect();
         let (fault, wait) = fault.map(|(fault, wait)| (fault, wait.as_secs_f64())).unzip();
-        let parameters: &[Parameter<'_>] = &[
-            (&zone.as_str(), Type::TEXT),
-            (&holder, Type::TEXT),
-            (&fault, Type::TEXT),
-            (&wait, Type::FLOAT8),
-            (&names, Type::TEXT_ARRAY),
-            (&types, Type::TEXT_ARRAY),
-            (&sequences, Type::INT8_ARRAY),
-            (&is_current, Type::BOOL_ARRAY),
-            (&answers, Type::TEXT_ARRAY),
-            (&waits, Type::FLOAT8_ARRAY),
-            (&is_recheck, Type::BOOL_ARRAY),
-            (&states, Type::TEXT_ARRAY),
+        let rechecks: Vec<Option<f64>> =
+            results.iter().map(|result| result.recheck.map(|wait| wait.as_secs_f64())).collect();
+        let zone = zone.as_str();
+        let parameters: &[&dyn SqlParameter] = &[
+            &zone,
+            &holder,
+            &fault,
+            &wait,
+            &names,
+            &types,
+            &sequences,
+            &is_current,
+            &answers,
+            &waits,
+            &is_recheck,
+            &states,
+            &rechecks,
         ];
-        is_true(&self.query(FINISH, parameters).await?)
+        is_true(&self.connection.query(FINISH, parameters).await?)
     }
 
     /// The last outcomes of these records.
@@ -512,10 +488,8 @@ impl Database {
         keys: &[RrSetKey],
     ) -> Result<HashMap<RrSetKey, RecordAnswer>, DatabaseError> {
         let (names, types) = key_columns(keys);
-        let parameters: &[Parameter<'_>] =
-            &[(&zone.as_str(), Type::TEXT), (&names, Type::TEXT_ARRAY), (&types, Type::TEXT_ARRAY)];
         let mut answers = HashMap::new();
-        for row in &self.query(ANSWERS, parameters).await? {
+        for row in &self.connection.query(ANSWERS, &[&zone.as_str(), &names, &types]).await? {
             let Some(key) = read_key(row, 0)? else { continue };
             let is_waiting = row.try_get::<_, Option<bool>>(4)? == Some(true);
             let answer = RecordAnswer { done: row.try_get(2)?, answer: row.try_get(3)?, is_waiting };
@@ -527,14 +501,9 @@ impl Database {
     /// Ends all delays after failures, because the settings may have changed.
     pub async fn retry_now(&self, zone: &DomainName) -> Result<(), DatabaseError> {
         for statement in [RETRY_ZONE, RETRY_RECORDS] {
-            self.query(statement, &[(&zone.as_str(), Type::TEXT)]).await?;
+            self.connection.query(statement, &[&zone.as_str()]).await?;
         }
         Ok(())
-    }
-
-    async fn query(&self, statement: &str, parameters: &[Parameter<'_>]) -> Result<Vec<Row>, DatabaseError> {
-        let run = async |client: Arc<DatabaseClient>| client.query_typed(statement, parameters).await;
-        self.connection.run(run).await
     }
 }
 
@@ -550,6 +519,7 @@ fn read_key(row: &Row, column: usize) -> Result<Option<RrSetKey>, Error> {
     Ok(name.zip(rtype).map(|(name, rtype)| RrSetKey { name, rtype }))
 }
 
-fn is_true(rows: &[Row]) -> Result<bool, DatabaseError> {
+/// Whether the first column of the first row exists and is true.
+pub(super) fn is_true(rows: &[Row]) -> Result<bool, DatabaseError> {
     Ok(rows.first().map(|row| row.try_get(0)).transpose()?.unwrap_or_default())
 }

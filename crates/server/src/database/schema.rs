@@ -90,8 +90,8 @@ CREATE INDEX record_open ON dynflare.record (zone) WHERE done < sequence OR rech
 ";
 
 /// A restored backup, or a standby server after a failover, may lack the last changes. The provider may then have newer
-/// values than the tables, so no record counts as confirmed any more, and updates of more than an hour ago are no longer
-/// written. The number of the accounts must not occur twice.
+/// values than the tables, so no record counts as confirmed any more. Finished updates, and those of more than an hour ago,
+/// are no longer written. The number of the accounts must not occur twice.
 const CHECK_ORIGIN: &str = "
 WITH changed AS (
         UPDATE dynflare.settings
@@ -102,7 +102,7 @@ WITH changed AS (
         SELECT zone, name, type FROM dynflare.record WHERE EXISTS (SELECT FROM changed)
         ORDER BY zone, name, type FOR UPDATE)
 UPDATE dynflare.record r
-SET confirmed = NULL, done = CASE WHEN requested < now() - interval '1 hour' THEN sequence ELSE done END
+SET confirmed = NULL, recheck = NULL, done = CASE WHEN requested < now() - interval '1 hour' THEN sequence ELSE done END
 FROM locked l WHERE r.zone = l.zone AND r.name = l.name AND r.type = l.type";
 
 /// The timeline of the server, which changes with each recovery and failover.

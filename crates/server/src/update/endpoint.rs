@@ -8,12 +8,13 @@ use super::account::{CachedLoginOutcome, CredentialDigests, DigestKey, UpdateAcc
 use super::audit::{AuditEntry, AuditLog};
 use super::counters::{RequestRejection, UpdateCounters};
 use super::credential::{self, ClientCredential, HttpCredentialLocation};
-use super::handler::{HostnameUpdate, PATIENCE, UpdateHandler, UpdateOutcome};
+use super::handler::{HostnameUpdate, PATIENCE, UpdateHandler};
 use super::lockouts::{LoginCheckDecision, LoginLockouts};
 use super::password::{PasswordChecker, PasswordCheckerBusy};
+use super::pause::PauseDetector;
 use super::rate::{ClientRateLimit, ClientRateLimiter, RateDecision};
 use super::request::{Dyndns2Request, MOST_NAMES};
-use super::requested_updates::{RefusedName, RequestedUpdates, UpdateClient};
+use super::requested_updates::{RequestedName, RequestedUpdates, UpdateClient};
 use super::return_codes::{self, Dyndns2Code, Dyndns2Line};
 use super::shared_logins::{SharedAccounts, SharedLoginStore};
 use dynflare_core::address::Prefix;
@@ -27,7 +28,7 @@ use hyper::header::{ALLOW, HeaderValue};
 use std::collections::HashSet;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 use tokio::time::Instant;
 
 /// The largest accepted form, in bytes: enough for twenty names of maximum length.
@@ -35,6 +36,9 @@ const MAX_FORM_SIZE: usize = 8192;
 
 /// The suggested wait if too many passwords are being checked.
 const BUSY_RETRY: Duration = Duration::from_secs(10);
+
+/// If the check of its credentials takes longer, a request is refused, because its client may have sent a newer one.
+const MAX_LOGIN_TIME: Duration = Duration::from_secs(5);
 
 /// The time at which this process starts its clock, so that earlier logins at other instances have a time, too.
 const MAX_LOGIN_AGE: Duration = Duration::from_secs(24 * 60 * 60);
@@ -82,6 +86,7 @@ pub struct UpdateEndpoint {
     audit: Option<Arc<AuditLog>>,
     counters: Arc<UpdateCounters>,
     started: Instant,
+    pauses: Option<Arc<PauseDetector>>,
 }
 
 struct State {
@@ -188,7 +193,18 @@ impl UpdateEndpoint {
             audit,
             counters,
             started: Instant::now(),
+            pauses: None,
         })
+    }
+
+    /// Refuses the requests that may have waited while the process was paused. Needs a tokio runtime.
+    #[must_use]
+    pub fn refusing_after_pauses(self) -> Self {
+        Self { pauses: Some(PauseDetector::start()), ..self }
+    }
+
+    fn has_just_resumed(&self) -> bool {
+        self.pauses.as_ref().is_some_and(|pauses| pauses.has_just_resumed(SystemTime::now()))
     }
 
     /// Replaces the settings for all further requests. Accepted passwords and lockouts are kept.
@@ -292,6 +308,7 @@ impl UpdateEndpoint {
             self.counters.count_answer(Dyndns2Code::Badauth);
             return return_codes::challenge();
         };
+        let is_old = self.has_just_resumed();
         let refreshed = self.read_shared_logins(&state, client_address, &credential).await;
         let account = match refreshed {
             Ok(refreshed) => {
@@ -300,7 +317,9 @@ impl UpdateEndpoint {
             }
             Err(refusal) => Err(refusal),
         };
-        let account = match account {
+        let is_old = is_old || self.has_just_resumed() || self.now() > now + MAX_LOGIN_TIME;
+        let account = match account.and_then(|account| if is_old { Err(Refusal::Busy) } else { Ok(account) })
+        {
             Ok(account) => account,
             Err(refusal) => return self.refuse(&state, client_address, (&credential, location), refusal),
         };
@@ -466,16 +485,20 @@ impl UpdateEndpoint {
         requested: RequestedUpdates,
     ) -> Vec<Dyndns2Line> {
         let RequestedUpdates { updates, results, has_devices } = requested;
-        for RefusedName { name, line } in results.iter().filter_map(|result| result.as_ref().err()) {
-            if let Some(name) = name {
+        for RequestedName { name, refusal, .. } in &results {
+            if let (Some(name), Some(line)) = (name, refusal) {
                 self.log_refusal(caller, name.to_string(), line);
             }
         }
         let lines = self.apply_updates(state, updates).await;
-        let line = |result: Result<usize, RefusedName>| match result {
-            Ok(index) => lines[index].clone(),
-            Err(refused) => refused.line,
-        };
+        let line =
+            |RequestedName { update, refusal, .. }| match (update.map(|index: usize| &lines[index]), refusal)
+            {
+                (Some(line), Some(refusal)) => line.with_refused_family(&refusal),
+                (line, refusal) => {
+                    line.cloned().or(refusal).expect("invariant: a name is updated or refused")
+                }
+            };
         let mut lines: Vec<Dyndns2Line> = results.into_iter().map(line).collect();
         if has_devices {
             // Routers usually read only the first line, so errors come first.
@@ -502,9 +525,7 @@ impl UpdateEndpoint {
                     return Dyndns2Line::from_code(Dyndns2Code::NineEleven);
                 };
                 let line = Dyndns2Line::for_outcome(&outcome, update.addresses());
-                if outcome != UpdateOutcome::Unchanged
-                    && let Some(entry) = AuditEntry::of(update, &outcome, line.code)
-                {
+                if let Some(entry) = AuditEntry::of(update, &outcome, line.code) {
                     self.note(entry);
                 }
                 line

@@ -148,8 +148,8 @@ pub struct ZoneQueueStatus {
     pub pending_updates: u64,
     /// The number of rounds since the start.
     pub rounds: u64,
-    /// The number of records that are known to be up to date.
-    pub up_to_date_records: usize,
+    /// Whether this instance leaves the zone to the others, because it cannot reach the provider.
+    pub is_unreachable: bool,
     /// The fault that delays updates, if any.
     pub fault: Option<Fault>,
 }

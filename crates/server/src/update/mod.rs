@@ -22,6 +22,7 @@ pub mod handler;
 pub mod lan_prefix;
 pub mod lockouts;
 pub mod password;
+mod pause;
 pub mod permissions;
 pub mod rate;
 pub mod request;

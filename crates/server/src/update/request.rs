@@ -12,6 +12,7 @@ use dynflare_net::idn;
 use dynflare_net::secret::Secret;
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::str::FromStr;
 
 /// The maximum number of names in a request ("numhost: Too many hosts (more than 20) specified").
 pub const MOST_NAMES: usize = 20;
@@ -24,11 +25,9 @@ const MAX_QUOTED: usize = 48;
 pub struct Dyndns2Request {
     /// The host names in their order.
     pub names: Vec<String>,
-    /// Addresses from parameters for either family.
-    addresses: Vec<String>,
-    /// Addresses from parameters for IPv4.
+    /// The values for IPv4.
     v4: Vec<String>,
-    /// Addresses from parameters for IPv6.
+    /// The values for IPv6.
     v6: Vec<String>,
     /// The prefix of the home network.
     prefix: Option<String>,
@@ -50,10 +49,10 @@ enum Offline {
 }
 
 /// The requested addresses, which apply to all names.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RequestedAddresses {
-    /// These addresses. A missing family stays unchanged. At least one is present.
-    Addresses(Option<Ipv4Addr>, Option<Ipv6Addr>),
+    /// These addresses. A missing or invalid family stays unchanged. At least one is present.
+    Addresses(Option<Result<Ipv4Addr, Dyndns2RequestError>>, Option<Result<Ipv6Addr, Dyndns2RequestError>>),
     /// Remove the addresses of these families.
     Offline(&'static [Family]),
     /// Use the client's own address.
@@ -116,10 +115,15 @@ impl Dyndns2Request {
         let (prefixes, addresses): (Vec<String>, Vec<String>) =
             values.partition(|text| family != Some(Family::V4) && is_ipv6_prefix(text));
         self.prefix = self.prefix.take().or(prefixes.into_iter().next());
-        match family {
-            None => self.addresses.extend(addresses),
-            Some(Family::V4) => self.v4.extend(addresses),
-            Some(Family::V6) => self.v6.extend(addresses),
+        // Without a colon, an invalid value such as `<ip6addr>` is only meant for IPv6 if it is next to an IPv4 address.
+        let is_v4 = |text: &String| text.parse::<Ipv4Addr>().is_ok();
+        let has_v4 = addresses.iter().any(is_v4);
+        for text in addresses {
+            let guess = if text.contains(':') || (has_v4 && !is_v4(&text)) { Family::V6 } else { Family::V4 };
+            match family.unwrap_or(guess) {
+                Family::V4 => self.v4.push(text),
+                Family::V6 => self.v6.push(text),
+            }
         }
     }
 
@@ -139,26 +143,12 @@ impl Dyndns2Request {
             Some(Offline::Unclear) => return Err(Dyndns2RequestError::Offline),
             None => {}
         }
-        let (mut v4, mut v6) = (None, None);
-        for (texts, family) in
-            [(&self.addresses, None), (&self.v4, Some(Family::V4)), (&self.v6, Some(Family::V6))]
-        {
-            for text in texts {
-                let address = text.parse::<IpAddr>().ok();
-                let has_family =
-                    |address: &IpAddr| family.is_none_or(|family| family == Family::of(*address));
-                match address.filter(has_family).ok_or_else(|| Dyndns2RequestError::NoAddress(quote(text)))? {
-                    IpAddr::V4(address) => set_once(&mut v4, address)?,
-                    IpAddr::V6(address) => set_once(&mut v6, address)?,
-                }
-            }
-        }
-        match (v4, v6, &self.prefix) {
+        Ok(match (single_address(&self.v4), single_address(&self.v6), &self.prefix) {
             // The client expects its prefix to be used, so its own address would be a surprise.
-            (None, None, Some(_)) => Ok(RequestedAddresses::None),
-            (None, None, None) => Ok(RequestedAddresses::Sender),
-            _ => Ok(RequestedAddresses::Addresses(v4, v6)),
-        }
+            (None, None, Some(_)) => RequestedAddresses::None,
+            (None, None, None) => RequestedAddresses::Sender,
+            (v4, v6, _) => RequestedAddresses::Addresses(v4, v6),
+        })
     }
 }
 
@@ -169,16 +159,16 @@ fn is_ipv6_prefix(text: &str) -> bool {
     })
 }
 
-fn set_once<A: Copy + PartialEq + Into<IpAddr>>(
-    slot: &mut Option<A>,
-    address: A,
-) -> Result<(), Dyndns2RequestError> {
-    match slot.replace(address) {
-        Some(previous) if previous != address => {
-            Err(Dyndns2RequestError::Conflict(previous.into(), address.into()))
-        }
-        Some(_) | None => Ok(()),
-    }
+/// The address that all values of one family contain. `None` if there are no values.
+fn single_address<A>(texts: &[String]) -> Option<Result<A, Dyndns2RequestError>>
+where
+    A: FromStr + Copy + PartialEq + Into<IpAddr>,
+{
+    let parse = |text: &String| text.parse::<A>().map_err(|_| Dyndns2RequestError::NoAddress(quote(text)));
+    texts.iter().map(parse).reduce(|one, other| match (one?, other?) {
+        (one, other) if one == other => Ok(one),
+        (one, other) => Err(Dyndns2RequestError::Conflict(one.into(), other.into())),
+    })
 }
 
 fn offline(word: &str) -> Option<Offline> {
@@ -220,21 +210,19 @@ pub fn fuzz(octets: &[u8]) {
             );
         }
     }
-    match request.requested_addresses() {
+    let errors = match request.requested_addresses() {
         Ok(RequestedAddresses::Addresses(v4, v6)) => {
             assert!(v4.is_some() || v6.is_some(), "at least one address is requested");
+            [v4.and_then(Result::err), v6.and_then(Result::err)]
         }
-        Ok(RequestedAddresses::Offline(families)) => {
-            assert!(!families.is_empty(), "at least one family is requested");
-        }
-        Ok(RequestedAddresses::Sender | RequestedAddresses::None) => {}
-        Err(error) => {
-            let text = error.to_string();
-            assert!(
-                text.len() < 200 && !text.contains(['\r', '\n', '<']),
-                "the message is short and safe: {text}"
-            );
-        }
+        Ok(RequestedAddresses::Offline([])) => panic!("no family is requested"),
+        other => [other.err(), None],
+    };
+    for text in errors.iter().flatten().map(ToString::to_string) {
+        assert!(
+            text.len() < 200 && !text.contains(['\r', '\n', '<']),
+            "the message is short and safe: {text}"
+        );
     }
 }
 
@@ -242,18 +230,23 @@ pub fn fuzz(octets: &[u8]) {
 mod tests {
     use super::*;
 
+    /// The requested addresses, or the first error of any family.
     fn asking(query: &str) -> Result<RequestedAddresses, Dyndns2RequestError> {
-        Dyndns2Request::read(Some(query), b"").requested_addresses()
+        match Dyndns2Request::read(Some(query), b"").requested_addresses()? {
+            RequestedAddresses::Addresses(Some(Err(error)), _)
+            | RequestedAddresses::Addresses(_, Some(Err(error))) => Err(error),
+            valid => Ok(valid),
+        }
     }
 
     #[expect(clippy::unnecessary_wraps, reason = "the callers need an option")]
-    fn v4(text: &str) -> Option<Ipv4Addr> {
-        Some(text.parse().expect("an address"))
+    fn v4(text: &str) -> Option<Result<Ipv4Addr, Dyndns2RequestError>> {
+        Some(Ok(text.parse().expect("an address")))
     }
 
     #[expect(clippy::unnecessary_wraps, reason = "the callers need an option")]
-    fn v6(text: &str) -> Option<Ipv6Addr> {
-        Some(text.parse().expect("an address"))
+    fn v6(text: &str) -> Option<Result<Ipv6Addr, Dyndns2RequestError>> {
+        Some(Ok(text.parse().expect("an address")))
     }
 
     #[test]

@@ -3,7 +3,7 @@
 
 use super::account::UpdateAccount;
 use super::handler::{DesiredAddress, HostnameUpdate};
-use super::request::{self, Dyndns2Request, RequestedAddresses};
+use super::request::{self, Dyndns2Request, Dyndns2RequestError, RequestedAddresses};
 use super::return_codes::{Dyndns2Code, Dyndns2Line};
 use dynflare_core::address::{Family, Prefix, check_publishable};
 use dynflare_core::name::DomainName;
@@ -24,17 +24,37 @@ pub(super) struct UpdateClient<'a> {
 pub(super) struct RequestedUpdates {
     /// At most one for each name.
     pub(super) updates: Vec<HostnameUpdate>,
-    /// For each line of the response the index of its update, or the reason why there is none.
-    pub(super) results: Vec<Result<usize, RefusedName>>,
+    /// One for each line of the response.
+    pub(super) results: Vec<RequestedName>,
     /// Whether the request updates devices behind the router.
     pub(super) has_devices: bool,
 }
 
-/// A name that is not updated.
-pub(super) struct RefusedName {
+/// What happens to a name. It has both an update and a refusal if only one address family can be published.
+pub(super) struct RequestedName {
     /// `None` if it is not a valid name.
     pub(super) name: Option<DomainName>,
-    pub(super) line: Dyndns2Line,
+    /// The index of its update.
+    pub(super) update: Option<usize>,
+    pub(super) refusal: Option<Dyndns2Line>,
+}
+
+/// The addresses for a name, and the reason why the others of the request are not used.
+#[derive(Clone, Default)]
+struct DesiredAddresses {
+    v4: DesiredAddress<Ipv4Addr>,
+    v6: DesiredAddress<Ipv6Addr>,
+    refusal: Option<Dyndns2Line>,
+}
+
+impl DesiredAddresses {
+    fn refused(line: Dyndns2Line) -> Self {
+        Self { refusal: Some(line), ..Self::default() }
+    }
+
+    fn is_empty(&self) -> bool {
+        (self.v4, self.v6) == (DesiredAddress::Keep, DesiredAddress::Keep)
+    }
 }
 
 impl RequestedUpdates {
@@ -44,55 +64,48 @@ impl RequestedUpdates {
         let desired = client.desired_addresses(form, !devices.is_empty());
         let mut requested = Self { has_devices: !devices.is_empty(), ..Self::default() };
         for text in &form.names {
-            let Some(name) = request::parse_hostname(text) else {
-                requested.refuse(None, Dyndns2Line::from_code(Dyndns2Code::NotFqdn));
-                continue;
+            let name = request::parse_hostname(text);
+            let desired = match name.as_ref().map(|name| client.account.matching_pattern(name)) {
+                None => DesiredAddresses::refused(Dyndns2Line::from_code(Dyndns2Code::NotFqdn)),
+                Some(None) => DesiredAddresses::refused(Dyndns2Line::from_code(Dyndns2Code::Nohost)),
+                Some(Some(_)) => desired.clone(),
             };
-            match &desired {
-                _ if client.account.matching_pattern(&name).is_none() => {
-                    requested.refuse(Some(name), Dyndns2Line::from_code(Dyndns2Code::Nohost));
-                }
-                Ok((v4, v6)) => requested.add(client, name, *v4, *v6),
-                Err(line) => requested.refuse(Some(name), line.clone()),
-            }
+            requested.add(client, name, desired);
         }
         for (name, address) in devices {
             match (address, requested.updates.iter_mut().find(|update| update.name == name)) {
                 (Ok(address), Some(update)) => update.v6 = DesiredAddress::Address(address),
                 (Ok(address), None) => {
-                    requested.add(client, name, DesiredAddress::Keep, DesiredAddress::Address(address));
+                    let desired =
+                        DesiredAddresses { v6: DesiredAddress::Address(address), ..Default::default() };
+                    requested.add(client, Some(name), desired);
                 }
-                (Err(line), _) => requested.refuse(Some(name), line),
+                (Err(line), _) => requested.add(client, Some(name), DesiredAddresses::refused(line)),
             }
         }
         requested
     }
 
-    fn refuse(&mut self, name: Option<DomainName>, line: Dyndns2Line) {
-        self.results.push(Err(RefusedName { name, line }));
-    }
-
-    /// Adds an update, unless there is nothing to change.
-    fn add(
-        &mut self,
-        client: &UpdateClient<'_>,
-        name: DomainName,
-        v4: DesiredAddress<Ipv4Addr>,
-        v6: DesiredAddress<Ipv6Addr>,
-    ) {
-        if (v4, v6) == (DesiredAddress::Keep, DesiredAddress::Keep) {
-            return;
-        }
-        let index = self.updates.iter().position(|update| update.name == name);
-        self.results.push(Ok(index.unwrap_or(self.updates.len())));
-        if index.is_none() {
-            let (identity, client_address) = (client.account.identity(), client.address);
-            self.updates.push(HostnameUpdate { identity, name, v4, v6, client_address });
+    /// Adds a name, unless there is nothing to change and nothing to report.
+    fn add(&mut self, client: &UpdateClient<'_>, name: Option<DomainName>, desired: DesiredAddresses) {
+        let update = name.clone().filter(|_| !desired.is_empty()).map(|name| {
+            self.updates.iter().position(|update| update.name == name).unwrap_or_else(|| {
+                let (identity, client_address) = (client.account.identity(), client.address);
+                self.updates.push(HostnameUpdate {
+                    identity,
+                    name,
+                    v4: desired.v4,
+                    v6: desired.v6,
+                    client_address,
+                });
+                self.updates.len() - 1
+            })
+        });
+        if update.is_some() || desired.refusal.is_some() {
+            self.results.push(RequestedName { name, update, refusal: desired.refusal });
         }
     }
 }
-
-type DesiredAddresses = (DesiredAddress<Ipv4Addr>, DesiredAddress<Ipv6Addr>);
 
 impl UpdateClient<'_> {
     fn is_allowed(&self, family: Family) -> bool {
@@ -129,56 +142,65 @@ impl UpdateClient<'_> {
     }
 
     /// The addresses for the names in the request. Families that the account may not update are left out.
-    fn desired_addresses(
-        &self,
-        form: &Dyndns2Request,
-        has_devices: bool,
-    ) -> Result<DesiredAddresses, Dyndns2Line> {
-        let error =
-            |details: &str| Err(Dyndns2Line { code: Dyndns2Code::Dnserr, details: details.to_owned() });
-        let requested = form.requested_addresses().map_err(|reason| Dyndns2Line::invalid_request(&reason))?;
-        let (v4, v6) = match requested {
-            RequestedAddresses::None if has_devices => {
-                return Ok((DesiredAddress::Keep, DesiredAddress::Keep));
-            }
-            RequestedAddresses::None => {
+    fn desired_addresses(&self, form: &Dyndns2Request, has_devices: bool) -> DesiredAddresses {
+        let error = |details: &str| {
+            DesiredAddresses::refused(Dyndns2Line { code: Dyndns2Code::Dnserr, details: details.to_owned() })
+        };
+        let mut refusal = None;
+        let (v4, v6) = match form.requested_addresses() {
+            Err(reason) => return DesiredAddresses::refused(Dyndns2Line::invalid_request(&reason)),
+            Ok(RequestedAddresses::None) if has_devices => return DesiredAddresses::default(),
+            Ok(RequestedAddresses::None) => {
                 return error("the prefix cannot be used, because no name of this account has a host ID");
             }
-            RequestedAddresses::Offline(families) => {
+            Ok(RequestedAddresses::Offline(families)) => {
                 let is_offline = |family| self.is_allowed(family) && families.contains(&family);
                 (
                     if is_offline(Family::V4) { DesiredAddress::Offline } else { DesiredAddress::Keep },
                     if is_offline(Family::V6) { DesiredAddress::Offline } else { DesiredAddress::Keep },
                 )
             }
-            RequestedAddresses::Addresses(v4, v6) => self.addresses(v4, v6),
+            Ok(RequestedAddresses::Addresses(v4, v6)) => {
+                (self.checked(Family::V4, v4, &mut refusal), self.checked(Family::V6, v6, &mut refusal))
+            }
             // Clients can be in the same private network as the proxies. A public address can only be that of a proxy.
-            RequestedAddresses::Sender
+            Ok(RequestedAddresses::Sender)
                 if self.trusted_proxies.is_trusted(self.address)
                     && !self.is_in_allowed_block(self.address) =>
             {
                 return error("the proxy does not forward the client's address");
             }
-            RequestedAddresses::Sender => match self.address {
-                IpAddr::V4(v4) => self.addresses(Some(v4), None),
-                IpAddr::V6(v6) => self.addresses(None, Some(v6)),
+            Ok(RequestedAddresses::Sender) => match self.address {
+                IpAddr::V4(v4) => {
+                    (self.checked(Family::V4, Some(Ok(v4)), &mut refusal), DesiredAddress::Keep)
+                }
+                IpAddr::V6(v6) => {
+                    (DesiredAddress::Keep, self.checked(Family::V6, Some(Ok(v6)), &mut refusal))
+                }
             },
         };
-        if (v4, v6) == (DesiredAddress::Keep, DesiredAddress::Keep) {
+        let desired = DesiredAddresses { v4, v6, refusal };
+        if desired.is_empty() && desired.refusal.is_none() {
             return error("this account may not set addresses of this family");
         }
-        for desired in [v4.into(), v6.into()] {
-            if let DesiredAddress::Address(address) = desired {
-                self.check_publishable(address)?;
-            }
-        }
-        Ok((v4, v6))
+        desired
     }
 
-    fn addresses(&self, v4: Option<Ipv4Addr>, v6: Option<Ipv6Addr>) -> DesiredAddresses {
-        (
-            v4.filter(|_| self.is_allowed(Family::V4)).map_or(DesiredAddress::Keep, DesiredAddress::Address),
-            v6.filter(|_| self.is_allowed(Family::V6)).map_or(DesiredAddress::Keep, DesiredAddress::Address),
-        )
+    /// The address of one family, if it can be published. Otherwise, the record is kept, and `refusal` gets the reason.
+    fn checked<A: Copy + Into<IpAddr>>(
+        &self,
+        family: Family,
+        sent: Option<Result<A, Dyndns2RequestError>>,
+        refusal: &mut Option<Dyndns2Line>,
+    ) -> DesiredAddress<A> {
+        let Some(sent) = sent.filter(|_| self.is_allowed(family)) else { return DesiredAddress::Keep };
+        let sent = sent.map_err(|reason| Dyndns2Line::invalid_request(&reason));
+        match sent.and_then(|address| self.check_publishable(address.into()).map(|()| address)) {
+            Ok(address) => DesiredAddress::Address(address),
+            Err(line) => {
+                refusal.get_or_insert(line);
+                DesiredAddress::Keep
+            }
+        }
     }
 }

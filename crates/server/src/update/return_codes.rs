@@ -137,6 +137,16 @@ impl Dyndns2Line {
         Self { code: Dyndns2Code::Dnserr, details: reason.to_string() }
     }
 
+    /// Combines the outcome of one address family with the refusal of the other. A name has only one line, and clients
+    /// take a success for that of all addresses that they have sent.
+    #[must_use]
+    pub fn with_refused_family(&self, refusal: &Self) -> Self {
+        if !self.code.is_success() {
+            return self.clone();
+        }
+        Self { code: refusal.code, details: format!("{}; {} is published", refusal.details, self.details) }
+    }
+
     /// Reports the outcome of an update with these addresses. The reason for a refusal is in the audit log,
     /// not in the response.
     pub fn for_outcome(outcome: &UpdateOutcome, addresses: impl Iterator<Item = IpAddr>) -> Self {
@@ -148,20 +158,8 @@ impl Dyndns2Line {
             UpdateOutcome::Refused(UpdateRefusal::Rejected(_)) => Dyndns2Code::Dnserr,
             UpdateOutcome::Postponed(_) => Dyndns2Code::NineEleven,
         };
-        let details = match code {
-            Dyndns2Code::Good | Dyndns2Code::Nochg => {
-                addresses.map(|address| address.to_string()).collect::<Vec<_>>().join(",")
-            }
-            Dyndns2Code::Nohost
-            | Dyndns2Code::NotFqdn
-            | Dyndns2Code::Numhost
-            | Dyndns2Code::Badauth
-            | Dyndns2Code::Badagent
-            | Dyndns2Code::NotYours
-            | Dyndns2Code::Abuse
-            | Dyndns2Code::Dnserr
-            | Dyndns2Code::NineEleven => String::new(),
-        };
+        let published = addresses.filter(|_| code.is_success()).map(|address| address.to_string());
+        let details = published.collect::<Vec<_>>().join(",");
         Self { code, details }
     }
 }

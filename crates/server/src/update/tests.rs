@@ -256,10 +256,7 @@ async fn an_unpublishable_address_is_refused_and_never_replaced_by_the_clients()
     let stage = Stage::new();
     for (query, expected) in [
         ("myip=10.0.0.1", "dnserr 10.0.0.1 is not public: private use (RFC 1918) (10.0.0.0/8)\nnohost\n"),
-        (
-            "myip=203.0.113.7,fd00::1",
-            "dnserr fd00::1 is not public: unique local (RFC 4193) (fc00::/7)\nnohost\n",
-        ),
+        ("myip=fd00::1", "dnserr fd00::1 is not public: unique local (RFC 4193) (fc00::/7)\nnohost\n"),
         ("myip=<ipaddr>", "dnserr invalid address ?ipaddr?\nnohost\n"),
         (
             "myip=::ffff:203.0.113.7",
@@ -273,6 +270,47 @@ async fn an_unpublishable_address_is_refused_and_never_replaced_by_the_clients()
         assert!(body.ends_with("\nnohost\n"), "{body}");
     }
     assert!(stage.setter.updates.lock().expect("not poisoned").is_empty(), "no update reached the handler");
+}
+
+#[tokio::test]
+async fn a_refused_address_does_not_stop_the_other_family() {
+    let (v4, v6) = (Some("203.0.113.7"), Some("2001:db8::7"));
+    for (query, reason, expected) in [
+        ("myip=100.72.3.4,2001:db8::7", "100.72.3.4 is not public", [None, v6]),
+        ("myip=192.0.0.2&myip6=2001:db8::7", "192.0.0.2 is not public", [None, v6]),
+        ("myip=<ipaddr>,2001:db8::7", "invalid address ?ipaddr?", [None, v6]),
+        ("myip=203.0.113.8,203.0.113.9,2001:db8::7", "203.0.113.8 and 203.0.113.9 cannot", [None, v6]),
+        ("myip=203.0.113.7,fd00::1", "fd00::1 is not public", [v4, None]),
+        ("myip=203.0.113.7,<ip6addr>", "invalid address ?ip6addr?", [v4, None]),
+    ] {
+        let stage = Stage::new();
+        let (_, body) = stage.update(&format!("hostname=home.example.org&{query}")).await;
+        let published = Family::BOTH.map(|family| stage.setter.address("home.example.org", family));
+        assert_eq!(
+            published,
+            expected.map(|text| text.map(|text| text.parse().expect("an address"))),
+            "{query}"
+        );
+        let end = format!("; {} is published\n", expected[0].or(expected[1]).expect("one family"));
+        assert!(body.starts_with(&format!("dnserr {reason}")) && body.ends_with(&end), "{query}: {body}");
+    }
+    // The client must repeat the request if the other family is not written yet.
+    let stage = Stage::new();
+    let postponed = UpdateOutcome::Postponed(Fault::new(FaultClass::Unavailable, "no answer"));
+    stage.setter.outcomes.lock().expect("not poisoned").insert(name("home.example.org"), postponed);
+    assert_eq!(
+        stage.update("hostname=home.example.org&myip=100.72.3.4,2001:db8::7").await,
+        reply(200, "911\n")
+    );
+}
+
+#[tokio::test]
+async fn a_url_with_unreplaced_placeholders_changes_nothing() {
+    let stage = Stage::new();
+    let own_path = "system=dyndns&hostname=home.example.org&myip=203.0.113.7";
+    let (_, body) = stage.update(&format!("hostname=%h&myip=%i/nic/update?{own_path}")).await;
+    assert_eq!(body, "notfqdn\ndnserr invalid address %i/nic/update?system?dyndns\n");
+    assert_eq!(stage.update(own_path).await, reply(200, "good 203.0.113.7\n"));
 }
 
 #[tokio::test]

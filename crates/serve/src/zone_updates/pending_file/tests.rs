@@ -24,24 +24,20 @@ impl Drop for Folder {
     }
 }
 
-fn complete() -> ResumableUpdates {
-    let update = |desired, account: &str, credentials| ResumableUpdate {
-        desired,
-        identity: UpdateAccountIdentity { account: account.into(), credentials },
+fn complete() -> Vec<OpenUpdate> {
+    let update = |name, rtype, address: Option<&str>, account: &str, credentials| {
+        let request = RequestedUpdate {
+            key: RrSetKey { name: DomainName::parse(name).expect("a name"), rtype },
+            address: address.map(|text| text.parse().expect("an address")),
+            identity: UpdateAccountIdentity { account: account.into(), credentials },
+        };
+        OpenUpdate { request, unsettled: None }
     };
-    let key = |name, rtype| RrSetKey { name: DomainName::parse(name).expect("a name"), rtype };
-    let v6 = "2001:db8::1".parse().expect("an address");
-    ResumableUpdates::from([
-        (
-            key("home.example.org", RecordType::A),
-            update(DesiredAddress::Address([192, 0, 2, 1].into()), "router", 0),
-        ),
-        (
-            key("home.example.org", RecordType::Aaaa),
-            update(DesiredAddress::Address(v6), "r\u{f6}uter \"2\"", u64::MAX),
-        ),
-        (key("*.example.org", RecordType::A), update(DesiredAddress::Offline, "", 1)),
-    ])
+    vec![
+        update("*.example.org", RecordType::A, None, "", 1),
+        update("home.example.org", RecordType::A, Some("192.0.2.1"), "router", 0),
+        update("home.example.org", RecordType::Aaaa, Some("2001:db8::1"), "r\u{f6}uter \"2\"", u64::MAX),
+    ]
 }
 
 #[test]
@@ -52,7 +48,7 @@ fn every_field_is_read_and_written_as_before() {
     assert_eq!(updates, Ok(complete()));
     fs::remove_file(folder.0.join("wishes.json")).expect("the file");
     let (mut file, updates) = PendingUpdatesFile::open(&folder.0);
-    assert_eq!(updates, Ok(ResumableUpdates::new()));
+    assert_eq!(updates, Ok(Vec::new()));
     file.write(complete()).expect("a writable folder");
     assert_eq!(fs::read_to_string(folder.0.join("wishes.json")).expect("the file"), json);
 }
@@ -62,7 +58,7 @@ fn no_address_may_also_be_null() {
     let line = r#"{"name":"*.example.org","type":"a","address":null,"account":"","credentials":1,"later":1}"#;
     let folder = Folder::with(&format!(r#"{{"version":1,"wishes":[{line}]}}"#));
     let (_, updates) = PendingUpdatesFile::open(&folder.0);
-    let expected = complete().into_iter().find(|(_, update)| update.desired == DesiredAddress::Offline);
+    let expected = complete().into_iter().find(|update| update.request.address.is_none());
     assert_eq!(updates, Ok(expected.into_iter().collect()));
 }
 

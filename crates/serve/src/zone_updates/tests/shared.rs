@@ -62,3 +62,54 @@ async fn an_update_that_waited_for_the_database_does_not_replace_a_newer_one() {
     let key = RrSetKey { name: name("home.example.org"), rtype: RecordType::A };
     assert_eq!(provider.sets.lock().expect("no panic")[&key], ["203.0.113.9"]);
 }
+
+#[tokio::test]
+async fn another_instance_undoes_a_late_write() {
+    let Some(server) = PostgresServer::start() else { return };
+    let url = server.add_database("dynflare");
+    let provider = Arc::new(Held::default());
+    let first = Instance::start(&provider, &url, "first");
+    provider.stalled_writes.store(1, Ordering::SeqCst);
+    for last in [7, 8] {
+        assert_eq!(first.set("home.example.org", last).await, UpdateOutcome::Changed);
+    }
+    first.dispatcher.finish(Duration::from_secs(60)).await;
+    let key = RrSetKey { name: name("home.example.org"), rtype: RecordType::A };
+    provider.sets.lock().expect("no panic").entry(key.clone()).or_default().push("203.0.113.7".to_owned());
+    let _second = Instance::start(&provider, &url, "second");
+    let undone = async {
+        while provider.sets.lock().expect("no panic")[&key] != ["203.0.113.8"] {
+            pass(Duration::from_millis(20)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(120), undone).await.expect("the record is checked again");
+}
+
+#[tokio::test]
+async fn a_wrong_key_only_pauses_its_instance_but_a_rate_limit_pauses_all() {
+    let Some(server) = PostgresServer::start() else { return };
+    let url = server.add_database("dynflare");
+    let providers: [Arc<Held>; 2] = Default::default();
+    let wait_for_failure = async |instance: &Instance| {
+        while instance.dispatcher.status()[0].1.fault.is_none() {
+            pass(Duration::from_millis(20)).await;
+        }
+    };
+    *providers[0].fault.lock().expect("no panic") = Some(Fault::new(FaultClass::Denied, "a wrong key"));
+    let denied = Instance::start(&providers[0], &url, "denied");
+    denied.begin("home.example.org", 7).await.abort();
+    wait_for_failure(&denied).await;
+    let is_paused = || server.sql("dynflare", "SELECT coalesce(retry > now(), false) FROM dynflare.zone");
+    let working = Instance::start(&providers[1], &url, "working");
+    while providers[1].writes.load(Ordering::SeqCst) == 0 {
+        pass(Duration::from_millis(20)).await;
+    }
+    assert_eq!(denied.set("home.example.org", 8).await, UpdateOutcome::Changed);
+    assert_eq!(providers[0].reads.load(Ordering::SeqCst), 1, "it waits for other settings");
+
+    let limit =
+        Fault::new(FaultClass::RateLimited, "too many").with_retry_after(Some(Duration::from_secs(600)));
+    *providers[1].fault.lock().expect("no panic") = Some(limit);
+    assert!(matches!(working.set("home.example.org", 9).await, UpdateOutcome::Postponed(_)));
+    assert_eq!(is_paused().trim(), "t");
+}
