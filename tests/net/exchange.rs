@@ -119,6 +119,16 @@ async fn sends_a_request_unchanged_over_http_1_and_http_2() {
 }
 
 #[tokio::test]
+async fn a_write_without_a_body_has_the_length_0() {
+    let server = TestHttpServer::http(mirror()).await;
+    let client = client(&plain_network(), server.base());
+    for (method, length) in [(Method::POST, "\nlength 0\n"), (Method::GET, "\nlength -\n")] {
+        let answer = client.send(request(method, "/refresh")).await.expect("the server answers");
+        assert!(answer.body.ends_with(length.as_bytes()), "{length}");
+    }
+}
+
+#[tokio::test]
 async fn concurrent_requests_share_one_http2_connection() {
     let authority = CertificateAuthority::new();
     let server = TestHttpServer::https(&authority.loopback(), together(20)).await;

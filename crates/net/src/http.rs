@@ -13,7 +13,7 @@ use super::proxy::Proxy;
 use super::{BoxFuture, ConnectionRoute, NetError, Network, RequestPhase, SocketBinding};
 use http_body_util::{BodyExt, Full};
 use hyper::body::{Body, Bytes, Incoming};
-use hyper::header::{HOST, HeaderName, HeaderValue, PROXY_AUTHORIZATION, USER_AGENT};
+use hyper::header::{CONTENT_LENGTH, HOST, HeaderName, HeaderValue, PROXY_AUTHORIZATION, USER_AGENT};
 use hyper::{HeaderMap, Uri};
 use std::net::IpAddr;
 use std::time::Duration;
@@ -205,10 +205,17 @@ impl Client {
     fn message(&self, request: HttpRequest) -> Result<Message, NetError> {
         let uri = format!("{}{}", self.base, request.path);
         let uri: Uri = uri.parse().map_err(|_| self.invalid_request("the path is invalid"))?;
-        let mut message = hyper::Request::new(Full::from(request.body.unwrap_or_default()));
+        let body = request.body.unwrap_or_default();
+        // hyper omits the length of an empty body, but servers may require it for these methods (RFC 9110 §8.6).
+        let needs_length =
+            body.is_empty() && [Method::POST, Method::PUT, Method::PATCH].contains(&request.method);
+        let mut message = hyper::Request::new(Full::from(body));
         *message.method_mut() = request.method;
         *message.uri_mut() = uri;
         let headers = message.headers_mut();
+        if needs_length {
+            headers.insert(CONTENT_LENGTH, HeaderValue::from(0));
+        }
         if let (false, Ok(agent)) =
             (self.network.user_agent().is_empty(), HeaderValue::from_str(self.network.user_agent()))
         {
