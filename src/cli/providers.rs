@@ -75,11 +75,15 @@ fn page(info: &ProviderInfo, output: &Output) {
     if !limitations.is_empty() {
         output.line(&format!("  unsupported  {}", limitations.join(", ")));
     }
-    if let Some(removed) = info.removed_by_updates() {
-        output.line(&format!("  removes      {removed}"));
+    if !info.rates.is_empty() {
+        let rates: Vec<String> = info.rates.iter().map(ToString::to_string).collect();
+        output.line(&format!("  limits       {}", rates.join(", ")));
     }
-    if let Some(reset) = info.reset_by_updates() {
-        output.line(&format!("  resets       {reset}"));
+    if let Some(warning) = info.warning {
+        output.line(&format!("  warning      {warning}"));
+    }
+    if let Some(note) = info.note {
+        output.line(&format!("  note         {note}"));
     }
     output.line(&format!("  verified     {}", info.evidence));
     output.line(&format!("  API          {}", info.docs));

@@ -105,6 +105,16 @@ async fn sends_no_further_changes_after_one_without_a_response() {
 }
 
 #[tokio::test]
+async fn repeats_a_request_after_a_short_retry_after() {
+    let setting = Setting::new().await;
+    let zone = setting.zone().await;
+    setting.fake.fail_next(RequestFilter::Write, ScriptedFailure::RateLimited { retry_after: Some(0) });
+    let outcomes = setting.cloudflare.apply(&zone, &[create("www.example.org", "192.0.2.1")]).await;
+    assert_eq!(outcomes, [Ok(())]);
+    assert_eq!(setting.fake.contents("example.org", "www.example.org", "A"), ["192.0.2.1"]);
+}
+
+#[tokio::test]
 async fn reports_the_wait_of_a_rate_limit_and_sends_nothing_more() {
     let setting = Setting::new().await;
     let fault = read(&setting, ScriptedFailure::RateLimited { retry_after: Some(37) }).await;

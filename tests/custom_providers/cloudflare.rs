@@ -185,6 +185,7 @@ async fn world(provider: &'static str, more: &[(&'static str, &str)]) -> World {
         ],
         "gateway/locations": [
             { "id": "g1", "name": "My Office", "client_default": true, "ecs_support": false, "ip": "2001:db8::53",
+              "max_ttl": { "mode": "override", "ttl_secs": 60 }, "future_setting": 1,
               "networks": [{ "network": "203.0.113.5/32" }, { "network": "198.51.100.0/24" }] },
         ],
         "access/groups": [
@@ -295,6 +296,18 @@ async fn a_list_can_contain_prefixes_of_a_configured_length() {
     assert_eq!(fault.class, FaultClass::Invalid);
 }
 
+#[test]
+fn the_shortest_prefix_in_a_list_has_12_bits() {
+    let error = |length: &str| {
+        let fields =
+            [("account_id", ACCOUNT), ("ipv6_prefix", length)].map(|(key, value)| (key, Secret::new(value)));
+        let provider = rest::find("cloudflare-list").expect("a REST provider").info;
+        rest::find_settings_error(&ProviderAccount { provider, base: None, fields: fields.into() })
+    };
+    assert_eq!(error("11").as_deref(), Some("`ipv6_prefix` must be a number from 12 to 128"));
+    assert_eq!(error("12"), None);
+}
+
 #[tokio::test]
 async fn changes_the_address_of_a_pool_origin_and_nothing_else() {
     let world = world("cloudflare-pool", &[]).await;
@@ -341,6 +354,9 @@ async fn gateway_locations_and_access_groups_keep_entries_that_are_no_single_add
         json!([{ "network": "198.51.100.0/24" }, { "network": "203.0.113.7/32" }])
     );
     assert_eq!((&location["name"], &location["client_default"]), (&json!("My Office"), &json!(true)));
+    assert_eq!(location["max_ttl"], json!({ "mode": "override", "ttl_secs": 60 }));
+    assert_eq!(location["future_setting"], 1, "unknown settings are sent back, too");
+    assert!(location.get("ip").is_none(), "read-only fields are not sent");
 
     let access = world("cloudflare-access", &[]).await;
     let admins = key("admins", A);

@@ -148,3 +148,21 @@ async fn masks_credentials_written_directly_into_a_url_or_header() {
     assert_ne!(exit, 0, "{text}");
     assert!(text.contains("no such key: /set?host=home&key=***, ***, ***, ***"), "{text}");
 }
+
+#[tokio::test]
+async fn repeats_a_request_after_a_short_retry_after() {
+    let is_busy = std::sync::atomic::AtomicBool::new(true);
+    let server = TestHttpServer::http(handler(move |_| {
+        let mut response =
+            reply(if is_busy.swap(false, std::sync::atomic::Ordering::SeqCst) { 429 } else { 200 }, "");
+        response.headers_mut().insert("retry-after", 0.into());
+        std::future::ready(response)
+    }))
+    .await;
+    let config = format!(
+        "records = [\"mine:example.org:A:home\"]\n[providers.mine]\ntype = \"http\"\nmethod = \"PUT\"\nurl = \"{}/{{name}}/{{ip}}\"\n",
+        server.base()
+    );
+    let (code, output) = dynflare(&Folder::new("retry-after"), "update", &config).await;
+    assert_eq!(code, 0, "{output}");
+}

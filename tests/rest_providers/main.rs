@@ -9,6 +9,8 @@ mod fake;
 mod fake_request;
 mod fakes;
 mod host_names;
+mod intercepted;
+mod limits;
 mod peers;
 mod recorded;
 mod running_fake;

@@ -8,6 +8,7 @@ use dynflare::report::event::KnowledgeOrigin;
 use dynflare::report::{cause, clean::Cleaner};
 use dynflare::round::RoundMode;
 use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::name::DomainName;
 use dynflare_core::plan::{PlanEffect, PlanNote};
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::record_policy::{CleanupPolicy, FamilyRequirement, RecordPolicy};
@@ -40,6 +41,7 @@ struct Scripted {
     per_call: PushFamilyScope,
     does: Does,
     settings: u8,
+    is_outside_dns: bool,
     calls: Arc<Mutex<Vec<String>>>,
 }
 
@@ -66,6 +68,10 @@ impl PushAdapter for Scripted {
 
     fn settings_digest(&self, salt: u64) -> ShortDigest {
         [self.settings, salt.to_le_bytes()[0], 0]
+    }
+
+    fn is_in_dns(&self, _name: &DomainName) -> bool {
+        !self.is_outside_dns
     }
 
     fn push<'a>(
@@ -392,6 +398,16 @@ async fn name_server(addresses: Option<&'static [&'static str]>) -> Confirmer {
         })
         .await;
     place.confirming().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn ignores_the_name_servers_for_a_name_that_they_do_not_publish() {
+    let adapter = Scripted { is_outside_dns: true, ..Scripted::default() };
+    let first = round(&adapter, &home(), SavedState::default(), NOW).await.saved_state;
+    let name_servers = Some(name_server(Some(&[OLD])).await);
+    let finished = Play { name_servers, ..play(first, NOW + 3600) }.pushes(&home(), adapter.clone()).await;
+    assert_eq!((outcomes(&finished), adapter.calls().len()), (vec!["unchanged"], 1));
+    assert!(finished.records[0].notes.is_empty());
 }
 
 #[tokio::test(start_paused = true)]

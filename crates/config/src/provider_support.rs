@@ -34,6 +34,7 @@ fn unsupported_features(record: &RecordSettings, info: &registry::ProviderInfo) 
     let missing = features.into_iter().filter(|(is_missing, _)| *is_missing);
     let missing = missing.map(|(_, feature)| {
         Diagnostic::error(format!("{} does not support {feature}", info.name), &record.location)
+            .with_optional_hint(info.apex_hint().filter(|_| is_apex && !info.capabilities.apex))
     });
     missing.chain(missing_zone(record, info)).collect()
 }

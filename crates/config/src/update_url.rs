@@ -50,7 +50,7 @@ declare_keys! {
     headers { visibility: Secret, description: "HTTP headers, as a list of [name, template]" }
     insecure { visibility: Secret, description: "reason why the URL does not use https" }
     like { visibility: Secret, description: "`dyndns2`: use query, credentials and responses of this protocol" }
-    limits { description: "table with `cooldown`, `refresh` and `hosts`" }
+    limits { description: "table with `cooldown`, `refresh`, `hosts` and `rate`" }
     method { description: "`GET` (default), or `POST` to send `query` as a form" }
     offline { visibility: Secret, description: "request that removes the addresses of a name" }
     per_call {

@@ -24,7 +24,7 @@ pub fn retry_after(headers: &HeaderMap, now: SystemTime) -> Option<Duration> {
 }
 
 /// The server's time in seconds since 1970, from the `Date` header.
-pub(super) fn of_server(headers: &HeaderMap) -> Option<u64> {
+pub fn of_server(headers: &HeaderMap) -> Option<u64> {
     let date = parse_http_date(headers.get(hyper::header::DATE)?.to_str().ok()?).ok()?;
     Some(date.duration_since(std::time::UNIX_EPOCH).ok()?.as_secs())
 }

@@ -3,30 +3,75 @@
 //! Providers limit requests per credential, regardless of the account, uplink or round that they belong to.
 //! So the budgets exist outside of the adapters and outlive them. Core implements the budget, and each
 //! adapter sets its limits.
+//!
+//! A budget also paces the requests, so that a single run finishes within the provider's limits: it waits up to a minute
+//! for a documented rate, and repeats a request after a short `Retry-After`. Longer waits are errors.
 
+use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::pacing::{MonotonicTime, RequestBudget};
-use dynflare_net::RequestCounter;
+use dynflare_net::{RequestCounter, RequestEffect};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
+/// Extends the period of a rate, because providers count requests when they arrive, not when they are sent.
+const TRANSIT_MARGIN: Duration = Duration::from_millis(500);
+/// The longest wait for a documented rate.
+const MAX_PACING_WAIT: Duration = Duration::from_secs(61);
+/// The requests of a rate that reads cannot use. A write must not wait for long after the read that it is based on.
+const RATE_RESERVE: usize = 2;
+/// The longest `Retry-After` after which a request is repeated, and how often.
+const MAX_RETRY_WAIT: Duration = Duration::from_secs(10);
+const MAX_RETRIES: usize = 2;
+
+/// A limit that a provider documents: a number of requests in any period of a certain length.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RequestRate {
+    requests: usize,
+    seconds: u64,
+    is_for_writes: bool,
+}
+
+impl RequestRate {
+    /// A limit for all requests.
+    pub(crate) const fn requests(requests: usize, seconds: u64) -> Self {
+        Self { requests, seconds, is_for_writes: false }
+    }
+
+    /// A limit for the requests that change something.
+    pub(crate) const fn writes(requests: usize, seconds: u64) -> Self {
+        Self { requests, seconds, is_for_writes: true }
+    }
+
+    fn budget(self) -> RequestBudget {
+        let period = Duration::from_secs(self.seconds).saturating_add(TRANSIT_MARGIN);
+        RequestBudget::new(self.requests, period).with_reserve(RATE_RESERVE)
+    }
+}
+
+impl fmt::Display for RequestRate {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let noun = if self.is_for_writes { "changes" } else { "requests" };
+        write!(f, "{} {noun} in {} s", self.requests, self.seconds)
+    }
+}
+
 /// A digest of a credential and of the server it is sent to.
 type Fingerprint = [u8; 32];
 
 /// All budgets of the process. Clones share the same budgets.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct RequestBudgets {
-    start: Instant,
-    by_credential: Arc<Mutex<BTreeMap<Fingerprint, Arc<Mutex<RequestBudget>>>>>,
+    by_credential: Arc<Mutex<BTreeMap<Fingerprint, CredentialRequestBudget>>>,
     counters: Arc<Mutex<BTreeMap<String, RequestCounter>>>,
 }
 
 impl RequestBudgets {
     /// Starts without any requests counted.
     pub fn new() -> Self {
-        Self { start: Instant::now(), by_credential: Arc::default(), counters: Arc::default() }
+        Self::default()
     }
 
     /// Counts the requests of an account. The counter outlives the account's adapters.
@@ -45,7 +90,7 @@ impl RequestBudgets {
     pub(super) fn for_credential(
         &self,
         parts: &[&str],
-        fresh: impl FnOnce() -> RequestBudget,
+        fresh: impl FnOnce() -> CredentialRequestBudget,
     ) -> CredentialRequestBudget {
         let mut digest = ring::digest::Context::new(&ring::digest::SHA256);
         for part in parts {
@@ -54,14 +99,7 @@ impl RequestBudgets {
         }
         let fingerprint = digest.finish().as_ref().try_into().expect("invariant: SHA-256 gives 32 octets");
         let mut all = self.by_credential.lock().unwrap_or_else(PoisonError::into_inner);
-        let budget = all.entry(fingerprint).or_insert_with(|| Arc::new(Mutex::new(fresh())));
-        CredentialRequestBudget { start: self.start, budget: Arc::clone(budget) }
-    }
-}
-
-impl Default for RequestBudgets {
-    fn default() -> Self {
-        Self::new()
+        all.entry(fingerprint).or_insert_with(fresh).clone()
     }
 }
 
@@ -71,10 +109,19 @@ impl fmt::Debug for RequestBudgets {
     }
 }
 
-/// The budget of one credential.
+/// The budget of one credential. Clones share it.
+#[derive(Clone)]
 pub(super) struct CredentialRequestBudget {
     start: Instant,
-    budget: Arc<Mutex<RequestBudget>>,
+    state: Arc<Mutex<State>>,
+}
+
+struct State {
+    /// The limit that is never waited for. Writes may use its reserve.
+    total: RequestBudget,
+    rates: Vec<(RequestRate, RequestBudget)>,
+    /// The end of a short pause that the provider asked for.
+    resume: MonotonicTime,
 }
 
 /// Why no request may be sent, and for how long.
@@ -86,41 +133,166 @@ pub(super) enum BudgetError {
     Exhausted(Duration),
 }
 
-/// Whether a request may use the reserve of the budget.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum OperationPhase {
-    /// It starts an operation.
-    Begin,
-    /// It completes an operation that was started, and may use the reserve.
-    Finish,
-}
-
 impl CredentialRequestBudget {
-    /// Counts a request that is about to be sent.
-    pub(super) fn take(&self, purpose: OperationPhase) -> Result<(), BudgetError> {
-        let now = self.now();
-        let mut budget = self.budget();
-        let taken = match purpose {
-            OperationPhase::Begin => budget.take(now),
-            OperationPhase::Finish => budget.take_reserved(now),
-        };
-        taken.map_err(|wait| match budget.cooldown_left(now) {
-            Some(_) => BudgetError::CoolingDown(wait),
-            None => BudgetError::Exhausted(wait),
-        })
+    pub(super) fn new(total: RequestBudget, rates: &[RequestRate]) -> Self {
+        let rates = rates.iter().map(|rate| (*rate, rate.budget())).collect();
+        let state = State { total, rates, resume: MonotonicTime::START };
+        Self { start: Instant::now(), state: Arc::new(Mutex::new(state)) }
     }
 
-    /// Blocks requests with this credential for `wait`, because the provider asked for it.
-    pub(super) fn start_cooldown(&self, wait: Duration) {
-        let now = self.now();
-        self.budget().start_cooldown(now + wait, now);
+    /// A budget with no other limits than these rates.
+    pub(super) fn of_rates(rates: &[RequestRate]) -> Self {
+        Self::new(RequestBudget::new(usize::MAX, Duration::ZERO), rates)
+    }
+
+    /// Sends a request with `attempt` as soon as the budget allows it. `requested_wait` returns how long to wait if the
+    /// provider has refused it because of too many requests. Such a request had no effect, so it can be repeated. The
+    /// wait applies to all requests with this credential.
+    pub(super) async fn send<F: Future>(
+        &self,
+        effect: RequestEffect,
+        attempt: impl Fn() -> F,
+        requested_wait: impl Fn(&F::Output) -> Option<Duration>,
+    ) -> Result<F::Output, BudgetError> {
+        let mut retries = 0;
+        loop {
+            while let Some(wait) = self.take(effect)? {
+                tokio::time::sleep(wait).await;
+            }
+            let outcome = attempt().await;
+            let Some(wait) = requested_wait(&outcome) else { return Ok(outcome) };
+            let (now, mut state) = (self.now(), self.state());
+            if wait > MAX_RETRY_WAIT || retries == MAX_RETRIES {
+                state.total.start_cooldown(now + wait, now);
+                return Ok(outcome);
+            }
+            state.resume = state.resume.max(now + wait);
+            retries += 1;
+        }
+    }
+
+    /// Counts a request that is about to be sent, or returns how long it must wait.
+    fn take(&self, effect: RequestEffect) -> Result<Option<Duration>, BudgetError> {
+        let (now, mut state) = (self.now(), self.state());
+        if let Some(wait) = state.total.cooldown_left(now) {
+            return Err(BudgetError::CoolingDown(wait));
+        }
+        if state.resume > now {
+            return Ok(Some(now.until(state.resume)));
+        }
+        let is_write = effect == RequestEffect::Write;
+        let take =
+            |budget: &mut RequestBudget| if is_write { budget.take_reserved(now) } else { budget.take(now) };
+        // A request only counts if all limits allow it.
+        let mut rates = state.rates.clone();
+        let applicable = rates.iter_mut().filter(|(rate, _)| is_write || !rate.is_for_writes);
+        match applicable.filter_map(|(_, budget)| take(budget).err()).max() {
+            Some(wait) if wait <= MAX_PACING_WAIT => Ok(Some(wait)),
+            Some(wait) => Err(BudgetError::Exhausted(wait)),
+            None => {
+                take(&mut state.total).map_err(BudgetError::Exhausted)?;
+                state.rates = rates;
+                Ok(None)
+            }
+        }
     }
 
     fn now(&self) -> MonotonicTime {
         MonotonicTime::START + self.start.elapsed()
     }
 
-    fn budget(&self) -> MutexGuard<'_, RequestBudget> {
-        self.budget.lock().unwrap_or_else(PoisonError::into_inner)
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl BudgetError {
+    /// The fault for the request that was not sent to the provider with this name.
+    pub(super) fn into_fault(self, provider: &str) -> Fault {
+        let (description, wait) = match self {
+            Self::CoolingDown(wait) => ("asked this account to wait", wait),
+            Self::Exhausted(wait) => ("has received the maximum number of requests for this account", wait),
+        };
+        Fault::new(FaultClass::RateLimited, format!("{provider} {description}, so nothing was sent"))
+            .with_retry_after(Some(wait))
+    }
+}
+
+/// The wait that a fault contains, if its cause is too many requests.
+pub(super) fn rate_limit_wait(fault: &Fault) -> Option<Duration> {
+    fault.retry_after.filter(|_| fault.class == FaultClass::RateLimited)
+}
+
+/// Like [`rate_limit_wait`], for adapters whose callers take care of longer waits.
+pub(super) fn short_rate_limit_wait(fault: &Fault) -> Option<Duration> {
+    rate_limit_wait(fault).filter(|wait| *wait <= MAX_RETRY_WAIT)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::cell::RefCell;
+    use std::future::ready;
+
+    const READ: RequestEffect = RequestEffect::Read;
+    const WRITE: RequestEffect = RequestEffect::Write;
+
+    /// Sends a request, to which the provider responds with these waits in seconds before it accepts it. Returns the
+    /// times of the attempts in milliseconds.
+    async fn send(budget: &CredentialRequestBudget, effect: RequestEffect, waits: &[u64]) -> Vec<u128> {
+        let times = RefCell::new(Vec::new());
+        let attempt = || {
+            times.borrow_mut().push(budget.start.elapsed().as_millis());
+            ready(waits.get(times.borrow().len() - 1).copied().map(Duration::from_secs))
+        };
+        let _outcome = budget.send(effect, attempt, |wait| *wait).await;
+        times.into_inner()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn waits_for_every_rate_that_applies() {
+        let budget =
+            CredentialRequestBudget::of_rates(&[RequestRate::writes(2, 1), RequestRate::writes(3, 60)]);
+        let mut times = Vec::new();
+        for effect in [WRITE, WRITE, READ, WRITE, READ, WRITE] {
+            times.extend(send(&budget, effect, &[]).await);
+        }
+        assert_eq!(times, [0, 0, 0, 1_500, 1_500, 60_500]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn reads_leave_room_for_the_write_that_follows() {
+        let budget = CredentialRequestBudget::of_rates(&[RequestRate::requests(4, 60)]);
+        let mut times = Vec::new();
+        for effect in [READ, READ, WRITE, READ, WRITE] {
+            times.extend(send(&budget, effect, &[]).await);
+        }
+        assert_eq!(times, [0, 0, 0, 60_500, 60_500]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn does_not_wait_longer_than_a_minute() {
+        let budget = CredentialRequestBudget::of_rates(&[RequestRate::writes(1, 3_600)]);
+        assert_eq!(send(&budget, WRITE, &[]).await, [0]);
+        assert_eq!(budget.take(WRITE), Err(BudgetError::Exhausted(Duration::from_millis(3_600_500))));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn repeats_a_request_twice_after_short_waits_and_never_after_a_long_one() {
+        let budget = || CredentialRequestBudget::of_rates(&[]);
+        assert_eq!(send(&budget(), WRITE, &[1, 10]).await, [0, 1_000, 11_000]);
+        for (waits, attempts) in [(&[1, 1, 5][..], 3), (&[11], 1)] {
+            let budget = budget();
+            assert_eq!(send(&budget, WRITE, waits).await.len(), attempts);
+            let last = Duration::from_secs(waits[attempts - 1]);
+            assert_eq!(budget.take(READ), Err(BudgetError::CoolingDown(last)));
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_short_wait_delays_the_other_requests() {
+        let budget = CredentialRequestBudget::of_rates(&[]);
+        let both = tokio::join!(biased; send(&budget, WRITE, &[3]), send(&budget, READ, &[]));
+        assert_eq!(both, (vec![0, 3_000], vec![3_000]));
     }
 }

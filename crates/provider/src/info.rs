@@ -1,5 +1,6 @@
 //! Static facts about one provider, which its adapter declares. [`crate::registry`] contains all providers.
 
+use crate::budgets::RequestRate;
 use dynflare_core::account_field::{FieldRequirement, FieldVisibility};
 use dynflare_core::address::Family;
 use dynflare_core::record::RecordType;
@@ -27,6 +28,12 @@ pub struct ProviderInfo {
     pub(crate) is_kubernetes_api: bool,
     /// Which other features it supports.
     pub capabilities: ProviderCapabilities,
+    /// The limits for requests that it documents. Dynflare paces its requests to stay within them.
+    pub rates: &'static [RequestRate],
+    /// What can go wrong, as a sentence in lower case. Users see it before their first update.
+    pub warning: Option<&'static str>,
+    /// What else users may not expect, as a sentence in lower case.
+    pub note: Option<&'static str>,
     /// The documentation page of its API.
     pub docs: &'static str,
     /// An address from public documentation, if necessary just the console's start page. Users open it in their
@@ -202,6 +209,9 @@ impl ProviderInfo {
         supports_zone_id: false,
         is_kubernetes_api: false,
         capabilities: ProviderCapabilities::ALL,
+        rates: &[],
+        warning: None,
+        note: None,
         docs: "",
         credential_page: None,
         fields: &[],

@@ -1,7 +1,7 @@
 //! Defines the traits that every provider adapter implements.
 //!
 //! An adapter only translates between core's types and one API. It does not retry, sleep, log, print or read
-//! a clock; [`RequestBudgets`] limit how many requests it sends. Callers pass absolute names, and a
+//! a clock; [`RequestBudgets`] limit and pace its requests. Callers pass absolute names, and a
 //! provider's own notation (`@`, trailing dots) stays inside its adapter. The caller may drop any call at any
 //! await point, and the adapter stays usable. Every failure is a [`Fault`] that quotes the provider's reply.
 //! A write with an unknown effect fails with [`FaultClass::Unconfirmed`].
@@ -27,7 +27,7 @@ pub mod update_url;
 mod wrong_zone;
 
 pub use account::ProviderAccount;
-pub use budgets::RequestBudgets;
+pub use budgets::{RequestBudgets, RequestRate};
 pub use permissions::CredentialPermissions;
 pub use push::PushAdapter;
 

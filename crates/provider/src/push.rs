@@ -22,6 +22,11 @@ pub trait PushAdapter: Send + Sync {
     /// digest.
     fn settings_digest(&self, salt: u64) -> ShortDigest;
 
+    /// Whether the name servers return the accepted addresses for this name.
+    fn is_in_dns(&self, _name: &DomainName) -> bool {
+        true
+    }
+
     /// What a refusal that suspends updates until the settings change says about retries. The fault may be from the saved
     /// state of an earlier version, so only its class and the start of its reply are reliable.
     fn refusal_kind(&self, _refusal: &Fault) -> RefusalKind {

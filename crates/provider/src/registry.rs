@@ -35,7 +35,7 @@ impl ProviderInfo {
             // The credentials belong to one record, so the AAAA record needs its own.
             let second = format!("{}-ipv6", self.id);
             let record = self.example_of(&second, RecordType::Aaaa.as_str());
-            let lines = lines.replace("/etc/dynflare/", "/etc/dynflare/ipv6-");
+            let lines = lines.replace(&format!("/{}-", self.id), &format!("/{second}-"));
             return format!(
                 "version = 1\nrecords = [\"{}\", \"{record}\"]\n{account}\n[providers.{second}]\ntype = \"{}\"\n{lines}",
                 self.example_record(),
@@ -49,7 +49,9 @@ impl ProviderInfo {
     fn example_lines(&self) -> String {
         let required = |field: &&AccountField| field.requirement == FieldRequirement::Required;
         let line = |field: &AccountField| match field.visibility {
-            FieldVisibility::Secret => format!("{} = \"file:/etc/dynflare/{}\"\n", field.key, field.key),
+            FieldVisibility::Secret => {
+                format!("{} = \"file:/etc/dynflare/{}\"\n", field.key, self.secret_file_name(field))
+            }
             FieldVisibility::Plain => format!("{} = \"…\"\n", field.key),
         };
         match self.example_account {
@@ -58,26 +60,26 @@ impl ProviderInfo {
         }
     }
 
+    /// The usual name of the file that contains a secret.
+    pub fn secret_file_name(&self, field: &AccountField) -> String {
+        format!("{}-{}", self.id, field.key.replace('_', "-"))
+    }
+
     /// The zones that contain all names of this provider, the usual one first. Empty if names are in the
     /// users' own zones.
     pub fn own_zones(&self) -> Vec<DomainName> {
-        update_url::provider_zones(self.id)
+        update_url::builtin(self.id).map(|definition| definition.zones.clone()).unwrap_or_default()
     }
 
     /// When the provider was shut down, as text; `None` if it exists.
     pub fn closed(&self) -> Option<String> {
-        update_url::closed(self.id)
+        update_url::builtin(self.id)?.closed.clone()
     }
 
-    /// What an update removes at the name in addition to the old address, and how the user can keep it. `None` if it
-    /// removes nothing else.
-    pub fn removed_by_updates(&self) -> Option<String> {
-        update_url::removed_by_updates(self.id)
-    }
-
-    /// The attributes that an update resets, with their new values. `None` if it keeps them all.
-    pub fn reset_by_updates(&self) -> Option<String> {
-        update_url::reset_by_updates(self.id)
+    /// What to do if a record is for the zone's own name, but the provider does not support that.
+    pub fn apex_hint(&self) -> Option<String> {
+        let other = find(&format!("{}-dyndns", self.id))?;
+        Some(format!("use the provider `{}` for this record", other.id))
     }
 
     /// Whether each record needs an account of its own, because its credentials are for one record.
@@ -166,6 +168,20 @@ mod tests {
             }
         }
         assert!(find("nowhere").is_none());
+    }
+
+    #[test]
+    fn the_examples_suggest_a_separate_file_for_each_secret() {
+        let mut files = std::collections::BTreeSet::new();
+        for info in all() {
+            for rest in info.example_configuration().split("\"file:").skip(1) {
+                let file = rest.split('"').next().unwrap_or_default().to_owned();
+                assert!(files.insert(file), "{}: {rest}", info.id);
+            }
+        }
+        for name in ["cloudflare-token", "duckdns-token", "porkbun-api-key", "freedns-ipv6-token"] {
+            assert!(files.contains(&format!("/etc/dynflare/{name}")), "{name}");
+        }
     }
 
     #[test]

@@ -33,7 +33,8 @@ fn shown(store: &Store, zone: &str, name: &str, rtype: &str) -> Option<Value> {
     let records = store.of(zone, Some(&absolute(name, zone)), Some(rtype));
     let first = records.first()?;
     let (list, member) = members(rtype);
-    let values = records.iter().map(|record| match rtype {
+    // A record without a value stands for an empty RRset.
+    let values = records.iter().filter(|record| !record.value.is_empty()).map(|record| match rtype {
         "TXT" => json!({ member: [record.value] }),
         _ => json!({ member: record.value }),
     });
@@ -172,4 +173,25 @@ async fn never_changes_an_alias() {
     .await;
     let fault = world.adapter.get(&world.zone().await, &key(NAME, RecordType::A)).await;
     assert_eq!(fault.expect_err("the name is an alias").class, FaultClass::Invalid);
+}
+
+#[tokio::test]
+async fn fills_an_empty_rrset_and_keeps_its_attributes() {
+    for enforced_ttl in [None, Some(60)] {
+        let extra = json!({ "owner": "kept" });
+        let world = World::filled(&Azure, |store| {
+            store.insert(FakeRecord { ttl: 1800, extra: extra.clone(), ..FakeRecord::address("") });
+        })
+        .await;
+        let key = key(NAME, RecordType::A);
+        let empty = world.get(&key).await;
+        assert!(empty.values.is_empty());
+        world
+            .put(&key, &["192.0.2.1"], enforced_ttl.or(empty.ttl).expect("a TTL"))
+            .await
+            .expect("it is filled");
+        let records: Vec<_> =
+            world.records(NAME, "A").into_iter().map(|one| (one.value, one.ttl, one.extra)).collect();
+        assert_eq!(records, [("192.0.2.1".to_owned(), enforced_ttl.unwrap_or(1800), extra)]);
+    }
 }

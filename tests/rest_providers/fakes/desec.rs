@@ -29,9 +29,31 @@ fn invalid(member: &str) -> Reply {
 }
 
 /// The values in a request; `None` if one has an invalid format.
-fn values(asked: &Asked, zone: &str, rtype: &str) -> Option<Vec<String>> {
-    let records = asked.json["records"].as_array()?;
+fn values(set: &Value, zone: &str, rtype: &str) -> Option<Vec<String>> {
+    let records = set["records"].as_array()?;
     records.iter().map(|value| HostNames::Dotted.read_quoted(rtype, value.as_str()?, zone)).collect()
+}
+
+/// Changes several RRsets: all or none.
+fn bulk_patch(store: &mut Store, zone: &str, asked: &Asked) -> Reply {
+    let mut after = store.clone();
+    for set in asked.json.as_array().expect("a list") {
+        let (Some(name), Some(rtype)) =
+            (set["subname"].as_str().filter(|name| *name != "@"), set["type"].as_str())
+        else {
+            return invalid("subname");
+        };
+        let name = absolute(name, zone);
+        let Some(values) = values(set, zone, rtype) else { return invalid("records") };
+        let ttl = match set["ttl"].as_u64() {
+            Some(ttl) => u32::try_from(ttl).ok().filter(|ttl| *ttl >= least(zone)),
+            None => store.of(zone, Some(&name), Some(rtype)).first().map(|record| record.ttl),
+        };
+        let Some(ttl) = ttl else { return invalid("ttl") };
+        after.replace(zone, (&name, rtype), &values, ttl);
+    }
+    *store = after;
+    with(200, &asked.json)
 }
 
 impl Fake for Desec {
@@ -106,13 +128,14 @@ impl Fake for Desec {
                 let Some(ttl) = asked.ttl("/ttl").filter(|ttl| *ttl >= least(zone)) else {
                     return invalid("ttl");
                 };
-                let Some(values) = values(asked, zone, rtype) else { return invalid("records") };
+                let Some(values) = values(&asked.json, zone, rtype) else { return invalid("records") };
                 if values.is_empty() || !store.of(zone, Some(&name), Some(rtype)).is_empty() {
                     return invalid("records");
                 }
                 store.replace(zone, (&name, rtype), &values, ttl);
                 with(201, &asked.json)
             }
+            ("PATCH", ["domains", zone, "rrsets", ""]) => bulk_patch(store, zone, asked),
             ("PATCH", ["domains", zone, "rrsets", name, rtype, ""]) => {
                 let name = absolute(name, zone);
                 let Some(before) = store.of(zone, Some(&name), Some(rtype)).first().map(|record| record.ttl)
@@ -123,7 +146,7 @@ impl Fake for Desec {
                 if ttl.is_some_and(|ttl| ttl < least(zone)) {
                     return invalid("ttl");
                 }
-                let Some(values) = values(asked, zone, rtype) else { return invalid("records") };
+                let Some(values) = values(&asked.json, zone, rtype) else { return invalid("records") };
                 store.replace(zone, (&name, rtype), &values, ttl.unwrap_or(before));
                 if values.is_empty() { with(204, &Value::Null) } else { with(200, &asked.json) }
             }

@@ -2,7 +2,9 @@
 
 use crate::fake::{Fake, Features, Reply, with};
 use crate::fake_request::Asked;
+use crate::running_fake::{World, ZONE, key};
 use crate::store::{FakeRecord, Store, absolute, relative};
+use dynflare_core::record::RecordType;
 use serde_json::{Value, json};
 
 pub(crate) struct Dynu;
@@ -117,4 +119,12 @@ impl Fake for Dynu {
             _ => failed(501, "Argument Exception", "Invalid."),
         }
     }
+}
+
+#[tokio::test]
+async fn names_the_provider_that_can_update_the_domain_itself() {
+    let world = World::new(&Dynu).await;
+    let fault =
+        world.put(&key(ZONE, RecordType::A), &["192.0.2.1"], 3600).await.expect_err("it is no record");
+    assert_eq!(fault.hint.as_deref(), Some("use the provider `dynu-dyndns` for this record"));
 }

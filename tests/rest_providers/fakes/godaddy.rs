@@ -87,6 +87,13 @@ impl Fake for GoDaddy {
                 let id = store.add(&name, rtype, value, ttl);
                 with(201, &shown(store.record(&id).expect("the record was added")))
             }
+            // As observed in <https://github.com/godaddy/cli/issues/136>, it replaces all records of the zone.
+            ("PUT", ["domains", "zones", zone, "dns-records", _]) => {
+                store.records.retain(|record| record.zone != *zone);
+                let (name, ttl) = (absolute(asked.text("/name"), zone), asked.ttl("/ttl").unwrap_or(600));
+                store.add(&name, asked.text("/type"), asked.text("/data"), ttl);
+                with(200, &asked.json)
+            }
             ("DELETE", ["domains", "zones", _, "dns-records", id]) if store.remove(id) => reply(204, ""),
             ("DELETE", ["domains", "zones", _, "dns-records", _]) => {
                 refused(404, "RESOURCE_NOT_FOUND", "RECORD_NOT_FOUND")

@@ -109,6 +109,8 @@ impl Fake for HetznerCloud {
                 });
                 listed("rrsets", &sets, asked)
             }
+            // The API does not decode the name.
+            (_, ["zones", _, "rrsets", ..], _) if asked.path.contains('%') => refused(404, "not_found"),
             (_, ["zones", _, "rrsets", name, rtype, rest @ ..], Some(zone)) => {
                 let name = absolute(name, &zone.name);
                 let there: Vec<FakeRecord> =

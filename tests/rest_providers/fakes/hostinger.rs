@@ -68,7 +68,7 @@ impl Fake for Hostinger {
     }
 
     fn lets_in(&self, asked: &Asked) -> bool {
-        asked.has_bearer(TOKEN)
+        asked.has_bearer(TOKEN) && asked.header("content-type") == Some("application/json")
     }
 
     fn shut_out(&self) -> Reply {

@@ -2,7 +2,7 @@
 
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
-use crate::store::{FakeRecord, Store, absolute, relative};
+use crate::store::{FakeRecord, Store, absolute, page, relative};
 use serde_json::{Value, json};
 
 pub(crate) struct Infomaniak;
@@ -49,7 +49,12 @@ impl Fake for Infomaniak {
         match (method, route.as_slice()) {
             (_, ["zones", zone, ..]) if store.zone(zone).is_none() => refused(404, "object_not_found"),
             ("GET", ["zones", zone, "records"]) => {
-                done(&store.of(zone, None, None).into_iter().map(shown).collect::<Value>())
+                let all: Vec<Value> = store.of(zone, None, None).into_iter().map(shown).collect();
+                // The default size of a page is unknown, so clients must not rely on getting all records.
+                done(
+                    &page(&all, asked.number("page").unwrap_or(1), asked.number("per_page").unwrap_or(15))
+                        .into(),
+                )
             }
             ("POST", ["zones", zone, "records"]) => {
                 let name = absolute(asked.text("/source"), zone);

@@ -3,8 +3,14 @@
 
 use crate::fake::{Fake, Features, Reply, with};
 use crate::fake_request::Asked;
+use crate::intercepted::intercepted;
+use crate::running_fake::{NAME, World, key};
 use crate::store::{FakeRecord, Store, page};
+use dynflare_core::fault::FaultClass;
+use dynflare_core::record::RecordType;
 use serde_json::{Value, json};
+use std::time::Duration;
+use tokio::time::Instant;
 
 pub(crate) struct Inwx;
 
@@ -25,9 +31,10 @@ fn failed(code: u16, msg: &str) -> Reply {
     with(200, &json!({ "code": code, "msg": msg, "svTRID": "20260101-2", "runtime": 0.01 }))
 }
 
+/// Identifiers of records are strings since November 2025.
 fn shown(record: &FakeRecord) -> Value {
     json!({
-        "id": record.id.parse::<u64>().expect("a number"), "name": record.name, "type": record.rtype,
+        "id": record.id, "name": record.name, "type": record.rtype,
         "content": record.value, "ttl": record.ttl, "prio": 0,
     })
 }
@@ -66,7 +73,7 @@ impl Fake for Inwx {
 
     fn answer(&self, store: &mut Store, asked: &Asked) -> Reply {
         let number = |at: &str| asked.json.pointer(at).and_then(Value::as_u64);
-        let id = number("/params/id").map(|id| id.to_string()).unwrap_or_default();
+        let id = asked.text("/params/id");
         let zone = asked.text("/params/domain");
         let is_there = store.zones.iter().any(|there| there.name == zone);
         let ttl = asked.ttl("/params/ttl").unwrap_or(3600);
@@ -108,17 +115,44 @@ impl Fake for Inwx {
             "nameserver.createRecord" => {
                 let name = asked.text("/params/name");
                 let id = store.add(name, asked.text("/params/type"), asked.text("/params/content"), ttl);
-                done(&json!({ "id": id.parse::<u64>().expect("a number") }))
+                done(&json!({ "id": id }))
             }
             "nameserver.updateRecord" => {
-                let Some(record) = store.record(&id) else { return failed(2303, "Object does not exist") };
+                let Some(record) = store.record(id) else { return failed(2303, "Object does not exist") };
                 asked.text("/params/content").clone_into(&mut record.value);
                 record.ttl = ttl;
                 done(&json!({}))
             }
-            "nameserver.deleteRecord" if store.remove(&id) => done(&json!({})),
+            "nameserver.deleteRecord" if store.remove(id) => done(&json!({})),
             "nameserver.deleteRecord" => failed(2303, "Object does not exist"),
             _ => failed(2000, "Unknown command"),
         }
     }
+}
+
+/// An account whose current one-time password was used, and that only accepts this one.
+fn accepting(code: &'static str) -> &'static dyn Fake {
+    intercepted(&Inwx, move |asked| {
+        let respond = || if asked.text("/params/tan") == code { done(&json!({})) } else { Inwx.shut_out() };
+        (asked.text("/method") == "account.unlock").then(respond)
+    })
+}
+
+#[tokio::test(start_paused = true)]
+async fn waits_for_the_next_one_time_password_if_the_current_one_was_used() {
+    // The password at 1780000020, computed with another program.
+    let (world, start) = (World::new(accepting("482658")).await, Instant::now());
+    world.put(&key(NAME, RecordType::A), &["192.0.2.1"], 3600).await.expect("the second login succeeds");
+    assert!(start.elapsed() >= Duration::from_secs(20));
+}
+
+#[tokio::test(start_paused = true)]
+async fn waits_only_once_with_a_wrong_secret() {
+    let world = World::new(accepting("000000")).await;
+    for _ in 0..3 {
+        let fault = world.put(&key(NAME, RecordType::A), &["192.0.2.1"], 3600).await.expect_err("no login");
+        assert_eq!(fault.class, FaultClass::Denied, "{fault}");
+    }
+    let state = world.state.lock().expect("the mutex is not poisoned");
+    assert_eq!(state.asked.iter().filter(|(asked, _)| asked.text("/method") == "account.unlock").count(), 4);
 }

@@ -104,7 +104,8 @@ impl Fake for Linode {
                 let Some(record) = store.record(id) else { return not_found() };
                 record.name = absolute(asked.text("/name"), &zone);
                 asked.text("/target").clone_into(&mut record.value);
-                record.ttl = ttl(asked);
+                assert_ne!(asked.ttl("/ttl_sec"), Some(0), "Linode's SDK says that it is not accepted");
+                record.ttl = asked.ttl("/ttl_sec").map_or(record.ttl, |_| ttl(asked));
                 with(200, &shown(record))
             }
             ("DELETE", ["domains", _, "records", id], Some(_)) => {

@@ -2,6 +2,7 @@
 
 use crate::fake::{Fake, Features, Reply};
 use crate::fake_request::Asked;
+use crate::intercepted::intercepted;
 use crate::running_fake::{NAME, World, key};
 use crate::store::{FakeRecord, Store, absolute, relative};
 use dynflare_core::fault::FaultClass;
@@ -157,4 +158,23 @@ async fn does_not_turn_off_the_dynamic_dns_of_other_hosts() {
     let fault = world.change(&key(NAME, RecordType::A), &["192.0.2.1"]).await.expect_err("vpn would lose it");
     assert_eq!((fault.class, world.writes()), (FaultClass::Invalid, 0), "{fault}");
     assert!(fault.what.ends_with(": vpn"), "{fault}");
+}
+
+#[tokio::test]
+async fn explains_that_a_new_address_is_not_allowed() {
+    let refuse = |_: &Asked| Some(error("1011150", "Invalid request IP: 192.0.2.2"));
+    let world = World::new(intercepted(&Namecheap, refuse)).await;
+    let fault = world.put(&key(NAME, RecordType::A), &["192.0.2.2"], 3600).await.expect_err("it is refused");
+    assert_eq!(fault.what, "Namecheap does not allow requests from this machine's IPv4 address");
+    assert!(fault.hint.is_some_and(|hint| hint.contains("`namecheap-dynamic`")));
+}
+
+#[tokio::test]
+async fn a_write_without_success_is_an_error_despite_its_status() {
+    let failed =
+        || xml("OK", "", "", "<DomainDNSSetHostsResult Domain=\"example.org\" IsSuccess=\"false\" />");
+    let world = World::new(intercepted(&Namecheap, move |asked| Namecheap.writes(asked).then(failed))).await;
+    let fault =
+        world.change(&key(NAME, RecordType::A), &["192.0.2.1"]).await.expect_err("nothing was written");
+    assert_eq!(fault.class, FaultClass::Unconfirmed, "{fault}");
 }

@@ -51,7 +51,7 @@ impl Fake for Netcup {
             "login" => asked.text("/param/apipassword") == "pass-s3cr3t",
             _ => asked.text("/param/apisessionid") == SESSION,
         };
-        known && proof && asked.path == "/endpoint.php"
+        known && proof && asked.target == "/endpoint.php?JSON"
     }
 
     fn shut_out(&self) -> Reply {

@@ -2,7 +2,9 @@
 
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
+use crate::running_fake::{NAME, World, key};
 use crate::store::{FakeRecord, Store, page};
+use dynflare_core::record::RecordType;
 use serde_json::{Value, json};
 
 pub(crate) struct Ns1;
@@ -82,6 +84,8 @@ impl Fake for Ns1 {
                 let before = records.first().map(|record| record.ttl);
                 let answers: Vec<Value> = records
                     .iter()
+                    // A record without a value stands for an empty RRset.
+                    .filter(|record| !record.value.is_empty())
                     .map(|record| {
                         let mut meta = record.json(json!({}));
                         if let Some(country) = record.line.strip_prefix("country ") {
@@ -131,4 +135,11 @@ impl Fake for Ns1 {
             _ => unknown(asked),
         }
     }
+}
+
+#[tokio::test]
+async fn fills_an_empty_rrset() {
+    let world = World::filled(&Ns1, |store| drop(store.insert(FakeRecord::address("")))).await;
+    world.change(&key(NAME, RecordType::A), &["192.0.2.1"]).await.expect("it is filled");
+    assert_eq!(world.values(NAME, "A"), ["192.0.2.1"]);
 }

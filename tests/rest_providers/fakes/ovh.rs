@@ -2,8 +2,11 @@
 
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
+use crate::intercepted::intercepted;
+use crate::running_fake::{NAME, World, key};
 use crate::signatures::sha1;
 use crate::store::{FakeRecord, Store, absolute, relative};
+use dynflare_core::record::RecordType;
 use serde_json::{Value, json};
 
 pub(crate) struct Ovh;
@@ -108,4 +111,19 @@ impl Fake for Ovh {
             _ => unknown(asked),
         }
     }
+}
+
+#[tokio::test]
+async fn signs_with_the_time_of_the_api_if_the_own_clock_is_wrong() {
+    let world = World::new(intercepted(&Ovh, |asked| {
+        let mut reply = with(400, &json!({ "errorCode": "QUERY_TIME_OUT", "message": "Query out of time" }));
+        reply.headers_mut().insert("date", "Sun, 06 Nov 1994 08:49:37 GMT".parse().expect("a date"));
+        (asked.header("x-ovh-timestamp") != Some("784111777")).then_some(reply)
+    }))
+    .await;
+    world.change(&key(NAME, RecordType::A), &["192.0.2.1"]).await.expect("the time is corrected");
+    let state = world.state.lock().expect("the mutex is not poisoned");
+    let outdated =
+        state.asked.iter().filter(|(asked, _)| asked.header("x-ovh-timestamp") != Some("784111777"));
+    assert_eq!(outdated.count(), 1, "later requests have the correct time at once");
 }

@@ -2,7 +2,10 @@
 
 use crate::fake::{Fake, Features, Reply, with};
 use crate::fake_request::Asked;
+use crate::intercepted::intercepted;
+use crate::running_fake::{NAME, World, ZONE, key};
 use crate::store::{FakeRecord, Store, absolute};
+use dynflare_core::record::RecordType;
 use serde_json::{Value, json};
 
 pub(crate) struct Porkbun;
@@ -97,5 +100,33 @@ impl Fake for Porkbun {
             }
             _ => error(404, "NOT_FOUND", "There is no such endpoint."),
         }
+    }
+}
+
+#[tokio::test]
+async fn names_the_alias_of_a_parked_domain() {
+    let world =
+        World::filled(&Porkbun, |store| drop(store.add(ZONE, "ALIAS", "pixie.porkbun.com", 600))).await;
+    let fault = world.put(&key(ZONE, RecordType::A), &["192.0.2.1"], 600).await.expect_err("they conflict");
+    assert!(fault.what.ends_with("at Porkbun (it points to pixie.porkbun.com)"), "{fault}");
+    assert_eq!(world.writes(), 0);
+    world.change(&key(ZONE, RecordType::Txt), &["\"text\""]).await.expect("other types are possible");
+    world.change(&key(NAME, RecordType::A), &["192.0.2.1"]).await.expect("other names are possible");
+}
+
+#[tokio::test]
+async fn only_a_warning_about_other_name_servers_is_an_error() {
+    for (warnings, is_error) in [
+        (json!(["Something else.", "This domain uses other nameservers."]), true),
+        (json!([{ "message": "DNS is served by Cloudflare." }]), true),
+        (json!(["Something else."]), false),
+    ] {
+        let body = json!({ "status": "SUCCESS", "id": 1, "warnings": warnings });
+        let warn = move |asked: &Asked| Porkbun.writes(asked).then(|| with(200, &body));
+        let world = World::new(intercepted(&Porkbun, warn)).await;
+        let cause =
+            world.change(&key(NAME, RecordType::A), &["192.0.2.1"]).await.err().map(|fault| fault.what);
+        let expected = "records at Porkbun have no effect, because the domain uses other name servers";
+        assert_eq!(cause.as_deref(), is_error.then_some(expected), "{warnings}");
     }
 }

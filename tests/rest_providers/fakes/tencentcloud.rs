@@ -2,8 +2,12 @@
 
 use crate::fake::{Fake, Features, Reply, with};
 use crate::fake_request::Asked;
+use crate::intercepted::intercepted;
+use crate::running_fake::{NAME, World, key};
 use crate::signature_check::{hex, mac, part, sha256};
 use crate::store::{FakeRecord, Store, absolute, relative};
+use dynflare_core::fault::FaultClass;
+use dynflare_core::record::RecordType;
 use serde_json::{Value, json};
 
 pub(crate) struct Tencentcloud;
@@ -122,7 +126,7 @@ impl Fake for Tencentcloud {
                 failed("FailedOperation.NotDomainOwner", "You are not the owner of this domain name.")
             }
             "DescribeRecordList" => {
-                let name = absolute(asked.text("/Subdomain"), &zone);
+                let name = absolute(asked.text("/SubDomain"), &zone);
                 let records: Vec<Value> = store
                     .of(&zone, Some(&name), Some(asked.text("/RecordType")))
                     .into_iter()
@@ -168,4 +172,13 @@ impl Fake for Tencentcloud {
             _ => failed("InvalidAction", action),
         }
     }
+}
+
+#[tokio::test]
+async fn a_record_that_is_not_listed_yet_is_no_permanent_error() {
+    let exists = || failed("InvalidParameter.DomainRecordExist", "The record already exists.");
+    let world =
+        World::new(intercepted(&Tencentcloud, move |asked| Tencentcloud.writes(asked).then(exists))).await;
+    let fault = world.change(&key(NAME, RecordType::A), &["192.0.2.1"]).await.expect_err("it is not listed");
+    assert_eq!(fault.class, FaultClass::Unconfirmed, "{fault}");
 }

@@ -134,7 +134,7 @@ impl SettingsLoader {
         }
         self.check_credentials(&unique);
         self.note_closed_providers(&unique);
-        self.note_removed_by_updates(&unique);
+        self.note_provider_warnings(&unique);
         self.note_nested_names(&unique);
         *records = unique;
     }
@@ -199,18 +199,14 @@ impl SettingsLoader {
         }
     }
 
-    /// Notes, once for each account, what updates at its provider remove in addition to old addresses.
-    fn note_removed_by_updates(&mut self, records: &[RecordSettings]) {
+    /// Notes, once for each account, what can go wrong at its provider.
+    fn note_provider_warnings(&mut self, records: &[RecordSettings]) {
         let mut reported = BTreeSet::new();
         for record in records {
             let provider = accounts::provider_of(&record.account, &self.layers).ok().and_then(registry::find);
-            let Some((info, removed)) = provider.and_then(|info| Some((info, info.removed_by_updates()?)))
-            else {
-                continue;
-            };
+            let Some(warning) = provider.and_then(|info| info.warning) else { continue };
             if reported.insert(record.account.as_str()) {
-                let message = format!("each update at {} also removes {removed}", info.name);
-                self.notes.push(ConfigNotice::new_note(message, Some(&record.location)).before_changes());
+                self.notes.push(ConfigNotice::new_note(warning, Some(&record.location)).before_changes());
             }
         }
     }

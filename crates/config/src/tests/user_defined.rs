@@ -335,3 +335,13 @@ fn accepts_the_former_key_of_a_credential() {
         assert_eq!(account.value("api_key"), "secret", "{key}");
     }
 }
+
+#[test]
+fn warns_that_the_api_of_namecheap_needs_a_fixed_address() {
+    let account = "[providers.namecheap]\napi_user = \"a\"\napi_key = \"b\"\nclient_ip = \"192.0.2.1\"\n";
+    let messages = messages_of(&format!("records = [\"namecheap:example.org:A:home\"]\n{account}"));
+    assert!(
+        messages.iter().any(|message| message.contains("use the provider `namecheap-dynamic`")),
+        "{messages:?}"
+    );
+}

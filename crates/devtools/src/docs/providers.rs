@@ -51,11 +51,11 @@ fn add_provider(info: &ProviderInfo, page: &mut String) {
     if let Some(date) = info.closed() {
         write_to(page, format_args!("\nThis service was closed on {date}.\n"));
     }
-    if let Some(removed) = info.removed_by_updates() {
-        write_to(page, format_args!("\n**Each update also removes {removed}.**\n"));
+    if let Some(warning) = info.warning {
+        write_to(page, format_args!("\n**Warning: {warning}.**\n"));
     }
-    if let Some(reset) = info.reset_by_updates() {
-        write_to(page, format_args!("\nEach update resets {reset}.\n"));
+    if let Some(note) = info.note {
+        write_to(page, format_args!("\nNote: {note}.\n"));
     }
     write_to(page, format_args!("\n```toml\n{example}```\n"));
     let rows = settings(info);

@@ -84,7 +84,7 @@ impl ZoneReconciler<'_> {
         let RecordOutcome::Unchanged(values) = &event.outcome else { return false };
         let round = &self.context.round;
         let written = self.state().last_written(&self.account_rrset_key(&event.key));
-        self.context.push_adapter(self.adapter).is_some()
+        self.context.push_adapter(self.adapter).is_some_and(|adapter| adapter.is_in_dns(&event.key.name))
             && round.records[index].up_to_date_rrset.is_none()
             && event.knowledge_origin == KnowledgeOrigin::EarlierRound
             && !values.is_empty()

@@ -3,7 +3,7 @@
 use super::errors::{self, CloudflareError, CloudflareErrorContext};
 use super::json::{Envelope, ResultInfo};
 use super::settings::{CloudflareCredential, CloudflareSettings};
-use crate::budgets::{BudgetError, CredentialRequestBudget, OperationPhase, RequestBudgets};
+use crate::budgets::{BudgetError, CredentialRequestBudget, RequestBudgets, rate_limit_wait};
 use crate::join_all::join_all;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::pacing::RequestBudget;
@@ -186,17 +186,19 @@ impl CloudflareClient {
             timeout: TIMEOUT,
             limit: LIMIT,
         };
-        self.budget.take(purpose(effect)).map_err(|delay| CloudflareError::other(self.unsent(delay)))?;
-        let response = self
-            .client
-            .send(request)
+        let attempt = || async {
+            let response = self.client.send(request.clone()).await;
+            read(
+                &response.map_err(|error| CloudflareError::other(error.into_fault(effect)))?,
+                effect,
+                context,
+            )
+        };
+        let wait = |result: &Result<_, CloudflareError>| rate_limit_wait(&result.as_ref().err()?.fault);
+        self.budget
+            .send(effect, attempt, wait)
             .await
-            .map_err(|error| CloudflareError::other(error.into_fault(effect)))?;
-        let read = read(&response, effect, context);
-        if let Some(wait) = read.as_ref().err().and_then(rest) {
-            self.budget.start_cooldown(wait);
-        }
-        read
+            .map_err(|error| CloudflareError::other(self.unsent(error)))?
     }
 
     /// The fault for a request that the budget does not allow.
@@ -227,7 +229,8 @@ fn budget(
     let base = settings.base.to_string();
     // The API counts requests when they arrive, not when they are sent.
     let window = WINDOW + network.time_limit(TIMEOUT);
-    let fresh = || RequestBudget::new(MAX_REQUESTS, window).with_reserve(RESERVED_FOR_WRITES);
+    let total = RequestBudget::new(MAX_REQUESTS, window).with_reserve(RESERVED_FOR_WRITES);
+    let fresh = || CredentialRequestBudget::new(total, &[]);
     match &settings.credential {
         CloudflareCredential::Token(token) => {
             budgets.for_credential(&["cloudflare", &base, token.expose()], fresh)
@@ -237,18 +240,6 @@ fn budget(
             budgets.for_credential(&["cloudflare", &base, "", email], fresh)
         }
     }
-}
-
-fn purpose(effect: RequestEffect) -> OperationPhase {
-    match effect {
-        RequestEffect::Read => OperationPhase::Begin,
-        RequestEffect::Write => OperationPhase::Finish,
-    }
-}
-
-/// How long the credential must pause after an error. The limit applies to all of its requests.
-fn rest(failure: &CloudflareError) -> Option<Duration> {
-    failure.fault.retry_after.filter(|_| failure.fault.class == FaultClass::RateLimited)
 }
 
 /// Reads a response: a success in the envelope, or an error.

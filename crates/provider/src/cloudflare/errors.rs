@@ -26,7 +26,7 @@ pub(super) struct CloudflareErrorContext<'a> {
 }
 
 /// The message for an error code. `{who}` stands for the kind of credential, `{give}` for how to add a
-/// permission, and `{zone}` and `{record}` for what the request was about.
+/// permission, `{page}` for where to do that, and `{zone}` and `{record}` for what the request was about.
 struct Row {
     code: i64,
     /// The row only applies if the API's message contains this text.
@@ -46,9 +46,11 @@ const fn row(
     Row { code, message: output, class, description: text, hint }
 }
 
-const GIVE_EDIT: &str = "{give} Zone.DNS:Edit on {zone} (https://dash.cloudflare.com/profile/api-tokens)";
-const COPY_OR_GIVE_EDIT: &str = "copy the {who} again, or create a new one; if it is correct, {give} Zone.DNS:Edit on {zone} \
-                                 (https://dash.cloudflare.com/profile/api-tokens)";
+const GIVE_EDIT: &str = "{give} Zone.DNS:Edit on {zone} ({page})";
+const REPLACE: &str = "the {who} may be revoked or miscopied; create a new one ({page}), and replace it with \
+                       `dynflare login`";
+const REPLACE_OR_GIVE_EDIT: &str = "the {who} may be revoked or miscopied, and `dynflare login` replaces it; if it is \
+                                    valid, {give} Zone.DNS:Edit on {zone} ({page})";
 const PAIR: &str = "set either a token alone, or a global API key and the e-mail address of its user";
 
 /// The known error codes, sorted. If a code has several rows, the first match applies.
@@ -59,11 +61,12 @@ const CODES: &[Row] = &[
     row(0, "requires permission", FaultClass::Denied, "the {who} lacks a permission", GIVE_EDIT),
     row(971, "", FaultClass::RateLimited, "the API received too many requests",
         "check what else uses this account; Cloudflare allows 1,200 requests in five minutes"),
-    row(1000, "", FaultClass::Denied, "the {who} is unknown to Cloudflare",
-        "create a token with Zone.DNS:Edit on {zone} (https://dash.cloudflare.com/profile/api-tokens)"),
+    row(1000, "", FaultClass::Denied, "the {who} is unknown to Cloudflare", REPLACE),
     row(1004, "", FaultClass::Invalid, "the record was rejected as invalid", "check the settings of {record}"),
     row(1038, "", FaultClass::Invalid, "the API cannot change records in zones under .cf, .ga, .gq, .ml and .tk",
         "move {zone} to another provider, or change {record} in the dashboard"),
+    row(1043, "", FaultClass::Invalid, "{record} belongs to a Cloudflare product, such as a Worker, and is read-only",
+        "remove the name from that product in the dashboard, or remove {record} from the configuration"),
     row(6003, "", FaultClass::Denied, "the HTTP headers with the {who} were rejected",
         "copy the {who} again, without quotes or line breaks"),
     row(6102, "", FaultClass::Denied, "the e-mail address of the global API key has an invalid format", PAIR),
@@ -86,17 +89,16 @@ const CODES: &[Row] = &[
     row(9106, "", FaultClass::Denied, "the credentials are incomplete or have the wrong format", PAIR),
     row(9109, "location", FaultClass::Denied, "the {who} is not allowed from this machine's IP address",
         "remove the client IP address filter of the {who}, because the address of this machine changes \
-         (https://dash.cloudflare.com/profile/api-tokens)"),
+         ({page})"),
     row(9109, "Unauthorized", FaultClass::Denied, "the {who} has no access to {zone}",
-        "check `zone_id` if it is set, or {give} Zone.DNS:Edit on {zone} (https://dash.cloudflare.com/profile/api-tokens)"),
-    row(9109, "", FaultClass::Denied, "the {who} was rejected",
-        "copy the {who} again, or create a new one (https://dash.cloudflare.com/profile/api-tokens)"),
+        "check `zone_id` if it is set, or {give} Zone.DNS:Edit on {zone} ({page})"),
+    row(9109, "", FaultClass::Denied, "the {who} was rejected", REPLACE),
     row(9207, "", FaultClass::Invalid, "the API could not read the request",
         "check the settings of {record}; if they are correct, please report this as a bug"),
     row(9300, "", FaultClass::Invalid, "the plan of {zone} does not allow this many tags", "remove `tags` from {record}"),
     row(9313, "", FaultClass::Invalid, "the comment is longer than the plan of {zone} allows",
         "shorten the comment to 100 characters"),
-    row(10000, "", FaultClass::Denied, "the {who} is invalid or lacks a permission", COPY_OR_GIVE_EDIT),
+    row(10000, "", FaultClass::Denied, "the {who} is invalid or lacks a permission", REPLACE_OR_GIVE_EDIT),
     row(81044, "", FaultClass::Unconfirmed, "the record no longer exists", ""),
     row(81045, "", FaultClass::Invalid, "{zone} has reached the record limit of its plan",
         "delete records that are not needed"),
@@ -145,7 +147,7 @@ impl CloudflareError {
             && self.fault.class == FaultClass::Invalid
             && !matches!(
                 self.code,
-                Some(1038 | 9000 | 9004 | 9005 | 9006 | 9300 | 9313 | 81045 | 81053 | 81054)
+                Some(1038 | 1043 | 9000 | 9004 | 9005 | 9006 | 9300 | 9313 | 81045 | 81053 | 81054)
             )
     }
 
@@ -268,7 +270,7 @@ fn by_status(
         ),
         401 | 403 => (
             fault(FaultClass::Denied, "the API rejected the {who}")
-                .with_hint(fill(COPY_OR_GIVE_EDIT, context)),
+                .with_hint(fill(REPLACE_OR_GIVE_EDIT, context)),
             CloudflareErrorKind::Other,
         ),
         404 | 405 => (
@@ -401,6 +403,7 @@ fn fill(text: &str, context: CloudflareErrorContext<'_>) -> String {
     let record = context.key.map_or_else(|| "the record".to_owned(), ToString::to_string);
     text.replace("{who}", context.credential.noun())
         .replace("{give}", context.credential.permission_hint_prefix())
+        .replace("{page}", context.credential.token_page())
         .replace("{zone}", context.zone.unwrap_or("the zone"))
         .replace("{record}", &record)
 }

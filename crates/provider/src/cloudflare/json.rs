@@ -4,7 +4,7 @@
 //! exchanges recorded in August 2025.
 
 use super::content::{self, ContentFields};
-use dynflare_core::name::DomainName;
+use crate::rest::parse_name;
 use dynflare_core::plan::RecordChange;
 use dynflare_core::record::{Record, RecordAttributes, RrSetKey};
 use serde::{Deserialize, Deserializer};
@@ -103,7 +103,7 @@ impl CloudflareRecord {
     /// such a record.
     pub(super) fn into_record(self) -> Option<Record> {
         let rtype = self.rtype.parse().ok()?;
-        let name = parse_listed_name(&self.name)?;
+        let name = parse_name(&self.name)?;
         let shown = ContentFields { content: self.content, priority: self.priority, data: self.data };
         let content = shown.canonical_text(rtype)?;
         let mut tags = self.tags;
@@ -116,15 +116,6 @@ impl CloudflareRecord {
         };
         Some(Record { id: self.id, key: RrSetKey { name, rtype }, content, attributes })
     }
-}
-
-/// Parses a name in a response. According to the documentation, names are lower-case A-labels, but Unicode is
-/// converted, too.
-pub(super) fn parse_listed_name(text: &str) -> Option<DomainName> {
-    if text.is_ascii() {
-        return DomainName::parse(text).ok();
-    }
-    DomainName::parse(&idna::domain_to_ascii(text).ok()?).ok()
 }
 
 /// Which fields of a record an update contains.

@@ -4,9 +4,9 @@
 //! to another zone, a new record is created at `www.example.org.example.com`, and the response is a success.
 
 use super::client::{CloudflareClient, CloudflareRequest};
-use super::json::parse_listed_name;
 use super::records::{path, segment};
 use crate::ProviderZone;
+use crate::rest::parse_name;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_net::http::Method;
@@ -21,7 +21,7 @@ struct MisplacedRecord {
 /// The new records whose name is a requested name with a suffix.
 fn find<'a>(made: impl IntoIterator<Item = &'a Value>, asked: &[&DomainName]) -> Vec<MisplacedRecord> {
     let read = |record: &Value| {
-        let name = parse_listed_name(record.get("name")?.as_str()?)?;
+        let name = parse_name(record.get("name")?.as_str()?)?;
         let id = record.get("id")?.as_str()?.to_owned();
         let continues = |asked: &&DomainName| {
             name.as_str().strip_prefix(asked.as_str()).is_some_and(|rest| rest.starts_with('.'))

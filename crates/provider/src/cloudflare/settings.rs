@@ -67,6 +67,16 @@ impl CloudflareCredential {
         }
     }
 
+    /// The page where its owner creates and edits tokens. Those of an account are not among those of a user.
+    pub(super) fn token_page(&self) -> &'static str {
+        match self {
+            Self::Token(token) if token.expose().starts_with("cfat_") => {
+                "https://dash.cloudflare.com/?to=/:account/api-tokens"
+            }
+            Self::Token(_) | Self::GlobalKey { .. } => "https://dash.cloudflare.com/profile/api-tokens",
+        }
+    }
+
     /// The headers that contain the credential.
     pub(super) fn headers(&self) -> Result<Vec<(HeaderName, HeaderValue)>, Fault> {
         match self {

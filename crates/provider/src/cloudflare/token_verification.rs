@@ -8,16 +8,14 @@
 
 use super::client::{CloudflareClient, CloudflareListRequest, CloudflareRequest};
 use super::errors::CloudflareError;
-use super::json::parse_listed_name;
 use super::records::segment;
 use super::settings::CloudflareCredential;
 use crate::permissions::{CredentialPermissions, CredentialValidity, PermissionScope, ZonePermissions};
+use crate::rest::parse_name;
 use jiff::Timestamp;
 use serde::Deserialize;
 use std::collections::BTreeSet;
 
-/// The page where users create and edit tokens.
-const TOKEN_PAGE: &str = "https://dash.cloudflare.com/profile/api-tokens";
 /// The maximum number of zones per page.
 const PAGE: u64 = 50;
 /// The maximum number of accounts in which a token is verified.
@@ -77,7 +75,7 @@ pub(super) async fn fetch_permissions(api: &CloudflareClient) -> CredentialPermi
         zones: zones
             .map(|zones| zones.into_iter().filter_map(read).collect())
             .map_err(|failure| *failure.fault),
-        page_url: TOKEN_PAGE,
+        page_url: api.credential.token_page(),
     }
 }
 
@@ -117,7 +115,7 @@ async fn verify(api: &CloudflareClient, path: String) -> Result<CredentialValidi
 }
 
 fn read(zone: ZoneWithPermissions) -> Option<ZonePermissions> {
-    let name = parse_listed_name(&zone.name)?;
+    let name = parse_name(&zone.name)?;
     let permissions = zone.permissions.unwrap_or_default();
     let writes = (!permissions.is_empty()).then(|| permissions.iter().any(|one| one == "#dns_records:edit"));
     let needed = |one: &String| one.starts_with("#dns_records:") || one == "#zone:read";

@@ -5,9 +5,10 @@
 
 use super::client::{CloudflareClient, CloudflareListRequest};
 use super::errors::CloudflareError;
-use super::json::{CloudflareZone, parse_listed_name};
+use super::json::CloudflareZone;
 use super::single_flight::SingleFlight;
 use crate::ProviderZone;
+use crate::rest::parse_name;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use std::collections::{BTreeMap, BTreeSet};
@@ -178,7 +179,7 @@ async fn ask_all(api: &CloudflareClient) -> Result<Arc<Vec<CachedZone>>, Cloudfl
 }
 
 fn known(zone: CloudflareZone) -> Option<CachedZone> {
-    let name = parse_listed_name(&zone.name)?;
+    let name = parse_name(&zone.name)?;
     let status = match zone.status.as_str() {
         "active" => Status::Active,
         "pending" => Status::Pending,
@@ -204,8 +205,9 @@ fn longest(known: &[CachedZone], name: &DomainName) -> Option<ProviderZone> {
 fn unseen_beside(api: &CloudflareClient, name: &DomainName, zones: &[String], total: u64) -> Fault {
     let credential = api.credential.noun();
     let give = format!(
-        "{} Zone.Zone:Read and Zone.DNS:Edit on the zone (https://dash.cloudflare.com/profile/api-tokens)",
-        api.credential.permission_hint_prefix()
+        "{} Zone.Zone:Read and Zone.DNS:Edit on the zone ({})",
+        api.credential.permission_hint_prefix(),
+        api.credential.token_page()
     );
     let fault = |description: String| Fault::new(FaultClass::NoSuchZone, description);
     if total == 0 {

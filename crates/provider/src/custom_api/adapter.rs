@@ -3,6 +3,7 @@
 use super::settings::{CustomApiRequest, CustomApiSettings};
 use super::settings_text;
 use super::template::{CustomApiTemplate, ValueEncoding};
+use crate::budgets::{CredentialRequestBudget, short_rate_limit_wait};
 use crate::push::{
     PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError, ReplyScope,
     ShortDigest,
@@ -35,6 +36,7 @@ pub(super) struct CustomApiAdapter {
     settings: CustomApiSettings,
     writer: Client,
     reader: Option<Client>,
+    budget: CredentialRequestBudget,
     masker: SecretMasker,
 }
 
@@ -62,6 +64,7 @@ impl CustomApiAdapter {
         }
         let secrets: Vec<&str> = secrets.iter().map(String::as_str).collect();
         Self {
+            budget: CredentialRequestBudget::of_rates(&[]),
             writer: client(&settings.write),
             reader: settings.read.as_ref().map(|read| client(&read.request)),
             masker: SecretMasker::new(&secrets),
@@ -152,12 +155,28 @@ impl CustomApiAdapter {
         Some(self.masker.fault(&fault))
     }
 
+    /// Sends a request, and repeats it after a short `Retry-After`.
+    async fn send(
+        &self,
+        client: &Client,
+        request: &HttpRequest,
+        effect: RequestEffect,
+    ) -> Result<HttpResponse, PushUpdateError> {
+        let wait =
+            |answer: &Result<_, _>| short_rate_limit_wait(&self.refusal(answer.as_ref().ok()?, effect)?);
+        let answer = self.budget.send(effect, || client.send(request.clone()), wait).await;
+        let answer = answer.map_err(|error| {
+            PushUpdateError::unsent(error.into_fault(&format!("`{}`", self.settings.name)))
+        })?;
+        answer.map_err(|error| PushUpdateError {
+            may_have_been_sent: error.may_have_been_sent(),
+            ..PushUpdateError::retryable(self.masker.fault(&error.into_fault(effect)))
+        })
+    }
+
     async fn write(&self, filling: &TemplateValues<'_>) -> Result<(), PushUpdateError> {
         let request = self.request(&self.settings.write, filling).map_err(PushUpdateError::unsent)?;
-        let answer = self.writer.send(request).await.map_err(|error| PushUpdateError {
-            may_have_been_sent: error.may_have_been_sent(),
-            ..PushUpdateError::retryable(self.masker.fault(&error.into_fault(RequestEffect::Write)))
-        })?;
+        let answer = self.send(&self.writer, &request, RequestEffect::Write).await?;
         match self.refusal(&answer, RequestEffect::Write) {
             None => Ok(()),
             Some(fault) => Err(PushUpdateError::retryable(fault)),
@@ -170,8 +189,7 @@ impl CustomApiAdapter {
         };
         let filling = TemplateValues { key, zone: Some(&zone.name), value: "", ttl: TTL };
         let request = self.request(&read.request, &filling)?;
-        let answer = reader.send(request).await.map_err(|error| error.into_fault(RequestEffect::Read));
-        let answer = answer.map_err(|fault| self.masker.fault(&fault))?;
+        let answer = self.send(reader, &request, RequestEffect::Read).await.map_err(|error| *error.fault)?;
         let nothing = RrSet { key: key.clone(), ttl: None, values: Vec::new() };
         if answer.status == 404 {
             return Ok(nothing);

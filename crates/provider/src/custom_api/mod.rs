@@ -41,7 +41,7 @@ method = \"PUT\"
 url = \"https://dns.example.org/v1/{zone}/{host}/{type}\"
 headers = { Authorization = \"Bearer {secret:token}\" }
 body = '{\"content\": \"{ip}\", \"ttl\": {ttl}}'
-secrets = { token = \"file:/etc/dynflare/token\" }
+secrets = { token = \"file:/etc/dynflare/http-token\" }
 ";
 
 /// Opens an account with these settings.

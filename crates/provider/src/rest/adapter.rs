@@ -6,9 +6,10 @@ use super::lists::ZoneEntry;
 use super::record_writes::write_records;
 use super::records::{NewRrSet, RecordQuery};
 use super::response::{ApiResponse, JsonExt};
-use super::row::ApiWrites;
-use super::rrset_writes::write_rrsets;
+use super::row::{ApiWrites, BulkRequest};
+use super::rrset_writes::{new_sets, write_rrsets};
 use super::zones::RestZoneCache;
+use crate::join_all::join_all;
 use crate::{ListedRecord, ProviderZone, RrSetAdapter};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
@@ -16,6 +17,9 @@ use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_net::{BoxFuture, RequestEffect};
 use serde_json::Value;
+
+/// The maximum number of names and types in one request. All of them are read first, which must not take long.
+const MAX_BULK: usize = 20;
 
 /// An account at a provider with its own HTTP API.
 pub(super) struct RestAdapter {
@@ -51,6 +55,12 @@ impl RestAdapter {
     }
 
     async fn get(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
+        // The configuration check cannot know this if the zone is `auto`.
+        let info = self.client.info;
+        if key.name == zone.name && !info.capabilities.apex {
+            let description = format!("{} does not support records for the zone itself", info.name);
+            return Err(Fault { hint: info.apex_hint(), ..Fault::new(FaultClass::Invalid, description) });
+        }
         let (current, _) = self.read(zone, key).await.inspect_err(|fault| self.zones.forget_after(fault))?;
         let set = current.rrset(self.client.info.min_ttl)?;
         match self.min_ttl(zone, &set).await {
@@ -98,6 +108,47 @@ impl RestAdapter {
             Err(fault) if done > 0 => Err(Fault { class: FaultClass::Unconfirmed, ..fault }),
             Err(fault) => Err(fault),
         }
+    }
+
+    /// Replaces RRsets with one request. If it is rejected, they are replaced one by one, so that only the cause fails.
+    async fn replace_in_bulk(
+        &self,
+        request: BulkRequest,
+        zone: &ProviderZone,
+        steps: &[RrSetReplacement],
+    ) -> Vec<Result<(), Fault>> {
+        let written = self.send_bulk(request, zone, steps).await;
+        match written.inspect_err(|fault| self.zones.forget_after(fault)) {
+            Err(fault) if matches!(fault.class, FaultClass::Invalid | FaultClass::Denied) => {
+                join_all(steps.iter().map(|step| self.replace(zone, step))).await
+            }
+            result => vec![result; steps.len()],
+        }
+    }
+
+    async fn send_bulk(
+        &self,
+        request: BulkRequest,
+        zone: &ProviderZone,
+        steps: &[RrSetReplacement],
+    ) -> Result<(), Fault> {
+        let _guard = self.client.write_lock.lock().await;
+        let read = join_all(steps.iter().map(|step| self.read(zone, &step.expect.key))).await;
+        let mut all_edits = Vec::new();
+        for (step, read) in steps.iter().zip(&read) {
+            let (current, _) = read.as_ref().map_err(Fault::clone)?;
+            let edits = current.edits(step, |ttl| self.client.valid_ttl(ttl))?;
+            if let Some(obstacle) = edits.obstacle {
+                return Err(obstacle);
+            }
+            all_edits.push((self.query(zone, &step.expect.key), edits));
+        }
+        let sets: Vec<NewRrSet<'_>> =
+            all_edits.iter().flat_map(|(query, edits)| new_sets(self.client.row, query, edits)).collect();
+        if !sets.is_empty() {
+            self.client.send(request(&sets), RequestEffect::Write, RequestSubject::Zone).await?;
+        }
+        Ok(())
     }
 
     async fn publish(&self, zone: &ProviderZone) -> Result<(), Fault> {
@@ -157,6 +208,21 @@ impl RrSetAdapter for RestAdapter {
         step: &'a RrSetReplacement,
     ) -> BoxFuture<'a, Result<(), Fault>> {
         Box::pin(self.replace(zone, step))
+    }
+
+    fn replace_all<'a>(
+        &'a self,
+        zone: &'a ProviderZone,
+        steps: &'a [RrSetReplacement],
+    ) -> Option<BoxFuture<'a, Vec<Result<(), Fault>>>> {
+        let request = self.client.api.bulk.filter(|_| steps.len() > 1)?;
+        Some(Box::pin(async move {
+            let mut results = Vec::new();
+            for steps in steps.chunks(MAX_BULK) {
+                results.extend(self.replace_in_bulk(request, zone, steps).await);
+            }
+            results
+        }))
     }
 
     fn close(&self) -> BoxFuture<'_, ()> {

@@ -1,20 +1,22 @@
 //! Sends requests to an API: applies budget, session and signature, and interprets refusals.
 
-use super::auth::{LoginRequest, Session, SigningContext};
+use super::auth::{ApiLogin, LoginRequest, Session, SigningContext};
 use super::refusal::ApiRefusal;
 use super::request::ApiRequest;
 use super::response::{ApiResponse, InvalidResponse, ListPage};
 use super::row::{RestApi, RestProvider};
+use super::sign::totp;
 use crate::ProviderAccount;
-use crate::budgets::{BudgetError, CredentialRequestBudget, OperationPhase, RequestBudgets};
+use crate::budgets::{CredentialRequestBudget, RequestBudgets};
 use crate::info::{AccountField, ProviderInfo};
 use dynflare_core::account_field::FieldRequirement;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::pacing::RequestBudget;
 use dynflare_net::http::header::{CONTENT_TYPE, HeaderName, HeaderValue};
 use dynflare_net::http::{Client, HttpRequest};
-use dynflare_net::http_date::retry_after;
+use dynflare_net::http_date;
 use dynflare_net::{ConnectionRoute, Network, RequestEffect};
+use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
 use tokio::sync::{Mutex as Turn, Semaphore};
@@ -28,7 +30,10 @@ const MAX_REQUESTS: (usize, Duration) = (600, Duration::from_secs(5 * 60));
 /// Requests that are reserved for writes, so that an update can be completed after its reads.
 const RESERVED_FOR_WRITES: usize = 60;
 
-/// The maximum number of concurrent requests per account.
+/// How long to wait after too many requests, if the API does not say it.
+const DEFAULT_RATE_LIMIT_WAIT: Duration = Duration::from_secs(60);
+
+/// The maximum number of concurrent reads per account. Writes are sent one at a time.
 const MAX_PARALLEL: usize = 4;
 
 /// The maximum number of pages in a list. A longer list probably repeats its pages.
@@ -40,6 +45,9 @@ const SESSION_MARGIN: u64 = 30;
 /// The time limit for ending a session. A session that was not ended expires by itself.
 const LOGOUT_TIMEOUT: Duration = Duration::from_secs(3);
 
+/// A response, or the refusal that it contains.
+type ApiResult = Result<ApiResponse, (ApiResponse, ApiRefusal)>;
+
 /// The API with the credentials of one account.
 pub(super) struct ApiClient {
     pub(super) row: &'static RestProvider,
@@ -50,8 +58,11 @@ pub(super) struct ApiClient {
     client: Client,
     budget: CredentialRequestBudget,
     clock: fn() -> u64,
+    /// How many seconds the API's clock is ahead, if it has rejected the time of a signature.
+    clock_offset: AtomicI64,
     session: Mutex<Option<(Session, Option<u64>)>>,
-    login_lock: Turn<()>,
+    /// Locked during a login. Contains whether waiting for the next one-time password has not helped.
+    login_lock: Turn<bool>,
     permits: Semaphore,
     /// Locked during a write, because many APIs only accept one change to a zone at a time.
     pub(super) write_lock: Turn<()>,
@@ -92,7 +103,8 @@ impl ApiClient {
         let told = || (row.api.base_url)(account)?.parse().ok();
         let base = account.base.clone().or_else(told).unwrap_or_else(usual);
         let account_id = super::text::hex(&account.digest(b""));
-        let fresh = || RequestBudget::new(MAX_REQUESTS.0, MAX_REQUESTS.1).with_reserve(RESERVED_FOR_WRITES);
+        let total = RequestBudget::new(MAX_REQUESTS.0, MAX_REQUESTS.1).with_reserve(RESERVED_FOR_WRITES);
+        let fresh = || CredentialRequestBudget::new(total, account.provider.rates);
         Self {
             row,
             info: row.info,
@@ -102,6 +114,7 @@ impl ApiClient {
             client: Client::new(network, base, ConnectionRoute::default()),
             budget: budgets.for_credential(&["rest", &account_id], fresh),
             clock,
+            clock_offset: AtomicI64::new(0),
             session: Mutex::default(),
             login_lock: Turn::default(),
             permits: Semaphore::new(MAX_PARALLEL),
@@ -203,55 +216,81 @@ impl ApiClient {
         Fault::new(class, format!("unexpected response from {}: {}", self.info.name, error.0))
     }
 
-    async fn ask(
-        &self,
-        request: ApiRequest,
-        effect: RequestEffect,
-    ) -> Result<Result<ApiResponse, (ApiResponse, ApiRefusal)>, Fault> {
-        let permit = self.permits.acquire().await;
-        let _permit = permit.expect("invariant: the semaphore is never closed");
+    async fn ask(&self, request: ApiRequest, effect: RequestEffect) -> Result<ApiResult, Fault> {
+        // A write must not queue behind reads that wait for the API's rate.
+        let _permit = if effect == RequestEffect::Read { self.permits.acquire().await.ok() } else { None };
         if let Some(description) = (self.api.credential_error)(&self.account) {
             return Err(Fault::new(FaultClass::Denied, description).with_hint(self.credentials_hint()));
         }
         let session = self.session(None).await?;
-        let first = self.once(request.clone(), session.as_ref(), effect).await?;
+        let first = self.once(&request, session.as_ref(), effect).await?;
         match (first, session) {
             // The session may have ended early. The rejected request had no effect, so it can be repeated.
             (Err((_, refusal)), Some(rejected)) if refusal.class == FaultClass::Denied => {
                 let session = self.session(Some(&rejected)).await?;
-                self.once(request, session.as_ref(), effect).await
+                self.once(&request, session.as_ref(), effect).await
             }
             (first, _) => Ok(first),
         }
     }
 
+    /// Sends a request with credentials. If the API rejects the time of the signature, the request is signed again with
+    /// the API's own time.
     async fn once(
         &self,
-        mut request: ApiRequest,
+        request: &ApiRequest,
         session: Option<&Session>,
         effect: RequestEffect,
-    ) -> Result<Result<ApiResponse, (ApiResponse, ApiRefusal)>, Fault> {
-        let signing = SigningContext { now: (self.clock)(), base: self.client.base(), session };
-        self.api.auth.authorize(&self.account, &mut request, &signing);
-        let response = self.exchange(&self.client, request, effect).await?;
-        Ok(match (self.api.refusal)(&response) {
-            None => Ok(response),
-            Some(refusal) => Err((response, refusal)),
-        })
+    ) -> Result<ApiResult, Fault> {
+        let authorized = || {
+            let signing = SigningContext { now: self.now(), base: self.client.base(), session };
+            let mut request = request.clone();
+            self.api.auth.authorize(&self.account, &mut request, &signing);
+            request
+        };
+        let result = self.exchange(&self.client, authorized, effect).await?;
+        let outdated = result.as_ref().err().filter(|(_, refusal)| refusal.is_about_time());
+        let server_time = outdated.and_then(|(response, _)| http_date::of_server(&response.http.headers));
+        let Some(server_time) = server_time else { return Ok(result) };
+        self.clock_offset.store(server_time.wrapping_sub((self.clock)()).cast_signed(), Ordering::Relaxed);
+        self.exchange(&self.client, authorized, effect).await
     }
 
+    /// Sends a request within the budget. It is created for each attempt, because signatures expire.
     async fn exchange(
         &self,
         client: &Client,
-        api_request: ApiRequest,
+        api_request: impl Fn() -> ApiRequest,
         effect: RequestEffect,
-    ) -> Result<ApiResponse, Fault> {
-        let request = request(&api_request, self.api.extras.timeout())?;
-        let purpose =
-            if effect == RequestEffect::Write { OperationPhase::Finish } else { OperationPhase::Begin };
-        self.budget.take(purpose).map_err(|delay| self.unsent(delay))?;
-        let response = client.send(request).await.map_err(|error| error.into_fault(effect))?;
-        Ok(ApiResponse::new(response))
+    ) -> Result<ApiResult, Fault> {
+        let attempt = || async {
+            let request = request(&api_request(), self.api.extras.timeout())?;
+            let response =
+                ApiResponse::new(client.send(request).await.map_err(|error| error.into_fault(effect))?);
+            Ok(match (self.api.refusal)(&response) {
+                None => Ok(response),
+                Some(refusal) => Err((response, refusal)),
+            })
+        };
+        let wait = |result: &Result<ApiResult, Fault>| match result {
+            Ok(Err((response, refusal))) if refusal.class == FaultClass::RateLimited => {
+                Some(self.requested_wait(response, refusal.class).unwrap_or(DEFAULT_RATE_LIMIT_WAIT))
+            }
+            _ => None,
+        };
+        self.budget.send(effect, attempt, wait).await.map_err(|error| error.into_fault(self.info.name))?
+    }
+
+    /// The API's time in seconds since 1970-01-01 UTC, as far as it is known.
+    fn now(&self) -> u64 {
+        (self.clock)().saturating_add_signed(self.clock_offset.load(Ordering::Relaxed))
+    }
+
+    /// How long a refusal of this class asks to wait.
+    fn requested_wait(&self, response: &ApiResponse, class: FaultClass) -> Option<Duration> {
+        let now = self.now();
+        let own = || (self.api.rate_limit_delay)(response, now).filter(|_| class == FaultClass::RateLimited);
+        http_date::retry_after(&response.http.headers, UNIX_EPOCH + Duration::from_secs(now)).or_else(own)
     }
 
     /// Ends the current session if the API limits their number. Errors do not matter, because it also expires by
@@ -261,7 +300,7 @@ impl ApiClient {
         let current = self.session.lock().unwrap_or_else(PoisonError::into_inner).take_if(is_limited);
         let Some((session, _)) = current else { return };
         let Some(request) = self.api.extras.logout_request(&session) else { return };
-        let logout = self.once(request, Some(&session), RequestEffect::Read);
+        let logout = self.once(&request, Some(&session), RequestEffect::Read);
         let _ended = tokio::time::timeout(LOGOUT_TIMEOUT, logout).await;
     }
 
@@ -269,7 +308,7 @@ impl ApiClient {
     /// sessions.
     async fn session(&self, rejected: Option<&Session>) -> Result<Option<Session>, Fault> {
         let Some(login) = &self.api.login else { return Ok(None) };
-        let now = (self.clock)();
+        let now = self.now();
         let current = || {
             let is_rejected = |session: &Session| {
                 rejected.is_some_and(|rejected| rejected.token.expose() == session.token.expose())
@@ -280,50 +319,61 @@ impl ApiClient {
             return Ok(Some(session));
         }
         let signing = SigningContext { now, base: self.client.base(), session: None };
-        let Some(LoginRequest { request, base }) = (login.request)(&self.account, &signing) else {
-            return Ok(None);
-        };
-        let _guard = self.login_lock.lock().await;
+        let Some(request) = (login.request)(&self.account, &signing) else { return Ok(None) };
+        let mut has_waited_in_vain = self.login_lock.lock().await;
         // Another task may have started a session while this one was waiting for the lock.
         if let Some(session) = current() {
             return Ok(Some(session));
         }
         self.close().await;
         *self.session.lock().unwrap_or_else(PoisonError::into_inner) = None;
-        let other_client = base.map(|base| Client::new(&self.network, base, ConnectionRoute::default()));
-        let client = other_client.as_ref().unwrap_or(&self.client);
-        let response = self.exchange(client, request, RequestEffect::Read).await?;
-        if let Some(refusal) = (self.api.refusal)(&response) {
-            return Err(self.refused(&response, refusal, RequestEffect::Read, RequestSubject::Zone));
+        let mut started = self.log_in(login, &request, signing).await?;
+        // A one-time password only works once, and a run just before this one may have used it.
+        if started.is_err() && !*has_waited_in_vain {
+            let wait = totp::seconds_left(now);
+            tokio::time::sleep(Duration::from_secs(wait)).await;
+            started = self.log_in(login, &request, SigningContext { now: now + wait, ..signing }).await?;
         }
-        let session = (login.read)(&response)
-            .map_err(|error| self.invalid_response_fault(&error, RequestEffect::Read))?;
-        if let Some(request) = self.api.extras.second_factor_request(&self.account, &response, &signing) {
-            let confirmed = self.once(request, Some(&session), RequestEffect::Read).await?;
-            confirmed.map_err(|(response, refusal)| {
-                self.refused(&response, refusal, RequestEffect::Read, RequestSubject::Zone)
-            })?;
-        }
+        *has_waited_in_vain = started.is_err();
+        let session = started?;
         let until = session.lifetime.map(|lifetime| now + lifetime.saturating_sub(SESSION_MARGIN));
         *self.session.lock().unwrap_or_else(PoisonError::into_inner) = Some((session.clone(), until));
         Ok(Some(session))
+    }
+
+    /// Starts a session. The inner error means that the API has rejected the one-time password.
+    async fn log_in(
+        &self,
+        login: &ApiLogin,
+        LoginRequest { request, base }: &LoginRequest,
+        signing: SigningContext<'_>,
+    ) -> Result<Result<Session, Fault>, Fault> {
+        let fault =
+            |(response, refusal)| self.refused(&response, refusal, RequestEffect::Read, RequestSubject::Zone);
+        let other_client =
+            base.clone().map(|base| Client::new(&self.network, base, ConnectionRoute::default()));
+        let client = other_client.as_ref().unwrap_or(&self.client);
+        let response =
+            self.exchange(client, || request.clone(), RequestEffect::Read).await?.map_err(fault)?;
+        let session = (login.read)(&response)
+            .map_err(|error| self.invalid_response_fault(&error, RequestEffect::Read))?;
+        let Some(request) = self.api.extras.second_factor_request(&self.account, &response, &signing) else {
+            return Ok(Ok(session));
+        };
+        match self.once(&request, Some(&session), RequestEffect::Read).await? {
+            Ok(_) => Ok(Ok(session)),
+            // Without a code, the refusal does not come from the API.
+            Err(refused) if refused.1.class == FaultClass::Denied && refused.1.code.is_some() => {
+                Ok(Err(fault(refused)))
+            }
+            Err(refused) => Err(fault(refused)),
+        }
     }
 
     fn current(&self, now: u64) -> Option<Session> {
         let session = self.session.lock().unwrap_or_else(PoisonError::into_inner);
         let (session, until) = session.as_ref()?;
         until.is_none_or(|until| now < until).then(|| session.clone())
-    }
-
-    fn unsent(&self, error: BudgetError) -> Fault {
-        let (description, wait) = match error {
-            BudgetError::CoolingDown(wait) => ("asked this account to wait", wait),
-            BudgetError::Exhausted(wait) => {
-                ("has received the maximum number of requests for this account", wait)
-            }
-        };
-        Fault::new(FaultClass::RateLimited, format!("{} {description}, so nothing was sent", self.info.name))
-            .with_retry_after(Some(wait))
     }
 
     fn refused(
@@ -333,7 +383,7 @@ impl ApiClient {
         effect: RequestEffect,
         subject: RequestSubject,
     ) -> Fault {
-        let ApiRefusal { class, message: output, code, hint } = refusal;
+        let ApiRefusal { class, message: output, code, cause, hint } = refusal;
         let name = self.info.name;
         let (class, description) = match (class, effect, subject) {
             (FaultClass::Denied, ..) => {
@@ -368,7 +418,7 @@ impl ApiClient {
             }
         };
         let status = format!("HTTP {}", response.status);
-        let fault = Fault::new(class, description)
+        let fault = Fault::new(class, cause.map_or(description, str::to_owned))
             .with_status(code.map_or(status.clone(), |code| format!("{status}, {code}")));
         let output = self.account.mask_text(&output);
         let fault = if output.is_empty() { fault } else { fault.with_reply(output) };
@@ -379,13 +429,7 @@ impl ApiClient {
             _ if class.policy().is_temporary() => fault,
             _ => fault.with_hint(class.remedy()),
         };
-        let now = (self.clock)();
-        let mut wait = retry_after(&response.http.headers, UNIX_EPOCH + Duration::from_secs(now));
-        if class == FaultClass::RateLimited {
-            wait = wait.or_else(|| (self.api.rate_limit_delay)(response, now));
-            self.budget.start_cooldown(wait.unwrap_or(Duration::from_secs(60)));
-        }
-        fault.with_retry_after(wait)
+        fault.with_retry_after(self.requested_wait(response, class))
     }
 
     /// Describes the credentials that the account needs.

@@ -118,8 +118,7 @@ impl CurrentRecords {
     pub(super) fn rrset(&self, min_ttl: u32) -> Result<RrSet, Fault> {
         self.check_for_alias()?;
         let visible = self.visible();
-        let is_disabled = |one: &CurrentRecord| one.record.state == RecordWritability::Disabled;
-        if visible.is_empty() && self.records.iter().any(is_disabled) {
+        if visible.is_empty() && self.first(RecordWritability::Disabled).is_some() {
             let name = self.provider.info.name;
             let fault = Fault::new(FaultClass::Invalid, format!("{} is disabled at {name}", self.key));
             return Err(fault.with_hint(format!(
@@ -129,7 +128,8 @@ impl CurrentRecords {
         let mut values: Vec<String> = visible.iter().map(|one| one.value.clone()).collect();
         values.sort();
         values.dedup_by_key(|value| self.form(value));
-        let ttl = self.visible_ttl().unwrap_or(DEFAULT_TTL.max(min_ttl));
+        let ttl_of_empty = || self.first(RecordWritability::EmptyRrSet)?.record.ttl;
+        let ttl = self.visible_ttl().or_else(ttl_of_empty).unwrap_or(DEFAULT_TTL.max(min_ttl));
         Ok(RrSet { key: self.key.clone(), ttl: Some(ttl), values })
     }
 
@@ -154,17 +154,23 @@ impl CurrentRecords {
 
     /// The target of the alias, if these are CNAME records. Disabled ones are not published.
     pub(super) fn alias_target(&self) -> Option<String> {
-        let published = |one: &&CurrentRecord| one.record.state != RecordWritability::Disabled;
+        let published = |one: &&CurrentRecord| {
+            !matches!(one.record.state, RecordWritability::Disabled | RecordWritability::EmptyRrSet)
+        };
         let alias = self.records.iter().find(published)?;
         Some(alias.value.trim_end_matches('.').to_owned())
     }
 
+    fn first(&self, state: RecordWritability) -> Option<&CurrentRecord> {
+        self.records.iter().find(|one| one.record.state == state)
+    }
+
     fn check_for_alias(&self) -> Result<(), Fault> {
-        if !self.records.iter().any(|one| one.record.state == RecordWritability::Exclusive) {
-            return Ok(());
-        }
+        let Some(alias) = self.first(RecordWritability::Exclusive) else { return Ok(()) };
         let name = self.provider.info.name;
-        let description = format!("{} is an alias or belongs to a policy at {name}", self.key);
+        let target = alias.record.value.trim_end_matches('.');
+        let target = if target.is_empty() { String::new() } else { format!(" (it points to {target})") };
+        let description = format!("{} is an alias or belongs to a policy at {name}{target}", self.key);
         let hint = format!("delete it at {name} so that Dynflare can create a record");
         Err(Fault::new(FaultClass::Invalid, description).with_hint(hint))
     }

@@ -41,6 +41,7 @@ use dynflare_net::Network;
 use dynflare_net::base_url::{BaseUrl, BaseUrlError};
 pub use row::RestProvider;
 use std::sync::Arc;
+pub(crate) use text::parse_name;
 
 /// All providers of this kind, sorted by ID.
 pub const ROWS: &[&RestProvider] = api::ROWS;

@@ -7,6 +7,7 @@ pub(super) use super::lists::{
     NextPage, PageResult, RecordList, RecordListReader, ZoneEntry, ZoneList, ZoneListQuery, ZoneListReader,
     ZoneSearch,
 };
+pub(super) use super::parse_name;
 pub(super) use super::records::{
     ApiRecord, NewRecord, NewRrSet, RecordQuery, RecordWritability, RrSetMember,
 };
@@ -15,14 +16,14 @@ pub(super) use super::request::{ApiRequest, RequestBody, with_members};
 pub(super) use super::response::{ApiResponse, InvalidResponse, JsonExt, ListPage, query_parameter};
 pub(super) use super::row::{ApiExtras, ApiWrites, PreparedWrite, RecordWrites, RestApi, RestProvider};
 pub(super) use super::text::{
-    character_strings, nearest, parse_name, parse_relative_name, percent_encode, relative_name,
+    character_strings, name_segment, nearest, parse_relative_name, percent_encode, relative_name,
     server_base_url,
 };
 pub(super) use crate::info::{
     ADDRESSES, ADDRESSES_AND_TEXT, ALL_TYPES, AccountField, MinTtlKind, ProviderCapabilities, ProviderInfo,
     ProviderTestEvidence, PublicationKind,
 };
-pub(super) use crate::{ProviderAccount, ProviderZone};
+pub(super) use crate::{ProviderAccount, ProviderZone, RequestRate};
 pub(super) use dynflare_core::fault::{Fault, FaultClass};
 pub(super) use dynflare_core::name::DomainName;
 pub(super) use dynflare_core::record::{RecordType, RrSetKey};

@@ -1,5 +1,6 @@
 //! The data that the functions of a row receive and return: queries, current records and desired records.
 
+use super::response::ListPage;
 use super::text::{parse_name, parse_relative_name, relative_name};
 use crate::{ProviderAccount, ProviderZone};
 use dynflare_core::record::RrSetKey;
@@ -65,9 +66,24 @@ pub(super) enum RecordWritability {
     Foreign,
     /// It is an alias or belongs to a policy, and allows no other records with this name and type. Updates fail.
     Exclusive,
+    /// It is no record, but stands for an RRset that exists without records. It has the attributes of the RRset.
+    EmptyRrSet,
 }
 
 impl ApiRecord {
+    /// An alias or a policy, which allows no other records. Its target is empty if it is unknown.
+    pub(super) fn exclusive(target: &str) -> Self {
+        Self { value: target.to_owned(), state: RecordWritability::Exclusive, ..Self::default() }
+    }
+
+    /// The records of an existing RRset, whose attributes this record has. If there are none, it stands for the RRset.
+    pub(super) fn with_records(self, mut records: Vec<Self>) -> ListPage<Self> {
+        if records.is_empty() {
+            records.push(Self { state: RecordWritability::EmptyRrSet, ..self });
+        }
+        ListPage::last(records)
+    }
+
     /// Sets the line. A missing or empty one is the default line, and so is `default`.
     #[must_use]
     pub(super) fn on_line(self, line: Option<&str>, default: &str) -> Self {

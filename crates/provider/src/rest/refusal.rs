@@ -11,19 +11,21 @@ pub(super) struct ApiRefusal {
     pub(super) message: String,
     /// The API's error code, in addition to the HTTP status.
     pub(super) code: Option<String>,
+    /// What has happened, if that is more precise than the general description of the class.
+    pub(super) cause: Option<&'static str>,
     /// What the user can do, if that is more precise than the general advice for the class.
     pub(super) hint: Option<&'static str>,
 }
 
 impl ApiRefusal {
     pub(super) fn new(class: FaultClass, output: impl Into<String>) -> Self {
-        Self { class, message: output.into(), code: None, hint: None }
+        Self { class, message: output.into(), code: None, cause: None, hint: None }
     }
 
-    /// Adds the API's error code.
+    /// Adds the API's error code, unless it is empty.
     #[must_use]
     pub(super) fn with_code(self, code: impl Into<String>) -> Self {
-        Self { code: Some(code.into()), ..self }
+        Self { code: Some(code.into()).filter(|code| !code.is_empty()), ..self }
     }
 
     /// Adds the API's error code, if the response contains one.
@@ -41,6 +43,18 @@ impl ApiRefusal {
     #[must_use]
     pub(super) fn with_hint(self, hint: &'static str) -> Self {
         Self { hint: Some(hint), ..self }
+    }
+
+    /// Replaces the general description and advice for the class.
+    #[must_use]
+    pub(super) fn explained(self, cause: &'static str, hint: &'static str) -> Self {
+        Self { cause: Some(cause), hint: Some(hint), ..self }
+    }
+
+    /// Whether the API has rejected the time in a signature.
+    pub(super) fn is_about_time(&self) -> bool {
+        let code = self.code.as_deref().unwrap_or_default();
+        TIME_ERRORS.iter().any(|start| code.starts_with(start) || self.message.starts_with(start))
     }
 
     /// The refusal in a response that does not have the format of the API, even if its status is a success.
@@ -63,6 +77,15 @@ impl ApiRefusal {
         Some(Self::new(class, error_message(response)))
     }
 }
+
+/// How the codes or messages for a wrong time start at `OVHcloud`, Alibaba Cloud, Tencent Cloud and AWS.
+const TIME_ERRORS: [&str; 5] = [
+    "Query out of time",
+    "InvalidTimeStamp.Expired",
+    "AuthFailure.SignatureExpire",
+    "Signature expired",
+    "Signature not yet current",
+];
 
 /// Where APIs put their error messages, most specific first.
 const ERROR_POINTERS: [&str; 12] = [

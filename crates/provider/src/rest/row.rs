@@ -66,6 +66,8 @@ pub(super) struct RestApi {
     pub(super) value_error: fn(&ProviderAccount, &[String]) -> Option<String>,
     /// The requests that take the place of `replace` in [`ApiWrites::RrSets`], if the write depends on a response.
     pub(super) prepare: fn(&NewRrSet<'_>) -> Option<PreparedWrite>,
+    /// The request that replaces or deletes several RRsets of one zone, if the API has one.
+    pub(super) bulk: Option<BulkRequest>,
     /// The request for the progress of a change, if the response shows that the API is still processing it.
     /// `None` if it is complete. A failed change is a refusal.
     pub(super) progress: fn(&ProviderAccount, &ApiRequest, &ApiResponse) -> Option<ApiRequest>,
@@ -88,11 +90,15 @@ impl RestApi {
         nearest_ttl: |ttl| ttl,
         value_error: |_, _| None,
         prepare: |_| None,
+        bulk: None,
         progress: |_, _, _| None,
         publish: |_| None,
         extras: &NoExtras,
     };
 }
+
+/// Creates a request from at least one RRset. Those without records are deleted.
+pub(super) type BulkRequest = fn(&[NewRrSet<'_>]) -> ApiRequest;
 
 /// The requests that change records, by what one request writes.
 #[derive(Clone, Copy)]

@@ -2,7 +2,7 @@
 
 use super::api_client::{ApiClient, RequestSubject};
 use super::current_records::{EditedRecord, RecordEdit, RecordEdits};
-use super::records::{NewRrSet, RecordQuery, RrSetMember};
+use super::records::{NewRrSet, RecordQuery, RecordWritability, RrSetMember};
 use super::request::ApiRequest;
 use super::row::{ApiWrites, PreparedWrite, RestProvider};
 use dynflare_core::fault::{Fault, FaultClass};
@@ -51,14 +51,19 @@ fn set_id<'a>(row: &RestProvider, edited: &EditedRecord<'a>) -> &'a str {
     if matches!(row.writes, ApiWrites::WholeZone(_)) { "" } else { &edited.record.id }
 }
 
+fn is_empty_rrset(edited: &EditedRecord<'_>) -> bool {
+    edited.record.state == RecordWritability::EmptyRrSet
+}
+
 /// The RRsets to write, in this order. If nothing changes, the visible ones are written unchanged, so that
 /// they do not expire.
-fn new_sets<'a>(
+pub(super) fn new_sets<'a>(
     row: &RestProvider,
     query: &RecordQuery<'a>,
     edits: &'a RecordEdits<'a>,
 ) -> Vec<NewRrSet<'a>> {
-    let is_default = |one: &&EditedRecord<'_>| one.is_visible && one.record.line.is_none();
+    let is_default =
+        |one: &&EditedRecord<'_>| (one.is_visible && one.record.line.is_none()) || is_empty_rrset(one);
     let default_id = edits.records.iter().find(is_default).map_or("", |one| set_id(row, one));
     let mut ids: Vec<&str> = edits.in_write_order().map(|one| set_id(row, one)).collect();
     ids.push(default_id);
@@ -89,8 +94,11 @@ fn new_set<'a>(
     additions: &[String],
     ttl: Option<u32>,
 ) -> NewRrSet<'a> {
+    let current = members.iter().map(|one| one.record).collect();
+    let members: Vec<&EditedRecord<'a>> =
+        members.iter().copied().filter(|one| !is_empty_rrset(one)).collect();
     let mut records = Vec::new();
-    for EditedRecord { record, edit, .. } in members {
+    for EditedRecord { record, edit, .. } in &members {
         let value = match edit {
             RecordEdit::Keep => &record.value,
             RecordEdit::Delete => continue,
@@ -108,5 +116,5 @@ fn new_set<'a>(
     let visible = members.iter().copied().filter(|one| one.is_visible).find_map(|one| new_ttl(&one));
     let ttl = visible.or_else(|| members.iter().find_map(new_ttl)).unwrap_or(ttl);
     let RecordQuery { account, zone, key, .. } = *query;
-    NewRrSet { account, zone, key, records, ttl, current: members.iter().map(|one| one.record).collect() }
+    NewRrSet { account, zone, key, records, ttl, current }
 }

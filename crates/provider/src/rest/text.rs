@@ -19,6 +19,11 @@ pub(super) fn relative_name<'n>(name: &'n DomainName, zone: &ProviderZone, apex:
     rest.unwrap_or(complete)
 }
 
+/// A name as a segment of a path. `@` and `*` stay as they are (RFC 3986 §3.3), because some APIs do not decode them.
+pub(super) fn name_segment(name: &str) -> String {
+    percent_encode(name).replace("%40", "@").replace("%2A", "*")
+}
+
 /// Parses a name that is relative to the zone. An empty text or `@` is the zone's own name.
 pub(super) fn parse_relative_name(text: &str, zone: &ProviderZone) -> Option<DomainName> {
     match text {
@@ -28,7 +33,7 @@ pub(super) fn parse_relative_name(text: &str, zone: &ProviderZone) -> Option<Dom
 }
 
 /// Parses a full name. A trailing dot, upper case and Unicode are allowed.
-pub(super) fn parse_name(text: &str) -> Option<DomainName> {
+pub(crate) fn parse_name(text: &str) -> Option<DomainName> {
     if text.is_ascii() {
         return DomainName::parse(text).ok();
     }

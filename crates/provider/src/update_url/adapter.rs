@@ -9,6 +9,7 @@ use super::reply::ProviderReply;
 use super::settings_text;
 use super::template::{TemplateTarget, UpdateUrlPlaceholder, UpdateUrlTemplate, UpdateUrlValues};
 use crate::ProviderAccount;
+use crate::budgets::{CredentialRequestBudget, short_rate_limit_wait};
 use crate::push::{
     PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError, RefusalKind,
     ReplyScope, ShortDigest,
@@ -38,6 +39,9 @@ pub(super) const GRANULARITY: &str = "per_call";
 /// The account field for the e-mail address in the `User-Agent` header.
 pub(super) const CONTACT: &str = "contact_email";
 
+/// Names that select all names of an account at No-IP and DNS-O-Matic. They never have the user's address.
+const GROUP_NAMES: [&str; 2] = ["all.ddnskey.com", "all.dnsomatic.com"];
+
 const ONE_ADDRESS_HINT: &str = "if this server accepts only one address per request, set `per_call = \"one-family\"` \
                                 for this account; if it has a separate parameter for IPv6 addresses, set \
                                 `ipv6_parameter` to its name, such as \"myipv6\"";
@@ -49,6 +53,7 @@ pub struct UpdateUrlAdapter {
     variant: RequestVariant,
     account: ProviderAccount,
     clients: Vec<Client>,
+    budget: CredentialRequestBudget,
     masker: SecretMasker,
 }
 
@@ -103,28 +108,46 @@ impl UpdateUrlAdapter {
         }
         let secrets: Vec<&str> = secrets.iter().map(String::as_str).collect();
         let masker = SecretMasker::new(&secrets);
-        Ok(Self { definition, variant, account: account.clone(), clients, masker })
+        let budget = CredentialRequestBudget::of_rates(definition.rate.as_slice());
+        Ok(Self { definition, variant, account: account.clone(), clients, budget, masker })
     }
 
     /// Returns a result for each name, and the addresses that the server ignored.
     async fn send_call(&self, call: &UpdateUrlCall) -> (NameResults, Vec<IpAddr>) {
-        let all = |push_error: PushUpdateError| {
-            (call.names.iter().map(|_| Err(push_error.clone())).collect(), Vec::new())
-        };
+        let sent = self.send_request(call).await;
+        let has_label = |zone: &DomainName| matches!(&call.names[..], [(name, _)] if name != zone);
+        let is_refused = first_fault(&sent.0).is_some_and(|fault| {
+            matches!(fault.class, FaultClass::Denied | FaultClass::NoSuchName | FaultClass::Invalid)
+        });
+        if is_refused
+            && self.definition.label_parameter.is_some()
+            && call.zone.as_ref().is_some_and(has_label)
+        {
+            return self
+                .send_request(&UpdateUrlCall { kind: UpdateUrlCallKind::UpdateByLabel, ..call.clone() })
+                .await;
+        }
+        sent
+    }
+
+    async fn send_request(&self, call: &UpdateUrlCall) -> (NameResults, Vec<IpAddr>) {
+        let all = |error: PushUpdateError| (vec![Err(error); call.names.len()], Vec::new());
         let (client, request) = match self.request(call) {
             Ok(request) => request,
             Err(fault) => return all(PushUpdateError::unsent(fault)),
         };
-        let response = match client.send(request).await {
-            Ok(response) => response,
-            Err(error) => {
-                return all(PushUpdateError {
+        let attempt = || async {
+            match client.send(request.clone()).await {
+                Ok(response) => self.read_reply(&response, call),
+                Err(error) => all(PushUpdateError {
                     may_have_been_sent: error.may_have_been_sent(),
                     ..PushUpdateError::retryable(error.into_fault(RequestEffect::Write))
-                });
+                }),
             }
         };
-        self.read_reply(&response, call)
+        let wait = |(results, _): &(NameResults, _)| short_rate_limit_wait(first_fault(results)?);
+        let sent = self.budget.send(RequestEffect::Write, attempt, wait).await;
+        sent.unwrap_or_else(|error| all(PushUpdateError::unsent(error.into_fault(&self.definition.name))))
     }
 
     fn read_reply(&self, response: &HttpResponse, call: &UpdateUrlCall) -> (NameResults, Vec<IpAddr>) {
@@ -212,19 +235,23 @@ impl UpdateUrlAdapter {
                 |name: &&str| relative(name, zone.as_str()).unwrap_or(&self.definition.apex).to_owned();
             names.iter().map(host).collect::<Vec<String>>().join(",")
         });
+        let zone = call.zone.as_ref().map(DomainName::as_str);
+        let label_parameter = self
+            .definition
+            .label_parameter
+            .as_ref()
+            .filter(|_| call.kind == UpdateUrlCallKind::UpdateByLabel);
         let values = UpdateUrlValues {
-            fqdn: &fqdn,
+            fqdn: zone.filter(|_| label_parameter.is_some()).unwrap_or(&fqdn),
             host: host.as_deref(),
-            zone: call.zone.as_ref().map(DomainName::as_str),
+            zone,
             ipv4: call.ipv4.as_deref(),
             ipv6: call.ipv6.as_deref(),
             fields: &self.account.fields,
         };
         let mut entries: Vec<&QueryParameter> = match (call.kind, &self.variant.offline) {
             (UpdateUrlCallKind::Offline, Some(offline)) => offline.query.iter().collect(),
-            (UpdateUrlCallKind::Update | UpdateUrlCallKind::Offline, _) => {
-                self.variant.query.iter().collect()
-            }
+            _ => self.variant.query.iter().collect(),
         };
         if let WildcardHandling::Query(more) = &self.variant.wildcard
             && bare
@@ -232,7 +259,8 @@ impl UpdateUrlAdapter {
             entries.retain(|entry| more.iter().all(|other| other.key != entry.key));
             entries.extend(more);
         }
-        let query = query(&entries, &call.families, &values);
+        let mut query = query(&entries, &call.families, &values);
+        query.extend(label_parameter.zip(values.host).map(|(key, label)| format!("&{key}={label}")));
         let path = url.path.fill(&values, TemplateTarget::Url).ok_or_else(|| {
             Fault::new(
                 FaultClass::Invalid,
@@ -315,8 +343,14 @@ impl PushAdapter for UpdateUrlAdapter {
     fn settings_digest(&self, salt: u64) -> ShortDigest {
         // A changed definition of the user must change the digest, too.
         let variant = settings_text::text_for_digest(&self.variant);
-        let [a, b, c, ..] = self.account.digest(&[&salt.to_le_bytes(), variant.as_bytes()].concat());
+        let label = self.definition.label_parameter.as_deref().unwrap_or_default();
+        let [a, b, c, ..] =
+            self.account.digest(&[&salt.to_le_bytes(), variant.as_bytes(), label.as_bytes()].concat());
         [a, b, c]
+    }
+
+    fn is_in_dns(&self, name: &DomainName) -> bool {
+        self.account.provider.has_dns_records() && !GROUP_NAMES.contains(&name.as_str())
     }
 
     fn refusal_kind(&self, refusal: &Fault) -> RefusalKind {
@@ -365,6 +399,10 @@ impl PushAdapter for UpdateUrlAdapter {
 }
 
 type NameResults = Vec<Result<PushOutcome, PushUpdateError>>;
+
+fn first_fault(results: &NameResults) -> Option<&Fault> {
+    Some(&results.first()?.as_ref().err()?.fault)
+}
 
 /// The configured granularity, if the account has one.
 fn granularity(account: &ProviderAccount) -> Result<Option<PushFamilyScope>, UpdateUrlAccountError> {

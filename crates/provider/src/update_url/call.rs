@@ -29,6 +29,8 @@ pub(super) struct UpdateUrlCall {
 pub(super) enum UpdateUrlCallKind {
     /// Sends addresses.
     Update,
+    /// Sends addresses, with the zone as the name and the rest of the name in the definition's `label_parameter`.
+    UpdateByLabel,
     /// Removes the addresses of the name.
     Offline,
 }
@@ -192,7 +194,9 @@ impl<'a> NameSteps<'a> {
         let zone = if definition.one_zone {
             common_zone(definition, first)
         } else {
-            zone(definition, first).filter(|_| variant.says_zones()).cloned()
+            zone(definition, first)
+                .filter(|_| variant.says_zones() || definition.label_parameter.is_some())
+                .cloned()
         };
         let call = |families: &[Family], kind| {
             let has = |family| families.contains(&family);

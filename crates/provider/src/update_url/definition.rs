@@ -9,6 +9,7 @@ use super::stored_definition::{
 };
 pub use super::stored_definition::{CredentialReach, ReplyMeaning};
 use super::template::{UpdateUrlPlaceholder, UpdateUrlTemplate};
+use crate::RequestRate;
 use crate::push::PushFamilyScope;
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
@@ -29,7 +30,7 @@ pub struct UpdateUrlDefinition {
     pub docs: String,
     /// The web page where users create credentials.
     pub(super) credential_page: Option<String>,
-    /// Zone and name in the example record, if the provider publishes no DNS record.
+    /// Zone and name in the example record, if the usual ones do not fit.
     pub(super) example_target: Option<(String, String)>,
     /// What the definition was tested against.
     pub test_evidence: String,
@@ -38,10 +39,10 @@ pub struct UpdateUrlDefinition {
     /// When the provider was shut down, as text. Nothing is sent to a provider that was shut down, because
     /// its address may have a new owner.
     pub closed: Option<String>,
-    /// What an update removes in addition to the old address, and how the user can keep it, as a noun phrase.
-    pub removes: Option<String>,
-    /// The attributes that an update resets, with their new values, as a noun phrase.
-    pub resets: Option<String>,
+    /// See [`ProviderInfo::warning`](crate::registry::ProviderInfo::warning).
+    pub(super) warning: Option<String>,
+    /// See [`ProviderInfo::note`](crate::registry::ProviderInfo::note).
+    pub(super) note: Option<String>,
     /// What one set of credentials can update.
     pub reach: CredentialReach,
     /// The credentials, sorted.
@@ -56,6 +57,8 @@ pub struct UpdateUrlDefinition {
     pub refresh: Option<Duration>,
     /// The maximum number of names per call.
     pub names_per_call: usize,
+    /// The limit for the calls of an account.
+    pub(super) rate: Option<RequestRate>,
     /// Whether all names of a call must be in the same zone.
     pub(super) one_zone: bool,
     /// Zones in which every subdomain is a zone of its own.
@@ -65,6 +68,9 @@ pub struct UpdateUrlDefinition {
     pub zones: Vec<DomainName>,
     /// The value of `{host}` for the zone apex.
     pub(super) apex: String,
+    /// If the provider refuses a full name, the call is repeated with the zone instead, and with the rest of the name
+    /// in this parameter. Only the provider knows which of the two forms a name needs.
+    pub(super) label_parameter: Option<String>,
     /// The ways to send updates. The first one whose credentials are all set is used.
     pub(super) variants: Vec<RequestVariant>,
     /// The rules that interpret its replies.
@@ -340,6 +346,10 @@ impl UpdateUrlDefinition {
         let public_zones = domain_names("limits.public_zones", &limits.public_zones, errors);
         let cooldown = limits.cooldown.map(|text| errors.ok_or_add("limits.cooldown", duration(&text)));
         let refresh = limits.refresh.map(|text| errors.ok_or_add("limits.refresh", duration(&text)));
+        let rate = limits.rate.and_then(|rate| {
+            let period = errors.ok_or_add("limits.rate.per", duration(&rate.per))?;
+            Some(RequestRate::requests(rate.requests.get(), period.as_secs()))
+        });
         let per_call = form.per_call.unwrap_or_else(|| cautious_granularity(&families, &variants, dyndns2));
         Self {
             id: form.id,
@@ -350,8 +360,8 @@ impl UpdateUrlDefinition {
             test_evidence: form.verified,
             insecure: form.insecure,
             closed: form.closed,
-            removes: form.removes,
-            resets: form.resets,
+            warning: form.warning,
+            note: form.note,
             reach: form.scope,
             fields,
             families,
@@ -359,6 +369,8 @@ impl UpdateUrlDefinition {
             cooldown: cooldown.flatten().unwrap_or_default(),
             refresh: refresh.flatten(),
             names_per_call: limits.hosts.unwrap_or(1),
+            rate,
+            label_parameter: form.label_parameter,
             one_zone: limits.one_zone,
             public_zones,
             zones,

@@ -4,7 +4,7 @@ use super::builtin::ROWS;
 use super::definition::{RequestVariant, UpdateUrlDefinition, UpdateUrlField, WildcardHandling};
 use crate::info::{
     ADDRESSES, AccountField, AdapterKind, ProviderCapabilities, ProviderInfo, ProviderTestEvidence,
-    variable_prefix,
+    PublicationKind, variable_prefix,
 };
 use dynflare_core::address::Family;
 use dynflare_core::record::RecordType;
@@ -38,7 +38,7 @@ const EXAMPLE: &str = "\
 url = \"https://dns.example.org/update\"
 query = [[\"name\", \"{fqdn}\"], [\"ip\", \"{ip}\"], [\"key\", \"{key}\"]]
 reply = [{ equals = \"ok\", means = \"updated\" }]
-credentials = { key = \"file:/etc/dynflare/key\" }
+credentials = { key = \"file:/etc/dynflare/get-key\" }
 ";
 
 /// The row with this ID.
@@ -61,7 +61,7 @@ pub(crate) fn with_variables(names: &[&str]) -> impl Iterator<Item = &'static Pr
 }
 
 fn at(index: usize) -> &'static ProviderInfo {
-    INFOS[index].get_or_init(|| of(&super::read(ROWS[index].1)))
+    INFOS[index].get_or_init(|| of(super::definition_at(index)))
 }
 
 /// Parses what a definition was tested against; `None` if the text has an unknown format.
@@ -72,6 +72,8 @@ pub(super) fn parse_evidence(text: &str) -> Option<ProviderTestEvidence> {
         _ => {}
     }
     let (kind, description) = text.split_once(' ')?;
+    // The rows of the registry have a static lifetime.
+    let leak = |text: &str| &*text.to_owned().leak();
     match kind {
         "recorded" => Some(ProviderTestEvidence::Recorded(leak(description))),
         "server" => Some(ProviderTestEvidence::Servers(leak(description))),
@@ -79,13 +81,7 @@ pub(super) fn parse_evidence(text: &str) -> Option<ProviderTestEvidence> {
     }
 }
 
-/// Copies text for the registry, whose rows have a static lifetime. Each row is created once and used until
-/// the process ends, so the memory is never released.
-fn leak(text: &str) -> &'static str {
-    Box::leak(text.to_owned().into_boxed_str())
-}
-
-fn of(definition: &UpdateUrlDefinition) -> ProviderInfo {
+fn of(definition: &'static UpdateUrlDefinition) -> ProviderInfo {
     let types: &'static [RecordType] = match definition.families.as_slice() {
         [Family::V4] => &[RecordType::A],
         [Family::V6] => &[RecordType::Aaaa],
@@ -94,9 +90,12 @@ fn of(definition: &UpdateUrlDefinition) -> ProviderInfo {
     let fields: Vec<AccountField> = definition.fields.iter().map(|one| field(one, definition)).collect();
     let wildcard =
         definition.variants.iter().all(|variant| !matches!(variant.wildcard, WildcardHandling::None));
+    // The target of the others is not a name, such as a tunnel.
+    let has_dns_records =
+        definition.example_target.is_none() || definition.variants.iter().any(RequestVariant::says_names);
     ProviderInfo {
-        id: leak(&definition.id),
-        name: leak(&definition.name),
+        id: &definition.id,
+        name: &definition.name,
         adapter: AdapterKind::Push,
         types,
         attributes: &[],
@@ -108,21 +107,25 @@ fn of(definition: &UpdateUrlDefinition) -> ProviderInfo {
             apex: definition.zones.is_empty(),
             zone_lookup: false,
         },
-        docs: leak(&definition.docs),
-        credential_page: definition.credential_page.as_deref().map(leak),
+        publication: if has_dns_records { PublicationKind::PublicZone } else { PublicationKind::NoDns },
+        rates: definition.rate.as_slice(),
+        warning: definition.warning.as_deref(),
+        note: definition.note.as_deref(),
+        docs: &definition.docs,
+        credential_page: definition.credential_page.as_deref(),
         fields: fields.leak(),
-        example_target: definition.example_target.as_ref().map(|(zone, name)| (leak(zone), leak(name))),
+        example_target: definition.example_target.as_ref().map(|(zone, name)| (zone.as_str(), name.as_str())),
         evidence: parse_evidence(&definition.test_evidence).expect("invariant: the definition is checked"),
         ..ProviderInfo::DEFAULT
     }
 }
 
-fn field(field: &UpdateUrlField, definition: &UpdateUrlDefinition) -> AccountField {
+fn field(field: &'static UpdateUrlField, definition: &UpdateUrlDefinition) -> AccountField {
     let in_variant = |variant: &RequestVariant| variant.fields().contains(field.key.as_str());
     let everywhere = definition.variants.iter().all(in_variant);
-    let aliases: Vec<&'static str> = field.aliases.iter().map(|key| leak(key)).collect();
-    let variables: Vec<&'static str> = field.env.iter().map(|name| leak(name)).collect();
-    let (key, description) = (leak(&field.key), leak(&field.description));
+    let aliases: Vec<&'static str> = field.aliases.iter().map(String::as_str).collect();
+    let variables: Vec<&'static str> = field.env.iter().map(String::as_str).collect();
+    let (key, description) = (&field.key, &field.description);
     let made = if field.secret {
         AccountField::secret(key, description)
     } else {

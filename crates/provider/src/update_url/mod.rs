@@ -24,45 +24,40 @@ pub use info::OWN;
 pub(super) use info::{all as infos, find as info, with_variables};
 
 use super::{Adapter, ProviderAccount};
+use builtin::ROWS;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_net::Network;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
+
+/// The built-in definitions. They are parsed on demand, because most runs need only one.
+static DEFINITIONS: [OnceLock<UpdateUrlDefinition>; ROWS.len()] = [const { OnceLock::new() }; ROWS.len()];
+
+fn definition_at(index: usize) -> &'static UpdateUrlDefinition {
+    let parse = || UpdateUrlDefinition::parse(ROWS[index].1);
+    DEFINITIONS[index].get_or_init(|| parse().expect("invariant: tests parse every built-in definition"))
+}
 
 /// The built-in definition with this ID.
+pub(super) fn builtin(id: &str) -> Option<&'static UpdateUrlDefinition> {
+    ROWS.iter().position(|row| row.0 == id).map(definition_at)
+}
+
+/// A copy of the built-in definition with this ID.
 pub fn find(id: &str) -> Option<UpdateUrlDefinition> {
-    builtin::ROWS.iter().find(|row| row.0 == id).map(|row| read(row.1))
+    builtin(id).cloned()
 }
 
 /// The built-in definition for this server, if it supports dyndns2 at the usual path.
-fn definition_of_server(server: &str) -> Option<UpdateUrlDefinition> {
+fn definition_of_server(server: &str) -> Option<&'static UpdateUrlDefinition> {
     let url = format!("\nurl = \"https://{server}/nic/update\"\n");
-    let row = builtin::ROWS.iter().find(|row| !server.is_empty() && row.1.contains(&url))?;
-    Some(read(row.1)).filter(|definition| definition.closed.is_none())
+    let index = ROWS.iter().position(|row| !server.is_empty() && row.1.contains(&url))?;
+    Some(definition_at(index)).filter(|definition| definition.closed.is_none())
 }
 
 /// What one set of credentials of this provider can update.
 pub fn credential_reach(id: &str) -> CredentialReach {
-    let limited = builtin::ROWS.iter().find(|row| row.0 == id && !row.1.contains("\nscope = \"account\"\n"));
-    limited.map(|row| read(row.1).reach).unwrap_or_default()
-}
-
-/// When the provider was shut down, if it was.
-pub fn closed(id: &str) -> Option<String> {
-    let row = builtin::ROWS.iter().find(|row| row.0 == id && row.1.contains("\nclosed = "))?;
-    read(row.1).closed
-}
-
-/// What an update removes in addition to the old address, if anything.
-pub fn removed_by_updates(id: &str) -> Option<String> {
-    let row = builtin::ROWS.iter().find(|row| row.0 == id && row.1.contains("\nremoves = "))?;
-    read(row.1).removes
-}
-
-/// The attributes that an update resets, if there are any.
-pub fn reset_by_updates(id: &str) -> Option<String> {
-    let row = builtin::ROWS.iter().find(|row| row.0 == id && row.1.contains("\nresets = "))?;
-    read(row.1).resets
+    builtin(id).map(|definition| definition.reach).unwrap_or_default()
 }
 
 /// Why one account cannot update all of these records, each with its zone if that is known. `None` if it can.
@@ -89,28 +84,12 @@ pub fn excess_records(
 
 /// Whether a call needs the zone of a name, so that the record must contain it.
 pub fn needs_zone(id: &str) -> bool {
-    let Some(row) = builtin::ROWS.iter().find(|row| row.0 == id) else { return id == OWN.id };
-    let placed = ["{host}", "{zone}"].iter().any(|place| row.1.contains(place));
-    placed && read(row.1).zones.is_empty()
-}
-
-/// The zones that belong to the provider, the usual one first. Empty if names are in the users' own zones.
-pub(super) fn provider_zones(id: &str) -> Vec<DomainName> {
-    with_zones(id).map(|definition| definition.zones).unwrap_or_default()
+    builtin(id).map_or(id == OWN.id, UpdateUrlDefinition::needs_zone)
 }
 
 /// The names that the provider does not support, as text, if `name` is one of them.
 pub fn unsupported_name_reason(id: &str, name: &DomainName) -> Option<String> {
-    with_zones(id)?.unsupported_name_reason(name)
-}
-
-/// Only parses definitions that have zones, because most have none.
-fn with_zones(id: &str) -> Option<UpdateUrlDefinition> {
-    builtin::ROWS.iter().find(|row| row.0 == id && row.1.contains("\nzones = ")).map(|row| read(row.1))
-}
-
-fn read(text: &str) -> UpdateUrlDefinition {
-    UpdateUrlDefinition::parse(text).expect("invariant: tests parse every built-in definition")
+    builtin(id)?.unsupported_name_reason(name)
 }
 
 /// Opens an account. Nothing is sent until the first update. `None` if the provider does not belong to this
@@ -136,5 +115,5 @@ pub fn check_account(
 
 /// Checks the settings of an account. `None` if its provider does not belong to this family.
 pub fn check_builtin_account(account: &ProviderAccount) -> Option<Result<(), UpdateUrlAccountError>> {
-    find(account.provider.id).map(|definition| check_account(&definition, account))
+    builtin(account.provider.id).map(|definition| check_account(definition, account))
 }

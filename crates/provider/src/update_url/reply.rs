@@ -138,7 +138,7 @@ impl ReplyRules {
                 meaning: Some(rule.meaning),
                 scope: rule.scope,
                 wait: rule.wait.or(reply.retry_after.filter(|_| rule.meaning == ReplyMeaning::RetryLater)),
-                description: words(rule.meaning).to_owned(),
+                description: words(rule.meaning, rule.scope).to_owned(),
                 message: body.to_owned(),
             };
             if rule.meaning == ReplyMeaning::Denied && self.has_unexplained_refusals {
@@ -223,9 +223,12 @@ fn usual(meaning: ReplyMeaning) -> ReplyScope {
     }
 }
 
-fn words(meaning: ReplyMeaning) -> &'static str {
+fn words(meaning: ReplyMeaning, scope: ReplyScope) -> &'static str {
     match meaning {
         ReplyMeaning::Updated | ReplyMeaning::Unchanged => "",
+        ReplyMeaning::Denied if scope == ReplyScope::Name => {
+            "the credentials were rejected, or the account does not have this name"
+        }
         ReplyMeaning::Denied => "the credentials were rejected",
         ReplyMeaning::NoSuchName => "the name does not exist in this account",
         ReplyMeaning::Abuse => "the provider has blocked the account or the name for abuse",

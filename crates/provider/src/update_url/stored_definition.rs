@@ -20,10 +20,8 @@ pub(super) struct StoredDefinition {
     pub(super) insecure: Option<String>,
     /// When the provider was shut down, as text.
     pub(super) closed: Option<String>,
-    /// What an update removes in addition to the old address, as a noun phrase.
-    pub(super) removes: Option<String>,
-    /// The attributes that an update resets, with their new values, as a noun phrase.
-    pub(super) resets: Option<String>,
+    pub(super) warning: Option<String>,
+    pub(super) note: Option<String>,
     #[serde(default)]
     pub(super) scope: CredentialReach,
     pub(super) url: StoredUrls,
@@ -37,6 +35,7 @@ pub(super) struct StoredDefinition {
     pub(super) families: Option<Vec<StoredDefinitionFamily>>,
     pub(super) per_call: Option<PushFamilyScope>,
     pub(super) apex: Option<String>,
+    pub(super) label_parameter: Option<String>,
     #[serde(default)]
     pub(super) zones: Vec<String>,
     #[serde(default)]
@@ -255,10 +254,18 @@ pub(super) struct StoredLimits {
     pub(super) cooldown: Option<String>,
     pub(super) refresh: Option<String>,
     pub(super) hosts: Option<usize>,
+    pub(super) rate: Option<StoredRate>,
     #[serde(default)]
     pub(super) one_zone: bool,
     #[serde(default)]
     pub(super) public_zones: Vec<String>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, expecting = "a table such as { requests = 3, per = \"10s\" }")]
+pub(super) struct StoredRate {
+    pub(super) requests: std::num::NonZeroUsize,
+    pub(super) per: String,
 }
 
 #[derive(Clone, Debug, Deserialize)]
@@ -335,7 +342,7 @@ fn plain_words(message: &str) -> String {
         "a sequence" => "a list",
         "a tuple of size 2" => "a pair such as [\"key\", \"value\"]",
         "string only" => "a string",
-        "u16" | "usize" => "a positive number",
+        "u16" | "usize" | "a nonzero usize" => "a positive number",
         other => other,
     };
     format!("expected {expected}")

@@ -9,7 +9,7 @@ use super::definition::{
 };
 use super::reply::ProviderReply;
 use crate::account::ProviderAccount;
-use crate::push::{PushFamilyScope, PushUpdate};
+use crate::push::{PushAdapter, PushFamilyScope, PushUpdate};
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
@@ -418,6 +418,31 @@ fn the_user_agent_for_no_ip_contains_the_address_of_the_user() {
     assert_eq!(agent("key", None), None, "the usual header names the project's page");
 }
 
+#[test]
+fn groups_networks_and_tunnels_are_not_in_dns() {
+    for (id, name, expected) in [
+        ("noip", "home.ddns.net", true),
+        ("noip", "all.ddnskey.com", false),
+        ("dyndns2", "all.ddnskey.com", false),
+        ("dnsomatic", "all.dnsomatic.com", false),
+        ("dynv6", "example.dynv6.net", true),
+        ("freedns", "home.example.org", true),
+        ("opendns", "office.example.org", false),
+        ("tunnelbroker", "office.example.org", false),
+    ] {
+        let definition = super::find(id).expect("a definition");
+        let provider = super::info(id).expect("a row");
+        let account = ProviderAccount { provider, ..account(&definition.variants[0]) };
+        let adapter = UpdateUrlAdapter::new(definition, &account, &network()).expect("an account");
+        assert_eq!(adapter.is_in_dns(&DomainName::parse(name).expect("a name")), expected, "{id} {name}");
+    }
+}
+
+#[test]
+fn the_example_for_dynv6_is_a_zone() {
+    assert_eq!(super::info("dynv6").expect("a row").example_record(), "dynv6:example.dynv6.net:A+AAAA:@");
+}
+
 const RIGHT: &str = r#"
 id = "mine"
 name = "Mine"
@@ -460,6 +485,16 @@ fn every_error_names_its_key() {
             "`limits.cooldown`: expected a time such as",
         ),
         ("url =", "limits = { hosts = 0 }\nurl =", "`limits.hosts`: expected 1 to 20"),
+        (
+            "url =",
+            "limits = { rate = { requests = 0, per = \"1s\" } }\nurl =",
+            "`limits.rate.requests`: expected a positive number",
+        ),
+        (
+            "url =",
+            "limits = { rate = { requests = 1, per = \"1\" } }\nurl =",
+            "`limits.rate.per`: expected a time",
+        ),
         ("url =", "per_call = \"each\"\nurl =", "unknown variant `each`"),
         ("url =", "wildcard = \"yes\"\nurl =", "`wildcard`: expected \"as-is\" or a list"),
         (

@@ -57,13 +57,16 @@ const SENTENCES: &[Sentence] = &[
         "check what else uses this account; Cloudflare allows 1,200 requests in five minutes"),
     (1000, "Invalid API Token",
         "the token is unknown to Cloudflare",
-        "create a token with Zone.DNS:Edit on example.org (https://dash.cloudflare.com/profile/api-tokens)"),
+        "the token may be revoked or miscopied; create a new one (https://dash.cloudflare.com/profile/api-tokens), and replace it with `dynflare login`"),
     (1004, "DNS Validation Error",
         "the record was rejected as invalid",
         "check the settings of www.example.org A"),
     (1038, "You cannot use this API for domains with a .cf, .ga, .gq, .ml, or .tk TLD",
         "the API cannot change records in zones under .cf, .ga, .gq, .ml and .tk",
         "move example.org to another provider, or change www.example.org A in the dashboard"),
+    (1043, "Unable to edit this record as this has been configured as read only.",
+        "www.example.org A belongs to a Cloudflare product, such as a Worker, and is read-only",
+        "remove the name from that product in the dashboard, or remove www.example.org A from the configuration"),
     (6003, "Invalid request headers",
         "the HTTP headers with the token were rejected",
         "copy the token again, without quotes or line breaks"),
@@ -114,7 +117,7 @@ const SENTENCES: &[Sentence] = &[
         "check `zone_id` if it is set, or give the token Zone.DNS:Edit on example.org (https://dash.cloudflare.com/profile/api-tokens)"),
     (9109, "Invalid access token",
         "the token was rejected",
-        "copy the token again, or create a new one (https://dash.cloudflare.com/profile/api-tokens)"),
+        "the token may be revoked or miscopied; create a new one (https://dash.cloudflare.com/profile/api-tokens), and replace it with `dynflare login`"),
     (9207, "Request body is invalid.",
         "the API could not read the request",
         "check the settings of www.example.org A; if they are correct, please report this as a bug"),
@@ -126,7 +129,7 @@ const SENTENCES: &[Sentence] = &[
         "shorten the comment to 100 characters"),
     (10000, "Authentication error",
         "the token is invalid or lacks a permission",
-        "copy the token again, or create a new one; if it is correct, give the token Zone.DNS:Edit on example.org (https://dash.cloudflare.com/profile/api-tokens)"),
+        "the token may be revoked or miscopied, and `dynflare login` replaces it; if it is valid, give the token Zone.DNS:Edit on example.org (https://dash.cloudflare.com/profile/api-tokens)"),
     (81044, "Record does not exist.",
         "the record no longer exists",
         ""),
@@ -196,7 +199,7 @@ fn only_a_token_that_cannot_read_may_be_invalid() {
     let judged = |effect| judge(&answer(403, &[], ""), &[error(10000, "Authentication error")], effect).fault;
     let (read, write) = (judged(READ), judged(WRITE));
     assert_eq!(read.what, "the token is invalid or lacks a permission");
-    assert!(read.hint.is_some_and(|hint| hint.starts_with("copy the token again, or create a new one; ")));
+    assert!(read.hint.is_some_and(|hint| hint.starts_with("the token may be revoked or miscopied")));
     assert_eq!(write.what, "the token lacks a permission");
     assert!(write.hint.is_some_and(|hint| hint.starts_with("give the token Zone.DNS:Edit on example.org")));
 }
@@ -233,9 +236,25 @@ fn the_hint_for_a_rejected_global_key_suggests_a_token() {
     let context = CloudflareErrorContext { credential: &credential, zone: Some("example.org"), key: None };
     let fault = refused(&answer(401, &[], ""), &[error(10000, "Authentication error")], READ, context).fault;
     assert_eq!(fault.what, "the global API key is invalid or lacks a permission");
-    let hint = "copy the global API key again, or create a new one; if it is correct, use a token with Zone.DNS:Edit on \
-         example.org (https://dash.cloudflare.com/profile/api-tokens)";
+    let hint = "the global API key may be revoked or miscopied, and `dynflare login` replaces it; if it is valid, use a \
+         token with Zone.DNS:Edit on example.org (https://dash.cloudflare.com/profile/api-tokens)";
     assert_eq!(fault.hint.as_deref(), Some(hint));
+}
+
+#[test]
+fn hints_for_an_account_token_link_to_the_tokens_of_the_account() {
+    let credential = CloudflareCredential::Token(Secret::new("cfat_very-secret"));
+    let context = CloudflareErrorContext { credential: &credential, zone: None, key: None };
+    for (code, message, _, hint) in SENTENCES.iter().filter(|sentence| sentence.3.contains("https://")) {
+        let fault = refused(&answer(400, &[], ""), &[error(*code, message)], READ, context).fault;
+        let link = "(https://dash.cloudflare.com/?to=/:account/api-tokens)";
+        assert!(fault.hint.is_some_and(|own| own.contains(link)), "{hint}");
+    }
+}
+
+#[test]
+fn a_read_only_record_is_not_sent_again() {
+    assert!(!judge(&answer(400, &[], ""), &[error(1043, "read only")], WRITE).may_want_whole_record());
 }
 
 #[test]

@@ -120,8 +120,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     let name = query.relative_name("");
     if query.key.rtype == RecordType::A && main.is_some() && (name.is_empty() || (name == "www" && with_www))
     {
-        let main = ApiRecord { state: RecordWritability::Exclusive, ..ApiRecord::default() };
-        return Ok(ListPage::last(vec![main]));
+        return Ok(ListPage::last(vec![ApiRecord::exclusive("")]));
     }
     RECORD.read_records(complete.items("/resourceRecords").unwrap_or_default(), query).map(ListPage::last)
 }

@@ -2,8 +2,8 @@
 //!
 //! A login with an application's secret returns a token that is valid for about an hour. An RRset is only
 //! written if it has not changed since it was read (`If-Match` with its etag), and a new one only if none
-//! exists. Metadata is sent back. An RRset can be an alias of another resource instead of having values. For the
-//! clouds of China and of the US government, set `base_url`.
+//! exists. Metadata is sent back. An RRset can be empty, or an alias of another resource instead of having values. For
+//! the clouds of China and of the US government, set `base_url`.
 
 use crate::rest::prelude::*;
 
@@ -85,7 +85,7 @@ fn zones_path(account: &ProviderAccount) -> String {
 }
 
 fn rrset(account: &ProviderAccount, method: Method, zone: &ProviderZone, key: &RrSetKey) -> ApiRequest {
-    let name = percent_encode(relative_name(&key.name, zone, "@"));
+    let name = name_segment(relative_name(&key.name, zone, "@"));
     let path = format!("{}/{}/{}/{name}", zones_path(account), zone.id, key.rtype);
     ApiRequest::new(method, path).query(VERSION.0, VERSION.1)
 }
@@ -177,14 +177,15 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         .pointer("/properties")
         .ok_or_else(|| InvalidResponse("there is no record set".to_owned()))?;
     if properties.optional_text("/targetResource/id").is_some() {
-        let alias = ApiRecord { state: RecordWritability::Exclusive, ..ApiRecord::default() };
-        return Ok(ListPage::last(vec![alias]));
+        return Ok(ListPage::last(vec![ApiRecord::exclusive("")]));
     }
     if query.key.rtype == RecordType::Cname {
         let value = properties.text("/CNAMERecord/cname")?.to_owned();
         return Ok(ListPage::last(vec![ApiRecord { value, ..ApiRecord::default() }]));
     }
     let (list, member) = (list_member(query.key.rtype), value_member(query.key.rtype));
+    let (id, json) = (response.json.text("/etag")?.to_owned(), properties["metadata"].clone());
+    let set = ApiRecord { id, ttl: properties.ttl("/TTL"), json, ..ApiRecord::default() };
     let mut items = Vec::new();
     for record in properties.items(&format!("/{list}"))? {
         let strings = record.get(member).and_then(Value::as_array);
@@ -192,15 +193,9 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             Some(strings) => strings.iter().filter_map(Value::as_str).collect(),
             None => record.text(&format!("/{member}"))?.to_owned(),
         };
-        items.push(ApiRecord {
-            id: response.json.text("/etag")?.to_owned(),
-            value,
-            ttl: properties.ttl("/TTL"),
-            json: properties["metadata"].clone(),
-            ..ApiRecord::default()
-        });
+        items.push(ApiRecord { value, ..set.clone() });
     }
-    Ok(ListPage::last(items))
+    Ok(set.with_records(items))
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {

@@ -13,6 +13,8 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "ClouDNS",
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
+    // The API names this limit when it is exceeded.
+    rates: &[RequestRate::requests(20, 1)],
     docs: "https://www.cloudns.net/wiki/article/42/",
     credential_page: Some("https://www.cloudns.net/api-settings/"),
     fields: &[

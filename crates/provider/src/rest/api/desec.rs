@@ -13,6 +13,13 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ALL_TYPES,
     min_ttl: 3600,
     min_ttl_kind: MinTtlKind::PerAccount,
+    // <https://desec.readthedocs.io/en/latest/rate-limits.html>. The limits for changes apply to each domain.
+    rates: &[
+        RequestRate::requests(10, 1),
+        RequestRate::requests(50, 60),
+        RequestRate::writes(2, 1),
+        RequestRate::writes(15, 60),
+    ],
     docs: "https://desec.readthedocs.io/en/latest/dns/rrsets.html",
     credential_page: Some("https://desec.io/tokens"),
     fields: &[AccountField::secret("token", "an API token, created under Token Management")],
@@ -30,6 +37,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             request.header("authorization", format!("Token {}", account.value("token")));
         }),
         nearest_ttl: |ttl| ttl.min(MAX_TTL),
+        bulk: Some(bulk_request),
         extras: &Extras,
         ..RestApi::DEFAULT
     },
@@ -69,21 +77,34 @@ const RRSET: RecordPointers = RecordPointers {
 };
 
 fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
-    let name = percent_encode(relative_name(&key.name, zone, "@"));
+    let name = name_segment(relative_name(&key.name, zone, "@"));
     format!("/domains/{}/rrsets/{name}/{}/", zone.id, key.rtype)
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
     if set.current.is_empty() {
-        let name = set.relative_name("");
-        let body = json!({ "subname": name, "type": set.rtype(), "ttl": set.ttl, "records": set.values() });
-        return ApiRequest::post(format!("/domains/{}/rrsets/", set.zone.id), body);
+        return ApiRequest::post(format!("/domains/{}/rrsets/", set.zone.id), named_body(set));
     }
+    ApiRequest::patch(path(set.zone, set.key), body(set))
+}
+
+fn bulk_request(sets: &[NewRrSet<'_>]) -> ApiRequest {
+    ApiRequest::patch(format!("/domains/{}/rrsets/", sets[0].zone.id), sets.iter().map(named_body).collect())
+}
+
+fn body(set: &NewRrSet<'_>) -> Value {
     let mut body = json!({ "records": set.values() });
-    if set.changes_ttl() {
+    if set.current.is_empty() || (set.changes_ttl() && !set.records.is_empty()) {
         body["ttl"] = json!(set.ttl);
     }
-    ApiRequest::patch(path(set.zone, set.key), body)
+    body
+}
+
+fn named_body(set: &NewRrSet<'_>) -> Value {
+    let mut body = body(set);
+    body["subname"] = set.relative_name("").into();
+    body["type"] = set.rtype().into();
+    body
 }
 
 struct Extras;

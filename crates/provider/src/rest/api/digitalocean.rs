@@ -9,6 +9,8 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "DigitalOcean",
     types: ADDRESSES_AND_TEXT,
     min_ttl: 30,
+    // <https://github.com/digitalocean/openapi>
+    rates: &[RequestRate::requests(250, 60), RequestRate::requests(5_000, 3_600)],
     docs: "https://docs.digitalocean.com/reference/api/digitalocean/#tag/Domain-Records",
     credential_page: Some("https://cloud.digitalocean.com/account/api/tokens"),
     fields: &[AccountField::secret(

@@ -10,6 +10,8 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "DNSimple",
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
+    // <https://developer.dnsimple.com/v2/#rate-limiting>
+    rates: &[RequestRate::requests(2_400, 3_600)],
     docs: "https://developer.dnsimple.com/v2/zones/records/",
     credential_page: Some("https://dnsimple.com/user"),
     fields: &[

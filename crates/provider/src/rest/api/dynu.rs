@@ -2,7 +2,7 @@
 //! update protocol instead.
 //!
 //! The addresses of the zone apex, and of all names below it without records, are settings of the zone
-//! instead of records. Only the update protocol can change them. Each record type has its own field for the
+//! instead of records. `dynu-dyndns` changes them. Each record type has its own field for the
 //! data. The field `statusCode` contains the result of a request.
 
 use crate::rest::prelude::*;
@@ -13,6 +13,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     capabilities: ProviderCapabilities { wildcard: false, apex: false, ..ProviderCapabilities::ALL },
+    note: Some("use `dynu-dyndns` for a domain itself, which includes free names such as `example.dynu.net`"),
     docs: "https://www.dynu.com/Support/API",
     credential_page: Some("https://www.dynu.com/ControlPanel/APICredentials"),
     fields: &[AccountField::secret(

@@ -12,6 +12,8 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "Tencent EdgeOne DNS",
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
+    // The documented limit for each action.
+    rates: &[RequestRate::requests(20, 1)],
     docs: "https://edgeone.ai/document/50454",
     credential_page: Some("https://console.cloud.tencent.com/cam/capi"),
     fields: KEY,

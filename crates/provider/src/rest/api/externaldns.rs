@@ -114,8 +114,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         (409, false) => FaultClass::Unconfirmed,
         _ => refusal.class,
     };
-    let refusal = ApiRefusal { class, ..refusal };
-    let refusal = if reason.is_empty() { refusal } else { refusal.with_code(reason) };
+    let refusal = ApiRefusal { class, ..refusal }.with_code(reason);
     // The response for a missing resource contains its name. If the cluster does not know the resource type, it
     // does not.
     let missing = |hint| ApiRefusal { class: FaultClass::Invalid, ..refusal.clone() }.with_hint(hint);

@@ -53,7 +53,7 @@ fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
     format!(
         "/domains/{}/records/{}/{}",
         zone.id,
-        percent_encode(relative_name(&key.name, zone, "@")),
+        name_segment(relative_name(&key.name, zone, "@")),
         key.rtype
     )
 }

@@ -5,7 +5,6 @@
 //! text can consist of several strings.
 
 use crate::rest::prelude::*;
-use percent_encode;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "gcore",
@@ -59,7 +58,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 const PAGE: usize = 100;
 
 fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
-    format!("/zones/{}/{}/{}", zone.id, percent_encode(key.name.as_str()), key.rtype)
+    format!("/zones/{}/{}/{}", zone.id, name_segment(key.name.as_str()), key.rtype)
 }
 
 /// The metadata that selects clients.
@@ -90,7 +89,8 @@ fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<
         let item = ApiRecord { value, ttl, line, json, ..ApiRecord::default() };
         Ok(item.disabled_if(record.flag("/enabled") == Some(false)))
     });
-    Ok(ListPage::last(items.collect::<Result<_, InvalidResponse>>()?))
+    let items = items.collect::<Result<_, InvalidResponse>>()?;
+    Ok(ApiRecord { ttl, json: json!({ "set": set }), ..ApiRecord::default() }.with_records(items))
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {

@@ -113,7 +113,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             continue;
         }
         if set.flag("/enable_alias") == Some(true) {
-            items.push(ApiRecord { state: RecordWritability::Exclusive, ..ApiRecord::default() });
+            items.push(ApiRecord::exclusive(""));
             continue;
         }
         let id = format!("{page}/{}", set.id("/id")?);

@@ -1,7 +1,10 @@
 //! `GoDaddy`: <https://developer.godaddy.com/doc/endpoint/domains>.
 //!
-//! Personal access tokens work with API v3, which cannot change records in place. Classic API keys only work
-//! with API v1, which replaces whole RRsets.
+//! Personal access tokens work with API v3. Classic API keys only work with API v1, which replaces whole RRsets.
+//!
+//! Never use the `PUT` for a single record of API v3, although some versions of its description list it. In July 2026,
+//! it deleted all other records of the zone, and `GoDaddy`'s own client stopped using it:
+//! <https://github.com/godaddy/cli/pull/143>.
 
 use crate::rest::prelude::*;
 use std::time::Duration;
@@ -137,7 +140,7 @@ fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
         "/domains/{}/records/{}/{}",
         zone.id,
         key.rtype,
-        percent_encode(relative_name(&key.name, zone, "@"))
+        name_segment(relative_name(&key.name, zone, "@"))
     )
 }
 

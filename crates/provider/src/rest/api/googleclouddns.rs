@@ -7,6 +7,7 @@
 
 use crate::rest::prelude::*;
 use crate::rest::sign::rsa;
+use std::slice::from_ref;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "googleclouddns",
@@ -42,6 +43,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         auth: ApiAuth::SessionBearer,
         login: Some(ApiLogin { request: login_request, read: Session::from_access_token }),
         refusal,
+        bulk: Some(change),
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -59,16 +61,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         },
         read: RecordListReader::Custom(read_records),
     },
-    writes: ApiWrites::RrSets {
-        replace: |set| {
-            let new = json!({
-                "name": format!("{}.", set.key.name), "type": set.rtype(), "ttl": set.ttl,
-                "rrdatas": set.values(),
-            });
-            change(set, json!({ "deletions": deletions(set), "additions": [new] }))
-        },
-        delete: |set| change(set, json!({ "deletions": deletions(set), "additions": [] })),
-    },
+    writes: ApiWrites::RrSets { replace: |set| change(from_ref(set)), delete: |set| change(from_ref(set)) },
 };
 
 const DEFAULT_BASE: &str = "https://dns.googleapis.com/dns/v1";
@@ -95,13 +88,14 @@ fn zones_path(account: &ProviderAccount) -> String {
     format!("/projects/{}/managedZones", project(account))
 }
 
-fn change(set: &NewRrSet<'_>, change: Value) -> ApiRequest {
-    ApiRequest::post(format!("{}/{}/changes", zones_path(set.account), set.zone.id), change)
-}
-
-/// The RRset to delete, exactly as it was read.
-fn deletions(set: &NewRrSet<'_>) -> Vec<Value> {
-    set.first().map(|item| item.json.clone()).into_iter().collect()
+fn change(sets: &[NewRrSet<'_>]) -> ApiRequest {
+    // A deletion contains the RRset exactly as it was read.
+    let deletions: Vec<&Value> = sets.iter().filter_map(|set| Some(&set.first()?.json)).collect();
+    let additions = sets.iter().filter(|set| !set.records.is_empty()).map(|set| {
+        json!({ "name": format!("{}.", set.key.name), "type": set.rtype(), "ttl": set.ttl, "rrdatas": set.values() })
+    });
+    let body = json!({ "deletions": deletions, "additions": additions.collect::<Vec<_>>() });
+    ApiRequest::post(format!("{}/{}/changes", zones_path(sets[0].account), sets[0].zone.id), body)
 }
 
 fn credential_error(account: &ProviderAccount) -> Option<&'static str> {
@@ -142,8 +136,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         "conditionNotMet" | "alreadyExists" => FaultClass::Unconfirmed,
         _ => refusal.class,
     };
-    let refusal = ApiRefusal { class, ..refusal };
-    Some(if reason.is_empty() { refusal } else { refusal.with_code(reason) })
+    Some(ApiRefusal { class, ..refusal }.with_code(reason))
 }
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
@@ -169,7 +162,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             continue;
         }
         if set.get("routingPolicy").is_some() {
-            items.push(ApiRecord { state: RecordWritability::Exclusive, ..ApiRecord::default() });
+            items.push(ApiRecord::exclusive(""));
             continue;
         }
         for value in set.items("/rrdatas")? {

@@ -12,6 +12,8 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "Hetzner Cloud DNS",
     types: ALL_TYPES,
     min_ttl: 60,
+    // The default for a project, according to the API description.
+    rates: &[RequestRate::requests(3_600, 3_600)],
     docs: "https://docs.hetzner.cloud/reference/cloud#zone-rrsets",
     credential_page: Some("https://console.hetzner.com/projects"),
     fields: &[AccountField::secret(
@@ -75,7 +77,7 @@ const RRSET: RecordPointers = RecordPointers {
 
 /// The path of an RRset, or of one of its actions.
 fn path(zone: &ProviderZone, key: &RrSetKey, action: &str) -> String {
-    let name = percent_encode(relative_name(&key.name, zone, "@"));
+    let name = name_segment(relative_name(&key.name, zone, "@"));
     format!("/zones/{}/rrsets/{name}/{}{action}", zone.id, key.rtype)
 }
 

@@ -31,7 +31,16 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     base: "https://developers.hostinger.com/api",
     host_names: HostNameFormat::TrailingDot,
     texts: TextFormat::Plain,
-    api: RestApi { auth: ApiAuth::Bearer("token"), refusal, extras: &Extras, ..RestApi::DEFAULT },
+    api: RestApi {
+        auth: ApiAuth::Custom(|account, request, _| {
+            request.bearer(account.value("token"));
+            // The description requires it for all requests, even without a body.
+            request.header("content-type", "application/json");
+        }),
+        refusal,
+        extras: &Extras,
+        ..RestApi::DEFAULT
+    },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |_| ApiRequest::get("/domains/v1/portfolio"),

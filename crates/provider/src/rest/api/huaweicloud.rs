@@ -115,8 +115,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         if let Some(alias) =
             set.optional_text("/alias_target/resource_domain_name").filter(|name| !name.is_empty())
         {
-            let (value, state) = (alias.to_owned(), RecordWritability::Exclusive);
-            items.push(ApiRecord { value, state, ..ApiRecord::default() });
+            items.push(ApiRecord::exclusive(alias));
             continue;
         }
         for value in set.items("/records")? {

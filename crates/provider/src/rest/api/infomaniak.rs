@@ -1,7 +1,7 @@
 //! Infomaniak DNS, version 2 of the API:
 //! <https://developer.infomaniak.com/docs/api/get/2/zones/%7Bzone%7D/records>.
 //!
-//! The API can neither list all zones nor filter records. Requests for the zone apex omit the name, and
+//! The API cannot list all zones. Requests for the zone apex omit the name, and
 //! responses contain an empty name or a dot. An error may have HTTP status 200. The quoting of TXT records
 //! and the minimum TTL are known from other clients.
 
@@ -30,7 +30,12 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     api: RestApi { auth: ApiAuth::Bearer("token"), refusal, ..RestApi::DEFAULT },
     zones: None,
     records: RecordList {
-        request: |query| ApiRequest::get(format!("/zones/{}/records", query.zone.id)),
+        request: |query| {
+            let page = query.page.unwrap_or("1");
+            ApiRequest::get(format!("/zones/{}/records", query.zone.id))
+                .query("per_page", PAGE)
+                .query("page", page)
+        },
         read: RecordListReader::Custom(read_records),
     },
     writes: ApiWrites::Records(RecordWrites {
@@ -42,6 +47,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         delete: |query, item| ApiRequest::delete(format!("/zones/{}/records/{}", query.zone.id, item.id)),
     }),
 };
+
+/// The page size for records.
+const PAGE: usize = 100;
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let code = response.json.optional_text("/error/code");
@@ -60,15 +68,15 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let mut items = Vec::new();
-    for record in response.items("/data")? {
+    let (all, mut items) = (response.items("/data")?, Vec::new());
+    for record in all {
         let name = record.optional_text("/source").unwrap_or_default().trim_matches('.');
         if query.has_type(record.text("/type")?) && query.has_relative_name(name) {
             let (id, value) = (record.id("/id")?, record.text("/target")?.to_owned());
             items.push(ApiRecord { id, value, ttl: record.ttl("/ttl"), ..ApiRecord::default() });
         }
     }
-    Ok(ListPage::last(items))
+    Ok(ListPage::by_number(items, query.page, all.len(), PAGE))
 }
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {

@@ -1,7 +1,7 @@
 //! INWX DomRobot: <https://www.inwx.de/en/help/apidoc>.
 //!
 //! The API uses JSON-RPC with a session cookie. If the account has a second factor, a one-time password must
-//! unlock the session after the login. Names are absolute. The result codes are those of EPP (RFC 5730 §3)
+//! unlock the session after the login. It only works once. Names are absolute. The result codes are those of EPP (RFC 5730 §3)
 //! with some additions. A request without a session results in 2002.
 
 use crate::rest::prelude::*;
@@ -113,6 +113,8 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         1000..=1999 => return None,
         2002 | 2200 | 2201 => FaultClass::Denied,
         2303 => FaultClass::NoSuchName,
+        // The record has been created since it was read.
+        2302 => FaultClass::Unconfirmed,
         2001 | 2003..=2005 | 2300..=2308 => FaultClass::Invalid,
         2400 | 2500..=2502 => FaultClass::Unavailable,
         _ => FaultClass::Unexpected,

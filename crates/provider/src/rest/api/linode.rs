@@ -86,5 +86,7 @@ fn next(response: &ApiResponse) -> Option<String> {
 }
 
 fn body(new: &NewRecord<'_>) -> Value {
-    json!({ "name": new.relative_name(""), "target": new.value, "ttl_sec": new.ttl.unwrap_or(0) })
+    // Linode's SDK omits a TTL of 0, because the API may not accept it.
+    let body = json!({ "name": new.relative_name(""), "target": new.value });
+    with_members(body, &json!({ "ttl_sec": new.ttl }), &["ttl_sec"])
 }

@@ -57,12 +57,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 const LOGIN_BASE: &str = "https://auth.mythic-beasts.com";
 
 fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
-    format!(
-        "/zones/{}/records/{}/{}",
-        zone.id,
-        percent_encode(relative_name(&key.name, zone, "@")),
-        key.rtype
-    )
+    format!("/zones/{}/records/{}/{}", zone.id, name_segment(relative_name(&key.name, zone, "@")), key.rtype)
 }
 
 fn login_request(account: &ProviderAccount) -> LoginRequest {

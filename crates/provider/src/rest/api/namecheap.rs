@@ -3,7 +3,7 @@
 //!
 //! A zone is always written as a whole. All other records and the e-mail setting are sent back unchanged.
 //! Requests contain the first label of a zone and the rest separately. The API only accepts requests from
-//! addresses that are listed in the account.
+//! addresses that are listed in the account. SRV records are not among the hosts: they have commands of their own.
 //!
 //! Hosts with Namecheap's own dynamic DNS lose it when the zone is written, because no parameter preserves it. Their
 //! clients could then no longer update them, so such zones are not written.
@@ -16,6 +16,16 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "Namecheap",
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
+    // <https://github.com/namecheap/go-namecheap-sdk>
+    rates: &[
+        RequestRate::requests(20, 60),
+        RequestRate::requests(700, 3_600),
+        RequestRate::requests(8_000, 86_400),
+    ],
+    warning: Some(
+        "Namecheap's API only accepts requests from the IPv4 addresses listed in the account, so updates fail as soon \
+         as this machine's address changes; use the provider `namecheap-dynamic` unless this address is fixed",
+    ),
     docs: "https://www.namecheap.com/support/api/methods/domains-dns/set-hosts/",
     credential_page: Some("https://ap.www.namecheap.com/settings/tools/apiaccess/"),
     fields: &[
@@ -86,7 +96,7 @@ fn authorize(account: &ProviderAccount, request: &mut ApiRequest, _signing: &Sig
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     if let Some(refusal) = ApiRefusal::from_status(response) {
-        // The limit is 20 requests per minute.
+        // This status means too many requests.
         let is_limited = response.status == 405;
         let class = if is_limited { FaultClass::RateLimited } else { refusal.class };
         return Some(ApiRefusal { class, ..refusal });
@@ -95,7 +105,9 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         return Some(ApiRefusal::new(FaultClass::Unexpected, "the response is not an XML document"));
     };
     if root.attribute("Status") == Ok("OK") {
-        return None;
+        let result = root.find("CommandResponse/DomainDNSSetHostsResult")?;
+        let has_failed = result.attribute("IsSuccess").is_ok_and(|word| word.eq_ignore_ascii_case("false"));
+        return has_failed.then(|| ApiRefusal::new(FaultClass::Unconfirmed, "IsSuccess=false"));
     }
     let Some(error) = root.find("Errors/Error") else {
         return Some(ApiRefusal::new(
@@ -115,7 +127,14 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         _ if number.starts_with(['3', '4', '5']) => FaultClass::Unavailable,
         _ => FaultClass::Invalid,
     };
-    Some(ApiRefusal::new(class, error.own_text()).with_code(number))
+    let refusal = ApiRefusal::new(class, error.own_text()).with_code(number);
+    Some(match number {
+        "1011150" => refusal.explained(
+            "Namecheap does not allow requests from this machine's IPv4 address",
+            "add the address under Profile, Tools, API Access; if it can change, use the provider `namecheap-dynamic`",
+        ),
+        _ => refusal,
+    })
 }
 
 fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {

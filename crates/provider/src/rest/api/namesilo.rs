@@ -90,8 +90,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         "" => FaultClass::Unexpected,
         _ => FaultClass::Invalid,
     };
-    let refusal = ApiRefusal::new(class, root.text_at("reply/detail").unwrap_or_default());
-    Some(if code.is_empty() { refusal } else { refusal.with_code(code) })
+    Some(ApiRefusal::new(class, root.text_at("reply/detail").unwrap_or_default()).with_code(code))
 }
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {

@@ -18,6 +18,8 @@ const INFO: ProviderInfo = ProviderInfo {
     attributes: &[],
     min_ttl: 0,
     capabilities: ProviderCapabilities::NAMED_ZONES,
+    // The API names this limit when it is exceeded.
+    rates: &[RequestRate::requests(180, 60)],
     docs: "https://helpcenter.netcup.com/en/wiki/general/our-api",
     credential_page: Some("https://www.customercontrolpanel.de/daten_aendern.php?sprung=api"),
     fields: &[
@@ -81,7 +83,8 @@ const RECORD: RecordPointers = RecordPointers {
 };
 
 fn action(name: &str, param: &Value) -> ApiRequest {
-    ApiRequest::post("/endpoint.php", json!({ "action": name, "param": param })).query("JSON", "")
+    // Other clients send this parameter without `=`.
+    ApiRequest::post("/endpoint.php?JSON", json!({ "action": name, "param": param }))
 }
 
 fn sign(account: &ProviderAccount, request: &mut ApiRequest, secret: (&str, &str)) {

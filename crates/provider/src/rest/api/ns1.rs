@@ -6,7 +6,6 @@
 //! message of a 404 shows whether the zone or the RRset is missing.
 
 use crate::rest::prelude::*;
-use percent_encode;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "ns1",
@@ -71,7 +70,7 @@ fn line(answer: &Value) -> Option<String> {
 }
 
 fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
-    format!("/zones/{}/{}/{}", zone.id, percent_encode(key.name.as_str()), key.rtype)
+    format!("/zones/{}/{}/{}", zone.id, name_segment(key.name.as_str()), key.rtype)
 }
 
 fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
@@ -79,8 +78,7 @@ fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<
         return Ok(ListPage::last(Vec::new()));
     }
     if let Some(target) = response.json.optional_text("/link").filter(|target| !target.is_empty()) {
-        let (value, state) = (target.to_owned(), RecordWritability::Exclusive);
-        return Ok(ListPage::last(vec![ApiRecord { value, state, ..ApiRecord::default() }]));
+        return Ok(ListPage::last(vec![ApiRecord::exclusive(target)]));
     }
     let ttl = response.json.ttl("/ttl");
     let is_used = |filter: &Value| filter["filter"] == "up" && filter["disabled"] != true;
@@ -90,7 +88,8 @@ fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<
         let item = ApiRecord { value, ttl, line, json, ..ApiRecord::default() };
         Ok(item.disabled_if(has_up_filter && one.flag("/meta/up") == Some(false)))
     });
-    Ok(ListPage::last(answers.collect::<Result<_, InvalidResponse>>()?))
+    Ok(ApiRecord { ttl, ..ApiRecord::default() }
+        .with_records(answers.collect::<Result<_, InvalidResponse>>()?))
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {

@@ -108,8 +108,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let signed_wrongly =
         code == "INVALID_SIGNATURE" || error_message(response).starts_with("Invalid signature");
     let class = if signed_wrongly { FaultClass::Denied } else { refusal.class };
-    let refusal = ApiRefusal { class, ..refusal };
-    Some(if code.is_empty() { refusal } else { refusal.with_code(code) })
+    Some(ApiRefusal { class, ..refusal }.with_code(code))
 }
 
 /// The first page is the list of IDs, and every other page is a single record. `page` contains the

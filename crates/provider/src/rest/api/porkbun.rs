@@ -3,6 +3,9 @@
 //! Every request is a POST with the keys in its body. Users must enable API access for each zone on Porkbun's
 //! website. If an update contains no notes, the existing ones are kept. Most failures have status 400. The field
 //! `code` shows the cause, or what the user has to do is in `next_action`.
+//!
+//! A new domain has an ALIAS record for a parking page, which conflicts with addresses. If other name servers serve a
+//! domain, requests still succeed, and only `warnings` shows that they have no effect.
 
 use crate::rest::prelude::*;
 
@@ -51,7 +54,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     records: RecordList {
         request: |query| ApiRequest::post(format!("/dns/retrieve/{}", query.zone.id), json!({})),
-        read: RecordListReader::Json { list: "/records", item: RECORD, next: NextPage::None },
+        read: RecordListReader::Custom(read_records),
     },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| ApiRequest::post(format!("/dns/create/{}", new.zone.id), record(new)),
@@ -75,10 +78,36 @@ fn record(new: &NewRecord<'_>) -> Value {
     json!({ "name": name, "type": new.rtype(), "content": new.value, "ttl": new.ttl_text() })
 }
 
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+    let all = response.items("/records")?;
+    let mut records = RECORD.read_records(all, query)?;
+    let is_alias = |item: &&Value| {
+        item["type"] == "ALIAS" && item.optional_text("/name").is_some_and(|name| query.has_name(name))
+    };
+    if let Some(alias) =
+        all.iter().find(is_alias).filter(|_| records.is_empty() && query.key.rtype.family().is_some())
+    {
+        records.push(ApiRecord::exclusive(alias.text("/content")?));
+    }
+    Ok(ListPage::last(records))
+}
+
+/// The refusal for a warning that other name servers serve the domain. The format of warnings is not documented.
+fn other_name_servers(response: &ApiResponse) -> Option<ApiRefusal> {
+    let text = response.json.get("warnings")?.to_string();
+    let has = |word: &&str| text.to_ascii_lowercase().contains(word);
+    ["nameserver", "name server", "cloudflare"].iter().any(has).then(|| {
+        ApiRefusal::new(FaultClass::Invalid, text.trim_matches(['[', ']', '"'])).explained(
+            "records at Porkbun have no effect, because the domain uses other name servers",
+            "use the provider that runs these name servers, or switch the domain to Porkbun's name servers",
+        )
+    })
+}
+
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let status = response.json.optional_text("/status");
     let refusal = match ApiRefusal::from_status(response) {
-        None if status == Some("SUCCESS") => return None,
+        None if status == Some("SUCCESS") => return other_name_servers(response),
         None => ApiRefusal::new(FaultClass::Unexpected, error_message(response)),
         Some(refusal) => refusal,
     };
@@ -87,11 +116,11 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         ("API_ACCESS_DISABLED" | "DOMAIN_NOT_ALLOWED", _) => FaultClass::Denied,
         ("DOMAIN_NOT_FOUND" | "INVALID_DOMAIN", _) => FaultClass::NoSuchZone,
         ("RATE_LIMIT_EXCEEDED", _) => FaultClass::RateLimited,
+        ("DUPLICATE_RECORD", _) => FaultClass::Unconfirmed,
         // A number can follow.
         _ if code.starts_with("INVALID_API_KEYS") => FaultClass::Denied,
         (_, Some("authenticate" | "enable_setting")) => FaultClass::Denied,
         _ => refusal.class,
     };
-    let refusal = ApiRefusal { class, ..refusal };
-    Some(if code.is_empty() { refusal } else { refusal.with_code(code) })
+    Some(ApiRefusal { class, ..refusal }.with_code(code))
 }

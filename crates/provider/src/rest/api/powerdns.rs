@@ -5,6 +5,7 @@
 //! are absolute with a trailing dot.
 
 use crate::rest::prelude::*;
+use std::slice::from_ref;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "powerdns",
@@ -40,6 +41,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         base_url: |account| account.find_value("server").map(|server| server_base_url(server, "/api/v1")),
         auth: ApiAuth::Header { name: "x-api-key", field: "api_key" },
         refusal,
+        bulk: Some(change),
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -53,10 +55,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |query| ApiRequest::get(path(query.account, query.zone)),
         read: RecordListReader::Json { list: "/rrsets", item: RRSET, next: NextPage::None },
     },
-    writes: ApiWrites::RrSets {
-        replace: replace_request,
-        delete: |set| patch(set.account, set.zone, set.key, json!({ "changetype": "DELETE" })),
-    },
+    writes: ApiWrites::RrSets { replace: |set| change(from_ref(set)), delete: |set| change(from_ref(set)) },
 };
 
 const RRSET: RecordPointers = RecordPointers {
@@ -77,12 +76,6 @@ fn path(account: &ProviderAccount, zone: &ProviderZone) -> String {
     format!("{}/{}", zones_path(account), percent_encode(&zone.id))
 }
 
-fn patch(account: &ProviderAccount, zone: &ProviderZone, key: &RrSetKey, mut set: Value) -> ApiRequest {
-    set["name"] = format!("{}.", key.name).into();
-    set["type"] = key.rtype.as_str().into();
-    ApiRequest::patch(path(account, zone), json!({ "rrsets": [set] }))
-}
-
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let refusal = ApiRefusal::from_status(response)?;
     // Servers before version 4.3 report an unknown zone with status 422.
@@ -90,17 +83,21 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     Some(if unknown { ApiRefusal { class: FaultClass::NoSuchZone, ..refusal } } else { refusal })
 }
 
-fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
+fn change(sets: &[NewRrSet<'_>]) -> ApiRequest {
+    let changes: Vec<Value> = sets.iter().map(rrset_change).collect();
+    ApiRequest::patch(path(sets[0].account, sets[0].zone), json!({ "rrsets": changes }))
+}
+
+fn rrset_change(set: &NewRrSet<'_>) -> Value {
+    let name = format!("{}.", set.key.name);
+    if set.records.is_empty() {
+        return json!({ "name": name, "type": set.rtype(), "changetype": "DELETE" });
+    }
     let records = set.records.iter().map(|member| {
         let mut record = member.json_or(json!({ "disabled": false }));
         record["content"] = member.value.as_str().into();
         record
     });
     let records: Vec<Value> = records.collect();
-    patch(
-        set.account,
-        set.zone,
-        set.key,
-        json!({ "changetype": "REPLACE", "ttl": set.ttl, "records": records }),
-    )
+    json!({ "name": name, "type": set.rtype(), "changetype": "REPLACE", "ttl": set.ttl, "records": records })
 }

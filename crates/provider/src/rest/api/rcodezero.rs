@@ -4,6 +4,7 @@
 //! pages.
 
 use crate::rest::prelude::*;
+use std::slice::from_ref;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "rcodezero",
@@ -26,7 +27,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     base: "https://my.rcodezero.at/api/v1",
     host_names: HostNameFormat::TrailingDot,
     texts: TextFormat::Quoted,
-    api: RestApi { auth: ApiAuth::Bearer("token"), ..RestApi::DEFAULT },
+    api: RestApi { auth: ApiAuth::Bearer("token"), bulk: Some(change), ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::ByRequest(|_, name| ApiRequest::get(format!("/zones/{name}"))),
         request: |query| {
@@ -42,10 +43,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         },
         read: RecordListReader::Json { list: "/data", item: RRSET, next: NextPage::InResponse(next) },
     },
-    writes: ApiWrites::RrSets {
-        replace: |set| change(set, if set.current.is_empty() { "add" } else { "update" }),
-        delete: |set| change(set, "delete"),
-    },
+    writes: ApiWrites::RrSets { replace: |set| change(from_ref(set)), delete: |set| change(from_ref(set)) },
 };
 
 /// The page size for RRsets and zones.
@@ -65,21 +63,29 @@ fn next(response: &ApiResponse) -> Option<String> {
     response.next_page_number("/current_page", "/last_page")
 }
 
-fn change(set: &NewRrSet<'_>, how: &str) -> ApiRequest {
+fn change(sets: &[NewRrSet<'_>]) -> ApiRequest {
+    ApiRequest::patch(format!("/zones/{}/rrsets", sets[0].zone.id), sets.iter().map(rrset_change).collect())
+}
+
+fn rrset_change(set: &NewRrSet<'_>) -> Value {
+    let how = match (set.current.is_empty(), set.records.is_empty()) {
+        (_, true) => "delete",
+        (true, false) => "add",
+        (false, false) => "update",
+    };
     let records = set.records.iter().map(|member| {
         let mut record = member.json_or(json!({ "disabled": false }));
         record["content"] = member.value.as_str().into();
         record
     });
-    let change = json!({
+    json!({
         "name": format!("{}.", set.key.name), "type": set.rtype(), "ttl": set.ttl, "changetype": how,
         "records": records.collect::<Vec<_>>(),
-    });
-    ApiRequest::patch(format!("/zones/{}/rrsets", set.zone.id), json!([change]))
+    })
 }
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
-    let one = std::slice::from_ref(&response.json);
+    let one = from_ref(&response.json);
     let all = if response.json.optional_text("/domain").is_some() { one } else { response.items("/data")? };
     let zones = json_list::zones(all, "/domain", "/domain")?;
     Ok(ListPage { items: zones, next: next(response) })

@@ -13,12 +13,16 @@ use crate::rest::prelude::*;
 use crate::rest::sign::{body_bytes, sha256_hex, sigv4};
 use dynflare_net::xml::{Element, escaped};
 use std::fmt::Write as _;
+use std::slice::from_ref;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "route53",
     name: "Amazon Route 53",
     types: ALL_TYPES,
     min_ttl: 0,
+    // A burst of 50, then 10 per second:
+    // <https://docs.aws.amazon.com/Route53/latest/DeveloperGuide/throttling-api-requests.html>.
+    rates: &[RequestRate::requests(50, 5)],
     docs: "https://docs.aws.amazon.com/Route53/latest/APIReference/",
     credential_page: Some("https://console.aws.amazon.com/iam/home?#/users"),
     fields: &[
@@ -54,7 +58,13 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     base: "https://route53.amazonaws.com",
     host_names: HostNameFormat::Any,
     texts: TextFormat::Quoted,
-    api: RestApi { auth: ApiAuth::Custom(authorize), refusal, extras: &Extras, ..RestApi::DEFAULT },
+    api: RestApi {
+        auth: ApiAuth::Custom(authorize),
+        refusal,
+        extras: &Extras,
+        bulk: Some(change),
+        ..RestApi::DEFAULT
+    },
     zones: Some(ZONES),
     records: RecordList {
         request: |query| {
@@ -68,7 +78,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         },
         read: RecordListReader::Custom(read_records),
     },
-    writes: ApiWrites::RrSets { replace: change, delete: change },
+    writes: ApiWrites::RrSets { replace: |set| change(from_ref(set)), delete: |set| change(from_ref(set)) },
 };
 
 const ZONES: ZoneList = ZoneList {
@@ -94,20 +104,22 @@ fn sets_path(account: &ProviderAccount, zone: &ProviderZone) -> String {
     format!("{VERSION}/hostedzone/{}/rrset", id.trim_start_matches("/hostedzone/"))
 }
 
-fn change(new: &NewRrSet<'_>) -> ApiRequest {
+fn change(sets: &[NewRrSet<'_>]) -> ApiRequest {
     let mut changes = String::new();
-    if let Some(first) = new.first() {
-        let values: Vec<&str> = new.current.iter().map(|item| item.value.as_str()).collect();
-        changes += &set("DELETE", new, first.ttl, &values);
-    }
-    if !new.records.is_empty() {
-        changes += &set("CREATE", new, new.ttl, &new.values());
+    for new in sets {
+        if let Some(first) = new.first() {
+            let values: Vec<&str> = new.current.iter().map(|item| item.value.as_str()).collect();
+            changes += &set("DELETE", new, first.ttl, &values);
+        }
+        if !new.records.is_empty() {
+            changes += &set("CREATE", new, new.ttl, &new.values());
+        }
     }
     let body = format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<ChangeResourceRecordSetsRequest xmlns=\"https://route53.amazonaws.com/doc{VERSION}/\">\
          <ChangeBatch><Changes>{changes}</Changes></ChangeBatch></ChangeResourceRecordSetsRequest>"
     );
-    ApiRequest::new(Method::POST, sets_path(new.account, new.zone))
+    ApiRequest::new(Method::POST, sets_path(sets[0].account, sets[0].zone))
         .body(RequestBody::Text("application/xml", body))
 }
 

@@ -13,6 +13,8 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES_AND_TEXT,
     min_ttl: 600,
     min_ttl_kind: MinTtlKind::PerAccount,
+    // The documented limit for each action.
+    rates: &[RequestRate::requests(20, 1)],
     docs: "https://cloud.tencent.com/document/product/1427/56153",
     credential_page: Some("https://console.cloud.tencent.com/cam/capi"),
     fields: KEY,
@@ -134,6 +136,12 @@ fn read_refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     if ["ResourceNotFound.NoDataOfRecord", "ResourceNotFound.NoDataOfDomain"].contains(&code) {
         return None;
     }
+    if code == "InvalidParameter.DomainRecordExist" {
+        return Some(ApiRefusal::new(FaultClass::Unconfirmed, "").with_code(code).explained(
+            "the record exists, but Tencent Cloud does not list it yet",
+            "run it again; a new record can be missing from lists for 30 seconds",
+        ));
+    }
     let zone = [
         "InvalidParameterValue.DomainNotExists",
         "InvalidParameter.DomainIdInvalid",
@@ -153,7 +161,7 @@ fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<P
 
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
     let body = json!({
-        "Domain": query.zone.id, "Subdomain": query.relative_name("@"),
+        "Domain": query.zone.id, "SubDomain": query.relative_name("@"),
         "RecordType": query.key.rtype.as_str(),
         "Offset": offset(query.page), "Limit": PAGE,
     });

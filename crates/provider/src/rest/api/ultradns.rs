@@ -9,7 +9,6 @@
 //! PATCH, which keeps the profile. Only resource distribution pools serve all records to everyone.
 
 use crate::rest::prelude::*;
-use percent_encode;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "ultradns",
@@ -65,7 +64,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 const PAGE: usize = 100;
 
 fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
-    format!("/v2/zones/{}/rrsets/{}/{}.", zone.id, key.rtype, percent_encode(key.name.as_str()))
+    format!("/v2/zones/{}/rrsets/{}/{}.", zone.id, key.rtype, name_segment(key.name.as_str()))
 }
 
 /// The kind of a pool that does not serve all of its records to everyone, such as `DirPool`. It is the name of the

@@ -10,6 +10,8 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "Vercel DNS",
     types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
+    // The limit for updates of records, as DNSControl cites it from <https://vercel.com/docs/limits>.
+    rates: &[RequestRate::writes(50, 60)],
     docs: "https://vercel.com/docs/rest-api/reference/endpoints/dns/list-existing-dns-records",
     credential_page: Some("https://vercel.com/account/tokens"),
     fields: &[
@@ -78,11 +80,16 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     for record in response.items("/records")? {
         let kind =
             record.optional_text("/type").or_else(|| record.optional_text("/recordType")).unwrap_or_default();
+        let is_system = record.optional_text("/creator") == Some("system");
+        // Vercel's own alias, such as that of `*`, does not prevent other records.
+        if is_system && kind == "CNAME" {
+            continue;
+        }
         if query.has_type(kind) && query.has_relative_name(record.text("/name")?) {
             let (id, value) = (record.id("/id")?, record.text("/value")?.to_owned());
             let (ttl, json) = (record.ttl("/ttl"), record["comment"].clone());
             let item = ApiRecord { id, value, ttl, json, ..ApiRecord::default() };
-            items.push(item.foreign_if(record.optional_text("/creator") == Some("system")));
+            items.push(item.foreign_if(is_system));
         }
     }
     Ok(ListPage { items, next: next(response) })

@@ -2,11 +2,19 @@
 
 use ring::hmac;
 
+/// How long a password is valid, in seconds.
+const PERIOD: u64 = 30;
+
+/// The number of seconds until the next password.
+pub(in crate::rest) fn seconds_left(now: u64) -> u64 {
+    PERIOD - now % PERIOD
+}
+
 /// The password at this time; `None` if the key is not valid Base32 (RFC 4648 §6).
 pub(in crate::rest) fn code(key: &str, now: u64) -> Option<String> {
     let key = base32(key)?;
     let key = hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, &key);
-    let tag = hmac::sign(&key, &(now / 30).to_be_bytes());
+    let tag = hmac::sign(&key, &(now / PERIOD).to_be_bytes());
     let tag = tag.as_ref();
     // The last four bits are the offset of the number (RFC 4226 §5.3).
     let at = usize::from(tag.last()? & 0xf);

@@ -38,7 +38,7 @@ const INFO: ProviderInfo = ProviderInfo {
         .optional(),
         AccountField::plain(
             "ipv6_prefix",
-            "the prefix length of IPv6 addresses in the list, 4 to 128 (default: 128)",
+            "the prefix length of IPv6 addresses in the list, 12 to 128 (default: 128)",
         )
         .optional(),
         token("an API token with Account Filter Lists:Edit"),
@@ -54,7 +54,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     host_names: HostNameFormat::Unused,
     texts: TextFormat::Unused,
     api: RestApi {
-        settings_error: |account| unfit(account).or_else(|| unfit_length(account, 4)),
+        settings_error: |account| unfit(account).or_else(|| unfit_length(account, 12)),
         auth: ApiAuth::Bearer("token"),
         refusal: read_refusal,
         has_aliases: false,

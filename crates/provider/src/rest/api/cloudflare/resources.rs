@@ -117,12 +117,6 @@ const fn row<R: Resource>(info: &'static ProviderInfo) -> RestProvider {
             refusal,
             has_aliases: false,
             value_error: R::value_error,
-            // If the resource contains no address of this type, reading did not keep its other settings. They
-            // must be sent back, so the resource is read again.
-            prepare: |set| {
-                let request = ApiRequest::get(path::<R>(set.account, set.zone));
-                Some(PreparedWrite { request, replace: prepared_replace_request::<R> })
-            },
             ..RestApi::DEFAULT
         },
         zones: Some(ZoneList {
@@ -143,23 +137,16 @@ fn path<R: Resource>(account: &ProviderAccount, zone: &ProviderZone) -> String {
 }
 
 fn read_records<R: Resource>(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let resource = &response.json["result"];
-    let values = R::values(query, resource)?.into_iter();
-    let items = values.map(|value| ApiRecord { value, json: resource.clone(), ..ApiRecord::default() });
-    Ok(ListPage::last(items.collect()))
+    let resource = response.json.get("result").filter(|value| value.is_object());
+    let resource = resource.ok_or_else(|| InvalidResponse("there is no `result`".to_owned()))?;
+    let set = ApiRecord { json: resource.clone(), ..ApiRecord::default() };
+    let items =
+        R::values(query, resource)?.into_iter().map(|value| ApiRecord { value, ..set.clone() }).collect();
+    Ok(set.with_records(items))
 }
 
 fn replace_request<R: Resource>(set: &NewRrSet<'_>) -> ApiRequest {
     R::write(set, set.first().map_or(&Value::Null, |item| &item.json))
-}
-
-fn prepared_replace_request<R: Resource>(
-    set: &NewRrSet<'_>,
-    prepared: &ApiResponse,
-) -> Result<ApiRequest, InvalidResponse> {
-    let resource = prepared.json.pointer("/result").filter(|value| value.is_object());
-    let resource = resource.ok_or_else(|| InvalidResponse("there is no `result`".to_owned()))?;
-    Ok(R::write(set, resource))
 }
 
 /// The address in a text, if it belongs to the requested type.
@@ -175,10 +162,14 @@ fn other_entries(set: &NewRrSet<'_>, resource: &Value, list: &str, at: &str) -> 
     resource.items(list).unwrap_or_default().iter().filter(is_other).cloned().collect()
 }
 
-/// The settings of a resource that are sent back unchanged.
-fn kept(value: &Value, keys: &[&str]) -> Value {
-    let current = keys.iter().filter_map(|key| Some(((*key).to_owned(), value.get(*key)?.clone())));
-    Value::Object(current.collect())
+/// An object without the fields that only the API sets. All others are sent back, including future ones, because a
+/// write resets those that it omits.
+fn settings(object: &Value, read_only: &[&str]) -> Value {
+    let mut settings = object.as_object().cloned().unwrap_or_default();
+    settings.retain(|key, _| {
+        !["id", "created_at", "updated_at"].iter().chain(read_only).any(|other| other == key)
+    });
+    Value::Object(settings)
 }
 
 struct Pool;
@@ -203,7 +194,8 @@ impl Resource for Pool {
     }
 
     fn write(set: &NewRrSet<'_>, resource: &Value) -> ApiRequest {
-        let mut origins = resource.items("/origins").unwrap_or_default().to_vec();
+        let origins = resource.items("/origins").unwrap_or_default().iter();
+        let mut origins: Vec<Value> = origins.map(|origin| settings(origin, &["disabled_at"])).collect();
         for origin in origins.iter_mut().filter(|origin| is_named(origin, set.relative_name("@"))) {
             origin["address"] = json!(set.values().first());
         }
@@ -230,8 +222,14 @@ impl Resource for Location {
     fn write(set: &NewRrSet<'_>, resource: &Value) -> ApiRequest {
         let mut networks = other_entries(set, resource, "/networks", "/network");
         networks.extend(set.values().iter().map(|value| json!({ "network": prefix(value, 32) })));
-        let keys = ["name", "client_default", "ecs_support", "endpoints", "dns_destination_ips_id"];
-        let mut body = kept(resource, &keys);
+        let read_only = [
+            "dns_destination_ipv6_block_id",
+            "doh_subdomain",
+            "ip",
+            "ipv4_destination",
+            "ipv4_destination_backup",
+        ];
+        let mut body = settings(resource, &read_only);
         body["networks"] = json!(networks);
         ApiRequest::put(path::<Self>(set.account, set.zone), body)
     }
@@ -251,12 +249,10 @@ impl Resource for Group {
         let length = length(set.account);
         let mut include = other_entries(set, resource, "/include", "/ip/ip");
         include.extend(set.values().iter().map(|value| json!({ "ip": { "ip": prefix(value, length) } })));
-        let mut body = kept(resource, &["name", "exclude", "require"]);
+        let mut body = settings(resource, &["uid"]);
         // A response contains a list of the rules that apply by default, a request a boolean.
-        match resource.get("is_default") {
-            Some(Value::Array(rules)) => body["is_default"] = json!(!rules.is_empty()),
-            Some(value @ Value::Bool(_)) => body["is_default"] = value.clone(),
-            _ => {}
+        if let Ok(rules) = resource.items("/is_default") {
+            body["is_default"] = json!(!rules.is_empty());
         }
         body["include"] = json!(include);
         ApiRequest::put(path::<Self>(set.account, set.zone), body)
