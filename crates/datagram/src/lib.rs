@@ -3,7 +3,7 @@
 //!
 //! A socket bound to a wildcard address would otherwise answer from an address that the system chooses. A
 //! client that sent its request to another one would ignore that answer. [`bind`] opens sockets, and
-//! [`DatagramServer`] serves them with a [`DatagramHandler`]. A waiting thread uses no CPU time.
+//! [`DatagramServer`] serves them with a handler. A waiting thread uses no CPU time.
 //!
 //! Source addresses can be forged, so that answers hit a victim. [`KeyedRateLimiter`] limits such abuse.
 //!
@@ -16,4 +16,4 @@ mod stop;
 
 pub use bind::{bind, distinct_addresses};
 pub use rate::{AllowedRate, KeyedRateLimiter, client_subnet};
-pub use server::{DatagramHandler, DatagramServer, IncomingDatagram, ReplyHandle};
+pub use server::{DatagramServer, IncomingDatagram, ReplyHandle};

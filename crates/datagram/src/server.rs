@@ -17,19 +17,6 @@ const BUFFER_SIZE: usize = 1 << 16;
 /// The pause after a receive error, for example if the system has no memory or the network is down.
 const ERROR_PAUSE: Duration = Duration::from_millis(50);
 
-/// Answers datagrams. Each thread has its own handler.
-pub trait DatagramHandler: Send + 'static {
-    /// Appends the answer to `out`, which is empty. If it stays empty, nothing is sent. After a panic, only
-    /// this datagram stays unanswered.
-    fn answer(&mut self, datagram: &IncomingDatagram<'_>, out: &mut Vec<u8>);
-}
-
-impl<F: FnMut(&IncomingDatagram<'_>, &mut Vec<u8>) + Send + 'static> DatagramHandler for F {
-    fn answer(&mut self, datagram: &IncomingDatagram<'_>, out: &mut Vec<u8>) {
-        self(datagram, out);
-    }
-}
-
 /// A received datagram.
 #[derive(Debug)]
 pub struct IncomingDatagram<'a> {
@@ -131,7 +118,10 @@ pub struct DatagramServer {
 
 impl DatagramServer {
     /// Serves every socket on a thread with this name and its own handler.
-    pub fn serve<A: DatagramHandler>(
+    ///
+    /// A handler appends the answer to the vector, which is empty. If it stays empty, nothing is sent. After a panic,
+    /// only this datagram stays unanswered.
+    pub fn serve<A: FnMut(&IncomingDatagram<'_>, &mut Vec<u8>) + Send + 'static>(
         name: &str,
         sockets: Vec<UdpSocket>,
         mut new_handler: impl FnMut() -> A,
@@ -160,11 +150,11 @@ impl Drop for DatagramServer {
     }
 }
 
-fn serve<A: DatagramHandler>(
+fn serve(
     socket: &Arc<Socket>,
     stop: &AtomicBool,
     stop_receiver: &StopReceiver,
-    mut answer: A,
+    mut answer: impl FnMut(&IncomingDatagram<'_>, &mut Vec<u8>),
 ) {
     let mut buffers = vec![0; BUFFER_SIZE * BATCH_SIZE];
     let mut out = Vec::with_capacity(4096);
@@ -181,8 +171,17 @@ fn serve<A: DatagramHandler>(
                     if meta.addr.port() == 0 {
                         continue;
                     }
+                    let addresses = AddressPair { peer: meta.addr, local: meta.dst_ip };
+                    let from = SocketAddr::new(meta.addr.ip().to_canonical(), meta.addr.port());
                     for octets in datagram.chunks(meta.stride.max(1)) {
-                        answer_datagram(socket, octets, meta, &mut answer, &mut out);
+                        let datagram = IncomingDatagram { octets, from, addresses, socket };
+                        out.clear();
+                        // After a panic, the answer may be incomplete and is not sent.
+                        let is_complete =
+                            catch_unwind(AssertUnwindSafe(|| answer(&datagram, &mut out))).is_ok();
+                        if is_complete && !out.is_empty() {
+                            socket.send(addresses, &out);
+                        }
                     }
                 }
             }
@@ -191,23 +190,6 @@ fn serve<A: DatagramHandler>(
             Err(error) if error.kind() == io::ErrorKind::ConnectionReset => {}
             Err(_) => std::thread::sleep(ERROR_PAUSE),
         }
-    }
-}
-
-fn answer_datagram<A: DatagramHandler>(
-    socket: &Arc<Socket>,
-    octets: &[u8],
-    meta: &RecvMeta,
-    answer: &mut A,
-    out: &mut Vec<u8>,
-) {
-    let addresses = AddressPair { peer: meta.addr, local: meta.dst_ip };
-    let from = SocketAddr::new(meta.addr.ip().to_canonical(), meta.addr.port());
-    let datagram = IncomingDatagram { octets, from, addresses, socket };
-    out.clear();
-    // After a panic, the answer may be incomplete and is not sent.
-    if catch_unwind(AssertUnwindSafe(|| answer.answer(&datagram, out))).is_ok() && !out.is_empty() {
-        socket.send(addresses, out);
     }
 }
 

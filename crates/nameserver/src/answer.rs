@@ -5,7 +5,7 @@ use crate::message::{self, Edns, HEADER_SIZE, ParsedDnsRequest, Rcode};
 use crate::name::{self, NameKey, WireName};
 use crate::rdata::{self, code};
 use crate::rrsets::{self, RrSetRef};
-use crate::zone::{self, ZoneContents, ZoneLookupOutcome, ZoneReader};
+use crate::zone::{self, ZoneContents, ZoneLookupOutcome};
 
 /// The largest UDP payload that is not fragmented on common paths (RFC 9715 §3).
 pub(crate) const PAYLOAD: u16 = 1232;

@@ -4,7 +4,6 @@ use crate::draft::{self, ZoneDraft, ZoneDraftOutcome};
 use crate::name::{self, NameKey, WireName};
 use crate::rdata::code;
 use crate::rrsets::{self, RecordLimitError};
-use crate::zone::ZoneReader;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSet;
 

@@ -27,10 +27,11 @@ pub(crate) const MAX_WAITING: usize = 4096;
 /// submitted.
 #[must_use = "an update has no effect and gets no answer until it is submitted"]
 pub struct PreparedDnsUpdate {
-    jobs: mpsc::Sender<ZoneWriterCommand>,
-    zone: Box<[u8]>,
-    update: DnsUpdateRequest,
-    answer: DnsAnswerTemplate,
+    pub(crate) jobs: mpsc::Sender<ZoneWriterCommand>,
+    /// The key of the zone.
+    pub(crate) zone: Box<[u8]>,
+    pub(crate) update: DnsUpdateRequest,
+    pub(crate) answer: DnsAnswerTemplate,
 }
 
 /// The answer to an update, complete except for the response code, which is not known yet.
@@ -55,33 +56,15 @@ impl DnsAnswerTemplate {
 }
 
 impl PreparedDnsUpdate {
-    pub(crate) fn new(
-        jobs: mpsc::Sender<ZoneWriterCommand>,
-        zone: Box<[u8]>,
-        update: DnsUpdateRequest,
-        template: DnsAnswerTemplate,
-    ) -> Self {
-        Self { jobs, zone, update, answer: template }
-    }
-
     /// Submits the update. `answer` receives the answer in wire form once the change is durable, or SERVFAIL
     /// at once if too many changes are waiting. It runs on the commit thread, so it must only send the answer
     /// and return.
     pub fn submit(self, answer: impl FnOnce(&[u8]) + Send + 'static) {
         let Self { jobs, zone, update, answer: template } = self;
-        let notify = Box::new(move |rcode| answer(&template.fill(rcode)));
-        let rejected = jobs
-            .try_send(ZoneWriterCommand::Job(ZoneWriterJob {
-                zone,
-                payload: ZoneWriterJobKind::Update(update, notify),
-            }))
-            .err();
-        if let Some(ZoneWriterCommand::Job(ZoneWriterJob {
-            payload: ZoneWriterJobKind::Update(_, notify),
-            ..
-        })) = rejected.map(mpsc::error::TrySendError::into_inner)
-        {
-            notify(Rcode::ServFail);
+        let notify: UpdateCallback = Box::new(move |rcode| answer(&template.fill(rcode)));
+        match jobs.try_reserve() {
+            Ok(permit) => permit.send(ZoneWriterCommand::Job(zone, ZoneWriterJob::Update(update, notify))),
+            Err(_) => notify(Rcode::ServFail),
         }
     }
 
@@ -96,37 +79,30 @@ impl PreparedDnsUpdate {
     }
 }
 
-/// A change to be made, with the callback for its result.
-pub(crate) struct ZoneWriterJob {
-    /// The key of the zone.
-    pub(crate) zone: Box<[u8]>,
-    pub(crate) payload: ZoneWriterJobKind,
-}
-
 /// Receives the result of a change made by the program itself.
-type ChangeCallback = Box<dyn FnOnce(Result<u32, ChangeError>) + Send>;
+type ChangeSender = oneshot::Sender<Result<u32, ChangeError>>;
 /// Receives the response code of an update.
 type UpdateCallback = Box<dyn FnOnce(Rcode) + Send>;
 
-/// The two kinds of changes.
-pub(crate) enum ZoneWriterJobKind {
+/// A change to be made, with the receiver of its result.
+pub(crate) enum ZoneWriterJob {
     /// Made by the program itself.
-    Change(Vec<EncodedRrSetChange>, ChangeCallback),
+    Change(Vec<EncodedRrSetChange>, ChangeSender),
     /// Received as a DNS update.
     Update(DnsUpdateRequest, UpdateCallback),
 }
 
 /// A command for the commit thread.
 pub(crate) enum ZoneWriterCommand {
-    /// Changes one zone.
-    Job(ZoneWriterJob),
+    /// Changes the zone with this key.
+    Job(Box<[u8]>, ZoneWriterJob),
     /// Replaces the settings: zones and keys.
     Settings(Vec<ServedZoneSettings>, Vec<KeySettings>, oneshot::Sender<Result<(), NameServerSetupError>>),
 }
 
 /// The result of a change, with the callback that receives it.
 enum CommitOutcome {
-    Change(Result<u32, ChangeError>, ChangeCallback),
+    Change(Result<u32, ChangeError>, ChangeSender),
     Update(Rcode, UpdateCallback),
 }
 
@@ -141,7 +117,7 @@ pub(crate) fn run_zone_writer(
         let mut jobs = Vec::with_capacity(batch.len());
         for command in batch.drain(..) {
             match command {
-                ZoneWriterCommand::Job(job) => jobs.push(job),
+                ZoneWriterCommand::Job(zone, job) => jobs.push((zone, job)),
                 ZoneWriterCommand::Settings(zones, keys, sender) => {
                     commit(shared, &mut storage, std::mem::take(&mut jobs));
                     // The receiver may have been dropped.
@@ -169,7 +145,7 @@ fn arrange(
 }
 
 /// Applies changes one after the other, writes them together, and reports the results.
-fn commit(shared: &Arc<SharedZoneTable>, storage: &mut Storage, jobs: Vec<ZoneWriterJob>) {
+fn commit(shared: &Arc<SharedZoneTable>, storage: &mut Storage, jobs: Vec<(Box<[u8]>, ZoneWriterJob)>) {
     let mut pending: BTreeMap<Box<[u8]>, PendingNames> = BTreeMap::new();
     // This thread is the only writer, so the state read here is still current when the changes are applied
     // below.
@@ -188,9 +164,11 @@ fn commit(shared: &Arc<SharedZoneTable>, storage: &mut Storage, jobs: Vec<ZoneWr
     let failure = written.err().map(|error| error.to_string());
     for one in outcomes {
         match (one, &failure) {
-            (CommitOutcome::Change(result, notify), None) => notify(result),
-            (CommitOutcome::Change(result, notify), Some(error)) => {
-                notify(result.and(Err(ChangeError::Store(error.clone()))));
+            (CommitOutcome::Change(result, sender), _) => {
+                let written =
+                    |serial| failure.clone().map_or(Ok(serial), |error| Err(ChangeError::Store(error)));
+                // The caller may have stopped waiting. The change is made anyway.
+                let _: Result<(), _> = sender.send(result.and_then(written));
             }
             (CommitOutcome::Update(Rcode::NoError, notify), Some(_)) => notify(Rcode::ServFail),
             (CommitOutcome::Update(rcode, notify), _) => notify(rcode),
@@ -202,32 +180,24 @@ fn commit(shared: &Arc<SharedZoneTable>, storage: &mut Storage, jobs: Vec<ZoneWr
 fn make(
     state: &ZoneTable,
     pending: &mut BTreeMap<Box<[u8]>, PendingNames>,
-    job: ZoneWriterJob,
+    (key, job): (Box<[u8]>, ZoneWriterJob),
 ) -> CommitOutcome {
-    let zone =
-        state.zone_index(&job.zone).map(|index| &state.zones[index]).filter(|zone| zone.name.is_some());
-    let batch = pending.entry(job.zone).or_default();
-    match job.payload {
-        ZoneWriterJobKind::Change(changes, notify) => {
-            let result = zone.ok_or(ChangeError::Stopped);
-            let result = result.and_then(|zone| change::apply(ZoneDraft::new(&zone.zone, batch), &changes));
-            let note = |outcome: ZoneDraftOutcome| {
-                batch.extend(outcome.names);
-                outcome.serial
-            };
-            CommitOutcome::Change(result.map(note), notify)
+    let zone = state.served_zone(&key);
+    let batch = pending.entry(key).or_default();
+    let draft = zone.map(|zone| ZoneDraft::new(&zone.zone, batch));
+    let add_to = |batch: &mut PendingNames, outcome: ZoneDraftOutcome| {
+        batch.extend(outcome.names);
+        outcome.serial
+    };
+    match job {
+        ZoneWriterJob::Change(changes, sender) => {
+            let result = draft.ok_or(ChangeError::Stopped).and_then(|draft| change::apply(draft, &changes));
+            CommitOutcome::Change(result.map(|outcome| add_to(batch, outcome)), sender)
         }
-        ZoneWriterJobKind::Update(update, notify) => {
-            let result = zone.ok_or(Rcode::NotAuth);
-            let result = result.and_then(|zone| update.apply(ZoneDraft::new(&zone.zone, batch)));
-            let rcode = match result {
-                Ok(outcome) => {
-                    batch.extend(outcome.names);
-                    Rcode::NoError
-                }
-                Err(rcode) => rcode,
-            };
-            CommitOutcome::Update(rcode, notify)
+        ZoneWriterJob::Update(update, notify) => {
+            let result = draft.ok_or(Rcode::NotAuth).and_then(|draft| update.apply(draft));
+            let error = result.map(|outcome| add_to(batch, outcome)).err();
+            CommitOutcome::Update(error.unwrap_or(Rcode::NoError), notify)
         }
     }
 }

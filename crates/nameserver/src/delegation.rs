@@ -10,7 +10,7 @@ use crate::draft::{self, PendingNames, ZoneDraft};
 use crate::name::{self, NameKey};
 use crate::rdata::code;
 use crate::rrsets::{self, RecordLimitError};
-use crate::zone::{ZoneContents, ZoneReader};
+use crate::zone::ZoneContents;
 
 /// The records about a zone that belong in the zone above it. The first set is the NS set.
 pub(crate) struct ZoneDelegation(Vec<DelegationRrSet>);

@@ -5,7 +5,7 @@
 
 use crate::rdata::{self, code};
 use crate::rrsets::{self, RecordLimitError, RrSetRef};
-use crate::zone::{self, ZoneContents, ZoneReader};
+use crate::zone::{self, ZoneContents};
 use std::collections::BTreeMap;
 
 /// The new contents of changed names, by their relative keys. The value is empty if the name is deleted.
@@ -26,19 +26,17 @@ pub(crate) struct ZoneDraft<'z> {
     changes: PendingNames,
 }
 
-impl ZoneReader for ZoneDraft<'_> {
-    fn sets(&self, key: &[u8]) -> Option<&[u8]> {
-        let pending = self.changes.get(key).or_else(|| self.batch.get(key));
-        match pending {
-            Some(sets) => Some(sets.as_slice()).filter(|sets| !sets.is_empty()),
-            None => self.zone.sets(key),
-        }
-    }
-}
-
 impl<'z> ZoneDraft<'z> {
     pub(crate) fn new(zone: &'z ZoneContents, batch: &'z PendingNames) -> Self {
         Self { zone, batch, changes: PendingNames::new() }
+    }
+
+    /// The sets of a name, including the change; `None` if it has no records.
+    pub(crate) fn sets(&self, key: &[u8]) -> Option<&[u8]> {
+        match self.changes.get(key).or_else(|| self.batch.get(key)) {
+            Some(sets) => Some(sets.as_slice()).filter(|sets| !sets.is_empty()),
+            None => self.zone.sets(key),
+        }
     }
 
     /// The set of a name and type.

@@ -1,6 +1,8 @@
 //! Checks the options of an OPT record (RFC 6891 §6.1.2). The server does not use them, but reports malformed ones
 //! to the client.
 
+use crate::counted::{take, take_fixed};
+
 /// A client subnet (RFC 7871 §6).
 const CLIENT_SUBNET: u16 = 8;
 /// A cookie (RFC 7873 §4).
@@ -8,11 +10,9 @@ const COOKIE: u16 = 10;
 
 /// Whether the data of an OPT record is a list of valid options: code, length, value.
 pub(crate) fn are_valid(mut data: &[u8]) -> bool {
-    while let Some(([code_high, code_low, length @ ..], after)) = data.split_first_chunk::<4>() {
-        let Some((value, rest)) = after.split_at_checked(usize::from(u16::from_be_bytes(*length))) else {
-            return false;
-        };
-        let is_valid = match u16::from_be_bytes([*code_high, *code_low]) {
+    while let Some(code) = take_fixed(&mut data) {
+        let Some(value) = take(&mut data) else { return false };
+        let is_valid = match u16::from_be_bytes(code) {
             CLIENT_SUBNET => is_client_subnet(value),
             // The part of the client, and possibly that of a server.
             COOKIE => matches!(value.len(), 8 | 16..=40),
@@ -21,7 +21,6 @@ pub(crate) fn are_valid(mut data: &[u8]) -> bool {
         if !is_valid {
             return false;
         }
-        data = rest;
     }
     data.is_empty()
 }

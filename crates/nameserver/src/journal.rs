@@ -13,6 +13,7 @@
 //! wear out flash memory less. It also made the program 640 kB larger. All zones are in memory, so the file
 //! is never searched.
 
+use crate::counted::{push, take, take_fixed};
 use crate::draft::PendingNames;
 use crate::name::{self, WireName};
 use crate::rrsets;
@@ -76,26 +77,14 @@ impl JournalStore {
             move |error: io::Error| JournalError::Unavailable(format!("cannot be {description}: {error}"))
         };
         let lock = lock(&with_ending(path, ".lock"))?;
-        let exists = match fs::metadata(path) {
+        match fs::metadata(path) {
             Ok(found) if !found.is_file() => return Err(JournalError::Invalid("is not a file".to_owned())),
-            Ok(_) => true,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => false,
+            Ok(_) => {}
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                let empty = ZoneTable { zones: Vec::new(), keys: Vec::new() };
+                write_whole(path, &empty).and_then(|_| sync_folder(path)).map_err(error_text("created"))?;
+            }
             Err(error) => return Err(error_text("opened")(error)),
-        };
-        if !exists {
-            let empty = ZoneTable { zones: Vec::new(), keys: Vec::new() };
-            let NewFile { file, seed, .. } = write_whole(path, &empty).map_err(error_text("created"))?;
-            sync_folder(path).map_err(error_text("created"))?;
-            let journal = Self {
-                path: path.to_owned(),
-                file,
-                seed,
-                snapshot: HEADER_SIZE as u64,
-                end: HEADER_SIZE as u64,
-                needs_rewrite: false,
-                _lock: lock,
-            };
-            return Ok((journal, Vec::new()));
         }
         let mut file = OpenOptions::new().read(true).write(true).open(path).map_err(error_text("opened"))?;
         let seed = read_head(&mut file)?;
@@ -113,14 +102,11 @@ impl JournalStore {
         }
         let end = records.at;
         if end < length {
-            records.check_tail().map_err(error_text("read"))?.map_or(Ok(()), |at| {
-                Err(JournalError::Invalid(format!(
+            if let Some(at) = records.check_tail().map_err(error_text("read"))? {
+                return Err(JournalError::Invalid(format!(
                     "is damaged at byte {end}, but has valid records from byte {at} on; restore it from a backup"
-                )))
-            })?;
-        }
-        drop(records);
-        if end < length {
+                )));
+            }
             file.set_len(end).and_then(|()| file.sync_all()).map_err(error_text("repaired"))?;
         }
         if let Some(zone_without_soa) =
@@ -212,17 +198,11 @@ fn lock(path: &Path) -> Result<File, JournalError> {
 
 /// Checks the start of the file and returns its seed.
 fn read_head(file: &mut File) -> Result<[u8; SEED_SIZE], JournalError> {
-    let mut head = [0; HEADER_SIZE];
-    let mut read = 0;
-    while read < head.len() {
-        match file.read(&mut head[read..]) {
-            Ok(0) => break,
-            Ok(count) => read += count,
-            Err(error) => return Err(JournalError::Unavailable(format!("cannot be read: {error}"))),
-        }
-    }
+    let mut head = Vec::new();
+    let read = file.take(HEADER_SIZE as u64).read_to_end(&mut head);
+    read.map_err(|error| JournalError::Unavailable(format!("cannot be read: {error}")))?;
     let invalid = |reason: &str| Err(JournalError::Invalid(reason.to_owned()));
-    let same = MAGIC.iter().zip(&head[..read]).take_while(|(one, other)| one == other).count();
+    let same = MAGIC.iter().zip(&head).take_while(|(one, other)| one == other).count();
     if same < 15 {
         return invalid("is not a file of this program; set another path, or move the file away");
     }
@@ -231,11 +211,10 @@ fn read_head(file: &mut File) -> Result<[u8; SEED_SIZE], JournalError> {
             "was written by a newer version of this program; install that version, or move the file away",
         );
     }
-    let seed = <[u8; SEED_SIZE]>::try_from(&head[16..32]).expect("invariant: sixteen octets");
-    if read < head.len() || head[32..] != check(&seed, 0, MAGIC) {
-        return invalid("is damaged at its beginning; restore it from a backup");
+    match head[MAGIC.len()..].split_first_chunk() {
+        Some((seed, checksum)) if checksum == check(seed, 0, MAGIC) => Ok(*seed),
+        Some(_) | None => invalid("is damaged at its beginning; restore it from a backup"),
     }
-    Ok(seed)
 }
 
 fn check(seed: &[u8; SEED_SIZE], at: u64, octets: &[u8]) -> [u8; CHECKSUM_SIZE] {
@@ -320,14 +299,6 @@ fn write_new(path: &Path, state: &ZoneTable) -> io::Result<NewFile> {
     Ok(NewFile { file, seed, length: at })
 }
 
-/// Appends bytes, preceded by their length.
-fn push(payload: &mut Vec<u8>, octets: &[u8]) {
-    payload.extend(
-        u16::try_from(octets.len()).expect("invariant: the sets of a name are smaller").to_be_bytes(),
-    );
-    payload.extend_from_slice(octets);
-}
-
 /// Appends the name of a zone, the number of names that follow, and each name with its sets.
 fn push_names<'n>(payload: &mut Vec<u8>, zone: &[u8], names: impl Iterator<Item = (&'n [u8], &'n [u8])>) {
     payload.extend_from_slice(zone);
@@ -393,8 +364,7 @@ impl<R: Read + Seek> Records<R> {
 fn replay(zones: &mut Vec<AuthoritativeZone>, payload: &[u8]) -> Option<u8> {
     let (&kind, mut rest) = payload.split_first()?;
     while !rest.is_empty() {
-        let length = name::length(rest)?;
-        let origin = WireName::exactly(&rest[..length])?;
+        let (origin, length) = WireName::read(rest, 0)?;
         rest = &rest[length..];
         let index = zones.iter().position(|zone| *zone.zone.origin() == origin).unwrap_or_else(|| {
             zones.push(AuthoritativeZone::new(ZoneContents::new(origin)));
@@ -402,28 +372,23 @@ fn replay(zones: &mut Vec<AuthoritativeZone>, payload: &[u8]) -> Option<u8> {
         });
         let zone = &mut zones[index];
         if kind == DIFFERENCE {
-            let (from, after) = rest.split_first_chunk::<4>()?;
-            let (to, after) = after.split_first_chunk::<4>()?;
-            rest = after;
+            let [from, to] = [take_fixed(&mut rest)?, take_fixed(&mut rest)?].map(u32::from_be_bytes);
             let mut names = Vec::new();
             while !rest.is_empty() {
                 let (key, old, new) = (take(&mut rest)?, take(&mut rest)?, take(&mut rest)?);
                 let is_valid = name::is_valid_name_key(key) && rrsets::is_valid(old) && rrsets::is_valid(new);
-                is_valid.then(|| {
-                    names.push(NameChange { key: key.into(), old: old.into(), new: new.into() });
-                })?;
+                is_valid.then_some(())?;
+                names.push(NameChange { key: key.into(), old: old.into(), new: new.into() });
             }
-            let (from, to) = (u32::from_be_bytes(*from), u32::from_be_bytes(*to));
             zone.add_difference(Difference { from, to, names: names.into() });
             continue;
         }
-        let (count, after) = rest.split_first_chunk::<4>()?;
-        rest = after;
+        let count = u32::from_be_bytes(take_fixed(&mut rest)?);
         // The first names of a zone are stored in it directly: a second copy of all names would take a lot of
         // memory.
         let had_records = zone.zone.soa().is_some();
         let mut pending = PendingNames::new();
-        for _ in 0..u32::from_be_bytes(*count) {
+        for _ in 0..count {
             let (key, sets) = (take(&mut rest)?, take(&mut rest)?);
             (name::is_valid_name_key(key) && rrsets::is_valid(sets)).then_some(())?;
             match kind {
@@ -437,12 +402,4 @@ fn replay(zones: &mut Vec<AuthoritativeZone>, payload: &[u8]) -> Option<u8> {
         }
     }
     matches!(kind, COMMIT | NAMES | DIFFERENCE).then_some(kind)
-}
-
-/// Reads bytes that are preceded by their length.
-fn take<'o>(rest: &mut &'o [u8]) -> Option<&'o [u8]> {
-    let (length, after) = rest.split_first_chunk::<2>()?;
-    let (octets, after) = after.split_at_checked(usize::from(u16::from_be_bytes(*length)))?;
-    *rest = after;
-    Some(octets)
 }

@@ -22,6 +22,7 @@
 mod answer;
 mod change;
 mod commit;
+mod counted;
 mod delegation;
 mod draft;
 mod edns_options;

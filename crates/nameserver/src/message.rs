@@ -188,19 +188,11 @@ impl<'m> ParsedDnsRequest<'m> {
             1 => (0, self.header.counts[1]),
             _ => (self.header.counts[1], self.header.counts[2]),
         };
-        let (mut at, mut record_index) = (self.question.end, 0);
-        std::iter::from_fn(move || {
-            loop {
-                if record_index == first + count {
-                    return None;
-                }
-                let record = DnsMessageRecord::read(self.octets, at)?;
-                (at, record_index) = (record.data_end, record_index + 1);
-                if record_index > first {
-                    return Some(record);
-                }
-            }
-        })
+        let mut at = self.question.end;
+        let records = std::iter::from_fn(move || {
+            DnsMessageRecord::read(self.octets, at).inspect(|record| at = record.data_end)
+        });
+        records.skip(first.into()).take(count.into())
     }
 }
 

@@ -4,7 +4,7 @@
 //! zero octet. Comparing keys octet by octet gives the canonical order of RFC 4034 §6.1, and the names below
 //! a name follow it directly.
 
-use std::borrow::Borrow;
+use dynflare_core::record::RecordType;
 use std::fmt;
 use std::ops::Deref;
 
@@ -60,16 +60,6 @@ impl WireName {
         }
     }
 
-    /// Reads an uncompressed name that fills `octets` exactly.
-    pub(crate) fn exactly(octets: &[u8]) -> Option<Self> {
-        let length = length(octets)?;
-        (length == octets.len()).then(|| {
-            let mut name = Self { length: 0, octets: [0; MAX_LENGTH] };
-            name.push(octets)?;
-            Some(name)
-        })?
-    }
-
     /// Converts a valid name to wire form.
     pub(crate) fn from_name(name: &dynflare_core::name::DomainName) -> Self {
         let mut wire = Self { length: 0, octets: [0; MAX_LENGTH] };
@@ -95,35 +85,6 @@ impl WireName {
         // The length octets are below 64, so they are never letters.
         self.octets.make_ascii_lowercase();
         self
-    }
-
-    /// The name as text for messages, without the final dot. Other octets are written as `\DDD` (RFC 1035
-    /// §5.1).
-    fn text(&self) -> String {
-        let mut text = String::new();
-        let mut rest: &[u8] = self;
-        while let Some((&length, after)) = rest.split_first() {
-            if length == 0 {
-                break;
-            }
-            let (label, after) = after.split_at(usize::from(length));
-            if !text.is_empty() {
-                text.push('.');
-            }
-            for &octet in label {
-                match octet {
-                    b'.' | b'\\' => text.extend(['\\', char::from(octet)]),
-                    b'!'..=b'~' => text.push(char::from(octet)),
-                    _ => {
-                        let digits = [octet / 100, octet / 10 % 10, octet % 10];
-                        text.push('\\');
-                        text.extend(digits.map(|digit| char::from(b'0' + digit)));
-                    }
-                }
-            }
-            rest = after;
-        }
-        if text.is_empty() { ".".to_owned() } else { text }
     }
 }
 
@@ -158,13 +119,14 @@ impl Eq for WireName {}
 
 impl fmt::Display for WireName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(&self.text())
+        // The data of a CNAME record is one name. Its text has no final dot.
+        f.pad(&dynflare_presentation::to_text(RecordType::Cname, self).unwrap_or_default())
     }
 }
 
 impl fmt::Debug for WireName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:?}", self.text())
+        write!(f, "{:?}", self.to_string())
     }
 }
 
@@ -218,12 +180,6 @@ impl Deref for NameKey {
 
     fn deref(&self) -> &[u8] {
         &self.octets[..usize::from(self.length)]
-    }
-}
-
-impl Borrow<[u8]> for NameKey {
-    fn borrow(&self) -> &[u8] {
-        self
     }
 }
 

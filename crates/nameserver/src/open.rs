@@ -11,26 +11,24 @@ use crate::settings::{
 };
 use crate::state::{AuthoritativeZone, ZoneTable};
 use crate::store::Storage;
+use crate::tsig;
 use crate::zone::ZoneContents;
 use dynflare_core::record::RrSet;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::SystemTime;
 
 /// Opens the store and applies the settings to its zones. The result is durable when this returns.
 pub(crate) fn load_zones(settings: NameServerSettings) -> Result<(ZoneTable, Storage), NameServerSetupError> {
     let (mut storage, mut zones) = match settings.store {
         StorageLocation::Memory => (Storage::Memory, Vec::new()),
-        StorageLocation::File(path) => match JournalStore::open(&path) {
-            Ok((journal, zones)) => (Storage::File(Box::new(journal)), zones),
-            Err(JournalError::Unavailable(reason)) => {
-                return Err(NameServerSetupError::Store { path, reason });
-            }
-            Err(JournalError::Invalid(reason)) => {
-                return Err(NameServerSetupError::InvalidStore { path, reason });
-            }
-        },
+        StorageLocation::File(path) => {
+            let (journal, zones) = JournalStore::open(&path).map_err(|error| match error {
+                JournalError::Unavailable(reason) => NameServerSetupError::Store { path, reason },
+                JournalError::Invalid(reason) => NameServerSetupError::InvalidStore { path, reason },
+            })?;
+            (Storage::File(Box::new(journal)), zones)
+        }
     };
     zones.sort_by(|one, other| one.zone.origin_key().cmp(other.zone.origin_key()));
     let mut state = ZoneTable { zones, keys: Vec::new() };
@@ -197,19 +195,7 @@ fn prepare(
     for delegation in &inner.served {
         delegation.add(&mut draft, zone.origin_key()).map_err(|_| too_much("NS"))?;
     }
-    let mut pending = draft.finish().map_err(|_| too_much("SOA"))?.names;
-    if !known {
-        // A new zone starts with the first serial number, which the changes above have already increased.
-        if let Some(apex) = pending.get_mut(&[][..]) {
-            let data = self::soa(&settings.soa, serial);
-            if let Ok(sets) =
-                crate::rrsets::replace_set(apex, code::SOA, settings.soa.ttl, [data.as_slice()].into_iter())
-            {
-                *apex = sets;
-            }
-        }
-    }
-    Ok(pending)
+    Ok(draft.finish().map_err(|_| too_much("SOA"))?.names)
 }
 
 fn refuse(settings: &ServedZoneSettings, description: String, reason: String) -> NameServerSetupError {
@@ -227,7 +213,6 @@ fn soa(soa: &Soa, serial: u32) -> Vec<u8> {
 /// A serial number from the clock: the seconds since 1970. They fit into 32 bits until 2106 and then wrap
 /// around, which serial number arithmetic allows.
 fn clock() -> u32 {
-    let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).map_or(0, |since| since.as_secs());
-    let [.., a, b, c, d] = since.to_be_bytes();
+    let [.., a, b, c, d] = tsig::now().to_be_bytes();
     u32::from_be_bytes([a, b, c, d]).max(1)
 }

@@ -1,6 +1,7 @@
 //! Describes the record data of each known type in one table. It is used to validate data, to remove name
 //! compression, and to compare values. Data of other types is opaque (RFC 3597).
 
+use crate::counted::{take, take_fixed};
 use crate::name::{self, WireName};
 
 /// A field of record data.
@@ -153,17 +154,12 @@ impl RdataField {
                 (!tag.is_empty() && tag.iter().all(u8::is_ascii_alphanumeric)).then_some(end)
             }
             Parameters => {
-                let (mut at, mut last) = (at, None);
-                while at < to {
-                    let key = u16::from_be_bytes([*octets.get(at)?, *octets.get(at + 1)?]);
-                    let length = u16::from_be_bytes([*octets.get(at + 2)?, *octets.get(at + 3)?]);
-                    if last.is_some_and(|last| last >= key) {
-                        return None;
-                    }
-                    last = Some(key);
-                    at += 4 + usize::from(length);
+                let (mut rest, mut last) = (octets.get(at..to)?, None);
+                while !rest.is_empty() {
+                    let key = u16::from_be_bytes(take_fixed(&mut rest)?);
+                    take(&mut rest).filter(|_| last.replace(key).is_none_or(|last| last < key))?;
                 }
-                (at == to).then_some(to)
+                Some(to)
             }
             Rest => Some(to),
             Name => name::length(octets.get(at..to)?).map(|length| at + length),

@@ -5,6 +5,7 @@
 //! the RFC if that is stricter. Stored records are not checked: they can still be deleted, and a store that
 //! does not open would be worse.
 
+use crate::counted::{take, take_fixed};
 use crate::name;
 use crate::rdata::code;
 
@@ -57,11 +58,10 @@ fn check_binding(data: &[u8]) -> Option<()> {
         return rest.is_empty().then_some(());
     }
     let (mut mandatory, mut keys): (&[u8], _) = (&[], Vec::new());
-    while let Some(([high, low, length @ ..], after)) = rest.split_first_chunk::<4>() {
-        let (value, after) = after.split_at_checked(usize::from(u16::from_be_bytes(*length)))?;
-        rest = after;
+    while let Some(key) = take_fixed(&mut rest) {
+        let value = take(&mut rest)?;
         let is_list_of = |size| !value.is_empty() && value.len().is_multiple_of(size);
-        let is_valid = match [*high, *low] {
+        let is_valid = match key {
             [0, 0] => {
                 mandatory = value;
                 is_list_of(2)
@@ -77,7 +77,7 @@ fn check_binding(data: &[u8]) -> Option<()> {
             _ => false,
         };
         is_valid.then_some(())?;
-        keys.push([*high, *low]);
+        keys.push(key);
     }
     let (mandatory, _) = mandatory.as_chunks::<2>();
     let is_present = |key: &[u8; 2]| *key != [0, 0] && keys.contains(key);

@@ -4,10 +4,9 @@
 //! This takes 8 bytes per set and 2 per record in addition to the data. Sets are sorted by type and never
 //! empty.
 
+use crate::counted::{self, take, take_fixed};
 use crate::rdata;
 
-/// Bytes before the data of a set: type, TTL, length.
-const HEADER_SIZE: usize = 8;
 /// The most that one name can hold, in bytes. It fits into one message over TCP, with room for the rest of
 /// the message.
 pub(crate) const MAX_SIZE: usize = 60_000;
@@ -27,12 +26,7 @@ impl<'s> RrSetRef<'s> {
     /// The data of each record.
     pub(crate) fn records(self) -> impl Iterator<Item = &'s [u8]> {
         let mut rest = self.data;
-        std::iter::from_fn(move || {
-            let (length, after) = rest.split_first_chunk::<2>()?;
-            let (record, after) = after.split_at(usize::from(u16::from_be_bytes(*length)));
-            rest = after;
-            Some(record)
-        })
+        std::iter::from_fn(move || take(&mut rest))
     }
 
     /// The data of its first record.
@@ -49,17 +43,13 @@ impl<'s> RrSetRef<'s> {
 /// The sets of a piece, sorted by type.
 pub(crate) fn iter(piece: &[u8]) -> impl Iterator<Item = RrSetRef<'_>> {
     let mut rest = piece;
-    std::iter::from_fn(move || {
-        let (head, after) = rest.split_first_chunk::<HEADER_SIZE>()?;
-        let [t0, t1, l0, l1, l2, l3, d0, d1] = *head;
-        let (data, after) = after.split_at(usize::from(u16::from_be_bytes([d0, d1])));
-        rest = after;
-        Some(RrSetRef {
-            rtype: u16::from_be_bytes([t0, t1]),
-            ttl: u32::from_be_bytes([l0, l1, l2, l3]),
-            data,
-        })
-    })
+    std::iter::from_fn(move || take_set(&mut rest))
+}
+
+/// Reads the set at the start of `rest`, and skips it. `None` if it is incomplete.
+fn take_set<'s>(rest: &mut &'s [u8]) -> Option<RrSetRef<'s>> {
+    let (rtype, ttl) = (u16::from_be_bytes(take_fixed(rest)?), u32::from_be_bytes(take_fixed(rest)?));
+    Some(RrSetRef { rtype, ttl, data: take(rest)? })
 }
 
 /// The set of a type.
@@ -68,30 +58,21 @@ pub(crate) fn find(piece: &[u8], rtype: u16) -> Option<RrSetRef<'_>> {
 }
 
 /// Whether these bytes, read from a file, have the format of this module.
-pub(crate) fn is_valid(piece: &[u8]) -> bool {
-    let (mut rest, mut last) = (piece, None);
-    while let Some((head, after)) = rest.split_first_chunk::<HEADER_SIZE>() {
-        let rtype = u16::from_be_bytes([head[0], head[1]]);
-        let Some((mut data, after)) =
-            after.split_at_checked(usize::from(u16::from_be_bytes([head[6], head[7]])))
-        else {
-            return false;
-        };
-        if data.is_empty() || last.is_some_and(|last| last >= rtype) {
+pub(crate) fn is_valid(mut piece: &[u8]) -> bool {
+    let mut last = None;
+    while !piece.is_empty() {
+        let Some(RrSetRef { rtype, mut data, .. }) = take_set(&mut piece) else { return false };
+        if data.is_empty() || last.replace(rtype).is_some_and(|last| last >= rtype) {
             return false;
         }
         while !data.is_empty() {
-            let Some((length, after)) = data.split_first_chunk::<2>() else { return false };
-            let length = usize::from(u16::from_be_bytes(*length));
-            let Some((record, after)) = after.split_at_checked(length) else { return false };
-            if rdata::read(&[&[0; 12], record].concat(), rtype, 12, 12 + length).as_deref() != Some(record) {
+            let Some(record) = take(&mut data) else { return false };
+            if rdata::read(record, rtype, 0, record.len()).as_deref() != Some(record) {
                 return false;
             }
-            data = after;
         }
-        (rest, last) = (after, Some(rtype));
     }
-    rest.is_empty()
+    true
 }
 
 /// The records of one name exceed a limit.
@@ -109,17 +90,15 @@ pub(crate) fn replace_set<'d>(
     let copy = |new: &mut Vec<u8>, set: RrSetRef<'_>| {
         new.extend(set.rtype.to_be_bytes());
         new.extend(set.ttl.to_be_bytes());
-        new.extend(u16::try_from(set.data.len()).expect("invariant: the stored length fits").to_be_bytes());
-        new.extend_from_slice(set.data);
+        counted::push(new, set.data);
     };
     iter(piece).filter(|set| set.rtype < rtype).for_each(|set| copy(&mut new, set));
     let mut data = Vec::new();
     for (before, record) in records.enumerate() {
-        data.extend(u16::try_from(record.len()).map_err(|_| RecordLimitError)?.to_be_bytes());
-        data.extend_from_slice(record);
-        if before == RECORDS || data.len() > MAX_SIZE {
+        if before == RECORDS || data.len() + 2 + record.len() > MAX_SIZE {
             return Err(RecordLimitError);
         }
+        counted::push(&mut data, record);
     }
     if !data.is_empty() {
         copy(&mut new, RrSetRef { rtype, ttl, data: &data });

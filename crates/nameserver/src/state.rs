@@ -4,9 +4,10 @@
 use crate::draft::PendingNames;
 use crate::name;
 use crate::settings::{KeySettings, TransferPermission};
-use crate::zone::{ZoneContents, ZoneReader, is_newer};
+use crate::zone::{ZoneContents, is_newer};
 use dynflare_core::name::DomainName;
 use std::collections::{BTreeMap, VecDeque};
+use std::iter;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 use tokio::sync::watch;
 
@@ -108,27 +109,27 @@ impl Difference {
 }
 
 impl ZoneTable {
-    /// The closest served zone that contains a name. Returns the index of the zone and the key of the name
+    /// The closest served zone that contains a name. Returns its contents and the key of the name
     /// relative to it.
-    pub(crate) fn closest_zone<'k>(&self, key: &'k [u8]) -> Option<(usize, &'k [u8])> {
-        if let [zone] = self.zones.as_slice() {
-            let relative = zone.name.as_ref().and_then(|_| name::relative(key, zone.zone.origin_key()))?;
-            return Some((0, relative));
-        }
-        let mut above = Some(key);
-        while let Some(at) = above {
-            if let Some(index) = self.zone_index(at).filter(|index| self.zones[*index].name.is_some()) {
-                return Some((index, name::relative(key, at).unwrap_or_default()));
+    pub(crate) fn closest_zone<'k>(&self, key: &'k [u8]) -> Option<(&ZoneContents, &'k [u8])> {
+        let zone = match self.zones.as_slice() {
+            [zone] => zone.name.as_ref().map(|_| zone)?,
+            _ => {
+                iter::successors(Some(key), |key| name::parent(key)).find_map(|key| self.served_zone(key))?
             }
-            above = name::parent(at);
-        }
-        None
+        };
+        Some((&zone.zone, name::relative(key, zone.zone.origin_key())?))
     }
 
     /// The serial number of each served zone.
     pub(crate) fn serials(&self) -> ZoneSerials {
         let zone = self.zones.iter();
         zone.filter_map(|zone| Some((zone.name.clone()?, zone.zone.serial()))).collect()
+    }
+
+    /// The zone with exactly this key, if it is served.
+    pub(crate) fn served_zone(&self, key: &[u8]) -> Option<&AuthoritativeZone> {
+        self.zone_index(key).map(|index| &self.zones[index]).filter(|zone| zone.name.is_some())
     }
 
     /// The index of the zone with exactly this key.

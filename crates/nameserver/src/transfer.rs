@@ -1,6 +1,7 @@
 //! Zone transfers to secondaries (RFC 5936, RFC 1995). Each message is created when it is needed.
 
 use crate::answer::AnswerWriter;
+use crate::counted;
 use crate::message::{IN, ParsedDnsRequest, QUERY, Rcode};
 use crate::name;
 use crate::rdata::code;
@@ -9,8 +10,7 @@ use crate::state::{AuthoritativeZone, NameChange};
 use crate::tsig::{self, TsigSigner};
 use crate::zone;
 use std::iter::Peekable;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use tokio::sync::OwnedSemaphorePermit;
 
 /// Approximate length of a message, in octets: the range of compression pointers.
 const MESSAGE_SIZE: usize = 16 * 1024;
@@ -29,16 +29,8 @@ pub struct Transfer {
     origin: name::WireName,
     records: Peekable<TransferRecords>,
     signing: Option<TsigSigner>,
-    _slot: TransferSlot,
-}
-
-/// One of the limited number of transfers; released on drop.
-struct TransferSlot(Arc<AtomicUsize>);
-
-impl Drop for TransferSlot {
-    fn drop(&mut self) {
-        self.0.fetch_sub(1, Ordering::AcqRel);
-    }
+    /// One of [`MAX_TRANSFERS`]; released on drop.
+    _slot: OwnedSemaphorePermit,
 }
 
 /// The records of a transfer, in order.
@@ -56,34 +48,30 @@ impl TransferRecord {
         Self { key: key.into(), type_and_ttl: (set.rtype, set.ttl), data: data.into() }
     }
 
-    fn write(&self, writer: &mut AnswerWriter<'_>, origin: &[u8]) {
+    pub(crate) fn write(&self, writer: &mut AnswerWriter<'_>, origin: &[u8]) {
         writer.record(1, &name::absolute(&self.key, origin), self.type_and_ttl, &self.data);
     }
 }
 
 impl Transfer {
-    /// Begins a transfer of these records. `None` if too many transfers are running.
+    /// Begins a transfer of these records.
     pub(crate) fn new(
         request: &ParsedDnsRequest<'_>,
         zone: &AuthoritativeZone,
         records: TransferRecords,
         signing: Option<TsigSigner>,
-        transfer_count: &Arc<AtomicUsize>,
-    ) -> Option<Self> {
-        let slot = TransferSlot(Arc::clone(transfer_count));
-        if transfer_count.fetch_add(1, Ordering::AcqRel) >= MAX_TRANSFERS {
-            return None;
-        }
+        slot: OwnedSemaphorePermit,
+    ) -> Self {
         let mut request_head = request.octets[..request.question.end].to_vec();
         request_head[6..12].fill(0);
-        Some(Self {
+        Self {
             request_head,
             edns: request.edns.is_some(),
             origin: *zone.zone.origin(),
             records: records.peekable(),
             signing,
             _slot: slot,
-        })
+        }
     }
 }
 
@@ -133,54 +121,31 @@ pub(crate) fn soa(zone: &AuthoritativeZone) -> Option<TransferRecord> {
 pub(crate) fn whole(zone: &AuthoritativeZone) -> Option<TransferRecords> {
     let mut copy = Vec::with_capacity(zone.zone.size() + 4 * zone.zone.name_count());
     for entry in zone.zone.names() {
-        for octets in [entry.key(), entry.sets()] {
-            copy.extend(
-                u16::try_from(octets.len()).expect("invariant: the sets of a name are smaller").to_be_bytes(),
-            );
-            copy.extend_from_slice(octets);
-        }
+        counted::push(&mut copy, entry.key());
+        counted::push(&mut copy, entry.sets());
     }
     let (first, last) = (soa(zone)?, soa(zone)?);
     let mut at = 0;
     let names = std::iter::from_fn(move || {
-        let mut take = || {
-            let (length, after) = copy.get(at..)?.split_first_chunk::<2>()?;
-            let length = usize::from(u16::from_be_bytes(*length));
-            at += 2 + length;
-            Some(after[..length].to_vec())
-        };
-        Some((take()?, take()?))
+        let mut rest = &copy[at..];
+        let (key, sets) = (counted::take(&mut rest)?, counted::take(&mut rest)?);
+        at = copy.len() - rest.len();
+        let mut records = Vec::new();
+        push_missing(&mut records, key, sets, &[]);
+        Some(records)
     });
-    let records = names.flat_map(|(key, sets)| {
-        let not_soa = rrsets::iter(&sets).filter(|set| set.rtype != code::SOA);
-        not_soa
-            .flat_map(|set| set.records().map(move |data| (set, data)))
-            .map(|(set, data)| TransferRecord::of(&key, set, data))
-            .collect::<Vec<_>>()
-    });
-    Some(Box::new(std::iter::once(first).chain(records).chain(std::iter::once(last))))
+    Some(Box::new(std::iter::once(first).chain(names.flatten()).chain(std::iter::once(last))))
 }
 
-/// The contents of an incremental transfer.
-pub(crate) enum IncrementalTransfer {
-    /// The client is up to date or newer: only the SOA record (RFC 1995 §2).
-    Current(TransferRecord),
-    /// The differences, one after the other (§4).
-    Differences(Vec<TransferRecord>),
-    /// The differences since that serial number are no longer stored.
-    Unknown,
-}
-
-/// The differences from a serial number to the current contents.
-pub(crate) fn since(zone: &AuthoritativeZone, serial: u32) -> Option<IncrementalTransfer> {
-    let now = soa(zone)?;
+/// The differences from a serial number to the current contents, one after the other (RFC 1995 §4). `None` if they
+/// are no longer stored.
+pub(crate) fn since(zone: &AuthoritativeZone, serial: u32) -> Option<Vec<TransferRecord>> {
+    let mut records = vec![soa(zone)?];
     if !zone::is_newer(zone.zone.serial(), serial) {
-        return Some(IncrementalTransfer::Current(now));
+        // The client is up to date or newer, and only gets the SOA record (§2).
+        return Some(records);
     }
-    let Some(first) = zone.differences.iter().position(|difference| difference.from == serial) else {
-        return Some(IncrementalTransfer::Unknown);
-    };
-    let mut records = vec![now];
+    let first = zone.differences.iter().position(|difference| difference.from == serial)?;
     for difference in zone.differences.iter().skip(first) {
         let apex = difference.names.iter().find(|name| name.key.is_empty())?;
         for (side, other_side) in [(old as Side, new as Side), (new, old)] {
@@ -192,7 +157,7 @@ pub(crate) fn since(zone: &AuthoritativeZone, serial: u32) -> Option<Incremental
         }
     }
     records.push(soa(zone)?);
-    Some(IncrementalTransfer::Differences(records))
+    Some(records)
 }
 
 type Side = fn(&NameChange) -> &[u8];
@@ -225,18 +190,4 @@ pub(crate) fn serial_of(request: &ParsedDnsRequest<'_>) -> Option<u32> {
     let data = crate::rdata::read(request.octets, code::SOA, record.data_start, record.data_end)
         .filter(|_| is_valid)?;
     (request.header.opcode() == QUERY).then(|| zone::serial_of(&data))
-}
-
-/// Writes records into an answer that consists of one message.
-pub(crate) fn write_records(
-    records: &[TransferRecord],
-    zone: &AuthoritativeZone,
-    request: &ParsedDnsRequest<'_>,
-    writer: &mut AnswerWriter<'_>,
-) {
-    writer.anchor(&request.question.name, zone.zone.origin());
-    writer.authoritative();
-    for record in records {
-        record.write(writer, zone.zone.origin());
-    }
 }

@@ -7,34 +7,25 @@ mod client;
 
 pub(crate) use client::{has_valid_signature, sign_request};
 
+use crate::counted::{push, take, take_fixed};
 use crate::message::{ANY, DnsMessageRecord, HEADER_SIZE, ParsedDnsRequest};
 use crate::name::WireName;
 use crate::rdata::code;
 use dynflare_core::name::DomainName;
 use dynflare_presentation::TsigAlgorithm;
 use ring::hmac;
-use std::fmt;
 use std::time::SystemTime;
 
 /// The permitted difference between the clocks, in seconds (§10).
 pub const FUDGE: u16 = 300;
 
-/// A shared key. Its debug output does not contain the secret.
-#[derive(Clone)]
+/// A shared key. Its debug output does not contain the secret, which the library omits.
+#[derive(Clone, Debug)]
 pub struct TsigHmacKey {
     name: DomainName,
     wire: WireName,
     algorithm: TsigAlgorithm,
     secret: hmac::Key,
-}
-
-impl fmt::Debug for TsigHmacKey {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("TsigHmacKey")
-            .field("name", &self.name)
-            .field("algorithm", &self.algorithm)
-            .finish_non_exhaustive()
-    }
 }
 
 /// Two keys are equal if they sign in the same way.
@@ -95,22 +86,64 @@ struct TsigRdata<'m> {
 
 impl<'m> TsigRdata<'m> {
     fn read(octets: &'m [u8], record: &DnsMessageRecord) -> Option<Self> {
-        let (algorithm, mut at) = WireName::read(octets, record.data_start)?;
-        let mut take = |count: usize| {
-            let piece = octets.get(at..at + count).filter(|_| at + count <= record.data_end)?;
-            at += count;
-            Some(piece)
-        };
-        let to_u16 = |piece: &[u8]| u16::from_be_bytes([piece[0], piece[1]]);
-        let time = take(6)?.iter().fold(0, |time, octet| time << 8 | u64::from(*octet));
-        let fudge = to_u16(take(2)?);
-        let length = usize::from(to_u16(take(2)?));
-        let mac = take(length)?;
-        let id = to_u16(take(2)?);
-        let error = to_u16(take(2)?);
-        let length = usize::from(to_u16(take(2)?));
-        let other = take(length)?;
-        (at == record.data_end).then_some(Self { algorithm, time, fudge, mac, id, error, other })
+        let (algorithm, at) = WireName::read(octets, record.data_start)?;
+        let mut rest = octets.get(at..record.data_end)?;
+        let time = take_fixed::<6>(&mut rest)?.iter().fold(0, |time, octet| time << 8 | u64::from(*octet));
+        let fudge = u16::from_be_bytes(take_fixed(&mut rest)?);
+        let mac = take(&mut rest)?;
+        let [id, error] = [take_fixed(&mut rest)?, take_fixed(&mut rest)?].map(u16::from_be_bytes);
+        let other = take(&mut rest)?;
+        rest.is_empty().then_some(Self { algorithm, time, fudge, mac, id, error, other })
+    }
+
+    fn encode(&self) -> Vec<u8> {
+        let mut data = [&*self.algorithm, &self.time.to_be_bytes()[2..], &self.fudge.to_be_bytes()].concat();
+        push(&mut data, self.mac);
+        data.extend([self.id, self.error].map(u16::to_be_bytes).as_flattened());
+        push(&mut data, self.other);
+        data
+    }
+
+    /// Whether the record, which has this owner name, refers to this key.
+    fn is_for(&self, key: &TsigHmacKey, owner: &WireName) -> bool {
+        key.wire == *owner && self.algorithm.eq_ignore_ascii_case(key.algorithm.wire())
+    }
+
+    /// The signature of a message that does not contain this record (§4.3). A request has no previous signature.
+    /// Unless the message is the first of an answer, only the time of the record is signed (§5.3.1).
+    fn signature(&self, key: &TsigHmacKey, previous_mac: &[u8], message: &[u8], is_first: bool) -> hmac::Tag {
+        let mut signed = Vec::with_capacity(message.len() + 256);
+        if !previous_mac.is_empty() {
+            push(&mut signed, previous_mac);
+        }
+        // The original ID replaces that of the message.
+        signed.extend(self.id.to_be_bytes());
+        signed.extend_from_slice(&message[2..]);
+        let (time, fudge) = (&self.time.to_be_bytes()[2..], &self.fudge.to_be_bytes());
+        if is_first {
+            // The TSIG variables (§4.3.3).
+            let (class, ttl, error) = (&ANY.to_be_bytes(), &[0; 4], &self.error.to_be_bytes());
+            signed.extend([&*key.wire, class, ttl, key.algorithm.wire(), time, fudge, error].concat());
+            push(&mut signed, self.other);
+        } else {
+            signed.extend([time, fudge].concat());
+        }
+        hmac::sign(&key.secret, &signed)
+    }
+
+    /// Whether `record`, which has this data, contains the signature of its message or the beginning of it.
+    fn is_signed(
+        &self,
+        key: &TsigHmacKey,
+        previous_mac: &[u8],
+        message: &ParsedDnsRequest<'_>,
+        record: &DnsMessageRecord,
+    ) -> bool {
+        // Restores the message as it was before signing, without the TSIG record.
+        let mut unsigned = message.octets[..record.start].to_vec();
+        unsigned[10..HEADER_SIZE].copy_from_slice(&(message.header.counts[3] - 1).to_be_bytes());
+        let expected = self.signature(key, previous_mac, &unsigned, true);
+        !differs(&expected.as_ref()[..self.mac.len()], self.mac)
     }
 }
 
@@ -136,8 +169,6 @@ pub(crate) struct TsigSigner {
 
 /// The result of verifying a request.
 pub(crate) enum TsigVerification {
-    /// The request has no signature.
-    Unsigned,
     /// The signature is valid; the key is the one with this index.
     Verified(usize, TsigSigner),
     /// The signature is not valid. The answer is NOTAUTH, signed with this data.
@@ -146,13 +177,13 @@ pub(crate) enum TsigVerification {
     Malformed,
 }
 
-/// Verifies a request: first the key, then the signature, then the time (§5.2).
+/// Verifies a request with a TSIG record: first the key, then the signature, then the time (§5.2).
 pub(crate) fn check<'k>(
     request: &ParsedDnsRequest<'_>,
     keys: impl Iterator<Item = &'k TsigHmacKey>,
     now: u64,
 ) -> TsigVerification {
-    let Some(record) = &request.tsig else { return TsigVerification::Unsigned };
+    let Some(record) = &request.tsig else { return TsigVerification::Malformed };
     let Some(fields) = TsigRdata::read(request.octets, record) else { return TsigVerification::Malformed };
     let mut signing = TsigSigner {
         owner: record.name,
@@ -165,23 +196,13 @@ pub(crate) fn check<'k>(
         id: fields.id,
         first: true,
     };
-    let found = keys.enumerate().find(|(_, key)| {
-        key.wire == record.name && fields.algorithm.eq_ignore_ascii_case(key.algorithm.wire())
-    });
+    let found = keys.enumerate().find(|(_, key)| fields.is_for(key, &record.name));
     let Some((number, key)) = found else { return TsigVerification::Refused(signing) };
     let full_length = key.signature_length();
     if fields.mac.len() > full_length || fields.mac.len() < (full_length / 2).max(10) {
         return TsigVerification::Malformed;
     }
-    let mut signed = Vec::with_capacity(request.octets.len() + 64);
-    // Restores the message as it was before signing, with its original ID and without the TSIG record.
-    signed.extend_from_slice(&request.octets[..record.start]);
-    signed[..2].copy_from_slice(&fields.id.to_be_bytes());
-    signed[10..HEADER_SIZE].copy_from_slice(&(request.header.counts[3] - 1).to_be_bytes());
-    let times = (fields.time, fields.fudge);
-    variables(&mut signed, (&key.wire, key.algorithm), times, (fields.error, fields.other));
-    let mac = hmac::sign(&key.secret, &signed);
-    if differs(&mac.as_ref()[..fields.mac.len()], fields.mac) {
+    if !fields.is_signed(key, &[], request, record) {
         signing.error = TsigError::BadSig;
         return TsigVerification::Refused(signing);
     }
@@ -211,26 +232,6 @@ fn differs(one: &[u8], other: &[u8]) -> bool {
     one.iter().zip(other).fold(0, |sum, (a, b)| sum | (a ^ b)) != 0
 }
 
-/// Appends the TSIG variables that are part of the signed data (§4.3.3).
-fn variables(
-    signed: &mut Vec<u8>,
-    (owner, algorithm): (&WireName, TsigAlgorithm),
-    (time, fudge): (u64, u16),
-    (error, other): (u16, &[u8]),
-) {
-    signed.extend_from_slice(owner);
-    signed.extend_from_slice(&ANY.to_be_bytes());
-    signed.extend_from_slice(&[0; 4]);
-    signed.extend_from_slice(algorithm.wire());
-    signed.extend_from_slice(&time.to_be_bytes()[2..]);
-    signed.extend_from_slice(&fudge.to_be_bytes());
-    signed.extend_from_slice(&error.to_be_bytes());
-    signed.extend_from_slice(
-        &u16::try_from(other.len()).expect("invariant: it fits into a record").to_be_bytes(),
-    );
-    signed.extend_from_slice(other);
-}
-
 impl TsigSigner {
     /// Length of the TSIG record, in octets.
     pub(crate) fn room(&self) -> usize {
@@ -251,43 +252,14 @@ impl TsigSigner {
     pub(crate) fn sign(&mut self, out: &mut Vec<u8>, start: usize) {
         let other = self.clock.map(u64::to_be_bytes);
         let other = other.as_ref().map_or(&[][..], |clock| &clock[2..]);
-        let mut mac = Vec::new();
-        if let Some(key) = &self.key {
-            let mut signed = Vec::with_capacity(out.len() - start + 256);
-            // A request has no previous signature.
-            if !self.previous_mac.is_empty() {
-                signed.extend(
-                    u16::try_from(self.previous_mac.len()).expect("invariant: 64 at most").to_be_bytes(),
-                );
-                signed.extend_from_slice(&self.previous_mac);
-            }
-            let from = signed.len();
-            signed.extend_from_slice(&out[start..]);
-            signed[from..from + 2].copy_from_slice(&self.id.to_be_bytes());
-            if self.first {
-                let names = (&key.wire, key.algorithm);
-                variables(&mut signed, names, (self.time, FUDGE), (self.error as u16, other));
-            } else {
-                signed.extend_from_slice(&self.time.to_be_bytes()[2..]);
-                signed.extend_from_slice(&FUDGE.to_be_bytes());
-            }
-            mac.extend_from_slice(hmac::sign(&key.secret, &signed).as_ref());
-        }
-        out.extend_from_slice(&self.owner);
-        out.extend_from_slice(&code::TSIG.to_be_bytes());
-        out.extend_from_slice(&ANY.to_be_bytes());
-        out.extend_from_slice(&[0; 4]);
-        let length = self.algorithm.len() + 16 + mac.len() + other.len();
-        out.extend(u16::try_from(length).expect("invariant: a few hundred octets").to_be_bytes());
-        out.extend_from_slice(&self.algorithm);
-        out.extend_from_slice(&self.time.to_be_bytes()[2..]);
-        out.extend_from_slice(&FUDGE.to_be_bytes());
-        out.extend(u16::try_from(mac.len()).expect("invariant: 64 at most").to_be_bytes());
-        out.extend_from_slice(&mac);
-        out.extend_from_slice(&self.id.to_be_bytes());
-        out.extend_from_slice(&(self.error as u16).to_be_bytes());
-        out.extend(u16::try_from(other.len()).expect("invariant: none or six").to_be_bytes());
-        out.extend_from_slice(other);
+        let (algorithm, error) = (self.algorithm, self.error as u16);
+        let fields =
+            TsigRdata { algorithm, time: self.time, fudge: FUDGE, mac: &[], id: self.id, error, other };
+        let mac =
+            self.key.as_ref().map(|key| fields.signature(key, &self.previous_mac, &out[start..], self.first));
+        let mac = mac.map_or_else(Vec::new, |mac| mac.as_ref().to_vec());
+        out.extend([&*self.owner, &code::TSIG.to_be_bytes(), &ANY.to_be_bytes(), &[0; 4]].concat());
+        push(out, &TsigRdata { mac: &mac, ..fields }.encode());
         let count = u16::from_be_bytes([out[start + 10], out[start + 11]]) + 1;
         out[start + 10..start + HEADER_SIZE].copy_from_slice(&count.to_be_bytes());
         self.previous_mac = mac;

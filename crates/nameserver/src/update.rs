@@ -8,7 +8,7 @@ use crate::rdata::{self, code};
 use crate::rdata_rules;
 use crate::rrsets::{self, RecordLimitError, RrSetRef};
 use crate::settings::{DnsUpdateGrant, KeySettings, NameMatcher};
-use crate::zone::{self, ZoneReader};
+use crate::zone;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

@@ -63,12 +63,6 @@ impl Ord for ZoneNode {
     }
 }
 
-/// Read access to a zone, for both the current contents and a change in progress.
-pub(crate) trait ZoneReader {
-    /// The sets of a name; `None` if it has no records.
-    fn sets(&self, key: &[u8]) -> Option<&[u8]>;
-}
-
 /// The contents of a zone.
 pub(crate) struct ZoneContents {
     /// Its name in wire form, in lower case.
@@ -83,12 +77,6 @@ pub(crate) struct ZoneContents {
     wildcards: usize,
     /// Size of all names and sets, in bytes.
     size: usize,
-}
-
-impl ZoneReader for ZoneContents {
-    fn sets(&self, key: &[u8]) -> Option<&[u8]> {
-        self.names.get(key).map(ZoneNode::sets)
-    }
 }
 
 /// The data that answers for a name.
@@ -115,6 +103,11 @@ impl ZoneContents {
 
     pub(crate) fn origin_key(&self) -> &[u8] {
         &self.key
+    }
+
+    /// The sets of a name; `None` if it has no records.
+    pub(crate) fn sets(&self, key: &[u8]) -> Option<&[u8]> {
+        self.names.get(key).map(ZoneNode::sets)
     }
 
     /// All names that have records, in canonical order.

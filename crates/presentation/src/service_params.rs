@@ -5,6 +5,7 @@ use domain::base::wire::ParseError;
 use domain::utils::base64;
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, Ipv6Addr};
+use std::str::FromStr;
 
 /// Names of the service parameters (IANA registry "Service Parameter Keys"). The index is the number of the
 /// key.
@@ -123,24 +124,22 @@ fn encode(key: u16, value: Option<&str>) -> Result<Vec<u8>, PresentationError> {
         }
         ALPN => alpn(&octets(value)?),
         PORT => number::<u16>(value, "a port").map(|port| port.to_be_bytes().to_vec()),
-        IPV4HINT => {
-            let addresses = value.split(',').map(|text| number::<Ipv4Addr>(text, "an IPv4 address"));
-            addresses
-                .map(|address| address.map(|address| address.octets()))
-                .collect::<Result<Vec<_>, _>>()
-                .map(|all| all.concat())
-        }
-        IPV6HINT => {
-            let addresses = value.split(',').map(|text| number::<Ipv6Addr>(text, "an IPv6 address"));
-            addresses
-                .map(|address| address.map(|address| address.octets()))
-                .collect::<Result<Vec<_>, _>>()
-                .map(|all| all.concat())
-        }
+        IPV4HINT => addresses(value, "an IPv4 address", |address: Ipv4Addr| address.octets()),
+        IPV6HINT => addresses(value, "an IPv6 address", |address: Ipv6Addr| address.octets()),
         ECH => base64::decode(value)
             .map_err(|_| PresentationError::new("the service parameter ech is not base64")),
         _ => octets(value),
     }
+}
+
+/// Encodes a list of addresses of one family.
+fn addresses<A: FromStr, const N: usize>(
+    list: &str,
+    kind: &str,
+    octets: fn(A) -> [u8; N],
+) -> Result<Vec<u8>, PresentationError> {
+    let addresses: Result<Vec<_>, _> = list.split(',').map(|text| number(text, kind).map(octets)).collect();
+    Ok(addresses?.concat())
 }
 
 /// Encodes a list of protocol identifiers, in which `\,` and `\\` stand for a comma and a backslash (RFC
@@ -169,32 +168,23 @@ fn alpn(list: &[u8]) -> Result<Vec<u8>, PresentationError> {
 
 /// The text of a value before it is quoted. `None` if the value is invalid for its key.
 fn decode(key: u16, value: &[u8]) -> Option<Vec<u8>> {
-    let list = |parts: Vec<String>| Some(parts.join(",").into_bytes());
     match key {
-        MANDATORY if value.len().is_multiple_of(2) => {
-            list(value.chunks(2).map(|key| key_name(u16_of(key))).collect())
-        }
+        MANDATORY => list_text(value, |key| key_name(u16::from_be_bytes(key))),
         ALPN => alpn_text(value),
         NO_DEFAULT_ALPN | OHTTP if value.is_empty() => Some(Vec::new()),
         PORT if value.len() == 2 => Some(u16_of(value).to_string().into_bytes()),
-        IPV4HINT if value.len().is_multiple_of(4) => list(
-            value
-                .chunks(4)
-                .filter_map(|octets| <[u8; 4]>::try_from(octets).ok())
-                .map(|octets| Ipv4Addr::from(octets).to_string())
-                .collect(),
-        ),
-        IPV6HINT if value.len().is_multiple_of(16) => list(
-            value
-                .chunks(16)
-                .filter_map(|octets| <[u8; 16]>::try_from(octets).ok())
-                .map(|octets| Ipv6Addr::from(octets).to_string())
-                .collect(),
-        ),
+        IPV4HINT => list_text::<4>(value, |octets| Ipv4Addr::from(octets).to_string()),
+        IPV6HINT => list_text::<16>(value, |octets| Ipv6Addr::from(octets).to_string()),
         ECH => Some(base64::encode_string(value).into_bytes()),
-        MANDATORY..=IPV6HINT | OHTTP => None,
+        NO_DEFAULT_ALPN | PORT | OHTTP => None,
         _ => Some(value.to_vec()),
     }
+}
+
+/// The text of a list whose items have `N` octets each. `None` if the last one is incomplete.
+fn list_text<const N: usize>(value: &[u8], item_text: fn([u8; N]) -> String) -> Option<Vec<u8>> {
+    let (items, []) = value.as_chunks() else { return None };
+    Some(items.iter().copied().map(item_text).collect::<Vec<_>>().join(",").into_bytes())
 }
 
 fn alpn_text(mut wire: &[u8]) -> Option<Vec<u8>> {

@@ -299,9 +299,8 @@ fn secondaries(options: &ServerOptions) -> Vec<SecondaryServer> {
     let zones: Vec<DomainName> = options.local_zones.iter().map(|zone| zone.name.clone()).collect();
     let servers = options.secondaries.values().map(|secondary| SecondaryServer {
         address: secondary.address,
-        zones: Some(zones.clone()),
+        zones: zones.clone(),
         key: secondary.key.as_ref().and_then(|name| options.keys.get(name)).map(|key| key.key.clone()),
-        from: None,
     });
     servers.collect()
 }

@@ -6,14 +6,15 @@
 //! in `slip` is replaced by a truncated answer no longer than the query. A real client then repeats the query
 //! over TCP, and a victim with a forged address receives little.
 
+use crate::message::HEADER_SIZE;
+use crate::name;
 use dynflare_core::address::Prefix;
 use dynflare_datagram::{AllowedRate, KeyedRateLimiter, client_subnet};
 use std::net::IpAddr;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-/// Sizes of the message header, and of the type and class after the name in the question.
-const HEADER_SIZE: usize = 12;
+/// Size of the type and class after the name in the question.
 const TYPE_AND_CLASS_SIZE: usize = 4;
 /// The longest question: a name, type and class.
 const MAX_QUESTION: usize = 255 + TYPE_AND_CLASS_SIZE;
@@ -149,16 +150,8 @@ fn question_end(answer: &[u8]) -> Option<usize> {
     if answer.get(4..6)? != [0, 1] {
         return None;
     }
-    let mut at = HEADER_SIZE;
-    loop {
-        match *answer.get(at)? {
-            0 => break,
-            length @ 1..=63 => at += 1 + usize::from(length),
-            _ => return None,
-        }
-    }
-    let end = at + 1 + TYPE_AND_CLASS_SIZE;
-    (end <= answer.len() && end - HEADER_SIZE <= MAX_QUESTION).then_some(end)
+    let end = HEADER_SIZE + name::length(answer.get(HEADER_SIZE..)?)? + TYPE_AND_CLASS_SIZE;
+    (end <= answer.len()).then_some(end)
 }
 
 /// Replaces an answer by a truncated one without records.

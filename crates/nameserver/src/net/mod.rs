@@ -12,7 +12,7 @@ mod tcp;
 mod udp;
 mod whoami;
 
-use self::notify::SecondaryNotifier;
+use self::notify::DnsNotifyTargets;
 use self::request_handler::DnsListenerState;
 use self::tcp::TcpSlots;
 use crate::server::NameServer;
@@ -22,10 +22,10 @@ use std::io;
 use std::net::{SocketAddr, TcpListener, UdpSocket};
 use std::sync::Arc;
 use std::thread::JoinHandle;
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 
 pub use limit::ResponseRateLimits;
-pub use notify::{SecondaryResponse, SecondaryServer, SecondaryStatus};
+pub use notify::SecondaryServer;
 pub use request_handler::{DnsCounters, DnsListenerSettings};
 pub use tcp::TcpLimits;
 
@@ -85,7 +85,7 @@ fn listen(address: SocketAddr) -> io::Result<TcpListener> {
 /// A name server on the network. Its threads and connections end when it is dropped.
 pub struct DnsListener {
     state: Arc<DnsListenerState>,
-    notifier: Arc<SecondaryNotifier>,
+    notify_targets: watch::Sender<DnsNotifyTargets>,
     addresses: Vec<SocketAddr>,
     datagrams: Option<DatagramServer>,
     stop: Option<oneshot::Sender<()>>,
@@ -101,7 +101,8 @@ impl DnsListener {
         (settings, secondaries): (DnsListenerSettings, Vec<SecondaryServer>),
     ) -> io::Result<Self> {
         let addresses = sockets.tcp.iter().map(TcpListener::local_addr).collect::<io::Result<_>>()?;
-        let notifier = Arc::new(SecondaryNotifier::new(&server, secondaries));
+        let (notify_targets, task_targets) =
+            watch::channel(DnsNotifyTargets { serials: server.subscribe(), secondaries });
         let state = Arc::new(DnsListenerState::new(server, settings));
         // Done before the runtime is created: if this fails, no runtime is dropped inside the caller's own
         // runtime, which would panic.
@@ -117,18 +118,18 @@ impl DnsListener {
         };
         let (stop_sender, stop_receiver) = oneshot::channel();
         let slots = Arc::new(TcpSlots::new(streams));
-        let (task_state, task_notifier) = (Arc::clone(&state), Arc::clone(&notifier));
+        let task_state = Arc::clone(&state);
         let thread = std::thread::Builder::new().name("dns-tcp".to_owned()).spawn(move || {
             for listener in listeners {
                 runtime.spawn(tcp::accept_connections(listener, Arc::clone(&slots), Arc::clone(&task_state)));
             }
-            runtime.spawn(notify::notify_secondaries(task_notifier));
+            runtime.spawn(notify::notify_secondaries(task_targets));
             // Nothing is sent on this channel. It closes when the listener is dropped.
             let _gone = runtime.block_on(stop_receiver);
         })?;
         Ok(Self {
             state,
-            notifier,
+            notify_targets,
             addresses,
             datagrams: Some(datagrams),
             stop: Some(stop_sender),
@@ -149,18 +150,13 @@ impl DnsListener {
         settings: DnsListenerSettings,
         secondaries: Vec<SecondaryServer>,
     ) {
-        self.notifier.replace_secondaries(&server, secondaries);
+        self.notify_targets.send_replace(DnsNotifyTargets { serials: server.subscribe(), secondaries });
         self.state.replace_name_server(server, settings);
     }
 
     /// The counters since the start.
     pub fn counters(&self) -> DnsCounters {
         self.state.counters()
-    }
-
-    /// The last notification to each secondary, and its response.
-    pub fn secondary_statuses(&self) -> Vec<SecondaryStatus> {
-        self.notifier.statuses()
     }
 }
 

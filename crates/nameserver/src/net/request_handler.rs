@@ -33,8 +33,6 @@ pub struct DnsCounters {
     pub dropped: usize,
     /// Answers over UDP that were replaced by a truncated one because of the rate limit.
     pub truncated: usize,
-    /// Connections that were refused because the client's network has too many.
-    pub refused_connections: usize,
 }
 
 /// The counters of one thread. Threads have separate ones, so that they do not write to the same memory.
@@ -61,7 +59,6 @@ pub(super) struct DnsListenerState {
     started: Instant,
     /// One entry for all TCP connections, then one for each UDP thread.
     counts: Mutex<Vec<Arc<Count>>>,
-    refused_connections: AtomicUsize,
 }
 
 /// Handles the requests of one connection or one UDP thread.
@@ -79,7 +76,6 @@ impl DnsListenerState {
             generation: AtomicUsize::new(0),
             started: Instant::now(),
             counts: Mutex::new(vec![Arc::default()]),
-            refused_connections: AtomicUsize::new(0),
         }
     }
 
@@ -111,10 +107,6 @@ impl DnsListenerState {
         Arc::clone(&self.backend.read().unwrap_or_else(PoisonError::into_inner))
     }
 
-    pub(super) fn note_refused_connection(&self) {
-        self.refused_connections.fetch_add(1, Ordering::Relaxed);
-    }
-
     pub(super) fn counters(&self) -> DnsCounters {
         let counts = self.counts.lock().unwrap_or_else(PoisonError::into_inner);
         let sum = |of: fn(&Count) -> &AtomicUsize| {
@@ -125,7 +117,6 @@ impl DnsListenerState {
             requests: sum(|count| &count.requests),
             dropped: sum(|count| &count.dropped),
             truncated: sum(|count| &count.truncated),
-            refused_connections: self.refused_connections.load(Ordering::Relaxed),
         }
     }
 }

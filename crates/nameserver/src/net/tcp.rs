@@ -6,6 +6,7 @@
 //! second. Answers are sent before more requests are read, which limits the memory that a client can use.
 
 use super::request_handler::{DnsListenerState, DnsRequestHandler};
+use crate::counted;
 use crate::server::{DnsRequestOutcome, DnsTransport};
 use dynflare_datagram::client_subnet;
 use socket2::SockRef;
@@ -136,16 +137,14 @@ pub(super) async fn accept_connections(
         };
         tokio::select! {
             (free, accepted) = accepted => match (free, accepted) {
-                (Ok(free), Ok((stream, peer))) => match slots.take(free, peer.ip()) {
-                    Some(slot) => {
-                        let handler = state.tcp_handler();
-                        connections.spawn(async move {
-                            // An error only concerns this client, so it is ignored.
-                            let _ended = TcpConnection::new(stream, peer, slot, handler).run().await;
-                        });
-                    }
-                    None => state.note_refused_connection(),
-                },
+                (Ok(free), Ok((stream, peer))) => {
+                    let Some(slot) = slots.take(free, peer.ip()) else { continue };
+                    let handler = state.tcp_handler();
+                    connections.spawn(async move {
+                        // An error only concerns this client, so it is ignored.
+                        let _ended = TcpConnection::new(stream, peer, slot, handler).run().await;
+                    });
+                }
                 (_, _) => tokio::time::sleep(ACCEPT_PAUSE).await,
             },
             Some(_) = connections.join_next() => {}
@@ -229,7 +228,7 @@ impl TcpConnection {
     }
 
     fn has_message(&self) -> bool {
-        frame(&self.received).is_some()
+        counted::take(&mut self.received.as_slice()).is_some()
     }
 
     /// Answers all complete requests that have arrived.
@@ -237,7 +236,7 @@ impl TcpConnection {
         let mut received = std::mem::take(&mut self.received);
         let mut at = 0;
         while self.waiting.len() < MAX_WAITING {
-            let Some(request) = frame(&received[at..]) else { break };
+            let Some(request) = counted::take(&mut &received[at..]) else { break };
             at += 2 + request.len();
             self.request(request).await?;
             if self.output.len() >= WRITE_SIZE {
@@ -290,9 +289,8 @@ impl TcpConnection {
     }
 
     fn push(&mut self, message: &[u8]) {
-        if let Some(length) = u16::try_from(message.len()).ok().filter(|length| *length > 0) {
-            self.output.extend_from_slice(&length.to_be_bytes());
-            self.output.extend_from_slice(message);
+        if (1..=usize::from(u16::MAX)).contains(&message.len()) {
+            counted::push(&mut self.output, message);
         }
     }
 
@@ -313,10 +311,4 @@ impl TcpConnection {
         self.output.shrink_to(WRITE_SIZE);
         Ok(())
     }
-}
-
-/// The first message in the received data, if it is complete.
-fn frame(octets: &[u8]) -> Option<&[u8]> {
-    let (length, rest) = octets.split_first_chunk::<2>()?;
-    rest.get(..usize::from(u16::from_be_bytes(*length)))
 }

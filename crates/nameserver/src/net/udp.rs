@@ -1,32 +1,27 @@
 //! Serves UDP: each socket has a thread that passes requests to the name server and sends the answers, within
 //! the rate limit.
 
-use super::request_handler::{DnsListenerState, DnsRequestHandler};
+use super::request_handler::DnsListenerState;
 use crate::server::{DnsRequestOutcome, DnsTransport};
-use dynflare_datagram::{DatagramHandler, DatagramServer, IncomingDatagram};
+use dynflare_datagram::{DatagramServer, IncomingDatagram};
 use std::io;
 use std::net::UdpSocket;
 use std::sync::Arc;
 
 pub(super) fn serve(sockets: Vec<UdpSocket>, state: &Arc<DnsListenerState>) -> io::Result<DatagramServer> {
-    DatagramServer::serve("dns-udp", sockets, || Answerer { handler: state.udp_handler() })
-}
-
-struct Answerer {
-    handler: DnsRequestHandler,
-}
-
-impl DatagramHandler for Answerer {
-    fn answer(&mut self, datagram: &IncomingDatagram<'_>, out: &mut Vec<u8>) {
-        match self.handler.answer(datagram.octets, datagram.from, DnsTransport::Udp, out) {
-            DnsRequestOutcome::Done => self.handler.limit(out, datagram.from.ip()),
-            DnsRequestOutcome::Update(prepared) => {
-                out.clear();
-                let later = datagram.later();
-                prepared.submit(move |answer| later.send(answer));
+    DatagramServer::serve("dns-udp", sockets, || {
+        let mut handler = state.udp_handler();
+        move |datagram: &IncomingDatagram<'_>, out: &mut Vec<u8>| {
+            match handler.answer(datagram.octets, datagram.from, DnsTransport::Udp, out) {
+                DnsRequestOutcome::Done => handler.limit(out, datagram.from.ip()),
+                DnsRequestOutcome::Update(prepared) => {
+                    out.clear();
+                    let later = datagram.later();
+                    prepared.submit(move |answer| later.send(answer));
+                }
+                // Transfers require TCP (RFC 5936 §4.2).
+                DnsRequestOutcome::Transfer(_) => out.clear(),
             }
-            // Transfers require TCP (RFC 5936 §4.2).
-            DnsRequestOutcome::Transfer(_) => out.clear(),
         }
-    }
+    })
 }

@@ -1,16 +1,15 @@
 //! The client side of TSIG: signs outgoing requests and verifies their answers.
 
-use super::{TsigError, TsigHmacKey, TsigRdata, TsigSigner, differs, variables};
-use crate::message::{HEADER_SIZE, ParsedDnsRequest};
+use super::{TsigError, TsigHmacKey, TsigRdata, TsigSigner};
+use crate::message::ParsedDnsRequest;
 use crate::name::WireName;
-use ring::hmac;
 
 /// Signs a request by adding its TSIG record. `now` is in seconds since 1970. Returns the signature, which is
 /// needed to verify the answer.
 pub(crate) fn sign_request(key: &TsigHmacKey, octets: &mut Vec<u8>, now: u64) -> Vec<u8> {
     let mut signing = TsigSigner {
         owner: key.wire,
-        algorithm: WireName::exactly(key.algorithm.wire()).expect("invariant: a constant name"),
+        algorithm: WireName::read(key.algorithm.wire(), 0).expect("invariant: a constant name").0,
         key: Some(key.clone()),
         previous_mac: Vec::new(),
         error: TsigError::None,
@@ -28,21 +27,10 @@ pub(crate) fn has_valid_signature(key: &TsigHmacKey, mac: &[u8], octets: &[u8], 
     let Some(answer) = ParsedDnsRequest::read(octets) else { return false };
     let Some(record) = &answer.tsig else { return false };
     let Some(fields) = TsigRdata::read(octets, record) else { return false };
-    let is_ours = key.wire == record.name && fields.algorithm.eq_ignore_ascii_case(key.algorithm.wire());
-    if !is_ours || fields.error != 0 || fields.mac.len() != key.signature_length() {
+    if !fields.is_for(key, &record.name) || fields.error != 0 || fields.mac.len() != key.signature_length() {
         return false;
     }
-    let mut signed = Vec::with_capacity(octets.len() + 64);
-    signed.extend(u16::try_from(mac.len()).expect("invariant: 64 at most").to_be_bytes());
-    signed.extend_from_slice(mac);
-    let from = signed.len();
-    signed.extend_from_slice(&octets[..record.start]);
-    signed[from..from + 2].copy_from_slice(&fields.id.to_be_bytes());
-    signed[from + 10..from + HEADER_SIZE].copy_from_slice(&(answer.header.counts[3] - 1).to_be_bytes());
-    let times = (fields.time, fields.fudge);
-    variables(&mut signed, (&key.wire, key.algorithm), times, (fields.error, fields.other));
-    let expected = hmac::sign(&key.secret, &signed);
-    !differs(expected.as_ref(), fields.mac) && now.abs_diff(fields.time) <= u64::from(fields.fudge)
+    fields.is_signed(key, mac, &answer, record) && now.abs_diff(fields.time) <= u64::from(fields.fudge)
 }
 
 #[cfg(test)]
@@ -81,7 +69,7 @@ mod tests {
         let mut request = message(0x24);
         let mut signer = TsigSigner {
             owner: key.wire,
-            algorithm: WireName::exactly(key.algorithm.wire()).expect("a constant name"),
+            algorithm: WireName::read(key.algorithm.wire(), 0).expect("a constant name").0,
             key: Some(key.clone()),
             previous_mac: Vec::new(),
             error: TsigError::None,

@@ -1,10 +1,8 @@
 //! Notifications to secondaries: repeated until there is an answer, and not after that.
 
 use crate::{ZONE, name, name_server, sockets};
-use dynflare_nameserver::net::{
-    DnsListener, DnsListenerSettings, SecondaryResponse, SecondaryServer, TcpLimits,
-};
-use std::net::{SocketAddr, UdpSocket};
+use dynflare_nameserver::net::{DnsListener, DnsListenerSettings, SecondaryServer, TcpLimits};
+use std::net::UdpSocket;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -17,51 +15,57 @@ pub(crate) fn until(description: &str, mut so: impl FnMut() -> bool, log: impl F
     }
 }
 
-/// Starts a server with a secondary that does not answer, or that answers with this response code.
-fn word(answer: Option<u8>) -> (DnsListener, SocketAddr, Vec<u8>) {
-    let secondary = UdpSocket::bind("127.0.0.1:0").expect("loopback has free ports");
-    secondary.set_read_timeout(Some(Duration::from_secs(60))).expect("a time-out");
-    let address = secondary.local_addr().expect("bound");
-    let config = SecondaryServer { address, zones: Some(vec![name(ZONE)]), key: None, from: None };
-    let server = DnsListener::start(
-        name_server(),
-        sockets(),
-        TcpLimits::default(),
-        (DnsListenerSettings::default(), vec![config]),
-    );
-    let server = server.expect("it starts");
-    let mut octets = [0; 512];
-    let (length, from) = secondary.recv_from(&mut octets).expect("a notification is sent at the start");
-    if let Some(rcode) = answer {
-        let mut message = octets[..length].to_vec();
-        message[2] |= 0x80;
-        message[3] = rcode;
-        secondary.send_to(&message, from).expect("sending on loopback works");
-    } else {
-        let mut again = [0; 512];
-        let (length, _) = secondary.recv_from(&mut again).expect("the notification is repeated");
-        assert_eq!(again[..length], octets[..length], "the same message");
+/// A socket that receives the notifications of the test zone, with its settings.
+pub(crate) fn secondary() -> (UdpSocket, SecondaryServer) {
+    let socket = UdpSocket::bind("127.0.0.1:0").expect("loopback has free ports");
+    socket.set_read_timeout(Some(Duration::from_secs(60))).expect("a time-out");
+    let address = socket.local_addr().expect("bound");
+    (socket, SecondaryServer { address, zones: vec![name(ZONE)], key: None })
+}
+
+/// Answers notifications until none arrives for three seconds, and fails unless the server accepts the answers. The
+/// waits between unanswered notifications only exceed that time after the fourth.
+pub(crate) fn expect_answer_to_be_accepted(socket: &UdpSocket, respond: impl Fn(&[u8]) -> Vec<u8>) {
+    let (mut octets, mut count) = ([0; 512], 0);
+    while let Ok((length, from)) = socket.recv_from(&mut octets) {
+        socket.send_to(&respond(&octets[..length]), from).expect("sending on loopback works");
+        socket.set_read_timeout(Some(Duration::from_secs(3))).expect("a time-out");
+        count += 1;
     }
-    (server, address, octets[..length].to_vec())
+    assert!((1..4).contains(&count), "{count} notifications");
+}
+
+fn start(secondary: SecondaryServer) -> DnsListener {
+    let settings = (DnsListenerSettings::default(), vec![secondary]);
+    DnsListener::start(name_server(), sockets(), TcpLimits::default(), settings).expect("it starts")
 }
 
 #[test]
-fn repeats_unanswered_notifications() {
-    let (server, address, octets) = word(None);
-    assert_eq!(octets[2..4], [0x24, 0]);
-    let statuses = server.secondary_statuses();
-    assert_eq!(
-        (statuses.len(), statuses[0].secondary, statuses[0].response),
-        (1, address, SecondaryResponse::Pending)
-    );
+fn repeats_unanswered_notifications_until_the_secondary_is_removed() {
+    let (socket, settings) = secondary();
+    let server = start(settings);
+    let receive = || {
+        let mut octets = [0; 512];
+        socket.recv(&mut octets).map(|length| octets[..length].to_vec())
+    };
+    let first = receive().expect("a notification is sent at the start");
+    assert_eq!(first[2..4], [0x24, 0]);
+    assert_eq!(receive().expect("the notification is repeated"), first, "the same message");
+
+    server.replace_name_server(name_server(), DnsListenerSettings::default(), Vec::new());
+    socket.set_read_timeout(Some(Duration::from_secs(3))).expect("a time-out");
+    // On a busy machine, one more may have been sent before. Otherwise, two would follow.
+    assert!(std::iter::from_fn(|| receive().ok()).count() <= 1);
 }
 
 #[test]
 fn stops_notifying_a_secondary_that_refuses() {
-    let (server, _, _) = word(Some(5));
-    until(
-        "its answer is known",
-        || server.secondary_statuses()[0].response == SecondaryResponse::Rejected(5),
-        String::new,
-    );
+    let (socket, settings) = secondary();
+    let _server = start(settings);
+    expect_answer_to_be_accepted(&socket, |notification| {
+        let mut refusal = notification.to_vec();
+        refusal[2] |= 0x80;
+        refusal[3] = 5;
+        refusal
+    });
 }

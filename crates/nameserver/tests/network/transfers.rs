@@ -1,18 +1,16 @@
 //! BIND and Knot as secondaries: they transfer the zone by AXFR, are notified of changes by NOTIFY, and
 //! transfer these by IXFR.
 
-use crate::secondaries::until;
+use crate::secondaries::{self, expect_answer_to_be_accepted, until};
 use crate::{ZONE, key, name, name_server, question, serve, set, sockets};
 use dynflare_core::record::RecordType;
-use dynflare_nameserver::net::{
-    DnsListener, DnsListenerSettings, SecondaryResponse, SecondaryServer, TcpLimits,
-};
+use dynflare_nameserver::net::{DnsListener, DnsListenerSettings, SecondaryServer, TcpLimits};
 use dynflare_nameserver::{
     NameServer, NameServerSettings, ServedZoneSettings, StorageLocation, TransferPermission,
 };
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, PrimaryZone, TestNameServer, dig};
 use std::io::{Read, Write};
-use std::net::{SocketAddr, TcpStream};
+use std::net::{SocketAddr, TcpStream, UdpSocket};
 use std::time::{Duration, Instant};
 
 /// Whether a line of the log reports an incremental transfer.
@@ -40,12 +38,7 @@ fn follows(kind: NameServerKind, signed: bool) {
     assert_eq!(secondary.read("many.dyn.example.org", "A").len(), 90);
     // The secondary has not been notified yet, and its refresh interval is an hour. So it learns of the
     // following changes only through NOTIFY.
-    let server = SecondaryServer {
-        address: secondary.v4(),
-        zones: Some(vec![name(ZONE)]),
-        key: signed.then(key),
-        from: Some("127.0.0.1".parse().expect("an address")),
-    };
+    let server = SecondaryServer { address: secondary.v4(), zones: vec![name(ZONE)], key: signed.then(key) };
     served.server.replace_name_server(
         served.name_server.clone(),
         DnsListenerSettings::default(),
@@ -54,33 +47,34 @@ fn follows(kind: NameServerKind, signed: bool) {
     for round in 1..=5 {
         let address = format!("203.0.113.{round}");
         let serial = served.change(&address);
-        until(
-            "the secondary has the change",
-            || secondary.serial(ZONE) == Some(serial),
-            || format!("{:?}\n{}", served.server.secondary_statuses(), secondary.log()),
-        );
+        until("the secondary has the change", || secondary.serial(ZONE) == Some(serial), || secondary.log());
         assert_eq!(secondary.read("home.dyn.example.org", "A"), [address]);
         assert_eq!(secondary.read("many.dyn.example.org", "A").len(), 90);
     }
     // After many changes in a row, the secondary must have the last one.
     let last = (1..=200).map(|round| served.change(&format!("203.0.113.{round}"))).max();
     until("the secondary has the last change", || secondary.serial(ZONE) == last, || secondary.log());
-    until(
-        "the notification is answered",
-        || {
-            served
-                .server
-                .secondary_statuses()
-                .iter()
-                .all(|word| word.response == SecondaryResponse::Accepted && Some(word.serial) == last)
-        },
-        || format!("{:?}", served.server.secondary_statuses()),
-    );
+
     let log = secondary.log();
     let parts = log.lines().filter(|line| is_part(kind, line)).count();
     assert!(parts >= 5, "changes are transferred incrementally:\n{log}");
-    served.server.replace_name_server(name_server(), DnsListenerSettings::default(), Vec::new());
-    until("no secondary is notified", || served.server.secondary_statuses().is_empty(), String::new);
+    // A relay shows that the secondary accepts the notification, and that the server accepts its answer.
+    let (relay, settings) = secondaries::secondary();
+    let settings = SecondaryServer { key: signed.then(key), ..settings };
+    served.server.replace_name_server(
+        served.name_server.clone(),
+        DnsListenerSettings::default(),
+        vec![settings],
+    );
+    expect_answer_to_be_accepted(&relay, |notification| {
+        let (socket, mut answer) =
+            (UdpSocket::bind("127.0.0.1:0").expect("loopback has free ports"), [0; 512]);
+        socket.set_read_timeout(Some(Duration::from_secs(60))).expect("a time-out");
+        socket.send_to(notification, secondary.v4()).expect("sending on loopback works");
+        let length = socket.recv(&mut answer).expect("the secondary answers");
+        assert_eq!(answer[3] & 15, 0, "{}", secondary.log());
+        answer[..length].to_vec()
+    });
     drop(secondary);
     served.name_server = name_server();
 }

@@ -21,15 +21,6 @@ pub(super) struct DnsNotifyMessage {
     mac: Vec<u8>,
 }
 
-/// How received data relates to a NOTIFY message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum DnsNotifyResponseMatch {
-    /// It is not a response to the message.
-    Unrelated,
-    /// The response, with its response code.
-    Answer(u8),
-}
-
 impl DnsNotifyMessage {
     /// Creates the notification that a zone has changed. `now` is in seconds since 1970.
     pub(super) fn new(zone: &DomainName, key: Option<&TsigHmacKey>, now: u64) -> Self {
@@ -47,26 +38,15 @@ impl DnsNotifyMessage {
         &self.octets
     }
 
-    /// Parses a response. It must be signed with the same key, if there is one, except for NOTAUTH: the
-    /// secondary then has no valid key to sign with (RFC 8945 §5.3.2).
-    pub(super) fn match_response(
-        &self,
-        octets: &[u8],
-        key: Option<&TsigHmacKey>,
-        now: u64,
-    ) -> DnsNotifyResponseMatch {
-        let Some(head) = octets.first_chunk::<HEADER_SIZE>() else {
-            return DnsNotifyResponseMatch::Unrelated;
-        };
+    /// Whether this is the response to the message. It must be signed with the same key, if there is one, except for
+    /// NOTAUTH: the secondary then has no valid key to sign with (RFC 8945 §5.3.2).
+    pub(super) fn is_response(&self, octets: &[u8], key: Option<&TsigHmacKey>, now: u64) -> bool {
+        let Some(head) = octets.first_chunk::<HEADER_SIZE>() else { return false };
         let is_answer = head[..2] == self.octets[..2] && head[2] & 0xf8 == NOTIFY | RESPONSE;
         let rcode = head[3] & 15;
         let is_signed =
             key.is_none_or(|key| rcode == 9 || tsig::has_valid_signature(key, &self.mac, octets, now));
-        if is_answer && is_signed {
-            DnsNotifyResponseMatch::Answer(rcode)
-        } else {
-            DnsNotifyResponseMatch::Unrelated
-        }
+        is_answer && is_signed
     }
 }
 
@@ -104,20 +84,13 @@ mod tests {
     #[test]
     fn accepts_only_the_response_to_the_message() {
         let message = DnsNotifyMessage::new(&zone(), None, 0);
-        assert_eq!(message.match_response(&answer(&message, 0), None, 0), DnsNotifyResponseMatch::Answer(0));
-        assert_eq!(message.match_response(&answer(&message, 5), None, 0), DnsNotifyResponseMatch::Answer(5));
+        assert!(message.is_response(&answer(&message, 0), None, 0));
+        assert!(message.is_response(&answer(&message, 5), None, 0));
         let mut other = answer(&message, 0);
         other[0] ^= 1;
-        assert_eq!(message.match_response(&other, None, 0), DnsNotifyResponseMatch::Unrelated);
-        assert_eq!(
-            message.match_response(message.octets(), None, 0),
-            DnsNotifyResponseMatch::Unrelated,
-            "an echo of the message is not a response"
-        );
-        assert_eq!(
-            message.match_response(&answer(&message, 0)[..11], None, 0),
-            DnsNotifyResponseMatch::Unrelated
-        );
+        assert!(!message.is_response(&other, None, 0));
+        assert!(!message.is_response(message.octets(), None, 0), "an echo of the message is not a response");
+        assert!(!message.is_response(&answer(&message, 0)[..11], None, 0));
     }
 
     #[test]
@@ -125,19 +98,14 @@ mod tests {
         let key = key(b"secret");
         let message = DnsNotifyMessage::new(&zone(), Some(&key), 1_000_000);
         let mut bare = answer(&message, 0);
-        assert_eq!(
-            message.match_response(&bare, Some(&key), 1_000_000),
-            DnsNotifyResponseMatch::Unrelated,
+        assert!(
+            !message.is_response(&bare, Some(&key), 1_000_000),
             "the signature of the request is not valid for the response"
         );
         bare.truncate(12 + zone().to_string().len() + 2 + 4);
         bare[11] = 0;
-        assert_eq!(message.match_response(&bare, Some(&key), 1_000_000), DnsNotifyResponseMatch::Unrelated);
+        assert!(!message.is_response(&bare, Some(&key), 1_000_000));
         bare[3] = 9;
-        assert_eq!(
-            message.match_response(&bare, Some(&key), 1_000_000),
-            DnsNotifyResponseMatch::Answer(9),
-            "the secondary does not know the key"
-        );
+        assert!(message.is_response(&bare, Some(&key), 1_000_000), "the secondary does not know the key");
     }
 }

@@ -6,16 +6,13 @@
 mod message;
 mod schedule;
 
-use self::message::{DnsNotifyMessage, DnsNotifyResponseMatch};
+use self::message::DnsNotifyMessage;
 use self::schedule::{DnsNotifyAction, DnsNotifySchedule};
-use crate::server::NameServer;
 use crate::state::ZoneSerials;
 use crate::tsig::{self, TsigHmacKey};
 use dynflare_core::name::DomainName;
-use std::collections::BTreeMap;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::net::UdpSocket;
 use tokio::sync::watch;
@@ -27,37 +24,10 @@ use tokio::time::{Instant, sleep};
 pub struct SecondaryServer {
     /// Its address.
     pub address: SocketAddr,
-    /// The zones for which it is notified. `None` means all zones.
-    pub zones: Option<Vec<DomainName>>,
+    /// The zones for which it is notified.
+    pub zones: Vec<DomainName>,
     /// The key that signs the notifications.
     pub key: Option<TsigHmacKey>,
-    /// The source address of the notifications. `None` lets the system choose.
-    pub from: Option<IpAddr>,
-}
-
-/// The response of a secondary.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SecondaryResponse {
-    /// None so far.
-    Pending,
-    /// The secondary accepted the notification.
-    Accepted,
-    /// The secondary rejected the notification with this response code. 9 (NOTAUTH) means that it does not
-    /// know the key.
-    Rejected(u8),
-}
-
-/// The last notification to a secondary.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SecondaryStatus {
-    /// The zone.
-    pub zone: DomainName,
-    /// The secondary.
-    pub secondary: SocketAddr,
-    /// The serial number of the zone.
-    pub serial: u32,
-    /// The response.
-    pub response: SecondaryResponse,
 }
 
 /// The delay before a task checks its zone again after a change to another zone.
@@ -67,65 +37,24 @@ const MAX_CHECK_DELAY: Duration = Duration::from_secs(1);
 /// How long the same message is repeated. After that, the time in its signature would be too old.
 const MESSAGE_LIFETIME: Duration = Duration::from_secs(60);
 
-/// The secondaries to notify, and their last responses.
-pub(super) struct SecondaryNotifier {
-    inputs: watch::Sender<NotifierInputs>,
-    responses: Mutex<BTreeMap<(DomainName, SocketAddr), (u32, SecondaryResponse)>>,
-}
-
+/// The secondaries to notify, and the serial numbers of the zones.
 #[derive(Clone)]
-struct NotifierInputs {
-    serials: watch::Receiver<ZoneSerials>,
-    secondaries: Vec<SecondaryServer>,
+pub(super) struct DnsNotifyTargets {
+    pub(super) serials: watch::Receiver<ZoneSerials>,
+    pub(super) secondaries: Vec<SecondaryServer>,
 }
 
-impl SecondaryNotifier {
-    pub(super) fn new(server: &NameServer, secondaries: Vec<SecondaryServer>) -> Self {
-        let inputs = NotifierInputs { serials: server.subscribe(), secondaries };
-        Self { inputs: watch::Sender::new(inputs), responses: Mutex::default() }
-    }
-
-    pub(super) fn replace_secondaries(&self, server: &NameServer, secondaries: Vec<SecondaryServer>) {
-        self.inputs.send_replace(NotifierInputs { serials: server.subscribe(), secondaries });
-    }
-
-    pub(super) fn statuses(&self) -> Vec<SecondaryStatus> {
-        let word = |(key, value): (&(DomainName, SocketAddr), &(u32, SecondaryResponse))| {
-            let ((zone, secondary), (serial, response)) = (key, value);
-            SecondaryStatus {
-                zone: zone.clone(),
-                secondary: *secondary,
-                serial: *serial,
-                response: *response,
-            }
-        };
-        self.responses().iter().map(word).collect()
-    }
-
-    fn responses(&self) -> MutexGuard<'_, BTreeMap<(DomainName, SocketAddr), (u32, SecondaryResponse)>> {
-        self.responses.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-/// Notifies all secondaries until the notifier is dropped.
-pub(super) async fn notify_secondaries(notifier: Arc<SecondaryNotifier>) {
-    let mut inputs = notifier.inputs.subscribe();
+/// Notifies all secondaries until the sender of the targets is dropped. Starts again when they are replaced.
+pub(super) async fn notify_secondaries(mut targets: watch::Receiver<DnsNotifyTargets>) {
     loop {
-        let NotifierInputs { serials, secondaries } = inputs.borrow_and_update().clone();
-        notifier.responses().clear();
+        let DnsNotifyTargets { serials, secondaries } = targets.borrow_and_update().clone();
         let mut tasks = JoinSet::new();
         for secondary in secondaries {
-            let zones: Vec<DomainName> = match &secondary.zones {
-                Some(zones) => zones.clone(),
-                None => serials.borrow().keys().cloned().collect(),
-            };
-            for zone in zones {
-                let zone_notifier =
-                    ZoneNotifier { notifier: Arc::clone(&notifier), zone, secondary: secondary.clone() };
-                tasks.spawn(zone_notifier.run(serials.clone()));
+            for zone in secondary.zones.iter().cloned() {
+                tasks.spawn(ZoneNotifier { zone, secondary: secondary.clone() }.run(serials.clone()));
             }
         }
-        if inputs.changed().await.is_err() {
+        if targets.changed().await.is_err() {
             return;
         }
     }
@@ -133,7 +62,6 @@ pub(super) async fn notify_secondaries(notifier: Arc<SecondaryNotifier>) {
 
 /// Notifies one secondary about one zone.
 struct ZoneNotifier {
-    notifier: Arc<SecondaryNotifier>,
     zone: DomainName,
     secondary: SecondaryServer,
 }
@@ -170,7 +98,6 @@ impl ZoneNotifier {
                     }
                 }
                 DnsNotifyAction::Send(serial) => {
-                    self.notifier.responses().insert(self.key(), (serial, SecondaryResponse::Pending));
                     let same = attempt.take().filter(|attempt| {
                         attempt.serial == serial && attempt.since.elapsed() < MESSAGE_LIFETIME
                     });
@@ -188,18 +115,16 @@ impl ZoneNotifier {
                     let wait = until.saturating_sub(began.elapsed()).min(MAX_CHECK_DELAY);
                     let received = async {
                         match &attempt {
-                            Some(attempt) => self.receive_rcode(attempt).await,
+                            Some(attempt) => self.receive_response(attempt).await,
                             None => std::future::pending().await,
                         }
                     };
                     tokio::select! {
                         () = sleep(wait) => {}
-                        rcode = received => {
-                            let serial = attempt.take().map_or(now, |attempt| attempt.serial);
-                            if let Some(rcode) = rcode {
+                        result = received => {
+                            attempt = None;
+                            if result.is_ok() {
                                 schedule.answered();
-                                let response = if rcode == 0 { SecondaryResponse::Accepted } else { SecondaryResponse::Rejected(rcode) };
-                                self.notifier.responses().insert(self.key(), (serial, response));
                             }
                         }
                     }
@@ -208,30 +133,24 @@ impl ZoneNotifier {
         }
     }
 
-    fn key(&self) -> (DomainName, SocketAddr) {
-        (self.zone.clone(), self.secondary.address)
-    }
-
     async fn open(&self, serial: u32) -> io::Result<DnsNotifyAttempt> {
-        let any = match self.secondary.address {
+        let any: IpAddr = match self.secondary.address {
             SocketAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
             SocketAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
         };
-        let socket = UdpSocket::bind((self.secondary.from.unwrap_or(any), 0)).await?;
+        let socket = UdpSocket::bind((any, 0)).await?;
         socket.connect(self.secondary.address).await?;
         let message = DnsNotifyMessage::new(&self.zone, self.secondary.key.as_ref(), tsig::now());
         Ok(DnsNotifyAttempt { serial, message, socket, since: Instant::now() })
     }
 
-    /// Waits for the response code. `None` if the socket has failed.
-    async fn receive_rcode(&self, attempt: &DnsNotifyAttempt) -> Option<u8> {
+    /// Waits for the response, even if it is an error.
+    async fn receive_response(&self, attempt: &DnsNotifyAttempt) -> io::Result<()> {
         let mut buffer = [0; 1232];
         loop {
-            let length = attempt.socket.recv(&mut buffer).await.ok()?;
-            match attempt.message.match_response(&buffer[..length], self.secondary.key.as_ref(), tsig::now())
-            {
-                DnsNotifyResponseMatch::Answer(rcode) => return Some(rcode),
-                DnsNotifyResponseMatch::Unrelated => {}
+            let length = attempt.socket.recv(&mut buffer).await?;
+            if attempt.message.is_response(&buffer[..length], self.secondary.key.as_ref(), tsig::now()) {
+                return Ok(());
             }
         }
     }
