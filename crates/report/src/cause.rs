@@ -3,13 +3,16 @@
 use super::clean::Cleaner;
 use super::detection::{DetectionReport, TemporaryAddress};
 use super::event::{RecordEvent, RecordOutcome};
+use super::history_event::RecordIdentity;
 use super::words::{
-    fault_cause, guard_cause, join_and, join_some, pluralize, refusal_cause, refusal_hint, values,
+    fault_cause, format_wait, join_and, join_some, note, pluralize, refusal_cause, refusal_hint, values,
 };
 use dynflare_core::address::Family;
 use dynflare_core::detour::{Detour, DetourDecision};
-use dynflare_core::quorum::{Opinion, QuorumOutcome};
+use dynflare_core::plan::PlanNote;
+use dynflare_core::quorum::{AddressRefusal, Opinion, QuorumOutcome};
 use dynflare_core::record_policy::GraceState;
+use dynflare_core::safety::SafetyRefusal;
 
 /// The reason, with a suggestion.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -54,6 +57,49 @@ pub fn explain_outcome(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explana
     };
     let clean = |text: String| cleaner.clean(&text);
     Some(Explanation { cause: clean(explanation.cause), hint: explanation.hint.map(clean) })
+}
+
+/// Explains why a safety check prevents an update, with a suggestion.
+pub fn guard_cause(refusal: &SafetyRefusal) -> Explanation {
+    let (cause, hint) = match refusal {
+        SafetyRefusal::Address { address, why: AddressRefusal::Denied(block) } => (
+            format!("{address} is in {block}, which `deny` excludes"),
+            "change `deny` if you want to publish this address".to_owned(),
+        ),
+        SafetyRefusal::Address { address, why: AddressRefusal::Special(special) } => (
+            format!("{address} cannot be the public address of this machine: {special}"),
+            "add its network to `allow` if you want to publish it anyway".to_owned(),
+        ),
+        SafetyRefusal::Deletions { count, limit } => (
+            format!("{} would be deleted, but the limit is {limit}", pluralize(*count, "record")),
+            "check the changes with `dynflare plan`, then raise `max_deletions`".to_owned(),
+        ),
+        SafetyRefusal::Flapping { value, wait: seconds } => (
+            format!("the address alternates: {value} was replaced only recently"),
+            format!(
+                "if the address stays the same, it is published in {} (`flap_window`); to publish it now, run \
+                 `dynflare update --force`",
+                format_wait(*seconds)
+            ),
+        ),
+        SafetyRefusal::Rate { limit, wait: seconds } => (
+            format!("the record was already changed {} in the last hour", pluralize(*limit, "time")),
+            format!(
+                "wait {}, or raise `max_changes_per_hour`; to update it now, run `dynflare update --force`",
+                format_wait(*seconds)
+            ),
+        ),
+    };
+    Explanation { cause, hint: Some(hint) }
+}
+
+/// Explains which values were kept although the record was to be deleted, with one sentence for each.
+pub fn undeleted_values(record: &RecordEvent, cleaner: &Cleaner) -> Vec<String> {
+    let RecordOutcome::Unchanged(values) = &record.outcome else { return Vec::new() };
+    let kept =
+        record.notes.iter().filter(|note| matches!(note, PlanNote::NotCreated(_)) && values.is_empty());
+    let subject = RecordIdentity::of(record);
+    kept.filter_map(|kept| note(kept, cleaner)).map(|text| format!("{subject}: {text}")).collect()
 }
 
 /// Explains why a record has no address of a family.

@@ -80,14 +80,19 @@ fn agreement(report: &DetectionReport) -> String {
     }
 }
 
+/// The answer of one service, or why there is none.
+pub(crate) fn answer_text(outcome: &SourceOutcome<'_>, cleaner: &Cleaner) -> String {
+    match outcome {
+        SourceOutcome::Answered(opinion) => opinion.to_string(),
+        SourceOutcome::Failed(fault) => fault_cause(fault, cleaner),
+        SourceOutcome::NotNeeded => "no longer needed".to_owned(),
+    }
+}
+
 /// The answers of all services, and the notes about them.
 pub fn answer_blocks(reports: &[&DetectionReport], cleaner: &Cleaner) -> Vec<Block> {
     let row = |label: &str, SourceReport { source, outcome, took_ms }: SourceReport<'_>| {
-        let reply = match outcome {
-            SourceOutcome::Answered(opinion) => opinion.to_string(),
-            SourceOutcome::Failed(fault) => fault_cause(fault, cleaner),
-            SourceOutcome::NotNeeded => "no longer needed".to_owned(),
-        };
+        let reply = answer_text(&outcome, cleaner);
         let duration = took_ms.map(|duration| format!("{duration} ms")).unwrap_or_default();
         vec![label.to_owned(), source.id.clone(), source.operator.clone(), duration, reply]
     };

@@ -6,11 +6,11 @@
 
 use super::clean::Cleaner;
 use super::detection::{DetectionReport, SourceOutcome, SourceReport};
-use super::event::{RecordEvent, RecordOutcome, changed_attributes};
 use super::words;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::Opinion;
 use dynflare_core::record::AccountRrSetKey;
+use dynflare_engine::event::{RecordEvent, RecordOutcome, changed_attributes};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::net::IpAddr;

@@ -3,7 +3,8 @@
 
 use super::cause::explain_outcome;
 use super::clean::Cleaner;
-use super::detection::{DetectionReport, SourceOutcome, SourceReport};
+use super::detection::{DetectionReport, SourceReport};
+use super::detection_text::answer_text;
 use super::event::{LogEvent, RecordEvent, RecordOutcome};
 use super::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
 use super::outcome_text::outcome_text;
@@ -15,6 +16,8 @@ use dynflare_core::plan::PlanNote;
 use dynflare_core::quorum::Opinion;
 use dynflare_core::record_policy::GraceState;
 use std::slice;
+
+pub use super::problem::error_text;
 
 /// The amount of output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -133,20 +136,6 @@ pub fn min_detail(outcome: &RecordOutcome) -> DetailLevel {
     }
 }
 
-/// Formats an error: message, cause, hint and the state of the record.
-pub fn error_text(head: &str, cause: &str, hint: Option<&str>, end: &str) -> String {
-    let mut text = format!("error: {head}\n  cause: {cause}");
-    if let Some(hint) = hint {
-        text.push_str("\n  hint: ");
-        text.push_str(hint);
-    }
-    if !end.is_empty() {
-        text.push('\n');
-        text.push_str(end);
-    }
-    text
-}
-
 /// Formats a fault as an error.
 pub fn fault_block(head: &str, fault: &Fault, cleaner: &Cleaner) -> String {
     let end = fault.retry_after.map(|wait| format!("try again in {}", format_wait(wait.as_secs())));
@@ -192,11 +181,7 @@ fn agreement(record: &RecordEvent) -> String {
 /// The answers of all sources, one line for each.
 fn ballots(detection: &DetectionReport, cleaner: &Cleaner) -> Vec<String> {
     let line = |SourceReport { source, outcome, took_ms }: SourceReport<'_>| {
-        let reply = match outcome {
-            SourceOutcome::Answered(opinion) => opinion.to_string(),
-            SourceOutcome::Failed(fault) => fault_cause(fault, cleaner),
-            SourceOutcome::NotNeeded => "no longer needed".to_owned(),
-        };
+        let reply = answer_text(&outcome, cleaner);
         let duration = took_ms.map(|duration| format!(" ({duration} ms)")).unwrap_or_default();
         format!("{}: {reply}{duration}", source.id)
     };

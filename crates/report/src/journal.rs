@@ -8,7 +8,6 @@
 use super::event::{LogEvent, OutcomeSeverity, RecordEvent};
 use super::event_group::record_events;
 use super::human::StandardStream;
-use std::fmt::Write as _;
 
 /// The socket of the journal.
 pub const SOCKET: &str = "/run/systemd/journal/socket";
@@ -77,9 +76,7 @@ fn datagram(fields: &[(&str, String)]) -> Vec<u8> {
             bytes.extend_from_slice(value.as_bytes());
             bytes.push(b'\n');
         } else {
-            let mut line = String::new();
-            writeln!(line, "{name}={value}").expect("writing to a String cannot fail");
-            bytes.extend_from_slice(line.as_bytes());
+            bytes.extend_from_slice(format!("{name}={value}\n").as_bytes());
         }
     }
     bytes

@@ -12,7 +12,7 @@ use super::words;
 use crate::cause::hold_reason;
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::RecordChange;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 /// Formats an event as a JSON object. `at` is the time in seconds since 1970-01-01 UTC.
 pub fn event(event: &LogEvent, at: u64, cleaner: &Cleaner) -> Value {
@@ -24,7 +24,7 @@ pub fn event(event: &LogEvent, at: u64, cleaner: &Cleaner) -> Value {
             let mut object = record(event, cleaner);
             let detections: Vec<Value> =
                 event.detections.iter().map(|report| detection(report, cleaner)).collect();
-            put(&mut object, "detections", json!(detections));
+            object["detections"] = json!(detections);
             ("record", object)
         }
         LogEvent::Incident(event) => (
@@ -32,8 +32,8 @@ pub fn event(event: &LogEvent, at: u64, cleaner: &Cleaner) -> Value {
             serde_json::to_value(event).expect("invariant: strings and numbers can always be serialized"),
         ),
     };
-    put(&mut object, "at", json!(at));
-    put(&mut object, "event", json!(kind));
+    object["at"] = json!(at);
+    object["event"] = json!(kind);
     object
 }
 
@@ -47,50 +47,50 @@ pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
         "outcome": event.outcome.as_str(),
     });
     let notes: Vec<String> = event.notes.iter().filter_map(|note| words::note(note, cleaner)).collect();
-    put(&mut object, "notes", json!(notes));
+    object["notes"] = json!(notes);
     let warnings = warnings(event, cleaner);
     if !warnings.is_empty() {
-        put(&mut object, "warnings", json!(warnings));
+        object["warnings"] = json!(warnings);
     }
     if let Some(request) = &event.service {
-        put(&mut object, "service", json!(cleaner.excerpt(&request.service)));
+        object["service"] = json!(cleaner.excerpt(&request.service));
     }
     match &event.outcome {
-        RecordOutcome::Unchanged(values) => put(&mut object, "values", json!(values)),
+        RecordOutcome::Unchanged(values) => object["values"] = json!(values),
         RecordOutcome::Changed(steps, effect) | RecordOutcome::Pending(steps, effect) => {
-            put(&mut object, "added", json!(effect.added));
-            put(&mut object, "removed", json!(effect.removed));
-            put(&mut object, "steps", steps_value(steps, cleaner));
+            object["added"] = json!(effect.added);
+            object["removed"] = json!(effect.removed);
+            object["steps"] = steps_value(steps, cleaner);
         }
         RecordOutcome::Absent(family) | RecordOutcome::NotAgreed(family) => {
-            put(&mut object, "family", json!(family.as_str()));
+            object["family"] = json!(family.as_str());
         }
         RecordOutcome::LeftOver(family, values, _) => {
-            put(&mut object, "family", json!(family.as_str()));
-            put(&mut object, "values", json!(values));
+            object["family"] = json!(family.as_str());
+            object["values"] = json!(values);
             if let Some(explanation) = cause::explain(event, cleaner) {
-                put(&mut object, "cause", json!(explanation.cause));
-                put(&mut object, "hint", json!(explanation.hint));
+                object["cause"] = json!(explanation.cause);
+                object["hint"] = json!(explanation.hint);
             }
         }
         RecordOutcome::Grace(family, seconds) => {
-            put(&mut object, "family", json!(family.as_str()));
-            put(&mut object, "withdrawn_in", json!(seconds));
+            object["family"] = json!(family.as_str());
+            object["withdrawn_in"] = json!(seconds);
         }
         RecordOutcome::Refused(refusal) => {
-            put(&mut object, "cause", json!(words::refusal_cause(refusal, cleaner)));
-            put(&mut object, "hint", json!(words::refusal_hint(refusal, event.desired.as_ref())));
+            object["cause"] = json!(words::refusal_cause(refusal, cleaner));
+            object["hint"] = json!(words::refusal_hint(refusal, event.desired.as_ref()));
         }
         RecordOutcome::Guarded(refusal) => {
-            let explanation = words::guard_cause(refusal);
-            put(&mut object, "cause", json!(explanation.cause));
-            put(&mut object, "hint", json!(explanation.hint));
+            let explanation = cause::guard_cause(refusal);
+            object["cause"] = json!(explanation.cause);
+            object["hint"] = json!(explanation.hint);
         }
         RecordOutcome::Failed(failure, progress) => {
-            put(&mut object, "fault", fault(failure, cleaner));
-            put(&mut object, "partly", json!(*progress == ApplyProgress::Partial));
+            object["fault"] = fault(failure, cleaner);
+            object["partly"] = json!(*progress == ApplyProgress::Partial);
         }
-        RecordOutcome::Unconfirmed(failure) => put(&mut object, "fault", fault(failure, cleaner)),
+        RecordOutcome::Unconfirmed(failure) => object["fault"] = fault(failure, cleaner),
     }
     object
 }
@@ -109,19 +109,19 @@ pub fn detection(detection: &DetectionReport, cleaner: &Cleaner) -> Value {
         .map(|SourceReport { source, outcome, took_ms }| {
             let mut object = json!({ "source": source.id, "operator": source.operator });
             if let Some(duration) = took_ms {
-                put(&mut object, "milliseconds", json!(u64::try_from(duration).unwrap_or(u64::MAX)));
+                object["milliseconds"] = json!(u64::try_from(duration).unwrap_or(u64::MAX));
             }
             match outcome {
-                SourceOutcome::Answered(opinion) => put(&mut object, "answer", json!(opinion.to_string())),
-                SourceOutcome::Failed(failure) => put(&mut object, "fault", fault(failure, cleaner)),
-                SourceOutcome::NotNeeded => put(&mut object, "dropped", json!(true)),
+                SourceOutcome::Answered(opinion) => object["answer"] = json!(opinion.to_string()),
+                SourceOutcome::Failed(failure) => object["fault"] = fault(failure, cleaner),
+                SourceOutcome::NotNeeded => object["dropped"] = json!(true),
             }
             if let Some(details) = detection.answer_details(source) {
                 if let Some(network) = details.network {
-                    put(&mut object, "network", json!(network.to_string()));
+                    object["network"] = json!(network.to_string());
                 }
                 if !details.notes.is_empty() {
-                    put(&mut object, "notes", json!(details.notes));
+                    object["notes"] = json!(details.notes);
                 }
             }
             object
@@ -198,9 +198,4 @@ fn step(change: &RecordChange, cleaner: &Cleaner) -> Value {
             json!({ "step": "delete", "id": record.id, "before": record.content, "text": text })
         }
     }
-}
-
-fn put(object: &mut Value, key: &str, value: Value) {
-    let map: Option<&mut Map<String, Value>> = object.as_object_mut();
-    map.expect("invariant: the value is an object").insert(key.to_owned(), value);
 }

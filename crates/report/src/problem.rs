@@ -4,7 +4,6 @@ use super::cause::{Explanation, explain_outcome};
 use super::clean::Cleaner;
 use super::event::{ApplyProgress, KnowledgeOrigin, RecordEvent, RecordOutcome};
 use super::history_event::RecordIdentity;
-use super::human::error_text;
 use super::words::{format_wait, join_and, join_some, pluralize};
 use std::collections::BTreeSet;
 
@@ -83,6 +82,20 @@ impl RecordProblem {
         let head = format!("{} {}", self.action, describe_records(records, names));
         error_text(&head, &self.explanation.cause, self.explanation.hint.as_deref(), &end.join("; "))
     }
+}
+
+/// Formats an error: message, cause, hint and the state of the record.
+pub fn error_text(head: &str, cause: &str, hint: Option<&str>, end: &str) -> String {
+    let mut text = format!("error: {head}\n  cause: {cause}");
+    if let Some(hint) = hint {
+        text.push_str("\n  hint: ");
+        text.push_str(hint);
+    }
+    if !end.is_empty() {
+        text.push('\n');
+        text.push_str(end);
+    }
+    text
 }
 
 /// How many names a list contains.

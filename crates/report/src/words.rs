@@ -1,29 +1,19 @@
 //! Formats lists, counts and durations, and the values from `dynflare_core` as sentences.
 
-use super::cause::Explanation;
 use super::clean::Cleaner;
-use super::event::{RecordEvent, RecordOutcome};
-use super::history_event::RecordIdentity;
 use dynflare_core::desired::DesiredRrSet;
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RecordChange, UnmanagedReason};
 pub use dynflare_core::quantity::{format_duration, format_wait, pluralize};
-use dynflare_core::quorum;
 use dynflare_core::record::RecordAttributes;
-use dynflare_core::safety;
+use dynflare_net::suggest;
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
 /// Joins a list: `a`, `a and b`, `a, b and c`.
 pub fn join_and<T: Display>(items: &[T]) -> String {
-    match items {
-        [] => "nothing".to_owned(),
-        [item] => item.to_string(),
-        [others @ .., last] => {
-            let others: Vec<String> = others.iter().map(ToString::to_string).collect();
-            format!("{} and {last}", others.join(", "))
-        }
-    }
+    let items: Vec<String> = items.iter().map(ToString::to_string).collect();
+    if items.is_empty() { "nothing".to_owned() } else { suggest::list(&items, "and") }
 }
 
 /// The maximum number of items of a shortened list.
@@ -160,15 +150,6 @@ pub fn note(note: &PlanNote, cleaner: &Cleaner) -> Option<String> {
     }
 }
 
-/// Explains which values were kept although the record was to be deleted, with one sentence for each.
-pub fn undeleted_values(record: &RecordEvent, cleaner: &Cleaner) -> Vec<String> {
-    let RecordOutcome::Unchanged(values) = &record.outcome else { return Vec::new() };
-    let kept =
-        record.notes.iter().filter(|note| matches!(note, PlanNote::NotCreated(_)) && values.is_empty());
-    let subject = RecordIdentity::of(record);
-    kept.filter_map(|kept| note(kept, cleaner)).map(|text| format!("{subject}: {text}")).collect()
-}
-
 /// Compares the options that differ. `wanted` contains only those.
 pub(super) fn options_cause(
     wanted: &RecordAttributes,
@@ -243,40 +224,6 @@ pub fn refusal_hint(refusal: &PlanRefusal, desired: Option<&DesiredRrSet>) -> St
             }
         }
     }
-}
-
-/// Explains why a safety check prevents an update, with a suggestion.
-pub fn guard_cause(refusal: &safety::SafetyRefusal) -> Explanation {
-    let (cause, hint) = match refusal {
-        safety::SafetyRefusal::Address { address, why: quorum::AddressRefusal::Denied(block) } => (
-            format!("{address} is in {block}, which `deny` excludes"),
-            "change `deny` if you want to publish this address".to_owned(),
-        ),
-        safety::SafetyRefusal::Address { address, why: quorum::AddressRefusal::Special(special) } => (
-            format!("{address} cannot be the public address of this machine: {special}"),
-            "add its network to `allow` if you want to publish it anyway".to_owned(),
-        ),
-        safety::SafetyRefusal::Deletions { count, limit } => (
-            format!("{} would be deleted, but the limit is {limit}", pluralize(*count, "record")),
-            "check the changes with `dynflare plan`, then raise `max_deletions`".to_owned(),
-        ),
-        safety::SafetyRefusal::Flapping { value, wait: seconds } => (
-            format!("the address alternates: {value} was replaced only recently"),
-            format!(
-                "if the address stays the same, it is published in {} (`flap_window`); to publish it now, run \
-                 `dynflare update --force`",
-                format_wait(*seconds)
-            ),
-        ),
-        safety::SafetyRefusal::Rate { limit, wait: seconds } => (
-            format!("the record was already changed {} in the last hour", pluralize(*limit, "time")),
-            format!(
-                "wait {}, or raise `max_changes_per_hour`; to update it now, run `dynflare update --force`",
-                format_wait(*seconds)
-            ),
-        ),
-    };
-    Explanation { cause, hint: Some(hint) }
 }
 
 #[cfg(test)]

@@ -5,10 +5,10 @@ use super::{BackgroundOutcome, Daemon};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_engine::round::{ManagedRecord, RoundMode, RoundOutcome};
+use dynflare_report::cause::undeleted_values;
 use dynflare_report::event::{LogEvent, RecordEvent, RecordOutcome};
 use dynflare_report::history;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
-use dynflare_report::words;
 
 #[cfg(test)]
 mod tests;
@@ -70,7 +70,7 @@ impl Daemon {
                 self.unconfirmed.retain(other);
             }
             changes.extend(history::unreported_changes(&event, &mut self.state.get(), now, &self.cleaner));
-            for text in words::undeleted_values(&event, &self.cleaner) {
+            for text in undeleted_values(&event, &self.cleaner) {
                 self.report(&LogEvent::Notice(text));
             }
             self.report_record(event);

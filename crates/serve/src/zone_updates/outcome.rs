@@ -3,6 +3,7 @@
 use dynflare_core::fault::{Fault, FaultClass, RetryCondition};
 use dynflare_core::plan::PlanRefusal;
 use dynflare_core::safety;
+use dynflare_report::cause::guard_cause;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
 use dynflare_report::words;
@@ -103,7 +104,7 @@ pub(super) fn to_write_outcome(event: &RecordEvent) -> WriteOutcome {
 }
 
 fn safety_outcome(refusal: &safety::SafetyRefusal) -> WriteOutcome {
-    let cause = words::guard_cause(refusal).cause;
+    let cause = guard_cause(refusal).cause;
     match refusal.wait() {
         None => WriteOutcome::Refused(UpdateRefusal::Rejected(cause)),
         min_wait @ Some(_) => {

@@ -4,9 +4,9 @@ use super::outcome::WriteOutcome;
 use super::zone_round::ZoneRoundRecord;
 use dynflare_core::name::DomainName;
 use dynflare_core::quantity::pluralize;
+use dynflare_report::cause::undeleted_values;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::{LogEvent, RecordOutcome};
-use dynflare_report::words;
 use tokio::sync::mpsc;
 
 /// The maximum number of failed records that are logged for each round, because they usually have the same cause.
@@ -30,7 +30,7 @@ pub(super) fn log_round(
         let is_done = matches!(outcome, WriteOutcome::Done(_));
         failures += usize::from(!is_done);
         if if is_done { with_changes } else { failures <= MAX_LOGGED_FAILURES } {
-            for text in words::undeleted_values(event, &Cleaner::default()) {
+            for text in undeleted_values(event, &Cleaner::default()) {
                 send(LogEvent::Notice(text));
             }
             send(LogEvent::Record(Box::new(event.clone())));

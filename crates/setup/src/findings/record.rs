@@ -5,12 +5,12 @@ use super::{Finding, FindingLevel, FindingSubject};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::PlanNote;
 use dynflare_core::record_policy::GraceState;
-use dynflare_report::cause::left_over_reason;
+use dynflare_report::cause::{guard_cause, left_over_reason};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
 use dynflare_report::outcome_text::{outcome_text, step_lines};
 use dynflare_report::warning::{has_difference, is_difference, warnings};
-use dynflare_report::words::{group, guard_cause, join_some, refusal_cause, refusal_hint};
+use dynflare_report::words::{group, join_some, refusal_cause, refusal_hint};
 
 /// The findings about the records, from the results of a round that changes nothing.
 pub fn judge(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
