@@ -20,8 +20,11 @@ async fn connect(groups: &str, version: &str) -> Option<Connection> {
     let server = OpenSsl::start(&authority.loopback(), groups, version)?;
     let tcp = TcpStream::connect(server.address()).await.expect("it listens");
     let network = network(&authority);
-    let mut stream =
-        network.trust_store().handshake(tcp, "127.0.0.1", &[]).await.expect("they have a group in common");
+    let mut stream = network
+        .trust_store()
+        .handshake(Box::new(tcp), "127.0.0.1", &[])
+        .await
+        .expect("they have a group in common");
     stream.write_all(b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n").await.expect("it is open");
     let mut answer = vec![0; 1024];
     let length = stream.read(&mut answer).await.expect("it answers");

@@ -334,5 +334,5 @@ async fn detects_intercepted_dns_queries() {
         InterceptionFinding::UnusedAddressAnswered(ProbeAnswer::Address(bad))
     );
     assert_eq!(found([silence, silence, silence]).await, InterceptionFinding::Blocked);
-    assert!(!found([truth, lie, silence]).await.is_interception());
+    assert!(matches!(found([truth, lie, silence]).await, InterceptionFinding::Doubtful(_)));
 }

@@ -4,14 +4,13 @@
 //! The HTTP version is only known after the first TLS handshake. The first connection is therefore opened
 //! alone, and parallel requests wait for it.
 
-use super::client_stream::{ByteStream, ClientStream};
 use super::error::{ProxyError, RequestPhase};
 use super::header_spelling::{HeaderSpelling, SpellingStream};
 use super::proxy::Proxy;
-use super::{BaseUrl, BoxFuture, ConnectionRoute, NetError, Network, tls};
+use super::{BaseUrl, BoxFuture, ByteStream, ConnectionRoute, NetError, Network, tls};
 use crate::base_url::UrlScheme;
-use http_body_util::Full;
-use hyper::body::{Bytes, Incoming};
+use http_body_util::{BodyExt, Full};
+use hyper::body::{Body as _, Bytes, Incoming};
 use hyper::client::conn::{http1, http2};
 use hyper::{Request, Response};
 use hyper_util::rt::{TokioExecutor, TokioIo};
@@ -245,12 +244,13 @@ fn open<'a>(
 async fn connect(target: &ConnectionTarget<'_>, progress: &ExchangeProgress) -> Result<Sender, NetError> {
     let ConnectionTarget { network, base, route, proxy, header_spelling } = target;
     let begin = |phase| progress.set_phase(phase);
+    let to_error = |error| convert_hyper_error(&base.authority(), &error);
     let dial = async || {
         if let Some(proxy) = proxy {
             return proxy.connect(network, (base.host(), base.port()), *route).await;
         }
         let tcp = network.dial((base.host(), base.port()), *route, begin).await?;
-        Ok(ClientStream::Tcp(tcp))
+        Ok(Box::new(tcp) as Box<dyn ByteStream>)
     };
     match base.scheme() {
         UrlScheme::Http => {
@@ -263,13 +263,11 @@ async fn connect(target: &ConnectionTarget<'_>, progress: &ExchangeProgress) -> 
             {
                 (result, is_forwarded) = (connection, true);
             }
-            let stream = result?;
-            let stream: Box<dyn ByteStream> = if header_spelling.is_empty() {
-                Box::new(stream)
-            } else {
-                Box::new(SpellingStream { stream, names: header_spelling })
-            };
-            let sender = start_http1(stream).await.map_err(|error| convert_hyper_error(base, &error))?;
+            let mut stream = result?;
+            if !header_spelling.is_empty() {
+                stream = Box::new(SpellingStream { stream, names: header_spelling });
+            }
+            let sender = start_http1(stream).await.map_err(to_error)?;
             Ok(Sender::Http1(Http1Sender { sender, is_forwarded }))
         }
         UrlScheme::Https => {
@@ -279,13 +277,11 @@ async fn connect(target: &ConnectionTarget<'_>, progress: &ExchangeProgress) -> 
             progress.set_phase(RequestPhase::TlsHandshake);
             let stream = network.trust_store().handshake(tcp, base.host(), tls::HTTP).await?;
             if stream.get_ref().1.alpn_protocol() != Some(b"h2") {
-                let sender =
-                    start_http1(Box::new(stream)).await.map_err(|error| convert_hyper_error(base, &error))?;
+                let sender = start_http1(Box::new(stream)).await.map_err(to_error)?;
                 return Ok(Sender::Http1(Http1Sender { sender, is_forwarded: false }));
             }
-            let (sender, connection) = http2::handshake(TokioExecutor::new(), TokioIo::new(stream))
-                .await
-                .map_err(|error| convert_hyper_error(base, &error))?;
+            let (sender, connection) =
+                http2::handshake(TokioExecutor::new(), TokioIo::new(stream)).await.map_err(to_error)?;
             tokio::spawn(connection);
             Ok(Sender::Http2(sender))
         }
@@ -300,9 +296,35 @@ pub(super) async fn start_http1(stream: Box<dyn ByteStream>) -> hyper::Result<ht
     Ok(sender)
 }
 
+/// The next part of a body from this server, or `None` at its end.
+pub(super) async fn read_part(body: &mut Incoming, server: &str) -> Result<Option<Bytes>, NetError> {
+    while let Some(frame) = body.frame().await {
+        if let Ok(part) = frame.map_err(|error| convert_hyper_error(server, &error))?.into_data() {
+            return Ok(Some(part));
+        }
+    }
+    Ok(None)
+}
+
+/// The rest of a body from this server. `limit` is its maximum size in bytes.
+pub(super) async fn read_body(mut body: Incoming, server: &str, limit: usize) -> Result<Vec<u8>, NetError> {
+    let too_large = || NetError::TooLarge { to: server.to_owned(), limit };
+    if body.size_hint().lower() > limit as u64 {
+        return Err(too_large());
+    }
+    let mut bytes = Vec::new();
+    while let Some(part) = read_part(&mut body, server).await? {
+        if part.len() > limit - bytes.len() {
+            return Err(too_large());
+        }
+        bytes.extend_from_slice(&part);
+    }
+    Ok(bytes)
+}
+
 /// Converts an error of the HTTP library.
-pub(super) fn convert_hyper_error(base: &BaseUrl, error: &hyper::Error) -> NetError {
-    let to = base.authority();
+pub(super) fn convert_hyper_error(server: &str, error: &hyper::Error) -> NetError {
+    let to = server.to_owned();
     let source = std::error::Error::source(error);
     let socket_failed = source.is_some_and(<dyn std::error::Error>::is::<std::io::Error>);
     let is_closed = h2(error).is_some_and(|error| error.is_io() || error.is_go_away());

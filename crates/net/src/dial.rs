@@ -1,9 +1,7 @@
 //! Opens TCP connections that use a [`ConnectionRoute`]: over the forced address family, or over both
 //! families in parallel (RFC 8305).
-//!
-//! [`socket`] applies the source address and the interface before connecting.
 
-use super::error::os_error_text;
+use super::error::{host_and_port, os_error_text};
 use super::resolve::resolve;
 use super::{ConnectionRoute, NetError, RequestPhase, SocketBinding, local_address};
 use dynflare_core::address::Family;
@@ -110,26 +108,9 @@ async fn connect(address: SocketAddr, route: ConnectionRoute) -> io::Result<TcpS
 }
 
 async fn connect_from(address: SocketAddr, route: ConnectionRoute) -> io::Result<TcpStream> {
-    socket(address, route)?.connect(address).await
-}
-
-/// A socket with the interface and source address of the route.
-fn socket(address: SocketAddr, route: ConnectionRoute) -> io::Result<TcpSocket> {
-    let ConnectionRoute { family: _, source_address, binding } = route;
-    let family = Family::of(address.ip());
-    let socket = match family {
-        Family::V4 => TcpSocket::new_v4(),
-        Family::V6 => TcpSocket::new_v6(),
-    }?;
-    binding.bind(&SockRef::from(&socket), family)?;
-    // A socket can only be bound to one address, and that of the socket binding takes precedence.
-    let source_address = source_address.filter(|_| binding.source(family).is_none());
-    if let Some(source_address) =
-        source_address.filter(|source_address| local_address::is_usable_source(*source_address, address.ip()))
-    {
-        socket.bind(SocketAddr::new(source_address, 0))?;
-    }
-    Ok(socket)
+    let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+    route.bind(&SockRef::from(&socket), address.ip())?;
+    socket.connect(address).await
 }
 
 /// Selects the more informative of two errors. "No route" for one family must not hide another error.
@@ -153,7 +134,7 @@ pub(super) fn connect_error(host: &str, port: u16, route: ConnectionRoute, error
     if let Some(binding_error) = SocketBinding::extract_binding_error(error) {
         return binding_error;
     }
-    let to = if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
+    let to = host_and_port(host, port);
     if is_no_route(error) {
         NetError::NoRoute { to, family: route.family }
     } else if error.kind() == io::ErrorKind::ConnectionRefused {

@@ -8,6 +8,7 @@
 use crate::encoding::{from_hex, hex};
 use crate::secret::Secret;
 use dynflare_core::address::Family;
+use dynflare_core::fault::{Fault, FaultClass};
 use ring::signature::{ED25519, Ed25519KeyPair, KeyPair, UnparsedPublicKey};
 use ring::{hmac, signature};
 use std::fmt;
@@ -43,9 +44,12 @@ pub struct Nonce(String);
 
 impl Nonce {
     /// Creates a random nonce.
-    pub fn fresh() -> Result<Self, getrandom::Error> {
+    pub fn fresh() -> Result<Self, Fault> {
         let mut bytes = [0; 32];
-        getrandom::fill(&mut bytes)?;
+        getrandom::fill(&mut bytes).map_err(|error| {
+            let description = format!("cannot get random numbers from the operating system: {error}");
+            Fault::new(FaultClass::Unavailable, description)
+        })?;
         Ok(Self(hex(&bytes)))
     }
 

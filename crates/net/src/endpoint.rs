@@ -1,7 +1,8 @@
 //! Parses server addresses of protocols without URLs (`HOST[:PORT][#NAME]`), and connects to them over TCP,
 //! with or without TLS.
 
-use super::{ByteStream, ClientStream, ConnectionRoute, NetError, Network, RequestPhase};
+use super::error::host_and_port;
+use super::{ByteStream, ConnectionRoute, NetError, Network, RequestPhase};
 use std::fmt;
 use std::net::{IpAddr, Ipv6Addr};
 use std::time::Duration;
@@ -61,11 +62,6 @@ impl Endpoint {
         Ok(Self { host: host(host_text)?, port, certificate_name })
     }
 
-    /// The host as an IP address, if it is one.
-    pub fn ip_address(&self) -> Option<IpAddr> {
-        self.host.parse().ok()
-    }
-
     /// The name that the certificate must contain.
     pub fn certificate_name(&self) -> &str {
         self.certificate_name.as_deref().unwrap_or(&self.host)
@@ -81,16 +77,6 @@ impl Endpoint {
             (false, false) => format!("{host}:{}{name}", self.port),
             (false, true) => format!("[{host}]:{}{name}", self.port),
         }
-    }
-
-    /// Connects without TLS, through the network's proxy if it has one. Stores the current phase in `phase`.
-    pub async fn connect_tcp(
-        &self,
-        network: &Network,
-        route: ConnectionRoute,
-        phase: &mut RequestPhase,
-    ) -> Result<ClientStream, NetError> {
-        network.connect((&self.host, self.port), route, |begun| *phase = begun).await
     }
 
     /// The error for a server that did not respond in time.
@@ -113,9 +99,13 @@ impl Endpoint {
             // The CA certificates are loaded while the connection is being established.
             network.trust_store().start_loading();
         }
-        let tcp = self.connect_tcp(network, route, phase).await?;
+        let server = (self.host.as_str(), self.port);
+        let tcp = match network.proxies().for_other(&self.host) {
+            Some(proxy) => proxy.connect(network, server, route).await?,
+            None => Box::new(network.dial(server, route, |begun| *phase = begun).await?),
+        };
         match security {
-            TransportSecurity::Plain => Ok(Box::new(tcp)),
+            TransportSecurity::Plain => Ok(tcp),
             TransportSecurity::Tls => {
                 *phase = RequestPhase::TlsHandshake;
                 Ok(Box::new(network.trust_store().handshake(tcp, self.certificate_name(), &[]).await?))
@@ -126,11 +116,7 @@ impl Endpoint {
 
 impl fmt::Display for Endpoint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.host.contains(':') {
-            write!(f, "[{}]:{}", self.host, self.port)
-        } else {
-            write!(f, "{}:{}", self.host, self.port)
-        }
+        f.write_str(&host_and_port(&self.host, self.port))
     }
 }
 

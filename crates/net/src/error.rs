@@ -330,8 +330,13 @@ impl NetError {
     }
 }
 
+/// A server as messages and URLs name it: `example.org:443`, or `[2001:db8::1]:443`.
+pub(super) fn host_and_port(host: &str, port: u16) -> String {
+    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
+}
+
 /// The system's error message without the suffix "(os error N)".
-pub(super) fn os_error_text(error: &io::Error) -> String {
+pub fn os_error_text(error: &io::Error) -> String {
     let text = error.to_string();
     text.split(" (os error").next().unwrap_or(&text).to_lowercase()
 }

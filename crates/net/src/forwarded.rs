@@ -80,13 +80,10 @@ fn element(text: &str) -> Option<(Option<IpAddr>, &str)> {
 /// Parses a token or a quoted string (RFC 9110 §5.6.2, §5.6.4) and returns the remaining text.
 fn value(text: &str) -> Option<(String, &str)> {
     let Some(quoted) = text.strip_prefix('"') else {
-        let end = text.find(|c: char| !is_token(c)).unwrap_or(text.len());
-        let (token, after) = text.split_at(end);
         // A colon is not allowed in a token, but some proxies send `address:port` without quotes.
-        let longer = after.find(|c: char| !is_token(c) && c != ':').unwrap_or(after.len());
-        let (suffix, after) = after.split_at(longer);
-        let token = format!("{token}{suffix}");
-        return (!token.is_empty()).then_some((token, after));
+        let (token, after) =
+            text.split_at(text.find(|c: char| !is_token(c) && c != ':').unwrap_or(text.len()));
+        return (!token.is_empty()).then(|| (token.to_owned(), after));
     };
     let mut unquoted = String::new();
     let mut characters = quoted.char_indices();

@@ -7,12 +7,13 @@
 
 use super::connection_pool::{
     ConnectionPool, ConnectionTarget, ExchangeProgress, PooledConnection, RequestError, convert_hyper_error,
+    read_body,
 };
 use super::header_spelling::HeaderSpelling;
 use super::proxy::Proxy;
 use super::{BoxFuture, ConnectionRoute, NetError, Network, RequestPhase, SocketBinding};
-use http_body_util::{BodyExt, Full};
-use hyper::body::{Body, Bytes, Incoming};
+use http_body_util::Full;
+use hyper::body::Bytes;
 use hyper::header::{CONTENT_LENGTH, HOST, HeaderName, HeaderValue, PROXY_AUTHORIZATION, USER_AGENT};
 use hyper::{HeaderMap, Uri};
 use std::net::IpAddr;
@@ -52,6 +53,13 @@ pub struct HttpRequest {
     pub timeout: Duration,
     /// The maximum size of the response body, in bytes.
     pub limit: usize,
+}
+
+impl HttpRequest {
+    /// A GET request without additional headers.
+    pub fn get(path: &str, timeout: Duration, limit: usize) -> Self {
+        Self { method: Method::GET, path: path.to_owned(), headers: Vec::new(), body: None, timeout, limit }
+    }
 }
 
 /// An HTTP response with any status.
@@ -170,9 +178,10 @@ impl Client {
                         return Err(proxy.login_error());
                     }
                     self.network.server_clocks.note(self.base.authority(), response.headers());
-                    let response = self.collect(response, limit).await?;
+                    let (head, body) = response.into_parts();
+                    let body = read_body(body, &self.base.authority(), limit).await?;
                     self.pool.release(connection);
-                    return Ok(response);
+                    return Ok(HttpResponse { status: head.status.as_u16(), headers: head.headers, body });
                 }
                 Err(error) => error,
             };
@@ -194,10 +203,12 @@ impl Client {
             }
             // A request that changes nothing can be repeated (RFC 9110 §9.2.2). For any other, the caller
             // must find out whether it was processed.
-            (RequestError::Broken(error), retry) => match (convert_hyper_error(&self.base, &error), retry) {
-                (NetError::ConnectionClosed { .. }, Some(retry)) if retry.method().is_safe() => Ok(retry),
-                (error, _) => Err(error),
-            },
+            (RequestError::Broken(error), retry) => {
+                match (convert_hyper_error(&self.base.authority(), &error), retry) {
+                    (NetError::ConnectionClosed { .. }, Some(retry)) if retry.method().is_safe() => Ok(retry),
+                    (error, _) => Err(error),
+                }
+            }
         }
     }
 
@@ -216,8 +227,8 @@ impl Client {
         if needs_length {
             headers.insert(CONTENT_LENGTH, HeaderValue::from(0));
         }
-        if let (false, Ok(agent)) =
-            (self.network.user_agent().is_empty(), HeaderValue::from_str(self.network.user_agent()))
+        if let Ok(agent) = HeaderValue::from_str(&self.network.user_agent)
+            && !agent.is_empty()
         {
             headers.insert(USER_AGENT, agent);
         }
@@ -256,27 +267,5 @@ impl Client {
 
     fn invalid_request(&self, reason: &str) -> NetError {
         NetError::InvalidRequest { to: self.base.authority(), reason: reason.to_owned() }
-    }
-
-    async fn collect(
-        &self,
-        response: hyper::Response<Incoming>,
-        limit: usize,
-    ) -> Result<HttpResponse, NetError> {
-        let too_large = || NetError::TooLarge { to: self.base.authority(), limit };
-        let (head, mut incoming) = response.into_parts();
-        if incoming.size_hint().lower() > limit as u64 {
-            return Err(too_large());
-        }
-        let mut body = Vec::new();
-        while let Some(frame) = incoming.frame().await {
-            let frame = frame.map_err(|error| convert_hyper_error(&self.base, &error))?;
-            let Some(chunk) = frame.data_ref() else { continue };
-            if chunk.len() > limit - body.len() {
-                return Err(too_large());
-            }
-            body.extend_from_slice(chunk);
-        }
-        Ok(HttpResponse { status: head.status.as_u16(), headers: head.headers, body })
     }
 }

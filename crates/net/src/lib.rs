@@ -11,7 +11,6 @@
 pub mod accept;
 pub mod atomic_file;
 pub mod base_url;
-pub mod client_stream;
 mod connection_log;
 mod connection_pool;
 #[cfg(target_os = "linux")]
@@ -48,7 +47,6 @@ pub mod udp;
 pub mod xml;
 
 pub use base_url::BaseUrl;
-pub use client_stream::{ByteStream, ClientStream};
 pub use connection_log::ConnectionLog;
 pub use endpoint::{Endpoint, EndpointError, TransportSecurity};
 pub use error::{NAME_SERVER_HINT, NetError, RequestEffect, RequestPhase};
@@ -57,21 +55,30 @@ pub use request_counter::RequestCounter;
 pub use socket_binding::{InterfaceName, SocketBinding};
 
 use dynflare_core::address::Family;
-use std::net::IpAddr;
+use socket2::SockRef;
+use std::io;
+use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncWrite};
 
 /// The future that a method of a trait object returns.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+
+/// A connection, with or without TLS and a proxy.
+pub trait ByteStream: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> ByteStream for T {}
 
 /// The common settings of connections: trust store, user agent and socket binding.
 ///
 /// Cheap to clone. The trust store is loaded once, for the first TLS connection.
 #[derive(Clone, Debug)]
 pub struct Network {
-    inner: Arc<Inner>,
+    trust_store: Arc<tls::TrustStore>,
+    user_agent: Arc<str>,
     binding: SocketBinding,
     request_counter: RequestCounter,
     proxies: Arc<ProxyRules>,
@@ -79,12 +86,6 @@ pub struct Network {
     server_clocks: server_clocks::ServerClocks,
     connection_log: Option<ConnectionLog>,
     extra_time: Duration,
-}
-
-#[derive(Debug)]
-struct Inner {
-    trust: tls::TrustStore,
-    user_agent: String,
 }
 
 /// The settings for a [`Network`].
@@ -100,10 +101,9 @@ pub struct NetworkSettings {
 impl Network {
     /// Creates a network. Nothing is loaded yet.
     pub fn new(settings: NetworkSettings) -> Self {
-        let NetworkSettings { ca_files, user_agent } = settings;
-        let inner = Inner { trust: tls::TrustStore::new(ca_files), user_agent };
         Self {
-            inner: Arc::new(inner),
+            trust_store: Arc::new(tls::TrustStore::new(settings.ca_files)),
+            user_agent: settings.user_agent.into(),
             binding: SocketBinding::default(),
             request_counter: RequestCounter::default(),
             proxies: Arc::default(),
@@ -177,10 +177,8 @@ impl Network {
     /// Trusts the certificates in another PEM file, too.
     #[must_use]
     pub fn with_ca_file(&self, file: PathBuf) -> Self {
-        let mut files = self.inner.trust.files().to_vec();
-        files.push(file);
-        let inner = Inner { trust: tls::TrustStore::new(files), user_agent: self.inner.user_agent.clone() };
-        Self { inner: Arc::new(inner), ..self.clone() }
+        let files = [self.trust_store.files(), &[file]].concat();
+        Self { trust_store: Arc::new(tls::TrustStore::new(files)), ..self.clone() }
     }
 
     /// The socket binding. Code that does not use [`http::Client`] must add it to its [`ConnectionRoute`].
@@ -190,11 +188,7 @@ impl Network {
 
     /// The CA certificates.
     pub fn trust_store(&self) -> &tls::TrustStore {
-        &self.inner.trust
-    }
-
-    fn user_agent(&self) -> &str {
-        &self.inner.user_agent
+        &self.trust_store
     }
 }
 
@@ -215,6 +209,19 @@ impl ConnectionRoute {
     /// A route for one address family.
     pub fn for_family(family: Family) -> Self {
         Self { family: Some(family), ..Self::default() }
+    }
+
+    /// Applies the interface and the source address to a socket that will be connected to this address.
+    fn bind(self, socket: &SockRef<'_>, to: IpAddr) -> io::Result<()> {
+        let family = Family::of(to);
+        self.binding.bind(socket, family)?;
+        // A socket can only be bound to one address, and that of the socket binding takes precedence.
+        match self.source_address.filter(|_| self.binding.source(family).is_none()) {
+            Some(from) if local_address::is_usable_source(from, to) => {
+                socket.bind(&SocketAddr::new(from, 0).into())
+            }
+            Some(_) | None => Ok(()),
+        }
     }
 
     /// The error for a server that did not respond in time. If the best source address is a unique local

@@ -7,7 +7,7 @@
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
-use tokio::process::Child;
+use tokio::process::{Child, Command};
 
 /// The maximum size of the error output that is kept, in bytes.
 const MAX_ERROR_OUTPUT: u64 = 4096;
@@ -89,27 +89,23 @@ impl ProgramCommand<'_> {
 
     /// Runs the program until it ends.
     pub async fn run(&self) -> Result<ProgramOutput, ProgramCommandError> {
-        let mut process =
-            ProcessGroup(self.spawn().map_err(|error| ProgramCommandError::Start(error_text(&error)))?);
+        let mut process = self.spawn().map_err(|error| ProgramCommandError::Start(error_text(&error)))?;
         let output = tokio::time::timeout(self.timeout, process.end(self.input.as_deref(), self.limit)).await;
         output.unwrap_or(Err(ProgramCommandError::TimedOut))
     }
 
-    fn spawn(&self) -> std::io::Result<Child> {
-        let mut command = tokio::process::Command::new(self.name());
+    fn spawn(&self) -> std::io::Result<ProcessGroup> {
+        let mut command = Command::new(self.name());
         command
             .args(self.argv.iter().skip(1))
             .stdin(if self.input.is_some() { Stdio::piped() } else { Stdio::null() })
             .stdout(if self.limit.is_some() { Stdio::piped() } else { Stdio::null() })
-            .stderr(Stdio::piped())
-            .kill_on_drop(true);
+            .stderr(Stdio::piped());
         for name in self.excluded_variables {
             command.env_remove(name);
         }
         command.envs(self.extra_variables.iter().map(|(name, value)| (*name, value)));
-        #[cfg(unix)]
-        command.process_group(0);
-        command.spawn()
+        ProcessGroup::spawn(&mut command)
     }
 }
 
@@ -122,9 +118,17 @@ pub fn error_text(error: &std::io::Error) -> String {
 }
 
 /// A running program. If it is dropped, it is killed with its process group.
-struct ProcessGroup(Child);
+#[derive(Debug)]
+pub struct ProcessGroup(pub Child);
 
 impl ProcessGroup {
+    /// Starts a program in its own process group.
+    pub fn spawn(command: &mut Command) -> std::io::Result<Self> {
+        #[cfg(unix)]
+        command.process_group(0);
+        command.kill_on_drop(true).spawn().map(Self)
+    }
+
     async fn end(
         &mut self,
         input: Option<&str>,

@@ -3,11 +3,10 @@
 //! [`rules`] selects the proxy for a connection, and `handshake` contains the protocols. Except with `socks5://`, the
 //! proxy resolves the server's name and chooses the address family.
 
-use super::client_stream::ClientStream;
 use super::encoding;
-use super::error::ProxyError;
+use super::error::{ProxyError, host_and_port};
 use super::secret::Secret;
-use super::{BaseUrl, ConnectionRoute, NetError, Network, RequestPhase, dial};
+use super::{BaseUrl, ByteStream, ConnectionRoute, NetError, Network, dial};
 use hyper::header::HeaderValue;
 use std::collections::VecDeque;
 use std::fmt;
@@ -129,9 +128,7 @@ impl Proxy {
             ProxyProtocol::Socks5 => "socks5",
             ProxyProtocol::Socks5h => "socks5h",
         };
-        let host = self.server.host();
-        let (open, close) = if host.contains(':') { ("[", "]") } else { ("", "") };
-        format!("{scheme}://{open}{host}{close}:{}", self.server.port())
+        format!("{scheme}://{}", host_and_port(self.server.host(), self.server.port()))
     }
 
     /// Names the environment variable that contains the proxy in messages.
@@ -161,7 +158,7 @@ impl Proxy {
         network: &Network,
         (host, port): (&str, u16),
         route: ConnectionRoute,
-    ) -> Result<ClientStream, NetError> {
+    ) -> Result<Box<dyn ByteStream>, NetError> {
         if self.protocol != ProxyProtocol::Socks5 {
             return self.connect_to(network, (host, port), route).await;
         }
@@ -175,7 +172,7 @@ impl Proxy {
         network: &Network,
         mut addresses: VecDeque<SocketAddr>,
         route: ConnectionRoute,
-    ) -> Result<ClientStream, NetError> {
+    ) -> Result<Box<dyn ByteStream>, NetError> {
         loop {
             let address = addresses.pop_front().expect("invariant: a resolved name has an address");
             let host = address.ip().to_string();
@@ -196,7 +193,7 @@ impl Proxy {
         network: &Network,
         (host, port): (&str, u16),
         route: ConnectionRoute,
-    ) -> Result<ClientStream, NetError> {
+    ) -> Result<Box<dyn ByteStream>, NetError> {
         let mut stream = self.connect_to_proxy(network, route).await?;
         let to = handshake::Destination { host, port };
         let result = match self.protocol {
@@ -216,18 +213,18 @@ impl Proxy {
         &self,
         network: &Network,
         route: ConnectionRoute,
-    ) -> Result<ClientStream, NetError> {
+    ) -> Result<Box<dyn ByteStream>, NetError> {
         let unreachable = |error| self.error(ProxyError::Unreachable(Box::new(error)));
         let host = self.server.host();
         // The forced family applies to the request, not to the connection to the proxy.
         let tcp =
             network.dial((host, self.server.port()), ConnectionRoute { family: None, ..route }, |_| {}).await;
-        let tcp = ClientStream::Tcp(tcp.map_err(unreachable)?);
+        let tcp = Box::new(tcp.map_err(unreachable)?);
         if self.protocol != ProxyProtocol::Https {
             return Ok(tcp);
         }
         let tls = network.trust_store().handshake(tcp, host, &[]).await.map_err(unreachable)?;
-        Ok(ClientStream::TlsProxy(Box::new(tls)))
+        Ok(Box::new(tls))
     }
 
     /// Connects to a proxy that sends unencrypted requests itself. `None` if it cannot do this.
@@ -235,7 +232,7 @@ impl Proxy {
         &self,
         network: &Network,
         route: ConnectionRoute,
-    ) -> Option<Result<ClientStream, NetError>> {
+    ) -> Option<Result<Box<dyn ByteStream>, NetError>> {
         match self.protocol {
             ProxyProtocol::Http | ProxyProtocol::Https => Some(self.connect_to_proxy(network, route).await),
             ProxyProtocol::Socks5 | ProxyProtocol::Socks5h => None,
@@ -250,21 +247,6 @@ impl Proxy {
     /// The error if the proxy requires another login.
     pub(super) fn login_error(&self) -> NetError {
         self.error(handshake::login_error(self.login.as_ref()))
-    }
-}
-
-impl Network {
-    /// Connects to a server over TCP, through the configured proxy if there is one. Reports each phase when it begins.
-    pub async fn connect(
-        &self,
-        (host, port): (&str, u16),
-        route: ConnectionRoute,
-        begin: impl FnMut(RequestPhase),
-    ) -> Result<ClientStream, NetError> {
-        match self.proxies().for_other(host) {
-            Some(proxy) => proxy.connect(self, (host, port), route).await,
-            None => self.dial((host, port), route, begin).await.map(ClientStream::Tcp),
-        }
     }
 }
 

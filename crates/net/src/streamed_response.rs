@@ -4,11 +4,9 @@
 //! Each request opens its own HTTP/1.1 connection. [`crate::http::Client`] is better for many requests, and for changes.
 
 use crate::base_url::{BaseUrl, BaseUrlError, UrlScheme};
-use crate::client_stream::ByteStream;
-use crate::connection_pool::{Body, convert_hyper_error, start_http1};
+use crate::connection_pool::{Body, convert_hyper_error, read_body, read_part, start_http1};
 use crate::error::os_error_text;
-use crate::{ConnectionRoute, NetError, Network, dial};
-use http_body_util::BodyExt;
+use crate::{ByteStream, ConnectionRoute, NetError, Network, dial};
 use hyper::body::{Bytes, Incoming};
 use hyper::client::conn::http1::SendRequest;
 use hyper::header::{HOST, HeaderName, HeaderValue, USER_AGENT};
@@ -56,52 +54,20 @@ pub struct StreamedResponse {
     /// The HTTP status.
     pub status: u16,
     body: Incoming,
-    server: Server,
+    /// The name of the server in messages.
+    server: String,
     _connection: SendRequest<Body>,
 }
 
 impl StreamedResponse {
     /// The next part of the body, or `None` at its end.
     pub async fn next(&mut self) -> Result<Option<Bytes>, NetError> {
-        while let Some(frame) = self.body.frame().await {
-            let frame = frame.map_err(|error| self.server.error(&error))?;
-            if let Ok(data) = frame.into_data() {
-                return Ok(Some(data));
-            }
-        }
-        Ok(None)
+        read_part(&mut self.body, &self.server).await
     }
 
     /// The complete body. `limit` is its maximum size in bytes.
-    pub async fn read_all(mut self, limit: usize) -> Result<Vec<u8>, NetError> {
-        let mut body = Vec::new();
-        while let Some(part) = self.next().await? {
-            if part.len() > limit - body.len() {
-                return Err(NetError::TooLarge { to: self.server.name.clone(), limit });
-            }
-            body.extend_from_slice(&part);
-        }
-        Ok(body)
-    }
-}
-
-/// A connected server.
-#[derive(Debug)]
-struct Server {
-    /// For the request. Servers on a socket expect a host name, but ignore which one.
-    base: BaseUrl,
-    /// For messages.
-    name: String,
-}
-
-impl Server {
-    /// Converts an error of the HTTP library.
-    fn error(&self, error: &hyper::Error) -> NetError {
-        match convert_hyper_error(&self.base, error) {
-            NetError::ConnectionClosed { .. } => NetError::ConnectionClosed { to: self.name.clone() },
-            NetError::Protocol { reason, .. } => NetError::Protocol { to: self.name.clone(), reason },
-            error => error,
-        }
+    pub async fn read_all(self, limit: usize) -> Result<Vec<u8>, NetError> {
+        read_body(self.body, &self.server, limit).await
     }
 }
 
@@ -112,8 +78,15 @@ pub async fn get(
     path: &str,
     headers: &[(HeaderName, HeaderValue)],
 ) -> Result<StreamedResponse, NetError> {
-    let (server, mut sender) = connect(network, server).await?;
-    let Server { base, name } = &server;
+    let (base, name) = match server {
+        ServerAddress::Url(base) => (base.clone(), base.authority()),
+        // Servers on a socket expect a host name, but ignore which one.
+        ServerAddress::Socket(path) => {
+            ("http://localhost".parse().expect("invariant: this is a URL"), path.display().to_string())
+        }
+    };
+    let to_error = |error| convert_hyper_error(&name, &error);
+    let mut sender = start_http1(connect(network, server).await?).await.map_err(to_error)?;
     let invalid = |reason: &str| NetError::InvalidRequest { to: name.clone(), reason: reason.to_owned() };
     let url: Uri = format!("{base}{path}").parse().map_err(|_| invalid("the path is invalid"))?;
     let mut request = Request::new(Body::default());
@@ -121,43 +94,35 @@ pub async fn get(
     *request.uri_mut() = path.parse().map_err(|_| invalid("the path is invalid"))?;
     let host = HeaderValue::from_str(&base.authority()).map_err(|_| invalid("the host name is invalid"))?;
     request.headers_mut().insert(HOST, host);
-    if let Ok(agent) = HeaderValue::from_str(network.user_agent()) {
+    if let Ok(agent) = HeaderValue::from_str(&network.user_agent) {
         request.headers_mut().insert(USER_AGENT, agent);
     }
     request.headers_mut().extend(headers.iter().cloned());
     network.request_counter().increment();
-    let response = sender.send_request(request).await.map_err(|error| server.error(&error))?;
+    let response = sender.send_request(request).await.map_err(to_error)?;
     let status = response.status().as_u16();
-    Ok(StreamedResponse { status, body: response.into_body(), server, _connection: sender })
+    Ok(StreamedResponse { status, body: response.into_body(), server: name, _connection: sender })
 }
 
-async fn connect(
-    network: &Network,
-    address: &ServerAddress,
-) -> Result<(Server, SendRequest<Body>), NetError> {
-    let (server, stream): (_, Box<dyn ByteStream>) = match address {
+async fn connect(network: &Network, address: &ServerAddress) -> Result<Box<dyn ByteStream>, NetError> {
+    match address {
         ServerAddress::Url(base) => {
-            let server = Server { base: base.clone(), name: base.authority() };
             let route = ConnectionRoute { binding: network.socket_binding(), ..ConnectionRoute::default() };
-            let tcp = dial::dial(base.host(), base.port(), route).await?;
+            let tcp = Box::new(dial::dial(base.host(), base.port(), route).await?);
             match base.scheme() {
-                UrlScheme::Http => (server, Box::new(tcp)),
+                UrlScheme::Http => Ok(tcp),
                 UrlScheme::Https => {
-                    (server, Box::new(network.trust_store().handshake(tcp, base.host(), HTTP1).await?))
+                    Ok(Box::new(network.trust_store().handshake(tcp, base.host(), HTTP1).await?))
                 }
             }
         }
-        ServerAddress::Socket(path) => {
-            let name = path.display().to_string();
-            let stream = connect_socket(path)
-                .await
-                .map_err(|error| NetError::Connect { to: name.clone(), reason: os_error_text(&error) })?;
-            let base = "http://localhost".parse().expect("invariant: this is a URL");
-            (Server { base, name }, Box::new(stream))
-        }
-    };
-    let sender = start_http1(stream).await.map_err(|error| server.error(&error))?;
-    Ok((server, sender))
+        ServerAddress::Socket(path) => match connect_socket(path).await {
+            Ok(stream) => Ok(Box::new(stream)),
+            Err(error) => {
+                Err(NetError::Connect { to: path.display().to_string(), reason: os_error_text(&error) })
+            }
+        },
+    }
 }
 
 #[cfg(unix)]

@@ -4,9 +4,8 @@
 //! Configured CA files are trusted in addition. All certificates are loaded once, in a separate thread and
 //! during the first TCP handshake.
 
-use super::NetError;
-use super::client_stream::ClientStream;
-use super::error::ServerCertificateError;
+use super::error::{ServerCertificateError, os_error_text};
+use super::{ByteStream, NetError};
 use rustls::client::{Resumption, WebPkiServerVerifier};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName};
@@ -14,7 +13,7 @@ use rustls::{CertificateError, CipherSuite, ClientConfig, InvalidMessage, RootCe
 #[cfg(all(unix, not(target_os = "macos")))]
 use std::io::{self, BufRead, BufReader};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use tokio::sync::watch;
 use tokio_rustls::TlsConnector;
 pub use tokio_rustls::client::TlsStream;
@@ -57,7 +56,6 @@ const DIRECTORIES: [&str; 3] = ["/etc/ssl/certs", "/etc/pki/tls/certs", "/usr/lo
 pub struct TrustStore {
     ca_files: Vec<PathBuf>,
     loaded: OnceLock<watch::Receiver<Option<LoadResult>>>,
-    configs: Mutex<Vec<(Alpn, Arc<ClientConfig>)>>,
 }
 
 type LoadResult = Result<Arc<ClientConfig>, NetError>;
@@ -66,7 +64,7 @@ impl TrustStore {
     /// Creates a store that trusts these PEM files in addition to the system's certificates. Nothing is
     /// loaded yet.
     pub fn new(ca_files: Vec<PathBuf>) -> Self {
-        Self { ca_files, loaded: OnceLock::new(), configs: Mutex::new(Vec::new()) }
+        Self { ca_files, loaded: OnceLock::new() }
     }
 
     /// The configured CA files.
@@ -96,32 +94,25 @@ impl TrustStore {
             let reason = "reading the system's certificates was interrupted".to_owned();
             return Err(NetError::Tls { to: "any server".to_owned(), reason });
         };
-        let base = base?;
-        let mut configs = self.configs.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, config)) = configs.iter().find(|(offered, _)| *offered == alpn) {
-            return Ok(Arc::clone(config));
-        }
-        let mut config = ClientConfig::clone(&base);
+        let mut config = Arc::unwrap_or_clone(base?);
         config.alpn_protocols = alpn.iter().map(|protocol| protocol.to_vec()).collect();
-        let config = Arc::new(config);
-        configs.push((alpn, Arc::clone(&config)));
-        Ok(config)
+        Ok(Arc::new(config))
     }
 
     /// Performs the TLS handshake. The certificate must be valid for `host`, a name or an IP address.
     pub async fn handshake(
         &self,
-        stream: impl Into<ClientStream>,
+        stream: Box<dyn ByteStream>,
         host: &str,
         alpn: Alpn,
-    ) -> Result<TlsStream<ClientStream>, NetError> {
+    ) -> Result<TlsStream<Box<dyn ByteStream>>, NetError> {
         let config = self.config(alpn).await?;
         let name = host.strip_suffix('.').unwrap_or(host);
         let server = ServerName::try_from(name.to_owned()).map_err(|_| NetError::Tls {
             to: host.to_owned(),
             reason: "the server name is invalid".to_owned(),
         })?;
-        let result = TlsConnector::from(config).connect(server, stream.into()).await;
+        let result = TlsConnector::from(config).connect(server, stream).await;
         result.map_err(|error| handshake_error(name, &error))
     }
 }
@@ -130,11 +121,9 @@ fn load(ca_files: &[PathBuf]) -> LoadResult {
     let mut roots = RootCertStore::empty();
     let mut configured = Vec::new();
     for path in ca_files {
-        for certificate in ca_file(path)? {
-            roots.add(certificate.clone()).map_err(|error| NetError::CaFile {
-                path: path.display().to_string(),
-                reason: error.to_string(),
-            })?;
+        let to_error = |reason| NetError::CaFile { path: path.display().to_string(), reason };
+        for certificate in read_certificates(path).map_err(to_error)? {
+            roots.add(certificate.clone()).map_err(|error| to_error(error.to_string()))?;
             configured.push(certificate);
         }
     }
@@ -168,19 +157,15 @@ pub fn count_system_authorities() -> usize {
     roots.len()
 }
 
-fn ca_file(path: &Path) -> Result<Vec<CertificateDer<'static>>, NetError> {
-    let error = |reason: String| NetError::CaFile { path: path.display().to_string(), reason };
-    let text = std::fs::read(path).map_err(|error_| {
-        let words = error_.to_string();
-        error(words.split(" (os error").next().unwrap_or(&words).to_lowercase())
-    })?;
-    let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&text).collect();
-    match certificates {
+/// Reads the certificates of a PEM file. The error is the end of a sentence.
+pub(crate) fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
+    let text = std::fs::read(path).map_err(|error| os_error_text(&error))?;
+    match CertificateDer::pem_slice_iter(&text).collect::<Result<Vec<_>, _>>() {
         Ok(certificates) if certificates.is_empty() => {
-            Err(error("it contains no certificate in PEM format".to_owned()))
+            Err("it contains no certificate in PEM format".to_owned())
         }
         Ok(certificates) => Ok(certificates),
-        Err(_) => Err(error("it contains invalid PEM data".to_owned())),
+        Err(_) => Err("it contains invalid PEM data".to_owned()),
     }
 }
 

@@ -1,15 +1,29 @@
 //! UDP sockets that use a [`ConnectionRoute`]. They are connected, so that the kernel drops datagrams from
 //! other senders and reports closed ports, and have a random port (RFC 5452 §9.2).
 //!
-//! Each protocol implements its own messages and retransmissions.
+//! The caller decides which datagram is an answer. Others are ignored, because anyone can send them and the real
+//! answer may still arrive.
 
 use super::dial::{connect_error, is_no_route};
-use super::{ConnectionRoute, NetError, local_address};
-use dynflare_core::address::Family;
+use super::{ConnectionRoute, NetError};
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
 use std::io;
 use std::net::SocketAddr;
+use std::time::Duration;
 use tokio::net::UdpSocket;
+use tokio::time::{Instant, timeout_at};
+
+/// The largest datagram that is read, in bytes. The answers of all protocols are much smaller.
+const MAX_DATAGRAM_SIZE: usize = 4096;
+
+/// The timing of retransmissions.
+#[derive(Clone, Copy, Debug)]
+pub struct RetransmitTiming {
+    /// The wait before the first retransmission. It doubles each time.
+    pub first: Duration,
+    /// The time at which the attempt ends.
+    pub end: Instant,
+}
 
 /// A socket that only communicates with this address.
 pub async fn connect_udp(to: SocketAddr, route: ConnectionRoute) -> Result<UdpSocket, NetError> {
@@ -27,20 +41,34 @@ fn connected(to: SocketAddr, route: ConnectionRoute) -> io::Result<UdpSocket> {
 }
 
 fn connected_from(to: SocketAddr, route: ConnectionRoute) -> io::Result<UdpSocket> {
-    let ConnectionRoute { family: _, source_address, binding } = route;
-    let family = Family::of(to.ip());
     let socket = Socket::new(Domain::for_address(to), Type::DGRAM, Some(Protocol::UDP))?;
     socket.set_nonblocking(true)?;
-    binding.bind(&SockRef::from(&socket), family)?;
-    // A socket can only be bound to one address, and that of the socket binding takes precedence.
-    let source_address = source_address.filter(|source_address| {
-        binding.source(family).is_none() && local_address::is_usable_source(*source_address, to.ip())
-    });
-    if let Some(source_address) = source_address {
-        socket.bind(&SocketAddr::new(source_address, 0).into())?;
-    }
+    route.bind(&SockRef::from(&socket), to.ip())?;
     socket.connect(&to.into())?;
     UdpSocket::from_std(socket.into())
+}
+
+/// Sends `request` repeatedly until `read_response` accepts a received datagram. `None` if this does not happen in
+/// time.
+pub async fn exchange<T>(
+    socket: &UdpSocket,
+    request: &[u8],
+    timing: RetransmitTiming,
+    read_response: impl Fn(&[u8]) -> Option<T>,
+) -> io::Result<Option<T>> {
+    let mut buffer = vec![0; MAX_DATAGRAM_SIZE];
+    let mut wait = timing.first;
+    while Instant::now() < timing.end {
+        socket.send(request).await?;
+        let next = timing.end.min(Instant::now() + wait);
+        while let Ok(received) = timeout_at(next, socket.recv(&mut buffer)).await {
+            if let Some(response) = read_response(&buffer[..received?]) {
+                return Ok(Some(response));
+            }
+        }
+        wait = wait.saturating_mul(2);
+    }
+    Ok(None)
 }
 
 /// Converts the error of a send or receive on such a socket. The kernel reports ICMP errors this way.
@@ -52,6 +80,7 @@ pub fn udp_error(to: SocketAddr, route: ConnectionRoute, error: &io::Error) -> N
 mod tests {
     use super::*;
     use crate::SocketBinding;
+    use dynflare_core::address::Family;
 
     #[tokio::test]
     async fn ignores_datagrams_from_other_senders() {

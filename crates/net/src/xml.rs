@@ -4,6 +4,7 @@
 //! entities. [`Element::read_tolerant`] accepts the mistakes of routers.
 
 use quick_xml::Reader;
+use quick_xml::escape::resolve_xml_entity;
 use quick_xml::events::{BytesStart, Event};
 use thiserror::Error;
 
@@ -86,22 +87,14 @@ impl Element {
                 Event::Text(content) => append_text(&mut open, &content.xml10_content())?,
                 Event::CData(content) => append_text(&mut open, &content.xml10_content())?,
                 Event::GeneralRef(reference) => {
-                    let letter = match reference.resolve_char_ref().ok()? {
-                        Some(letter) => letter,
-                        None => match reference.xml10_content().as_ref() {
-                            "amp" => '&',
-                            "lt" => '<',
-                            "gt" => '>',
-                            "quot" => '"',
-                            "apos" => '\'',
-                            name if is_tolerant => {
-                                append_text(&mut open, &format!("&{name};"))?;
-                                continue;
-                            }
-                            _ => return None,
-                        },
+                    let name = reference.xml10_content();
+                    let text = match (reference.resolve_char_ref().ok()?, resolve_xml_entity(&name)) {
+                        (Some(letter), _) => letter.to_string(),
+                        (None, Some(text)) => text.to_owned(),
+                        (None, None) if is_tolerant => format!("&{name};"),
+                        (None, None) => return None,
                     };
-                    append_text(&mut open, letter.encode_utf8(&mut [0; 4]))?;
+                    append_text(&mut open, &text)?;
                 }
                 Event::Comment(_) | Event::Decl(_) | Event::PI(_) => {}
                 Event::DocType(_) | Event::Empty(_) => return None,

@@ -213,8 +213,13 @@ impl MailChannel {
         let to_fault = |error: NetError| error.into_fault(RequestEffect::Read);
         let security = match smtp_security {
             SmtpSecurity::StartTls => {
-                let tcp = server.connect_tcp(&self.network, ConnectionRoute::default(), phase).await;
-                let tcp = tcp.map_err(to_fault)?;
+                let tcp = server.connect(
+                    &self.network,
+                    ConnectionRoute::default(),
+                    TransportSecurity::Plain,
+                    phase,
+                );
+                let tcp = tcp.await.map_err(to_fault)?;
                 let tcp = stream::request_starttls(tcp, &name.to_string(), server).await?;
                 *phase = RequestPhase::TlsHandshake;
                 let tls = self

@@ -33,10 +33,6 @@ impl Engine for CommandEngine {
         "command"
     }
 
-    fn supports_family(&self, _family: Family) -> bool {
-        true
-    }
-
     fn is_remote(&self) -> bool {
         false
     }

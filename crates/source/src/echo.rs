@@ -4,6 +4,7 @@
 //! and its time, if the address is of the requested family, and if the two clocks differ by at most five
 //! minutes. Without a key, the answer is accepted like that of any web service.
 
+use super::family_endpoints::{FamilyEndpoints, is_reachable_over};
 use super::http::check_status;
 use super::table::operator_of;
 use super::{Engine, LIMIT, Source, SourceError, SourceQuestion, excerpt, one_address};
@@ -11,37 +12,31 @@ use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::{Opinion, VotingRight};
 use dynflare_net::BoxFuture;
+use dynflare_net::base_url::UrlScheme;
 use dynflare_net::echo_signature::{EchoStatement, EchoVerifier, Nonce, SigningKeyKind, WINDOW};
-use dynflare_net::http::{BaseUrl, Client, HttpRequest, Method};
+use dynflare_net::http::{BaseUrl, Client, HttpRequest};
 use serde::Deserialize;
 use std::net::IpAddr;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 /// The URLs of the server, and the key that verifies its answers.
 #[derive(Clone, Debug)]
-pub(super) struct EchoEngine {
-    pub(super) v4: Option<BaseUrl>,
-    pub(super) v6: Option<BaseUrl>,
-    pub(super) verifier: Option<EchoVerifier>,
+struct EchoEngine {
+    urls: FamilyEndpoints<BaseUrl>,
+    verifier: Option<EchoVerifier>,
 }
 
 impl Source {
     /// The user's own echo server. It is only a witness if its answers are neither signed nor sent over TLS.
     /// A URL whose host is an IP address only serves the family of that address.
     pub fn echo(v4: BaseUrl, v6: BaseUrl, verifier: Option<EchoVerifier>) -> Self {
-        let supports = |base: &BaseUrl, family| {
-            base.host().parse().map_or(true, |host: IpAddr| Family::of(host) == family)
-        };
         let operator = operator_of(v4.host()).unwrap_or(v4.host()).to_owned();
         let id = format!("echo:{}{}", v4.authority(), v4.prefix());
-        let v4 = Some(v4).filter(|base| supports(base, Family::V4));
-        let v6 = Some(v6).filter(|base| supports(base, Family::V6));
-        let plain = [&v4, &v6]
-            .into_iter()
-            .flatten()
-            .any(|base| base.scheme() == dynflare_net::base_url::UrlScheme::Http);
+        let urls =
+            FamilyEndpoints::new([Some(v4), Some(v6)], |base, family| is_reachable_over(base.host(), family));
+        let plain = urls.all().any(|base| base.scheme() == UrlScheme::Http);
         let vote = if plain && verifier.is_none() { VotingRight::Witness } else { VotingRight::Full };
-        Self { vote, ..Self::new(id, EchoEngine { v4, v6, verifier }).with_operator(operator) }
+        Self { vote, ..Self::new(id, EchoEngine { urls, verifier }).with_operator(operator) }
     }
 }
 
@@ -55,22 +50,13 @@ struct Document {
     ed25519: Option<String>,
 }
 
-impl EchoEngine {
-    pub(super) fn base(&self, family: Family) -> Option<&BaseUrl> {
-        match family {
-            Family::V4 => self.v4.as_ref(),
-            Family::V6 => self.v6.as_ref(),
-        }
-    }
-}
-
 impl Engine for EchoEngine {
     fn kind(&self) -> &'static str {
         "echo"
     }
 
     fn supports_family(&self, family: Family) -> bool {
-        self.base(family).is_some()
+        self.urls.get(family).is_ok()
     }
 
     fn is_remote(&self) -> bool {
@@ -80,24 +66,9 @@ impl Engine for EchoEngine {
     fn ask<'a>(&'a self, question: SourceQuestion<'a>) -> BoxFuture<'a, Result<Opinion, SourceError>> {
         Box::pin(async move {
             let SourceQuestion { family, route, network, timeout, .. } = question;
-            let Some(base) = self.base(family) else {
-                return Err(Fault::new(FaultClass::Invalid, format!("does not support {family}")).into());
-            };
-            let nonce = Nonce::fresh().map_err(|error| {
-                Fault::new(
-                    FaultClass::Unavailable,
-                    format!("cannot get random numbers from the operating system: {error}"),
-                )
-            })?;
-            let request = HttpRequest {
-                method: Method::GET,
-                path: format!("/json?nonce={}", nonce.as_str()),
-                headers: Vec::new(),
-                body: None,
-                timeout,
-                limit: LIMIT,
-            };
-            let client = Client::new(network, base.clone(), route);
+            let client = Client::new(network, self.urls.get(family)?.clone(), route);
+            let nonce = Nonce::fresh()?;
+            let request = HttpRequest::get(&format!("/json?nonce={}", nonce.as_str()), timeout, LIMIT);
             let response = client.send(request).await?;
             check_status(&response)?;
             let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());

@@ -10,6 +10,7 @@ use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::Opinion;
 use dynflare_net::BoxFuture;
+use dynflare_net::error::os_error_text;
 use std::io::{self, Read};
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -25,10 +26,6 @@ impl Engine for FileEngine {
         "file"
     }
 
-    fn supports_family(&self, _family: Family) -> bool {
-        true
-    }
-
     fn is_remote(&self) -> bool {
         false
     }
@@ -41,7 +38,7 @@ impl Engine for FileEngine {
             let text =
                 text.map_err(|_| Fault::new(FaultClass::Unexpected, "reading the file was interrupted"))?;
             let text = text.map_err(|error| {
-                let description = format!("cannot read {}: {}", self.path.display(), error_text(&error));
+                let description = format!("cannot read {}: {}", self.path.display(), os_error_text(&error));
                 Fault::new(FaultClass::Unavailable, description)
             })?;
             Ok(first_address(&text, question.family)?)
@@ -61,11 +58,6 @@ fn read(path: &Path) -> io::Result<String> {
         return Err(io::Error::other(format!("it is larger than {LIMIT} bytes")));
     }
     Ok(text)
-}
-
-fn error_text(error: &io::Error) -> String {
-    let text = error.to_string();
-    text.split(" (os error").next().unwrap_or(&text).to_lowercase()
 }
 
 fn first_address(text: &str, family: Family) -> Result<Opinion, Fault> {

@@ -30,10 +30,6 @@ impl Engine for StaticEngine {
         "static"
     }
 
-    fn supports_family(&self, _family: Family) -> bool {
-        true
-    }
-
     fn is_remote(&self) -> bool {
         false
     }

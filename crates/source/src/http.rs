@@ -4,6 +4,7 @@
 //! that one. An answer is accepted only with status 200 and a body in exactly the expected format. Redirects
 //! are not followed, and headers are not searched for an address. Each question uses a new connection.
 
+use super::family_endpoints::{FamilyEndpoints, is_reachable_over};
 use super::refusal::WARP_HINT;
 use super::text::with_extraction_hint;
 use super::{Engine, LIMIT, LinePattern, SourceError, SourceQuestion, excerpt, not_an_address, one_address};
@@ -13,7 +14,7 @@ use dynflare_core::quorum::Opinion;
 use dynflare_net::BoxFuture;
 use dynflare_net::base_url::UrlScheme;
 use dynflare_net::http::header::{HeaderName, HeaderValue};
-use dynflare_net::http::{BaseUrl, BaseUrlError, Client, HttpRequest, HttpResponse, Method};
+use dynflare_net::http::{BaseUrl, BaseUrlError, Client, HttpRequest, HttpResponse};
 use dynflare_net::http_date;
 use dynflare_net::proxy::Proxy;
 use dynflare_net::secret::{SecretMasker, collect_query_values};
@@ -50,8 +51,7 @@ pub enum AnswerFormat {
 /// One service, with a URL for each family it serves.
 #[derive(Clone, Debug)]
 pub(super) struct HttpEngine {
-    v4: Option<Url>,
-    v6: Option<Url>,
+    urls: FamilyEndpoints<Url>,
     format: AnswerFormat,
     /// Request headers. Their values are marked as sensitive.
     headers: Vec<(HeaderName, HeaderValue)>,
@@ -87,19 +87,9 @@ impl HttpEngine {
         v6: Option<&str>,
         format: AnswerFormat,
     ) -> Result<Self, BaseUrlError> {
-        let url = |family: Family, text: Option<&str>| -> Result<Option<Url>, BaseUrlError> {
-            let url = text.map(Url::parse).transpose()?;
-            Ok(url.filter(|url| {
-                url.base.host().parse().map_or(true, |host: IpAddr| Family::of(host) == family)
-            }))
-        };
-        Ok(Self {
-            v4: url(Family::V4, v4)?,
-            v6: url(Family::V6, v6)?,
-            format,
-            headers: Vec::new(),
-            proxy: None,
-        })
+        let urls = [v4.map(Url::parse).transpose()?, v6.map(Url::parse).transpose()?];
+        let urls = FamilyEndpoints::new(urls, |url, family| is_reachable_over(url.base.host(), family));
+        Ok(Self { urls, format, headers: Vec::new(), proxy: None })
     }
 
     /// Sets the request headers and the proxy.
@@ -112,22 +102,11 @@ impl HttpEngine {
         Self { headers, proxy, ..self }
     }
 
-    async fn get(&self, url: &Url, question: SourceQuestion<'_>) -> Result<HttpResponse, SourceError> {
-        let request = HttpRequest {
-            method: Method::GET,
-            path: url.path.clone(),
-            headers: self.headers.clone(),
-            body: None,
-            timeout: question.timeout,
-            limit: LIMIT,
-        };
-        let client = Client::new(question.network, url.base.clone(), question.route);
-        let client = client.with_proxy(self.proxy.clone());
-        Ok(client.send(request).await?)
-    }
-
     async fn address(&self, url: &Url, question: SourceQuestion<'_>) -> Result<IpAddr, SourceError> {
-        let response = self.get(url, question).await?;
+        let request = HttpRequest::get(&url.path, question.timeout, LIMIT);
+        let client =
+            Client::new(question.network, url.base.clone(), question.route).with_proxy(self.proxy.clone());
+        let response = client.send(HttpRequest { headers: self.headers.clone(), ..request }).await?;
         check_status(&response)?;
         Ok(read(&response.body, &self.format, &url.base, question.family)?)
     }
@@ -143,23 +122,15 @@ impl HttpEngine {
         let Fault { said, hint, .. } = SecretMasker::new(&secrets).fault(&failure.fault);
         SourceError { fault: Fault { said, hint, ..failure.fault }, ..failure }
     }
-
-    fn url(&self, family: Family) -> Option<&Url> {
-        match family {
-            Family::V4 => self.v4.as_ref(),
-            Family::V6 => self.v6.as_ref(),
-        }
-    }
 }
 
 impl Engine for HttpEngine {
     fn kind(&self) -> &'static str {
-        let plain = |url: &Url| url.base.scheme() == UrlScheme::Http;
-        if [&self.v4, &self.v6].into_iter().flatten().any(plain) { "http" } else { "https" }
+        if self.urls.all().any(|url| url.base.scheme() == UrlScheme::Http) { "http" } else { "https" }
     }
 
     fn supports_family(&self, family: Family) -> bool {
-        self.url(family).is_some()
+        self.urls.get(family).is_ok()
     }
 
     fn is_remote(&self) -> bool {
@@ -168,10 +139,7 @@ impl Engine for HttpEngine {
 
     fn ask<'a>(&'a self, question: SourceQuestion<'a>) -> BoxFuture<'a, Result<Opinion, SourceError>> {
         Box::pin(async move {
-            let family = question.family;
-            let Some(url) = self.url(family) else {
-                return Err(Fault::new(FaultClass::Invalid, format!("does not support {family}")).into());
-            };
+            let url = self.urls.get(question.family)?;
             let address = self.address(url, question).await;
             address.map(Opinion::Address).map_err(|failure| self.mask_secrets(url, failure))
         })
@@ -179,14 +147,8 @@ impl Engine for HttpEngine {
 
     fn with_base(&self, families: &[Family], base: &BaseUrl) -> Option<Arc<dyn Engine>> {
         let mut other = self.clone();
-        for family in families {
-            let url = match family {
-                Family::V4 => &mut other.v4,
-                Family::V6 => &mut other.v6,
-            };
-            if let Some(url) = url {
-                url.base = base.clone();
-            }
+        for url in other.urls.select_mut(families) {
+            url.base = base.clone();
         }
         Some(Arc::new(other))
     }

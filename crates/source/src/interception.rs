@@ -93,14 +93,6 @@ impl InterceptionProbes {
 }
 
 impl InterceptionFinding {
-    /// Whether another device certainly answers in place of the servers.
-    pub fn is_interception(&self) -> bool {
-        match self {
-            Self::UnusedAddressAnswered(_) | Self::SameWrongAddress(_) | Self::ImplausibleAnswers => true,
-            Self::Clear | Self::Doubtful(_) | Self::Blocked | Self::Unknown => false,
-        }
-    }
-
     /// The identifier for machine-readable output.
     pub fn as_str(&self) -> &'static str {
         match self {

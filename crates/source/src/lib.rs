@@ -14,6 +14,7 @@ pub mod detection;
 mod dns;
 mod echo;
 mod failure;
+mod family_endpoints;
 mod file;
 mod fixed;
 pub mod fuzzing;
@@ -26,6 +27,7 @@ pub mod privacy;
 mod refusal;
 mod retry_timer;
 pub mod router;
+mod server;
 pub mod settings;
 mod spec;
 mod stun;
@@ -55,7 +57,7 @@ use dynflare_net::{BaseUrl, ConnectionRoute, Network};
 use std::fmt;
 use std::net::IpAddr;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 /// The largest answer that is read, in bytes. A longer one cannot be a single address.
@@ -97,24 +99,14 @@ pub struct AnswerDetails {
 }
 
 impl SourceQuestion<'_> {
-    /// Adds a message.
-    fn add_note(&self, sentence: String) {
-        self.details.lock().unwrap_or_else(PoisonError::into_inner).notes.push(sentence);
-    }
-
     /// Sets the other addresses of this machine.
     pub fn note_additional_addresses(&self, addresses: Vec<IpAddr>) {
-        self.details.lock().unwrap_or_else(PoisonError::into_inner).additional_addresses = addresses;
+        self.lock_details().additional_addresses = addresses;
     }
 
-    /// Notes that the default route has led to the interface of a VPN.
-    fn note_vpn_interface(&self, name: String) {
-        self.details.lock().unwrap_or_else(PoisonError::into_inner).vpn_interface = Some(name);
-    }
-
-    /// Sets the network that contains the address.
-    fn note_network_prefix(&self, network: Prefix) {
-        self.details.lock().unwrap_or_else(PoisonError::into_inner).network = Some(network);
+    /// The additional information, to add something to it.
+    fn lock_details(&self) -> MutexGuard<'_, AnswerDetails> {
+        self.details.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -123,8 +115,10 @@ pub trait Engine: fmt::Debug + Send + Sync {
     /// The short name of the kind, by transport: `https`, `dot`, `stun`, `file`.
     fn kind(&self) -> &'static str;
 
-    /// Whether it can detect addresses of this family.
-    fn supports_family(&self, family: Family) -> bool;
+    /// Whether it can detect addresses of this family. By default, it supports both.
+    fn supports_family(&self, _family: Family) -> bool {
+        true
+    }
 
     /// Whether it needs a route for the family.
     fn is_remote(&self) -> bool;

@@ -31,11 +31,12 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::{Opinion, VotingRight};
 use dynflare_net::BoxFuture;
 use dynflare_net::http::{BaseUrl, BaseUrlError};
-use dynflare_net::{ConnectionRoute, NetError, Network, SocketBinding};
-use std::future::poll_fn;
+use dynflare_net::udp::RetransmitTiming;
+use dynflare_net::{ConnectionRoute, Network, SocketBinding};
 use std::net::{IpAddr, Ipv4Addr};
-use std::task::Poll;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// The port on which routers accept PCP and NAT-PMP (RFC 6886 §3.1, RFC 6887 §19.1).
 const PORT: u16 = 5351;
@@ -84,7 +85,8 @@ pub struct RouterReport {
 /// Asks the router by all protocols in parallel and stops at the first that returns its address.
 pub async fn query_router(network: &Network, route: ConnectionRoute, timeout: Duration) -> RouterReport {
     let mut report = RouterReport { gateway: None, external: None, protocol: None, faults: Vec::new() };
-    let gateway = match gateway::default(socket_binding(network, route)) {
+    let client = RouterClient::new(network, route, timeout);
+    let gateway = match client.default_gateway() {
         Ok(Some(gateway)) => gateway,
         Ok(None) => return report,
         Err(fault) => {
@@ -93,54 +95,28 @@ pub async fn query_router(network: &Network, route: ConnectionRoute, timeout: Du
         }
     };
     report.gateway = Some(IpAddr::V4(gateway));
-    let endpoint = RouterEndpoint::Gateway(gateway);
-    let mut queries: Vec<BoxFuture<'_, _>> = RouterProtocol::ALL
-        .into_iter()
-        .map(|protocol| {
-            let answer = ask(protocol, &endpoint, network, (route, timeout));
-            Box::pin(async move { (protocol, answer.await) }) as BoxFuture<'_, _>
-        })
-        .collect();
-    while let Some((protocol, result)) = next(&mut queries).await {
-        match result {
-            Ok(external) => {
-                report.external = Some(IpAddr::V4(external));
-                report.protocol = Some(protocol);
-                return report;
-            }
-            Err(RouterError { failure, external }) => {
-                if let (Some(external), None) = (external, report.external) {
-                    report.external = Some(IpAddr::V4(external));
-                    report.protocol = Some(protocol);
-                }
-                report.faults.push((protocol, failure.fault));
-            }
-        }
-    }
+    let (endpoint, errors) = (&RouterEndpoint::Gateway(gateway), Mutex::new(Vec::new()));
+    let note_error =
+        |protocol, error| errors.lock().unwrap_or_else(PoisonError::into_inner).push((protocol, error));
+    let attempt = |protocol| async move {
+        // The future is large, and exists three times.
+        let answer = Box::pin(client.ask(protocol, endpoint)).await;
+        answer.map(|external| (protocol, external)).map_err(|error| note_error(protocol, error))
+    };
+    let found = tokio::select! {
+        biased;
+        Ok(found) = attempt(RouterProtocol::Pcp) => Some(found),
+        Ok(found) = attempt(RouterProtocol::NatPmp) => Some(found),
+        Ok(found) = attempt(RouterProtocol::Upnp) => Some(found),
+        else => None,
+    };
+    let errors: Vec<(_, RouterError)> = errors.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let found =
+        found.or_else(|| errors.iter().find_map(|(protocol, error)| Some((*protocol, error.external?))));
+    (report.protocol, report.external) =
+        found.map(|(protocol, external)| (protocol, IpAddr::V4(external))).unzip();
+    report.faults = errors.into_iter().map(|(protocol, error)| (protocol, error.failure.fault)).collect();
     report
-}
-
-/// The socket binding for a question.
-fn socket_binding(network: &Network, route: ConnectionRoute) -> SocketBinding {
-    if route.binding == SocketBinding::default() { network.socket_binding() } else { route.binding }
-}
-
-/// Waits for the next answer and removes its future from the list. `None` if the list is empty.
-async fn next<T>(queries: &mut Vec<BoxFuture<'_, T>>) -> Option<T> {
-    if queries.is_empty() {
-        return None;
-    }
-    let (index, result) = poll_fn(|context| {
-        for (index, query) in queries.iter_mut().enumerate() {
-            if let Poll::Ready(result) = query.as_mut().poll(context) {
-                return Poll::Ready((index, result));
-            }
-        }
-        Poll::Pending
-    })
-    .await;
-    drop(queries.remove(index));
-    Some(result)
 }
 
 /// Why a protocol returned no usable address. `external` is the router's address if that address is the
@@ -151,14 +127,8 @@ struct RouterError {
     external: Option<Ipv4Addr>,
 }
 
-impl From<Fault> for RouterError {
-    fn from(fault: Fault) -> Self {
-        Self { failure: Box::new(fault.into()), external: None }
-    }
-}
-
-impl From<NetError> for RouterError {
-    fn from(error: NetError) -> Self {
+impl<E: Into<SourceError>> From<E> for RouterError {
+    fn from(error: E) -> Self {
         Self { failure: Box::new(error.into()), external: None }
     }
 }
@@ -172,19 +142,40 @@ enum RouterEndpoint {
     Described(ssdp::DescriptionUrl),
 }
 
-async fn ask(
-    protocol: RouterProtocol,
-    endpoint: &RouterEndpoint,
-    network: &Network,
-    (route, timeout): (ConnectionRoute, Duration),
-) -> Result<Ipv4Addr, RouterError> {
-    match (protocol, endpoint) {
-        (RouterProtocol::Pcp, RouterEndpoint::Gateway(gateway)) => pcp::ask(*gateway, route, timeout).await,
-        (RouterProtocol::NatPmp, RouterEndpoint::Gateway(gateway)) => {
-            nat_pmp::ask(*gateway, route, timeout).await
-        }
-        (RouterProtocol::Upnp, RouterEndpoint::Gateway(_)) | (_, RouterEndpoint::Described(_)) => {
-            upnp::ask(endpoint, network, route, timeout).await
+/// How the router is reached, and until when it may answer.
+#[derive(Clone, Copy)]
+struct RouterClient<'a> {
+    network: &'a Network,
+    route: ConnectionRoute,
+    end: Instant,
+}
+
+impl<'a> RouterClient<'a> {
+    fn new(network: &'a Network, route: ConnectionRoute, timeout: Duration) -> Self {
+        Self { network, route, end: Instant::now() + timeout }
+    }
+
+    /// The gateway of the default route, for the socket binding of the route or else that of the network.
+    fn default_gateway(self) -> Result<Option<Ipv4Addr>, Fault> {
+        let is_bound = self.route.binding != SocketBinding::default();
+        gateway::default(if is_bound { self.route.binding } else { self.network.socket_binding() })
+    }
+
+    /// The time that is left.
+    fn remaining(self) -> Duration {
+        self.end.saturating_duration_since(Instant::now())
+    }
+
+    /// Repeats a request after this wait for the first time, and then until the time is up.
+    fn timing(self, first: Duration) -> RetransmitTiming {
+        RetransmitTiming { first, end: self.end }
+    }
+
+    async fn ask(self, protocol: RouterProtocol, endpoint: &RouterEndpoint) -> Result<Ipv4Addr, RouterError> {
+        match (protocol, endpoint) {
+            (RouterProtocol::Pcp, RouterEndpoint::Gateway(gateway)) => pcp::ask(*gateway, self).await,
+            (RouterProtocol::NatPmp, RouterEndpoint::Gateway(gateway)) => nat_pmp::ask(*gateway, self).await,
+            (RouterProtocol::Upnp, _) | (_, RouterEndpoint::Described(_)) => upnp::ask(endpoint, self).await,
         }
     }
 }
@@ -196,23 +187,6 @@ struct RouterEngine {
     protocol: Option<RouterProtocol>,
     /// The device that the user configured. The default is the gateway.
     endpoint: Option<RouterEndpoint>,
-}
-
-impl RouterEngine {
-    async fn ask_with(
-        &self,
-        protocol: RouterProtocol,
-        network: &Network,
-        (route, timeout): (ConnectionRoute, Duration),
-    ) -> Result<Ipv4Addr, RouterError> {
-        let endpoint = match &self.endpoint {
-            Some(endpoint) => endpoint.clone(),
-            None => RouterEndpoint::Gateway(
-                gateway::default(socket_binding(network, route))?.ok_or_else(no_gateway)?,
-            ),
-        };
-        ask(protocol, &endpoint, network, (route, timeout)).await
-    }
 }
 
 impl Engine for RouterEngine {
@@ -235,7 +209,12 @@ impl Engine for RouterEngine {
                 let report = query_router(network, route, timeout).await;
                 return external_address(report).map(Opinion::Address).map_err(|error| *error.failure);
             };
-            let answer = self.ask_with(protocol, network, (route, timeout)).await;
+            let client = RouterClient::new(network, route, timeout);
+            let endpoint = match &self.endpoint {
+                Some(endpoint) => endpoint.clone(),
+                None => RouterEndpoint::Gateway(client.default_gateway()?.ok_or_else(no_gateway)?),
+            };
+            let answer = client.ask(protocol, &endpoint).await;
             answer.map(|address| Opinion::Address(address.into())).map_err(|error| *error.failure)
         })
     }
@@ -252,7 +231,7 @@ impl Engine for RouterEngine {
 fn external_address(report: RouterReport) -> Result<IpAddr, RouterError> {
     let RouterReport { gateway, external, protocol: answered_by, faults } = report;
     let Some(gateway) = gateway else {
-        return Err(faults.into_iter().next().map_or_else(no_gateway, |(_, fault)| fault.into()));
+        return Err(faults.into_iter().next().map_or_else(no_gateway, |(_, fault)| fault.into()).into());
     };
     // If the address came with a fault, that fault explains why it is unusable.
     let explaining_fault =
@@ -273,10 +252,10 @@ fn no_answer(gateway: IpAddr) -> Fault {
         .with_hint("enable one of them on the router, or remove this source")
 }
 
-fn no_gateway() -> RouterError {
+fn no_gateway() -> SourceError {
     let fault =
         Fault::new(FaultClass::Unavailable, "no IPv4 router found: there is no default route with a gateway");
-    RouterError { failure: Box::new(SourceError { fault, no_route: true }), external: None }
+    SourceError { fault, no_route: true }
 }
 
 /// The fault of a router without an external address. `status` is the UPnP connection status, or empty.

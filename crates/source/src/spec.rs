@@ -142,17 +142,12 @@ fn unknown(text: &str) -> SpecError {
 fn of_url(text: &str, settings: &SourceSettings) -> Result<Source, SpecError> {
     let (url, fragment) = text.split_once('#').map_or((text, None), |(url, fragment)| (url, Some(fragment)));
     let (base, path) = BaseUrl::split(url).map_err(SpecError::Url)?;
-    let format = match fragment {
-        Some(fragment) => AnswerFormat::Json(pointer(fragment).ok_or(SpecError::Pointer)?.into()),
-        None if settings.line.is_some() => {
-            let (before, after) = settings.line.clone().unwrap_or_default();
-            AnswerFormat::Line(before.into(), after.into())
-        }
-        None if settings.pattern.is_some() => {
-            settings.pattern.clone().map_or(AnswerFormat::OwnText, AnswerFormat::Match)
-        }
-        None if path == TRACE => AnswerFormat::Trace,
-        None => AnswerFormat::OwnText,
+    let format = match (fragment, settings.line.clone(), settings.pattern.clone()) {
+        (Some(fragment), ..) => AnswerFormat::Json(pointer(fragment).ok_or(SpecError::Pointer)?.into()),
+        (None, Some((before, after)), _) => AnswerFormat::Line(before.into(), after.into()),
+        (None, None, Some(pattern)) => AnswerFormat::Match(pattern),
+        (None, None, None) if path == TRACE => AnswerFormat::Trace,
+        (None, None, None) => AnswerFormat::OwnText,
     };
     let (v4, v6) = (settings.ipv4.as_deref().unwrap_or(url), settings.ipv6.as_deref().unwrap_or(url));
     let http = HttpEngine::new(Some(v4), Some(v6), format)
@@ -200,8 +195,9 @@ fn of_question(text: &str) -> Result<Source, SpecError> {
 
 fn of_stun(text: &str) -> Result<Source, SpecError> {
     let stun = StunEngine::parse(text)?;
-    let operator = operator_of_either(Some(stun.server_name()), Some(stun.server_host()));
-    let vote = default_voting_right(stun.is_authenticated());
+    let server = &stun.server.endpoint;
+    let operator = operator_of_either(Some(server.certificate_name()), Some(&server.host));
+    let vote = default_voting_right(stun.server.is_authenticated());
     Ok(Source { operator, vote, ..Source::new(stun.spec(), stun) })
 }
 

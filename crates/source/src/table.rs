@@ -9,13 +9,12 @@ mod rows;
 use rows::OPERATOR_HOSTS;
 pub use rows::SOURCES;
 
+use super::Source;
 use super::dns::WhoamiEngine;
 use super::http::{AnswerFormat, HttpEngine};
 use super::stun::StunEngine;
-use super::{Engine, Source};
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{QuorumRules, VotingRight};
-use std::sync::Arc;
 
 /// One built-in source.
 #[derive(Clone, Debug)]
@@ -95,30 +94,21 @@ impl BuiltInSource {
     /// Creates the source.
     pub fn source(&self) -> Source {
         let valid = "invariant: a test reads every row of the table";
-        let (engine, authenticated): (Arc<dyn Engine>, bool) = match &self.kind {
+        let (is_authenticated, source) = match &self.kind {
             SourceKind::Web(format) => {
-                (Arc::new(HttpEngine::new(self.v4, self.v6, format.clone()).expect(valid)), true)
+                (true, Source::new(self.id, HttpEngine::new(self.v4, self.v6, format.clone()).expect(valid)))
             }
             SourceKind::Dns => {
                 let dns = WhoamiEngine::new(self.v4, self.v6).expect(valid);
-                let authenticated = dns.is_authenticated();
-                (Arc::new(dns), authenticated)
+                (dns.is_authenticated(), Source::new(self.id, dns))
             }
             SourceKind::Stun => {
                 let stun = StunEngine::parse(self.v4.unwrap_or_default()).expect(valid);
-                let authenticated = stun.is_authenticated();
-                (Arc::new(stun), authenticated)
+                (stun.server.is_authenticated(), Source::new(self.id, stun))
             }
         };
-        Source {
-            id: self.id.to_owned(),
-            operator: self.operator.to_owned(),
-            vote: default_voting_right(authenticated),
-            groups: self.groups,
-            family: None,
-            priorities: super::priority::SourcePriorities::default(),
-            engine,
-        }
+        let vote = default_voting_right(is_authenticated);
+        Source { vote, groups: self.groups, ..source.with_operator(self.operator) }
     }
 
     /// The families it serves.

@@ -11,9 +11,11 @@ const MAX_SUGGESTED_LINE: usize = 80;
 /// Parses the only address in a text. It must be of the requested family.
 pub(super) fn one_address(text: &str, family: Family) -> Result<IpAddr, Fault> {
     let text = text.trim_ascii();
-    let Ok(address) = text.parse::<IpAddr>() else {
-        return Err(not_an_address(text));
-    };
+    require_family(text.parse().map_err(|_| not_an_address(text))?, family)
+}
+
+/// Rejects an address of the other family.
+pub(super) fn require_family(address: IpAddr, family: Family) -> Result<IpAddr, Fault> {
     if Family::of(address) != family {
         let description = format!("answered with an {} address instead of {family}", Family::of(address));
         return Err(Fault::new(FaultClass::Unexpected, description).with_reply(address.to_string()));

@@ -159,7 +159,7 @@ impl Place {
         let network = Network::new(NetworkSettings::default()).with_ca_file(root);
         let at: IpAddr = at.parse().expect("an address");
         let tcp = TcpStream::connect((at, self.tls_port)).await.map_err(|error| error.to_string())?;
-        let secured = network.trust_store().handshake(tcp, name, &[b"http/1.1"]).await;
+        let secured = network.trust_store().handshake(Box::new(tcp), name, &[b"http/1.1"]).await;
         let stream = secured.map_err(|error| error.to_string())?;
         let chain = stream.get_ref().1.peer_certificates().expect("a server shows one");
         Ok(chain[0].to_vec())

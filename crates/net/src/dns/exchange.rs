@@ -1,11 +1,8 @@
 //! Exchanges DNS messages with a server: over UDP with retransmissions, and over streams (RFC 1035 §4.2, RFC
 //! 7766).
-//!
-//! The caller decides which message is an answer. Other datagrams are ignored, because anyone can send them
-//! and the real answer may still arrive.
 
 use super::query::{DnsQuery, DnsResponseMatch};
-use crate::udp::{connect_udp, udp_error};
+use crate::udp::{self, RetransmitTiming, connect_udp, udp_error};
 use crate::{ConnectionRoute, NetError, RequestPhase, dial};
 use domain::base::Message;
 use domain::base::iana::Rcode;
@@ -13,48 +10,10 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use tokio::time::{Instant, timeout, timeout_at};
-
-/// The largest datagram that is read, in bytes. The size announced by EDNS is much smaller.
-const MAX_DATAGRAM_SIZE: usize = 4096;
+use tokio::time::{Instant, timeout};
 
 /// The largest message on a stream, in bytes (RFC 1035 §4.2.2).
 const MAX_MESSAGE_SIZE: usize = 65_535;
-
-/// The timing of retransmissions.
-#[derive(Clone, Copy, Debug)]
-pub struct RetransmitTiming {
-    /// The wait before the first retransmission. It doubles each time.
-    pub first: Duration,
-    /// The time at which the attempt ends.
-    pub end: Instant,
-}
-
-/// Sends `message` repeatedly until `read_response` accepts a received datagram. `None` if this does not happen in
-/// time.
-pub async fn datagrams<T>(
-    to: SocketAddr,
-    route: ConnectionRoute,
-    message: &[u8],
-    timing: RetransmitTiming,
-    mut read_response: impl FnMut(&[u8]) -> Option<T>,
-) -> Result<Option<T>, NetError> {
-    let failed = |error| udp_error(to, route, &error);
-    let socket = connect_udp(to, route).await?;
-    let mut buffer = vec![0; MAX_DATAGRAM_SIZE];
-    let mut wait = timing.first;
-    while Instant::now() < timing.end {
-        socket.send(message).await.map_err(failed)?;
-        let next = timing.end.min(Instant::now() + wait);
-        while let Ok(received) = timeout_at(next, socket.recv(&mut buffer)).await {
-            if let Some(response) = read_response(&buffer[..received.map_err(failed)?]) {
-                return Ok(Some(response));
-            }
-        }
-        wait = wait.saturating_mul(2);
-    }
-    Ok(None)
-}
 
 /// Sends the length and the message in one write (RFC 7766 §8). A message of more than 65535 bytes causes an
 /// error of the kind `InvalidInput`, and nothing is sent.
@@ -131,7 +90,9 @@ async fn over_udp(
         DnsResponseMatch::Truncated => Some(None),
         DnsResponseMatch::Answer(message) => Some(Some(owned(message))),
     };
-    Ok(datagrams(to, route, query.octets(), timing, read_response).await?.flatten())
+    let socket = connect_udp(to, route).await?;
+    let answer = udp::exchange(&socket, query.octets(), timing, read_response).await;
+    Ok(answer.map_err(|error| udp_error(to, route, &error))?.flatten())
 }
 
 async fn over_tcp(

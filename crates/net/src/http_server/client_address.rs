@@ -35,12 +35,7 @@ impl ForwardingMethod {
 
     /// The value of the setting.
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::XForwardedFor => "x-forwarded-for",
-            Self::Forwarded => "forwarded",
-            Self::CfConnectingIp => "cf-connecting-ip",
-            Self::ProxyProtocol => "proxy-protocol",
-        }
+        Self::WORDS.iter().find(|(_, method)| *method == self).map_or("", |(word, _)| word)
     }
 
     /// The addresses before the peer, the client's own first. `None` stands for one that cannot be parsed.

@@ -1,10 +1,11 @@
 //! TLS handshakes of servers, with a configuration that is chosen for each of them. Loads a certificate from two PEM
 //! files, and loads it again when they change, for example after a renewal.
 
-use crate::BoxFuture;
-use crate::client_stream::ByteStream;
+use crate::error::os_error_text;
+use crate::tls::read_certificates;
+use crate::{BoxFuture, ByteStream};
+use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::{Acceptor, ClientHello, ResolvesServerCert};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{NamedGroup, ServerConfig};
@@ -96,19 +97,9 @@ fn config(chain: &Path, key: &Path) -> Result<Arc<ServerConfig>, String> {
 /// Reads a certificate chain and its private key. The error is as in [`FileCertificate::load`].
 pub fn load_certified_key(chain: &Path, key: &Path) -> Result<CertifiedKey, String> {
     let error_text = |path: &Path, reason: String| format!("{}: {reason}", path.display());
-    let read = |path: &Path| {
-        std::fs::read(path).map_err(|error| {
-            let text = error.to_string();
-            error_text(path, text.split(" (os error").next().unwrap_or_default().to_lowercase())
-        })
-    };
-    let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&read(chain)?).collect();
-    let certificates =
-        certificates.map_err(|_| error_text(chain, "it contains invalid PEM data".to_owned()))?;
-    if certificates.is_empty() {
-        return Err(error_text(chain, "it contains no certificate in PEM format".to_owned()));
-    }
-    let private = PrivateKeyDer::from_pem_slice(&read(key)?)
+    let certificates = read_certificates(chain).map_err(|reason| error_text(chain, reason))?;
+    let private = std::fs::read(key).map_err(|error| error_text(key, os_error_text(&error)))?;
+    let private = PrivateKeyDer::from_pem_slice(&private)
         .map_err(|_| error_text(key, "it contains no private key in PEM format".to_owned()))?;
     CertifiedKey::from_der(certificates, private, &dynflare_tls::crypto_provider())
         .map_err(|error| error_text(chain, error.to_string().to_lowercase()))

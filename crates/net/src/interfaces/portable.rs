@@ -31,18 +31,10 @@ const TENTATIVE: u32 = 0x40;
 pub(super) struct RawInterface {
     pub(super) index: u32,
     pub(super) name: String,
-    pub(super) state: InterfaceState,
+    /// [`UP`] and [`LOOPBACK`].
+    pub(super) flags: u32,
     pub(super) addresses: Vec<RawInterfaceAddress>,
     pub(super) gateways: Vec<IpAddr>,
-}
-
-/// The state of an interface.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum InterfaceState {
-    #[default]
-    Down,
-    Up,
-    Loopback,
 }
 
 /// An address with its prefix length.
@@ -50,27 +42,8 @@ pub(super) enum InterfaceState {
 pub(super) struct RawInterfaceAddress {
     pub(super) ip: IpAddr,
     pub(super) length: u8,
-    pub(super) flags: Vec<RawAddressFlag>,
-}
-
-/// A property of an address.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum RawAddressFlag {
-    Deprecated,
-    Duplicate,
-    Temporary,
-    Tentative,
-}
-
-impl RawAddressFlag {
-    fn bit(self) -> u32 {
-        match self {
-            Self::Deprecated => DEPRECATED,
-            Self::Duplicate => DUPLICATE,
-            Self::Temporary => TEMPORARY,
-            Self::Tentative => TENTATIVE,
-        }
-    }
+    /// [`TEMPORARY`], [`DUPLICATE`], [`DEPRECATED`] and [`TENTATIVE`]. IPv4 addresses have none.
+    pub(super) flags: u32,
 }
 
 /// Converts the interfaces. `source_addresses` contains the source address that the system uses for the Internet, for
@@ -78,13 +51,8 @@ impl RawAddressFlag {
 pub(super) fn build_snapshot(found: &[RawInterface], source_addresses: &[IpAddr]) -> NetworkSnapshot {
     let mut snapshot = NetworkSnapshot::default();
     for interface in found {
-        let flags = match interface.state {
-            InterfaceState::Down => 0,
-            InterfaceState::Up => UP,
-            InterfaceState::Loopback => UP | LOOPBACK,
-        };
         let (name, is_vpn) = (interface.name.clone(), vpn::is_vpn(&interface.name, None));
-        snapshot.links.push(NetworkLink { index: interface.index, name, flags, is_vpn });
+        snapshot.links.push(NetworkLink { index: interface.index, name, flags: interface.flags, is_vpn });
         snapshot
             .addresses
             .extend(interface.addresses.iter().map(|address| interface_address(interface.index, address)));
@@ -96,16 +64,11 @@ pub(super) fn build_snapshot(found: &[RawInterface], source_addresses: &[IpAddr]
 }
 
 fn interface_address(index: u32, found: &RawInterfaceAddress) -> InterfaceAddress {
-    let bits = found.flags.iter().fold(0, |bits, flag| bits | flag.bit());
     InterfaceAddress {
         index,
         address: found.ip,
         length: found.length,
-        flags: match Family::of(found.ip) {
-            // For IPv4, the first bit has another meaning.
-            Family::V4 => AddressFlags::default(),
-            Family::V6 => AddressFlags::of(Family::V6, bits),
-        },
+        flags: AddressFlags::of(Family::of(found.ip), found.flags),
         preferred: AddressLifetime::FOREVER,
         valid: AddressLifetime::FOREVER,
         times: None,
@@ -135,25 +98,25 @@ mod tests {
         text.parse().expect("an address")
     }
 
-    fn address(text: &str, flags: &[RawAddressFlag]) -> RawInterfaceAddress {
+    fn address(text: &str, flags: &[u32]) -> RawInterfaceAddress {
         let (address, length) = text.split_once('/').expect("an address and a length");
         RawInterfaceAddress {
             ip: ip(address),
             length: length.parse().expect("a length"),
-            flags: flags.to_vec(),
+            flags: flags.iter().sum(),
         }
     }
 
     fn link(index: u32, name: &str, addresses: Vec<RawInterfaceAddress>, gateways: &[&str]) -> RawInterface {
         let gateways = gateways.iter().map(|gateway| ip(gateway)).collect();
-        RawInterface { index, name: name.to_owned(), state: InterfaceState::Up, addresses, gateways }
+        RawInterface { index, name: name.to_owned(), flags: UP, addresses, gateways }
     }
 
     fn machine() -> [RawInterface; 4] {
-        let v6 = |text, flags: &[RawAddressFlag]| address(text, flags);
+        let v6 = |text, flags: &[u32]| address(text, flags);
         [
             RawInterface {
-                state: InterfaceState::Loopback,
+                flags: UP | LOOPBACK,
                 ..link(1, "Loopback Pseudo-Interface 1", vec![v6("::1/128", &[])], &[])
             },
             link(12, "Wi-Fi", vec![address("192.168.7.20/24", &[])], &["192.168.7.1"]),
@@ -163,17 +126,14 @@ mod tests {
                 vec![
                     address("192.168.1.20/24", &[]),
                     v6("2001:db8::20/64", &[]),
-                    v6("2001:db8::7e57/64", &[RawAddressFlag::Temporary]),
-                    v6("2001:db8::1d/64", &[RawAddressFlag::Temporary, RawAddressFlag::Deprecated]),
-                    v6("2001:db8::2/64", &[RawAddressFlag::Tentative]),
-                    v6("2001:db8::3/64", &[RawAddressFlag::Duplicate]),
+                    v6("2001:db8::7e57/64", &[TEMPORARY]),
+                    v6("2001:db8::1d/64", &[TEMPORARY, DEPRECATED]),
+                    v6("2001:db8::2/64", &[TENTATIVE]),
+                    v6("2001:db8::3/64", &[DUPLICATE]),
                 ],
                 &["192.168.1.1", "fe80::1"],
             ),
-            RawInterface {
-                state: InterfaceState::Down,
-                ..link(9, "utun3", vec![v6("2001:db8:7::2/64", &[])], &[])
-            },
+            RawInterface { flags: 0, ..link(9, "utun3", vec![v6("2001:db8:7::2/64", &[])], &[]) },
         ]
     }
 

@@ -66,7 +66,7 @@ pub fn parse_dump(mut datagram: &[u8], sequence: u32, snapshot: &mut NetworkSnap
             }
             NEW_LINK => snapshot.links.extend(link(message.body)),
             NEW_ADDRESS => snapshot.addresses.extend(address(message.body)),
-            NEW_ROUTE => routes(message.body, &mut snapshot.routes),
+            NEW_ROUTE => snapshot.routes.extend(routes(message.body)),
             _ => {}
         }
     }
@@ -101,20 +101,13 @@ pub fn parse_network_changes(mut datagram: &[u8]) -> Option<Vec<NetworkChange>> 
     while !datagram.is_empty() {
         let message = Message::first(datagram)?;
         datagram = datagram.get(aligned(message.length)..).unwrap_or_default();
-        let mut defaults = Vec::new();
         match message.kind {
             NEW_LINK => found.extend(link(message.body).map(NetworkChange::Link)),
             LINK_GONE => found.push(NetworkChange::LinkGone(number(message.body, 4)?)),
             NEW_ADDRESS => found.extend(address(message.body).map(NetworkChange::Address)),
             ADDRESS_GONE => found.extend(address(message.body).map(NetworkChange::AddressGone)),
-            NEW_ROUTE => {
-                routes(message.body, &mut defaults);
-                found.extend(defaults.into_iter().map(NetworkChange::Route));
-            }
-            ROUTE_GONE => {
-                routes(message.body, &mut defaults);
-                found.extend(defaults.into_iter().map(NetworkChange::RouteGone));
-            }
+            NEW_ROUTE => found.extend(routes(message.body).into_iter().map(NetworkChange::Route)),
+            ROUTE_GONE => found.extend(routes(message.body).into_iter().map(NetworkChange::RouteGone)),
             _ => {}
         }
     }
@@ -241,14 +234,14 @@ fn address(body: &[u8]) -> Option<InterfaceAddress> {
 
 /// Parses `RTM_NEWROUTE`: `struct rtmsg`, `RTA_OIF` (4), `RTA_GATEWAY` (5), `RTA_PRIORITY` (6),
 /// `RTA_MULTIPATH` (9), `RTA_TABLE` (15), `RTA_PREF` (20).
-fn routes(body: &[u8], snapshot: &mut Vec<DefaultRoute>) {
+fn routes(body: &[u8]) -> Vec<DefaultRoute> {
     let fixed = (|| {
         let (family, destination) = (family(*body.first()?)?, *body.get(1)?);
         let (table, kind) = (*body.get(4)?, *body.get(7)?);
         let default = destination == 0 && kind == UNICAST && number(body, 8)? & CLONED == 0;
         default.then_some((family, u32::from(table)))
     })();
-    let Some((family, mut table)) = fixed else { return };
+    let Some((family, mut table)) = fixed else { return Vec::new() };
     let (mut link, mut gateway, mut metric) = (None, None, 0);
     let mut preference = RouterPreference::default();
     let mut hops: Vec<(u32, Option<IpAddr>)> = Vec::new();
@@ -264,17 +257,18 @@ fn routes(body: &[u8], snapshot: &mut Vec<DefaultRoute>) {
         }
     }
     if table != TABLE_MAIN {
-        return;
+        return Vec::new();
     }
     hops.extend(link.map(|link| (link, gateway)));
     let of_family = |gateway: &IpAddr| Family::of(*gateway) == family;
-    snapshot.extend(hops.into_iter().map(|(index, gateway)| DefaultRoute {
+    let route = |(index, gateway): (u32, Option<IpAddr>)| DefaultRoute {
         family,
         index,
         gateway: gateway.filter(of_family),
         metric,
         preference,
-    }));
+    };
+    hops.into_iter().map(route).collect()
 }
 
 /// `ICMPV6_ROUTER_PREF_…` (linux/icmpv6.h), with the values of RFC 4191 §2.1. The reserved one means medium.

@@ -1,11 +1,12 @@
 //! Requests a connection from a proxy, with HTTP CONNECT (RFC 9110 §9.3.6) or SOCKS 5 (RFC 1928, RFC 1929).
 
 use super::ProxyLogin;
-use crate::error::{ProxyError, os_error_text};
+use crate::ByteStream;
+use crate::error::{ProxyError, host_and_port, os_error_text};
 use std::fmt;
 use std::io;
 use std::net::IpAddr;
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 /// The maximum size of the response headers of a proxy, in bytes.
 const MAX_HEAD_SIZE: usize = 8 * 1024;
@@ -20,8 +21,7 @@ pub(super) struct Destination<'a> {
 
 impl fmt::Display for Destination<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { host, port } = self;
-        if host.contains(':') { write!(f, "[{host}]:{port}") } else { write!(f, "{host}:{port}") }
+        f.write_str(&host_and_port(self.host, self.port))
     }
 }
 
@@ -43,6 +43,11 @@ fn closed(error: &io::Error) -> ProxyError {
     })
 }
 
+async fn send(stream: &mut impl ByteStream, request: &[u8]) -> Result<(), ProxyError> {
+    stream.write_all(request).await.map_err(|error| closed(&error))?;
+    stream.flush().await.map_err(|error| closed(&error))
+}
+
 fn invalid(reason: &str) -> ProxyError {
     ProxyError::Invalid(reason.to_owned())
 }
@@ -54,7 +59,7 @@ pub(super) fn login_error(login: Option<&ProxyLogin>) -> ProxyError {
 
 /// Requests a connection with HTTP CONNECT.
 pub(super) async fn http(
-    stream: &mut (impl AsyncRead + AsyncWrite + Unpin),
+    stream: &mut impl ByteStream,
     to: Destination<'_>,
     login: Option<&ProxyLogin>,
 ) -> Result<(), ProxyError> {
@@ -63,8 +68,7 @@ pub(super) async fn http(
         request.extend([b"Proxy-Authorization: ", login.header().as_bytes(), b"\r\n"].concat());
     }
     request.extend(b"\r\n");
-    stream.write_all(&request).await.map_err(|error| closed(&error))?;
-    stream.flush().await.map_err(|error| closed(&error))?;
+    send(stream, &request).await?;
     let mut head = Vec::new();
     // Read single bytes, because the data after the headers belongs to the connection.
     // RFC 9112 §2.2 allows servers that end lines with LF alone.
@@ -101,14 +105,13 @@ fn unsupported_methods(head: &str) -> Option<ProxyError> {
 
 /// Requests a connection with SOCKS 5.
 pub(super) async fn socks5(
-    stream: &mut (impl AsyncRead + AsyncWrite + Unpin),
+    stream: &mut impl ByteStream,
     to: Destination<'_>,
     login: Option<&ProxyLogin>,
 ) -> Result<(), ProxyError> {
     // RFC 1928 §3: offer "no authentication", and "user name and password" if they are known.
     let greeting: &[u8] = if login.is_some() { &[5, 2, 0, 2] } else { &[5, 1, 0] };
-    stream.write_all(greeting).await.map_err(|error| closed(&error))?;
-    stream.flush().await.map_err(|error| closed(&error))?;
+    send(stream, greeting).await?;
     let mut answer = [0; 2];
     stream.read_exact(&mut answer).await.map_err(|error| closed(&error))?;
     match (answer, login) {
@@ -127,8 +130,7 @@ pub(super) async fn socks5(
         }
     };
     let request = [&[5, 1, 0], address.as_slice(), &to.port.to_be_bytes()].concat();
-    stream.write_all(&request).await.map_err(|error| closed(&error))?;
-    stream.flush().await.map_err(|error| closed(&error))?;
+    send(stream, &request).await?;
     let mut head = [0; 4];
     stream.read_exact(&mut head).await.map_err(|error| closed(&error))?;
     let [5, reply, _, kind] = head else { return Err(invalid("its answer is not SOCKS 5")) };
@@ -147,17 +149,13 @@ pub(super) async fn socks5(
 }
 
 /// Sends user name and password (RFC 1929).
-async fn log_in(
-    stream: &mut (impl AsyncRead + AsyncWrite + Unpin),
-    login: &ProxyLogin,
-) -> Result<(), ProxyError> {
+async fn log_in(stream: &mut impl ByteStream, login: &ProxyLogin) -> Result<(), ProxyError> {
     let mut request = vec![1];
     for text in [login.user.as_str(), login.password.expose()] {
         request.push(u8::try_from(text.len()).expect("invariant: a login is short"));
         request.extend(text.as_bytes());
     }
-    stream.write_all(&request).await.map_err(|error| closed(&error))?;
-    stream.flush().await.map_err(|error| closed(&error))?;
+    send(stream, &request).await?;
     let mut answer = [0; 2];
     // Some servers close the connection instead of answering.
     match stream.read_exact(&mut answer).await {

@@ -2,7 +2,7 @@
 
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::ByteStream;
-use dynflare_net::{ClientStream, Endpoint, NetError, RequestEffect};
+use dynflare_net::{Endpoint, NetError, RequestEffect};
 use lettre::transport::smtp::client::AsyncTokioStream;
 use std::fmt;
 use std::io;
@@ -84,10 +84,10 @@ impl AsyncTokioStream for SmtpStream {
 /// Reads the greeting and requests TLS. Data before the TLS handshake is an error, because an attacker may
 /// have inserted it (RFC 3207 §6).
 pub(super) async fn request_starttls(
-    tcp: ClientStream,
+    tcp: Box<dyn ByteStream>,
     name: &str,
     server: &Endpoint,
-) -> Result<ClientStream, Fault> {
+) -> Result<Box<dyn ByteStream>, Fault> {
     let connection_error =
         |_| NetError::ConnectionClosed { to: server.to_string() }.into_fault(RequestEffect::Read);
     let mut tcp = BufReader::new(tcp);
@@ -122,7 +122,7 @@ fn expect_code(code: u16, expected: u16, problem: &str, server: &Endpoint) -> Re
 }
 
 /// Reads a reply (RFC 5321 §4.2): its code, or 0 if there is none, and the text of its lines.
-async fn read_reply(reader: &mut BufReader<ClientStream>) -> io::Result<(u16, Vec<String>)> {
+async fn read_reply(reader: &mut BufReader<Box<dyn ByteStream>>) -> io::Result<(u16, Vec<String>)> {
     let mut reader = reader.take(MAX_REPLY_SIZE);
     let mut lines = Vec::new();
     loop {

@@ -46,7 +46,6 @@ mod tests {
         ] {
             let finding = judge_interception(Some((Family::V4, &found)));
             assert_eq!(finding.level, level, "{found}");
-            assert_eq!(finding.level == FindingLevel::Warning, found.is_interception(), "{found}");
             assert_eq!(finding.hint.is_none(), level == FindingLevel::Ok, "{found}");
         }
         assert_eq!(judge_interception(None).level, FindingLevel::Note);

@@ -2,9 +2,10 @@
 //!
 //! No I/O. [`dns::DnsQuery`] decides whether a message answers the query.
 
-use super::query::{WhoamiQuestion, WhoamiRecordType};
+use super::query::WhoamiQuestion;
+use crate::server::{AddressRequest, ServerResponseMatch};
 use crate::{excerpt, one_address};
-use domain::base::iana::{Class as DnsClass, Rcode, Rtype};
+use domain::base::iana::{Rcode, Rtype};
 use domain::base::name::ToName;
 use domain::base::{Message, ParsedRecord};
 use domain::rdata::{A, Aaaa, Txt};
@@ -16,20 +17,9 @@ use std::net::IpAddr;
 /// An encoded query, which can be sent several times.
 #[derive(Clone, Debug)]
 pub(super) struct WhoamiQuery {
-    question: dns::DnsQuery,
+    pub(super) question: dns::DnsQuery,
     query: WhoamiQuestion,
     family: Family,
-}
-
-/// How a message relates to a query.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum WhoamiResponseMatch {
-    /// It does not answer the query. The answer may still arrive.
-    Foreign,
-    /// The answer is truncated, so the query must be repeated over TCP.
-    Truncated,
-    /// The answer: an address, or why there is none.
-    Answer(Result<IpAddr, Fault>),
 }
 
 impl WhoamiQuery {
@@ -44,22 +34,8 @@ impl WhoamiQuery {
         Self { question: self.question.for_stream(), ..self.clone() }
     }
 
-    /// The encoded message.
-    pub(super) fn octets(&self) -> &[u8] {
-        self.question.octets()
-    }
-
-    /// Checks whether a message answers this query, and reads it.
-    pub(super) fn match_response(&self, octets: &[u8]) -> WhoamiResponseMatch {
-        match self.question.match_response(octets) {
-            dns::DnsResponseMatch::Foreign => WhoamiResponseMatch::Foreign,
-            dns::DnsResponseMatch::Truncated => WhoamiResponseMatch::Truncated,
-            dns::DnsResponseMatch::Answer(message) => WhoamiResponseMatch::Answer(self.read(message)),
-        }
-    }
-
     /// Reads the address from the only record of the answer.
-    fn read(&self, message: Message<&[u8]>) -> Result<IpAddr, Fault> {
+    pub(super) fn read(&self, message: Message<&[u8]>) -> Result<IpAddr, Fault> {
         check_rcode(message.header().rcode())?;
         let count = message.header_counts().ancount();
         if count == 0 {
@@ -72,8 +48,8 @@ impl WhoamiQuery {
         let malformed = || Fault::new(FaultClass::Unexpected, "the answer is incomplete or malformed");
         let mut records = message.answer().map_err(|_| malformed())?;
         let record = records.next().ok_or_else(malformed)?.map_err(|_| malformed())?;
-        let (rtype, class) = (self.query.rtype(self.family), self.query.class());
-        if !record.owner().name_eq(self.query.name()) || record.rtype() != rtype || record.class() != class {
+        let (rtype, class) = (self.query.rtype(self.family), self.query.class);
+        if !record.owner().name_eq(&self.query.name) || record.rtype() != rtype || record.class() != class {
             let description = "answered with a record that was not requested";
             let record_text = format!("{} {} {}", record.owner(), record.class(), record.rtype());
             return Err(Fault::new(FaultClass::Unexpected, description).with_reply(excerpt(&record_text)));
@@ -83,8 +59,8 @@ impl WhoamiQuery {
 
     /// Reads the address from a record of the requested type. `None` if the record data is malformed.
     fn record_address(&self, record: &ParsedRecord<'_, &[u8]>) -> Result<Option<IpAddr>, Fault> {
-        match self.query.record_type() {
-            WhoamiRecordType::Text => {
+        match record.rtype() {
+            Rtype::TXT => {
                 let Ok(Some(record)) = record.to_record::<Txt<_>>() else { return Ok(None) };
                 let mut strings = record.data().iter();
                 let (Some(text), None) = (strings.next(), strings.next()) else {
@@ -94,19 +70,17 @@ impl WhoamiQuery {
                 let text = String::from_utf8_lossy(text);
                 one_address(&text, self.family).map(Some)
             }
-            WhoamiRecordType::Address | WhoamiRecordType::V4 | WhoamiRecordType::V6 => match self.family {
-                Family::V4 => Ok(record.to_record::<A>().ok().flatten().map(|a| a.data().addr().into())),
-                Family::V6 => Ok(record.to_record::<Aaaa>().ok().flatten().map(|a| a.data().addr().into())),
-            },
+            Rtype::A => Ok(record.to_record::<A>().ok().flatten().map(|a| a.data().addr().into())),
+            _ => Ok(record.to_record::<Aaaa>().ok().flatten().map(|a| a.data().addr().into())),
         }
     }
 }
 
 fn dns_lookup(query: &WhoamiQuestion, family: Family, case: CaseMatching) -> DnsLookup<'_> {
     DnsLookup {
-        name: query.name(),
+        name: &query.name,
         rtype: query.rtype(family),
-        class: query.class(),
+        class: query.class,
         // Resolvers answer such names too. They treat a query without this flag as a question about their
         // cache only.
         recursion: Recursion::Desired,
@@ -130,23 +104,6 @@ fn check_rcode(rcode: Rcode) -> Result<(), Fault> {
     Err(fault.with_status(rcode.to_string()))
 }
 
-/// The DNS record type and class of a query.
-impl WhoamiQuestion {
-    pub(super) fn rtype(&self, family: Family) -> Rtype {
-        match (self.record_type(), family) {
-            (WhoamiRecordType::Text, _) => Rtype::TXT,
-            (WhoamiRecordType::Address | WhoamiRecordType::V4 | WhoamiRecordType::V6, Family::V4) => Rtype::A,
-            (WhoamiRecordType::Address | WhoamiRecordType::V4 | WhoamiRecordType::V6, Family::V6) => {
-                Rtype::AAAA
-            }
-        }
-    }
-
-    pub(super) fn class(&self) -> DnsClass {
-        if self.is_chaos() { DnsClass::CH } else { DnsClass::IN }
-    }
-}
-
 /// Entry point of the fuzz target. It checks that an address has the requested family, and that the same
 /// message does not match a query with another ID.
 pub fn fuzz(octets: &[u8]) {
@@ -162,7 +119,7 @@ pub fn fuzz(octets: &[u8]) {
         let parsed = super::query::parse_spec(&format!("udp://192.0.2.53/{question}"));
         let (_, query) = parsed.expect("invariant: the constants are valid queries");
         for (family, case) in [(Family::V4, CaseMatching::Exact), (Family::V6, CaseMatching::Any)] {
-            if let WhoamiResponseMatch::Answer(Ok(address)) =
+            if let ServerResponseMatch::Answer(Ok(address)) =
                 whoami_query(&query, family, case, &random).match_response(octets)
             {
                 assert_eq!(Family::of(address), family);
@@ -171,7 +128,7 @@ pub fn fuzz(octets: &[u8]) {
             other[1] ^= 1;
             assert_eq!(
                 whoami_query(&query, family, case, &other).match_response(octets),
-                WhoamiResponseMatch::Foreign
+                ServerResponseMatch::Foreign
             );
         }
     }

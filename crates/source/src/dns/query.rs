@@ -8,43 +8,28 @@
 //! TYPE is `A`, `AAAA` or `TXT`. The default is `A` over IPv4 and `AAAA` over IPv6. CLASS is `IN` (default)
 //! or `CH`.
 
+use crate::server::{ServerTransport, SourceServer};
+use domain::base::iana::{Class, Rtype};
 use dynflare_core::address::Family;
+use dynflare_net::EndpointError;
 use dynflare_net::base_url::{BaseUrl, BaseUrlError, UrlScheme};
 use dynflare_net::dns::EncodedName;
-use dynflare_net::{Endpoint, EndpointError};
-use std::net::IpAddr;
 use std::str::FromStr;
 
 /// The name, type and class to query.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct WhoamiQuestion {
-    name: EncodedName,
-    record_type: WhoamiRecordType,
-    chaos: bool,
-}
-
-/// The requested record type.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum WhoamiRecordType {
-    /// A over IPv4, AAAA over IPv6.
-    Address,
-    /// A.
-    V4,
-    /// AAAA.
-    V6,
-    /// TXT.
-    Text,
+    pub(super) name: EncodedName,
+    /// `None` stands for A over IPv4, and for AAAA over IPv6.
+    record_type: Option<Rtype>,
+    pub(super) class: Class,
 }
 
 /// The transport and the server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum WhoamiServer {
-    /// UDP (RFC 1035 §4.2.1).
-    Udp(Endpoint),
-    /// TCP (RFC 7766).
-    Tcp(Endpoint),
-    /// TLS (RFC 7858).
-    Tls(Endpoint),
+    /// UDP, TCP or TLS.
+    Direct(SourceServer),
     /// HTTPS (RFC 8484), with the path and query of the URL.
     Https(BaseUrl, String),
 }
@@ -96,41 +81,28 @@ impl WhoamiQuestion {
             return Err(invalid());
         }
         let record_type = match record_type.map(str::to_ascii_uppercase).as_deref() {
-            None => WhoamiRecordType::Address,
-            Some("A") => WhoamiRecordType::V4,
-            Some("AAAA") => WhoamiRecordType::V6,
-            Some("TXT") => WhoamiRecordType::Text,
+            None => None,
+            Some("A") => Some(Rtype::A),
+            Some("AAAA") => Some(Rtype::AAAA),
+            Some("TXT") => Some(Rtype::TXT),
             Some(_) => return Err(DnsSpecError::Type),
         };
-        let is_chaos = match class.map(str::to_ascii_uppercase).as_deref() {
-            None | Some("IN") => false,
-            Some("CH") => true,
+        let class = match class.map(str::to_ascii_uppercase).as_deref() {
+            None | Some("IN") => Class::IN,
+            Some("CH") => Class::CH,
             Some(_) => return Err(DnsSpecError::Class),
         };
-        Ok(Self { name: encoded_name, record_type, chaos: is_chaos })
+        Ok(Self { name: encoded_name, record_type, class })
     }
 
-    pub(super) fn name(&self) -> &EncodedName {
-        &self.name
+    /// The record type to query over this family.
+    pub(super) fn rtype(&self, family: Family) -> Rtype {
+        self.record_type.unwrap_or(if family == Family::V4 { Rtype::A } else { Rtype::AAAA })
     }
 
-    pub(super) fn record_type(&self) -> WhoamiRecordType {
-        self.record_type
-    }
-
-    pub(super) fn is_chaos(&self) -> bool {
-        self.chaos
-    }
-
-    /// Type and class as written in a spec, `None` for defaults.
-    fn kind(&self) -> [Option<&'static str>; 2] {
-        let record_type = match self.record_type {
-            WhoamiRecordType::Address => None,
-            WhoamiRecordType::V4 => Some("A"),
-            WhoamiRecordType::V6 => Some("AAAA"),
-            WhoamiRecordType::Text => Some("TXT"),
-        };
-        [record_type, self.chaos.then_some("CH")]
+    /// Whether records of the requested type can contain an address of this family.
+    pub(super) fn is_for_family(&self, family: Family) -> bool {
+        !matches!((self.record_type, family), (Some(Rtype::A), Family::V6) | (Some(Rtype::AAAA), Family::V4))
     }
 }
 
@@ -138,8 +110,7 @@ impl WhoamiServer {
     /// Whether the server is authenticated.
     pub(super) fn is_authenticated(&self) -> bool {
         match self {
-            Self::Udp(_) | Self::Tcp(_) => false,
-            Self::Tls(_) => true,
+            Self::Direct(server) => server.is_authenticated(),
             Self::Https(base, _) => base.scheme() == UrlScheme::Https,
         }
     }
@@ -147,7 +118,7 @@ impl WhoamiServer {
     /// The name of the server. If it is asked at an IP address, this is the name in its certificate.
     pub(super) fn server_name(&self) -> &str {
         match self {
-            Self::Udp(server) | Self::Tcp(server) | Self::Tls(server) => server.certificate_name(),
+            Self::Direct(server) => server.endpoint.certificate_name(),
             Self::Https(base, _) => base.host(),
         }
     }
@@ -155,33 +126,25 @@ impl WhoamiServer {
     /// The host that the query is sent to.
     pub(super) fn server_host(&self) -> &str {
         match self {
-            Self::Udp(server) | Self::Tcp(server) | Self::Tls(server) => &server.host,
+            Self::Direct(server) => &server.endpoint.host,
             Self::Https(base, _) => base.host(),
         }
-    }
-
-    /// Whether the server can be reached over this family.
-    pub(super) fn supports_family(&self, family: Family) -> bool {
-        self.server_host().parse().map_or(true, |address: IpAddr| Family::of(address) == family)
     }
 }
 
 /// The default ports of DNS (RFC 1035 §4.2) and of DNS over TLS (RFC 7858 §3.1).
-const PORT: u16 = 53;
-const TLS_PORT: u16 = 853;
+const PORTS: [u16; 2] = [53, 853];
 
 /// Parses what follows `dns:`.
 pub(super) fn parse_spec(text: &str) -> Result<(WhoamiServer, WhoamiQuestion), DnsSpecError> {
     let (scheme, rest) = text.split_once("://").ok_or(DnsSpecError::Transport)?;
-    let port = match scheme {
-        "udp" | "tcp" => PORT,
-        "tls" => TLS_PORT,
+    let transport = match scheme {
         "https" => return over_https(text),
         "http" => return Err(DnsSpecError::Http),
-        _ => return Err(DnsSpecError::Transport),
+        _ => ServerTransport::parse(scheme).ok_or(DnsSpecError::Transport)?,
     };
     let (server, question) = rest.split_once('/').ok_or(DnsSpecError::Parts)?;
-    let server = Endpoint::parse(server, port)?;
+    let server = SourceServer::parse(transport, server, PORTS)?;
     let parts: Vec<&str> = question.split('/').collect();
     let query = match parts[..] {
         [""] => return Err(DnsSpecError::Parts),
@@ -190,13 +153,10 @@ pub(super) fn parse_spec(text: &str) -> Result<(WhoamiServer, WhoamiQuestion), D
         [name, record_type, class] => WhoamiQuestion::new(name, Some(record_type), Some(class))?,
         _ => return Err(DnsSpecError::Parts),
     };
-    let whoami_server = match scheme {
-        "tls" => WhoamiServer::Tls(server),
-        _ if server.certificate_name.is_some() => return Err(DnsSpecError::Certificate),
-        "tcp" => WhoamiServer::Tcp(server),
-        _ => WhoamiServer::Udp(server),
-    };
-    Ok((whoami_server, query))
+    if server.endpoint.certificate_name.is_some() && !server.is_authenticated() {
+        return Err(DnsSpecError::Certificate);
+    }
+    Ok((WhoamiServer::Direct(server), query))
 }
 
 fn over_https(url: &str) -> Result<(WhoamiServer, WhoamiQuestion), DnsSpecError> {
@@ -220,26 +180,25 @@ fn over_https(url: &str) -> Result<(WhoamiServer, WhoamiQuestion), DnsSpecError>
 }
 
 /// The query in canonical spec syntax.
-pub(super) fn format_spec(whoami_server: &WhoamiServer, query: &WhoamiQuestion) -> String {
-    let (scheme, server) = match whoami_server {
-        WhoamiServer::Udp(server) => ("udp", server.format_with_default_port(PORT)),
-        WhoamiServer::Tcp(server) => ("tcp", server.format_with_default_port(PORT)),
-        WhoamiServer::Tls(server) => ("tls", server.format_with_default_port(TLS_PORT)),
+pub(super) fn format_spec(server: &WhoamiServer, query: &WhoamiQuestion) -> String {
+    let WhoamiQuestion { name, record_type, class } = query;
+    match server {
+        WhoamiServer::Direct(server) => {
+            let kind = match (record_type, *class) {
+                (None, Class::IN) => String::new(),
+                (Some(record_type), Class::IN) => format!("/{record_type}"),
+                // The class is the third part, so the type must be written before it. `A` stands for the default.
+                (record_type, class) => format!("/{}/{class}", record_type.unwrap_or(Rtype::A)),
+            };
+            format!("dns:{}://{}/{name}{kind}", server.transport.as_str(), server.spec())
+        }
         WhoamiServer::Https(base, path) => {
-            let [record_type, class] = query.kind();
             let record_type =
                 record_type.map_or_else(String::new, |record_type| format!("&type={record_type}"));
-            let class = class.map_or_else(String::new, |class| format!("&class={class}"));
-            return format!("dns:{base}{path}?name={}{record_type}{class}", query.name);
+            let class = if *class == Class::IN { String::new() } else { format!("&class={class}") };
+            format!("dns:{base}{path}?name={name}{record_type}{class}")
         }
-    };
-    let kind = match query.kind() {
-        [None, None] => String::new(),
-        [Some(record_type), None] => format!("/{record_type}"),
-        // The class is the third part, so the type must be written before it. `A` stands for the default.
-        [record_type, Some(class)] => format!("/{}/{class}", record_type.unwrap_or("A")),
-    };
-    format!("dns:{scheme}://{server}/{}{kind}", query.name)
+    }
 }
 
 #[cfg(test)]

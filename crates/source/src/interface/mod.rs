@@ -90,10 +90,6 @@ impl Engine for InterfaceEngine {
         "interface"
     }
 
-    fn supports_family(&self, _family: Family) -> bool {
-        true
-    }
-
     fn is_remote(&self) -> bool {
         false
     }
@@ -112,20 +108,17 @@ impl Engine for InterfaceEngine {
             let device = question.route.binding.device;
             criteria.name = criteria.name.or_else(|| device.map(|device| device.name().to_owned()));
             let selection = criteria.judge(&snapshot, question.family, question.filters)?;
+            let mut details = question.lock_details();
             if criteria.name.is_none() && snapshot.link(&selection.link).is_some_and(NetworkLink::is_vpn) {
-                question.note_vpn_interface(selection.link.clone());
+                details.vpn_interface = Some(selection.link.clone());
             }
-            for note in notes(&selection) {
-                question.add_note(note);
-            }
+            details.notes.extend(notes(&selection));
             if let Some(chosen) = selection.chosen {
                 let network = Prefix::covering(chosen.address, chosen.length);
-                question.note_network_prefix(
-                    network.expect("invariant: prefix lengths are checked when they are read"),
-                );
-                question.note_additional_addresses(
-                    selection.additional.iter().map(|candidate| candidate.address).collect(),
-                );
+                details.network =
+                    Some(network.expect("invariant: prefix lengths are checked when they are read"));
+                details.additional_addresses =
+                    selection.additional.iter().map(|candidate| candidate.address).collect();
                 return Ok(Opinion::Address(chosen.address));
             }
             if selection.is_certainly_none() {
@@ -196,18 +189,11 @@ async fn snapshot() -> Result<NetworkSnapshot, Fault> {
 /// One line for each address with the reason for or against it.
 fn notes(selection: &AddressSelection) -> Vec<String> {
     let link = &selection.link;
-    let chosen = selection.chosen.iter().map(|candidate| {
-        format!(
-            "{link}: {}/{} selected (preferred for {})",
-            candidate.address, candidate.length, candidate.preferred
-        )
-    });
-    let additional = selection.additional.iter().map(|candidate| {
-        format!(
-            "{link}: {}/{} also selected (preferred for {})",
-            candidate.address, candidate.length, candidate.preferred
-        )
-    });
+    let selected = |state: &str, InterfaceAddress { address, length, preferred, .. }: &InterfaceAddress| {
+        format!("{link}: {address}/{length} {state} (preferred for {preferred})")
+    };
+    let chosen = selection.chosen.iter().map(|candidate| selected("selected", candidate));
+    let additional = selection.additional.iter().map(|candidate| selected("also selected", candidate));
     let unselected = selection
         .unselected
         .iter()

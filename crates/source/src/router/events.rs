@@ -3,19 +3,18 @@
 //!
 //! The caller decides when to subscribe and how to use a notification. UPnP has no authentication.
 
-use super::RouterEndpoint;
-use super::upnp::{self, UpnpClient};
+use super::exchange::RouterSocket;
+use super::ssdp::DescriptionUrl;
 use super::xml::{leaves, single_text};
-use super::{RouterError, gateway};
+use super::{RouterClient, RouterEndpoint, gateway, upnp};
 use crate::Source;
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::http::header::{HeaderName, HeaderValue};
 use dynflare_net::http::{HttpRequest, HttpResponse, Method};
-use dynflare_net::udp::connect_udp;
 use dynflare_net::{ConnectionRoute, Network};
 use std::fmt;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::Ipv4Addr;
 use std::time::Duration;
 
 /// How Dynflare learns from the router that its external address changed.
@@ -69,25 +68,21 @@ pub struct LocalGateway {
 impl LocalGateway {
     /// Reads both from the routing table without sending anything.
     pub async fn find(network: &Network) -> Result<Self, Fault> {
-        let gateway =
-            gateway::default(network.socket_binding())?.ok_or_else(|| super::no_gateway().failure.fault)?;
-        let route =
-            ConnectionRoute { binding: network.socket_binding(), ..ConnectionRoute::for_family(Family::V4) };
-        let socket = connect_udp(SocketAddr::from((gateway, super::PORT)), route).await;
-        let local_address = socket.map_err(|error| RouterError::from(error).failure.fault)?.local_addr();
-        match local_address.map(|local_address| local_address.ip()) {
-            Ok(IpAddr::V4(local_address)) => Ok(Self { gateway, local_address }),
-            Ok(IpAddr::V6(_)) | Err(_) => {
-                Err(Fault::new(FaultClass::Unexpected, "an IPv4 socket has no IPv4 address"))
-            }
-        }
+        let gateway = gateway::default(network.socket_binding())?.ok_or_else(|| super::no_gateway().fault)?;
+        let router = RouterSocket::connect((gateway, super::PORT), route(network)).await;
+        Ok(Self { gateway, local_address: *router.map_err(|error| error.failure.fault)?.local.ip() })
     }
+}
+
+fn route(network: &Network) -> ConnectionRoute {
+    ConnectionRoute { binding: network.socket_binding(), ..ConnectionRoute::for_family(Family::V4) }
 }
 
 /// A WAN connection service of the router that reports changes.
 #[derive(Clone, Debug)]
 pub struct UpnpEventService {
-    service: upnp::UpnpService,
+    url: DescriptionUrl,
+    network: Network,
 }
 
 /// A granted subscription.
@@ -105,13 +100,11 @@ pub async fn event_services(
     network: &Network,
     timeout: Duration,
 ) -> Result<Vec<UpnpEventService>, Fault> {
-    let route =
-        ConnectionRoute { binding: network.socket_binding(), ..ConnectionRoute::for_family(Family::V4) };
-    let description =
-        upnp::describe(&RouterEndpoint::Gateway(gateway), &UpnpClient { network, route }, timeout).await;
-    let services = description.map_err(|error| error.failure.fault)?;
-    let event_services = services.into_iter().filter(|service| service.events.is_some());
-    let found: Vec<UpnpEventService> = event_services.map(|service| UpnpEventService { service }).collect();
+    let client = RouterClient::new(network, route(network), timeout);
+    let services = upnp::describe(&RouterEndpoint::Gateway(gateway), client).await;
+    let urls =
+        services.map_err(|error| error.failure.fault)?.into_iter().filter_map(|service| service.events);
+    let found: Vec<_> = urls.map(|url| UpnpEventService { url, network: network.clone() }).collect();
     if found.is_empty() {
         let reason = "the router does not offer UPnP change notifications";
         return Err(Fault::new(FaultClass::Unavailable, reason));
@@ -121,43 +114,32 @@ pub async fn event_services(
 
 impl UpnpEventService {
     /// Subscribes to notifications at a callback URL (§4.1.2).
-    pub async fn subscribe(
-        &self,
-        callback: &str,
-        network: &Network,
-        timeout: Duration,
-    ) -> Result<UpnpSubscription, Fault> {
+    pub async fn subscribe(&self, callback: &str, timeout: Duration) -> Result<UpnpSubscription, Fault> {
         let headers = [
             ("callback", format!("<{callback}>")),
             ("nt", "upnp:event".to_owned()),
             ("timeout", format!("Second-{SUBSCRIPTION_SECONDS}")),
         ];
-        let response = self.send(b"SUBSCRIBE", &headers, network, timeout).await?;
+        let response = self.send(b"SUBSCRIBE", &headers, timeout).await?;
         parse_subscription(&response, None)
     }
 
     /// Renews a subscription (§4.1.3).
-    pub async fn renew(
-        &self,
-        id: &str,
-        network: &Network,
-        timeout: Duration,
-    ) -> Result<UpnpSubscription, Fault> {
+    pub async fn renew(&self, id: &str, timeout: Duration) -> Result<UpnpSubscription, Fault> {
         let headers = [("sid", id.to_owned()), ("timeout", format!("Second-{SUBSCRIPTION_SECONDS}"))];
-        let response = self.send(b"SUBSCRIBE", &headers, network, timeout).await?;
+        let response = self.send(b"SUBSCRIBE", &headers, timeout).await?;
         parse_subscription(&response, Some(id))
     }
 
     /// Cancels a subscription (§4.1.4).
-    pub async fn unsubscribe(&self, id: &str, network: &Network, timeout: Duration) -> Result<(), Fault> {
-        self.send(b"UNSUBSCRIBE", &[("sid", id.to_owned())], network, timeout).await.map(|_| ())
+    pub async fn unsubscribe(&self, id: &str, timeout: Duration) -> Result<(), Fault> {
+        self.send(b"UNSUBSCRIBE", &[("sid", id.to_owned())], timeout).await.map(|_| ())
     }
 
     async fn send(
         &self,
         method: &[u8],
         headers: &[(&'static str, String)],
-        network: &Network,
         timeout: Duration,
     ) -> Result<HttpResponse, Fault> {
         let fault = |description: &str| Fault::new(FaultClass::Unexpected, description);
@@ -168,22 +150,10 @@ impl UpnpEventService {
                 .map_err(|_| fault("the router's answer contains an invalid header value"))?;
             header_map.push((HeaderName::from_static(name), value));
         }
-        let (base, path) = self
-            .service
-            .events
-            .as_ref()
-            .expect("invariant: `reporters` only returns services with an event URL");
-        let request = HttpRequest {
-            method,
-            path: path.clone(),
-            headers: header_map,
-            body: None,
-            timeout,
-            limit: LIMIT,
-        };
-        let route =
-            ConnectionRoute { binding: network.socket_binding(), ..ConnectionRoute::for_family(Family::V4) };
-        let response = UpnpClient { network, route }.send(base, request).await;
+        let (base, path) = &self.url;
+        let request = HttpRequest { method, headers: header_map, ..HttpRequest::get(path, timeout, LIMIT) };
+        let response =
+            upnp::send(RouterClient::new(&self.network, route(&self.network), timeout), base, request).await;
         response.map_err(|error| error.failure.fault)
     }
 }

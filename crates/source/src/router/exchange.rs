@@ -1,64 +1,55 @@
 //! Sends a request to a router over UDP and repeats it until an answer is accepted or the time is up.
 
 use super::RouterError;
+use super::announce::LARGEST;
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_net::udp::udp_error;
+use dynflare_net::udp::{self, RetransmitTiming, connect_udp, udp_error};
 use dynflare_net::{ConnectionRoute, NetError};
-use std::net::SocketAddr;
-use std::time::Duration;
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 use tokio::net::UdpSocket;
-use tokio::time::{Instant, timeout_at};
 
-/// The largest accepted answer in bytes: the limit of PCP (RFC 6887 §7). NAT-PMP answers are much shorter.
-const MAX_RESPONSE_SIZE: usize = 1100;
-
-/// One request.
-pub(super) struct RouterExchange<'a> {
-    /// Connected to the router, so that the kernel drops datagrams from other senders.
-    pub(super) socket: &'a UdpSocket,
-    pub(super) to: SocketAddr,
-    pub(super) route: ConnectionRoute,
-    pub(super) request: &'a [u8],
-    /// The wait before the first repetition. Each further wait is twice as long.
-    pub(super) first_wait: Duration,
-    pub(super) timeout: Duration,
-    /// The protocol name for messages.
-    pub(super) protocol: &'static str,
+/// A socket that is connected to the router, so that the kernel drops datagrams from other senders.
+pub(super) struct RouterSocket {
+    pub(super) socket: UdpSocket,
+    /// The address and port that the kernel has selected to reach the router.
+    pub(super) local: SocketAddrV4,
+    to: SocketAddr,
+    route: ConnectionRoute,
 }
 
-impl RouterExchange<'_> {
-    /// Sends the request. `read` returns `None` for a datagram that does not answer it.
-    pub(super) async fn run<T>(
-        &self,
-        read: impl Fn(&[u8]) -> Option<Result<T, RouterError>>,
-    ) -> Result<T, RouterError> {
-        let deadline = Instant::now() + self.timeout;
-        let mut wait = self.first_wait;
-        let mut buffer = [0; MAX_RESPONSE_SIZE + 1];
-        while Instant::now() < deadline {
-            self.socket.send(self.request).await.map_err(|error| self.failed(&error))?;
-            let next = deadline.min(Instant::now() + wait);
-            while let Ok(received) = timeout_at(next, self.socket.recv(&mut buffer)).await {
-                let length = received.map_err(|error| self.failed(&error))?;
-                let message = buffer.get(..length).filter(|message| message.len() <= MAX_RESPONSE_SIZE);
-                if let Some(result) = message.and_then(&read) {
-                    return result;
-                }
-            }
-            wait = wait.saturating_mul(2);
-        }
-        let description = format!("{} does not respond to {}", self.to.ip(), self.protocol);
-        Err(Fault::new(FaultClass::Unavailable, description).into())
+impl RouterSocket {
+    /// Connects the socket without sending anything.
+    pub(super) async fn connect(to: (Ipv4Addr, u16), route: ConnectionRoute) -> Result<Self, RouterError> {
+        let socket = connect_udp(to.into(), route).await?;
+        let SocketAddr::V4(local) = socket.local_addr().map_err(|error| socket_fault(&error))? else {
+            return Err(Fault::new(FaultClass::Unexpected, "an IPv4 socket has no IPv4 address").into());
+        };
+        Ok(Self { socket, local, to: to.into(), route })
     }
 
-    /// If the port is closed, the router responds with an ICMP error, which a connected socket reports.
-    fn failed(&self, error: &std::io::Error) -> RouterError {
-        match udp_error(self.to, self.route, error) {
-            NetError::Refused { .. } => {
-                let description = format!("{} does not support {}", self.to.ip(), self.protocol);
-                Fault::new(FaultClass::Unavailable, description).into()
-            }
-            other => other.into(),
-        }
+    /// Sends a request of the named protocol. `read` returns `None` for a datagram that does not answer it.
+    pub(super) async fn ask(
+        &self,
+        protocol: &str,
+        request: &[u8],
+        timing: RetransmitTiming,
+        read: impl Fn(&[u8]) -> Option<Result<Ipv4Addr, RouterError>>,
+    ) -> Result<Ipv4Addr, RouterError> {
+        // This is the limit of PCP. NAT-PMP answers are much shorter.
+        let read = |message: &[u8]| if message.len() <= LARGEST { read(message) } else { None };
+        let answer = udp::exchange(&self.socket, request, timing, read).await;
+        let problem = match answer.map_err(|error| udp_error(self.to, self.route, &error)) {
+            Ok(Some(result)) => return result,
+            Ok(None) => "does not respond to",
+            // If the port is closed, the router responds with an ICMP error, which a connected socket reports.
+            Err(NetError::Refused { .. }) => "does not support",
+            Err(error) => return Err(error.into()),
+        };
+        Err(Fault::new(FaultClass::Unavailable, format!("{} {problem} {protocol}", self.to.ip())).into())
     }
+}
+
+/// The fault if a socket cannot be prepared.
+pub(super) fn socket_fault(error: &std::io::Error) -> Fault {
+    Fault::new(FaultClass::Unavailable, format!("cannot use a socket: {}", error.kind()))
 }

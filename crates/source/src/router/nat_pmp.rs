@@ -3,12 +3,10 @@
 //! The request contains no secret, so a device that can forge the router's address on the local network can
 //! forge the answer.
 
-use super::exchange::RouterExchange;
-use super::{PORT, RouterError};
+use super::exchange::RouterSocket;
+use super::{PORT, RouterClient, RouterError};
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_net::ConnectionRoute;
-use dynflare_net::udp::connect_udp;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::Ipv4Addr;
 use std::time::Duration;
 
 /// The wait before the first repetition (RFC 6886 §3.1).
@@ -18,23 +16,9 @@ const FIRST_WAIT: Duration = Duration::from_millis(250);
 const REQUEST: [u8; 2] = [0, 0];
 
 /// Asks the router for its external address.
-pub(super) async fn ask(
-    gateway: Ipv4Addr,
-    route: ConnectionRoute,
-    timeout: Duration,
-) -> Result<Ipv4Addr, RouterError> {
-    let to = SocketAddr::from((gateway, PORT));
-    let socket = connect_udp(to, route).await?;
-    let exchange = RouterExchange {
-        socket: &socket,
-        to,
-        route,
-        request: &REQUEST,
-        first_wait: FIRST_WAIT,
-        timeout,
-        protocol: "NAT-PMP",
-    };
-    exchange.run(read).await
+pub(super) async fn ask(gateway: Ipv4Addr, client: RouterClient<'_>) -> Result<Ipv4Addr, RouterError> {
+    let router = RouterSocket::connect((gateway, PORT), client.route).await?;
+    router.ask("NAT-PMP", &REQUEST, client.timing(FIRST_WAIT), read).await
 }
 
 /// Parses an answer (RFC 6886 §3.2, §3.5). `None` if the datagram does not answer this request.

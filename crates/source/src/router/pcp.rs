@@ -8,14 +8,12 @@
 //!
 //! Only IPv4 is supported: IPv6 is not translated, and a mapping would open a port in the firewall.
 
-use super::exchange::RouterExchange;
-use super::{PORT, RouterError, private_address_fault};
+use super::exchange::{RouterSocket, socket_fault};
+use super::{PORT, RouterClient, RouterError, private_address_fault};
 use dynflare_core::address::check_publishable;
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_net::ConnectionRoute;
-use dynflare_net::udp::connect_udp;
 use socket2::{SockRef, Socket};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
 
 /// The wait before the first repetition (RFC 6887 §8.1.1).
@@ -39,39 +37,18 @@ struct Mapping {
 }
 
 /// Requests a mapping, reads the external address and deletes the mapping.
-pub(super) async fn ask(
-    gateway: Ipv4Addr,
-    route: ConnectionRoute,
-    timeout: Duration,
-) -> Result<Ipv4Addr, RouterError> {
-    let to = SocketAddr::from((gateway, PORT));
-    let socket = connect_udp(to, route).await?;
-    let local_address = socket.local_addr().map_err(|error| socket_fault(&error))?;
-    let IpAddr::V4(client) = local_address.ip() else {
-        return Err(Fault::new(FaultClass::Unexpected, "an IPv4 socket has no IPv4 address").into());
-    };
+pub(super) async fn ask(gateway: Ipv4Addr, client: RouterClient<'_>) -> Result<Ipv4Addr, RouterError> {
+    let router = RouterSocket::connect((gateway, PORT), client.route).await?;
     let mut nonce = [0; 12];
     getrandom::fill(&mut nonce).map_err(|_| {
         Fault::new(FaultClass::Unavailable, "cannot get random numbers from the operating system")
     })?;
-    let mapping = Mapping { client, port: local_address.port(), nonce };
-    let sending_socket = SockRef::from(&socket).try_clone().map_err(|error| socket_fault(&error))?;
+    let mapping = Mapping { client: *router.local.ip(), port: router.local.port(), nonce };
+    let sending_socket = SockRef::from(&router.socket).try_clone().map_err(|error| socket_fault(&error))?;
     // Created before the first request, so that the mapping is deleted even if the question is dropped early.
     let _lease = Lease { socket: sending_socket, mapping };
-    let exchange = RouterExchange {
-        socket: &socket,
-        to,
-        route,
-        request: &mapping.request(LIFETIME),
-        first_wait: FIRST_WAIT,
-        timeout,
-        protocol: "PCP",
-    };
-    exchange.run(|message| mapping.read(message)).await
-}
-
-fn socket_fault(error: &std::io::Error) -> Fault {
-    Fault::new(FaultClass::Unavailable, format!("cannot use a socket: {}", error.kind()))
+    let request = mapping.request(LIFETIME);
+    router.ask("PCP", &request, client.timing(FIRST_WAIT), |message| mapping.read(message)).await
 }
 
 /// Deletes the mapping when dropped, whether it was granted or not (RFC 6887 §15.1).

@@ -1,11 +1,12 @@
 //! Finds the URL of the router's device description (SSDP, UPnP Device Architecture 2.0 §1.3). The search is
 //! sent to the router and to the multicast group, but only the router's answer is accepted.
 
-use super::RouterError;
+use super::exchange::{RouterSocket, socket_fault};
+use super::{RouterClient, RouterError};
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_net::SocketBinding;
 use dynflare_net::http::BaseUrl;
-use dynflare_net::{ConnectionRoute, SocketBinding, udp};
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
@@ -28,22 +29,22 @@ pub(super) type DescriptionUrl = (BaseUrl, String);
 /// Searches until the router at `gateway` returns the URL of its description.
 pub(super) async fn search(
     gateway: Ipv4Addr,
-    route: ConnectionRoute,
-    timeout: Duration,
+    client: RouterClient<'_>,
 ) -> Result<DescriptionUrl, RouterError> {
-    let deadline = Instant::now() + timeout;
-    let socket = socket(gateway, route).await?;
+    // The kernel selects the local address that reaches the router.
+    let local_address = *RouterSocket::connect((gateway, PORT), client.route).await?.local.ip();
+    let socket = bind_socket(local_address, client.route.binding).map_err(|error| socket_fault(&error))?;
     let mut wait = FIRST_WAIT;
     let mut ignored = IgnoredReplies::default();
     let mut buffer = [0; 2048];
-    while Instant::now() < deadline {
+    while Instant::now() < client.end {
         for version in [1, 2] {
             for to in [gateway, GROUP] {
                 // One of the two destinations may be blocked, so errors are ignored.
                 let _sent = socket.send_to(request(to, version).as_bytes(), (to, PORT)).await;
             }
         }
-        let next = deadline.min(Instant::now() + wait);
+        let next = client.end.min(Instant::now() + wait);
         while let Ok(received) = timeout_at(next, socket.recv_from(&mut buffer)).await {
             // An ICMP error for an earlier datagram is reported here. The search continues.
             let Ok((length, from)) = received else { continue };
@@ -91,31 +92,18 @@ pub(super) fn is_url_at(base: &BaseUrl, address: Ipv4Addr) -> bool {
     base.host().parse() == Ok(address)
 }
 
-/// A socket on the router's network that receives answers from any sender and port.
-async fn socket(gateway: Ipv4Addr, route: ConnectionRoute) -> Result<UdpSocket, RouterError> {
-    let to_fault = |error: &std::io::Error| {
-        Fault::new(FaultClass::Unavailable, format!("cannot use a socket: {}", error.kind()))
-    };
-    // The kernel selects the local address that reaches the router.
-    let connected = udp::connect_udp(SocketAddr::from((gateway, PORT)), route).await?;
-    let local_address = connected.local_addr().map_err(|error| to_fault(&error))?;
-    let socket = bind_socket(local_address, route.binding).map_err(|error| to_fault(&error))?;
-    // The recommended TTL limits multicasts to the local network (§1.3.2).
-    socket.set_multicast_ttl_v4(2).map_err(|error| to_fault(&error))?;
-    Ok(socket)
-}
-
-/// A socket that uses the binding `binding`, or else the local address `local_address`, also for multicasts.
-fn bind_socket(local_address: SocketAddr, binding: SocketBinding) -> std::io::Result<UdpSocket> {
+/// A socket on the router's network that receives answers from any sender and port. It uses `binding`, or else
+/// `local_address`, also for multicasts.
+fn bind_socket(local_address: Ipv4Addr, binding: SocketBinding) -> std::io::Result<UdpSocket> {
     let socket = Socket::new(Domain::IPV4, Type::DGRAM, Some(Protocol::UDP))?;
     socket.set_nonblocking(true)?;
     binding.bind(&SockRef::from(&socket), Family::V4)?;
     if binding.v4.is_none() {
-        socket.bind(&SocketAddr::new(local_address.ip(), 0).into())?;
+        socket.bind(&SocketAddr::from((local_address, 0)).into())?;
     }
-    if let IpAddr::V4(local_address) = local_address.ip() {
-        socket.set_multicast_if_v4(&local_address)?;
-    }
+    socket.set_multicast_if_v4(&local_address)?;
+    // The recommended TTL limits multicasts to the local network (§1.3.2).
+    socket.set_multicast_ttl_v4(2)?;
     UdpSocket::from_std(socket.into())
 }
 

@@ -7,14 +7,12 @@
 
 use super::ssdp::{DescriptionUrl, is_url_at, search};
 use super::xml::{XmlLeaf, leaves, single_text};
-use super::{RouterEndpoint, RouterError, no_address};
+use super::{RouterClient, RouterEndpoint, RouterError, no_address};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::header_spelling::HeaderSpelling;
 use dynflare_net::http::header::{self, HeaderName, HeaderValue};
 use dynflare_net::http::{BaseUrl, Client, HttpRequest, HttpResponse, Method};
-use dynflare_net::{ConnectionRoute, Network};
 use std::net::Ipv4Addr;
-use std::time::Duration;
 
 /// The largest description or response that is read, in bytes.
 const LIMIT: usize = 64 * 1024;
@@ -32,17 +30,12 @@ const SERVICE_TYPES: [&str; 2] =
 /// Finds the description and asks the router for its external address.
 pub(super) async fn ask(
     endpoint: &RouterEndpoint,
-    network: &Network,
-    route: ConnectionRoute,
-    timeout: Duration,
+    client: RouterClient<'_>,
 ) -> Result<Ipv4Addr, RouterError> {
-    let deadline = tokio::time::Instant::now() + timeout;
-    let remaining = || deadline.saturating_duration_since(tokio::time::Instant::now());
-    let client = UpnpClient { network, route };
     let mut last =
         Fault::new(FaultClass::Unavailable, "the router's UPnP description lists no Internet connection");
-    for service in describe(endpoint, &client, timeout).await? {
-        match client.external(&service, remaining()).await {
+    for service in describe(endpoint, client).await? {
+        match service.external_address(client).await {
             Ok(address) => return Ok(address),
             Err(error) if error.failure.no_route => return Err(error),
             Err(error) => last = error.failure.fault,
@@ -54,17 +47,18 @@ pub(super) async fn ask(
 /// Finds the description and returns its WAN connections, at most [`MAX_SERVICES`].
 pub(super) async fn describe(
     endpoint: &RouterEndpoint,
-    client: &UpnpClient<'_>,
-    timeout: Duration,
+    client: RouterClient<'_>,
 ) -> Result<Vec<UpnpService>, RouterError> {
-    let deadline = tokio::time::Instant::now() + timeout;
     let (base, path) = match endpoint {
-        RouterEndpoint::Gateway(gateway) => search(*gateway, client.route, timeout).await?,
+        RouterEndpoint::Gateway(gateway) => search(*gateway, client).await?,
         RouterEndpoint::Described(location) => location.clone(),
     };
-    let remaining = deadline.saturating_duration_since(tokio::time::Instant::now());
-    let description = client.get(&base, &path, remaining).await?;
-    let mut found = services(&description, &base, &path)?;
+    let response = send(client, &base, HttpRequest::get(&path, client.remaining(), LIMIT)).await?;
+    if response.status != 200 {
+        let fault = Fault::new(FaultClass::Unexpected, "the router does not provide its UPnP description");
+        return Err(fault.with_status(format!("HTTP {}", response.status)).into());
+    }
+    let mut found = services(&response.body, &base, &path)?;
     found.truncate(MAX_SERVICES);
     Ok(found)
 }
@@ -79,47 +73,20 @@ pub(super) struct UpnpService {
     pub(super) events: Option<DescriptionUrl>,
 }
 
-pub(super) struct UpnpClient<'a> {
-    pub(super) network: &'a Network,
-    pub(super) route: ConnectionRoute,
+/// Sends an HTTP request to the router.
+pub(super) async fn send(
+    client: RouterClient<'_>,
+    base: &BaseUrl,
+    request: HttpRequest,
+) -> Result<HttpResponse, RouterError> {
+    let http = Client::new(client.network, base.clone(), client.route).with_header_spelling(HEADERS);
+    Ok(http.send(request).await?)
 }
 
-impl UpnpClient<'_> {
-    pub(super) async fn send(
-        &self,
-        base: &BaseUrl,
-        request: HttpRequest,
-    ) -> Result<HttpResponse, RouterError> {
-        let client = Client::new(self.network, base.clone(), self.route).with_header_spelling(HEADERS);
-        Ok(client.send(request).await?)
-    }
-
-    async fn get(&self, base: &BaseUrl, path: &str, timeout: Duration) -> Result<Vec<u8>, RouterError> {
-        let request = HttpRequest {
-            method: Method::GET,
-            path: path.to_owned(),
-            headers: Vec::new(),
-            body: None,
-            timeout,
-            limit: LIMIT,
-        };
-        let response = self.send(base, request).await?;
-        if response.status != 200 {
-            let fault =
-                Fault::new(FaultClass::Unexpected, "the router does not provide its UPnP description");
-            return Err(fault.with_status(format!("HTTP {}", response.status)).into());
-        }
-        Ok(response.body)
-    }
-
+impl UpnpService {
     /// Calls an action without arguments (UPnP Device Architecture 2.0 §3.2).
-    async fn call(
-        &self,
-        service: &UpnpService,
-        action: &str,
-        timeout: Duration,
-    ) -> Result<HttpResponse, RouterError> {
-        let kind = &service.kind;
+    async fn call(&self, action: &str, client: RouterClient<'_>) -> Result<HttpResponse, RouterError> {
+        let kind = &self.kind;
         let body = format!(
             "<?xml version=\"1.0\"?>\r\n<s:Envelope xmlns:s=\"http://schemas.xmlsoap.org/soap/envelope/\" \
              s:encodingStyle=\"http://schemas.xmlsoap.org/soap/encoding/\"><s:Body><u:{action} xmlns:u=\"{kind}\">\
@@ -133,25 +100,23 @@ impl UpnpClient<'_> {
         })?;
         let request = HttpRequest {
             method: Method::POST,
-            path: service.path.clone(),
             headers: vec![
                 (header::CONTENT_TYPE, HeaderValue::from_static("text/xml; charset=\"utf-8\"")),
                 (HeaderName::from_static("soapaction"), action),
             ],
             body: Some(body.into_bytes()),
-            timeout,
-            limit: LIMIT,
+            ..HttpRequest::get(&self.path, client.remaining(), LIMIT)
         };
-        self.send(&service.base, request).await
+        send(client, &self.base, request).await
     }
 
-    async fn external(&self, service: &UpnpService, timeout: Duration) -> Result<Ipv4Addr, RouterError> {
-        let response = self.call(service, "GetExternalIPAddress", timeout).await?;
+    async fn external_address(&self, client: RouterClient<'_>) -> Result<Ipv4Addr, RouterError> {
+        let response = self.call("GetExternalIPAddress", client).await?;
         if let Some(address) = external(response.status, &response.body)? {
             return Ok(address);
         }
         // The connection status may explain why there is no address.
-        let status = self.call(service, "GetStatusInfo", timeout).await.ok();
+        let status = self.call("GetStatusInfo", client).await.ok();
         let status = status.and_then(|response| connection(&response.body)).unwrap_or_default();
         Err(no_address(&status).into())
     }

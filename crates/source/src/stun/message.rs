@@ -1,32 +1,27 @@
 //! Builds the Binding request and parses the response (RFC 8489 §5, §14).
 //!
-//! No I/O. A [`StunRequest`] only accepts a message with its magic cookie and transaction ID. Only
+//! A [`StunRequest`] only accepts a message with its magic cookie and transaction ID. Only
 //! XOR-MAPPED-ADDRESS is read, because some routers rewrite the address in MAPPED-ADDRESS (§14.2).
 
-pub(super) use dynflare_net::stun::{HEADER, body_length};
-
+use crate::server::{AddressRequest, ServerResponseMatch};
+use crate::text::require_family;
+use crate::{LIMIT, SourceError};
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::stun::{
-    self, COOKIE, ERROR, ERROR_CODE, FINGERPRINT, MESSAGE_INTEGRITY, MESSAGE_INTEGRITY_SHA256, REQUEST,
-    SUCCESS, XOR_MAPPED_ADDRESS,
+    self, COOKIE, ERROR, ERROR_CODE, FINGERPRINT, HEADER, MESSAGE_INTEGRITY, MESSAGE_INTEGRITY_SHA256,
+    REQUEST, SUCCESS, XOR_MAPPED_ADDRESS, body_length,
 };
+use dynflare_net::{ByteStream, Endpoint, NetError};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::time::Duration;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 /// One transaction.
 #[derive(Clone, Debug)]
 pub(super) struct StunRequest {
     octets: [u8; HEADER],
     family: Family,
-}
-
-/// How a message relates to a transaction.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum StunResponseMatch {
-    /// It does not belong to the transaction. The response may still arrive.
-    Foreign,
-    /// The response: an address, or why there is none.
-    Answer(Result<IpAddr, Fault>),
 }
 
 impl StunRequest {
@@ -45,28 +40,6 @@ impl StunRequest {
         Self { octets, family }
     }
 
-    /// The encoded message: a header without attributes.
-    pub(super) fn octets(&self) -> &[u8] {
-        &self.octets
-    }
-
-    /// Checks whether a complete message belongs to this transaction, and reads it.
-    pub(super) fn match_response(&self, octets: &[u8]) -> StunResponseMatch {
-        let Some((header, body)) = octets.split_first_chunk::<HEADER>() else {
-            return StunResponseMatch::Foreign;
-        };
-        let kind = u16::from_be_bytes([header[0], header[1]]);
-        let is_ours = header[4..] == self.octets[4..] && body_length(header) == Some(body.len());
-        if !is_ours || !matches!(kind, SUCCESS | ERROR) {
-            return StunResponseMatch::Foreign;
-        }
-        let Some(attributes) = Attributes::read(octets) else { return StunResponseMatch::Foreign };
-        StunResponseMatch::Answer(match kind {
-            ERROR => Err(attributes.error()),
-            _ => self.mapped(&attributes),
-        })
-    }
-
     fn mapped(&self, attributes: &Attributes<'_>) -> Result<IpAddr, Fault> {
         // §6.3.3: a response with an unknown mandatory attribute must be ignored.
         if let Some(unknown) = attributes.unknown {
@@ -80,12 +53,7 @@ impl StunRequest {
         };
         let malformed = || Fault::new(FaultClass::Unexpected, "the XOR-MAPPED-ADDRESS is invalid");
         let address = self.unxor(value).ok_or_else(malformed)?;
-        if Family::of(address) != self.family {
-            let description =
-                format!("answered with an {} address instead of {}", Family::of(address), self.family);
-            return Err(Fault::new(FaultClass::Unexpected, description).with_reply(address.to_string()));
-        }
-        Ok(address)
+        require_family(address, self.family)
     }
 
     /// Decodes XOR-MAPPED-ADDRESS (§14.2): an IPv4 address is combined with the magic cookie, an IPv6 address
@@ -101,6 +69,60 @@ impl StunRequest {
             (0x02, 20) => Some(Ipv6Addr::from(<[u8; 16]>::try_from(address).ok()?).into()),
             _ => None,
         }
+    }
+}
+
+impl AddressRequest for StunRequest {
+    /// §6.2.1: RTO is at least 500 ms.
+    const FIRST_WAIT: Duration = Duration::from_millis(500);
+    /// §6.2.1: seven transmissions (Rc) within 31.5 s, and then 16 RTOs (Rm).
+    const MAX_WAIT: Duration = Duration::from_millis(39_500);
+
+    /// A header without attributes.
+    fn octets(&self) -> &[u8] {
+        &self.octets
+    }
+
+    fn match_response(&self, octets: &[u8]) -> ServerResponseMatch {
+        let Some((header, body)) = octets.split_first_chunk::<HEADER>() else {
+            return ServerResponseMatch::Foreign;
+        };
+        let kind = u16::from_be_bytes([header[0], header[1]]);
+        let is_ours = header[4..] == self.octets[4..] && body_length(header) == Some(body.len());
+        if !is_ours || !matches!(kind, SUCCESS | ERROR) {
+            return ServerResponseMatch::Foreign;
+        }
+        let Some(attributes) = Attributes::read(octets) else { return ServerResponseMatch::Foreign };
+        ServerResponseMatch::Answer(match kind {
+            ERROR => Err(attributes.error()),
+            _ => self.mapped(&attributes),
+        })
+    }
+
+    /// There are no retransmissions on a connection (§6.2.2).
+    async fn over_stream(
+        &self,
+        mut stream: Box<dyn ByteStream>,
+        server: &Endpoint,
+    ) -> Result<IpAddr, SourceError> {
+        let to_cut_error = |_| NetError::ConnectionClosed { to: server.to_string() };
+        stream.write_all(&self.octets).await.map_err(to_cut_error)?;
+        stream.flush().await.map_err(to_cut_error)?;
+        let mut header = [0; HEADER];
+        stream.read_exact(&mut header).await.map_err(to_cut_error)?;
+        let Some(length) = body_length(&header) else {
+            return Err(Fault::new(FaultClass::Unexpected, "answered with something other than STUN").into());
+        };
+        if length > LIMIT {
+            return Err(NetError::TooLarge { to: server.to_string(), limit: LIMIT }.into());
+        }
+        let mut message = header.to_vec();
+        message.resize(HEADER + length, 0);
+        stream.read_exact(&mut message[HEADER..]).await.map_err(to_cut_error)?;
+        let ServerResponseMatch::Answer(result) = self.match_response(&message) else {
+            return Err(Fault::new(FaultClass::Unexpected, "the answer does not match the request").into());
+        };
+        Ok(result?)
     }
 }
 
@@ -186,12 +208,13 @@ fn is_unknown_and_mandatory(kind: u16) -> bool {
 pub fn fuzz(octets: &[u8]) {
     let mut id: [u8; 12] = octets.get(8..HEADER).and_then(|id| id.try_into().ok()).unwrap_or_default();
     for family in Family::BOTH {
-        if let StunResponseMatch::Answer(Ok(address)) = StunRequest::with(family, id).match_response(octets) {
+        if let ServerResponseMatch::Answer(Ok(address)) = StunRequest::with(family, id).match_response(octets)
+        {
             assert_eq!(Family::of(address), family);
         }
     }
     id[11] ^= 1;
-    assert_eq!(StunRequest::with(Family::V4, id).match_response(octets), StunResponseMatch::Foreign);
+    assert_eq!(StunRequest::with(Family::V4, id).match_response(octets), ServerResponseMatch::Foreign);
     if let Some(header) = octets.first_chunk() {
         let _length = body_length(header);
     }

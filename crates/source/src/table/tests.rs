@@ -18,7 +18,7 @@ fn hosts(row: &BuiltInSource) -> Vec<String> {
         SourceKind::Stun => {
             let stun =
                 StunEngine::parse(row.v4.expect("a server")).expect("every server in the table is valid");
-            vec![stun.server_name().to_owned(), stun.server_host().to_owned()]
+            vec![stun.server.endpoint.certificate_name().to_owned(), stun.server.endpoint.host]
         }
     }
 }

@@ -5,6 +5,7 @@ use super::{TunnelSettings, TunnelUrlSource, ngrok, program};
 use crate::SourceQuestion;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::echo_signature::Nonce;
+use dynflare_net::error::os_error_text;
 use dynflare_net::http::BaseUrl;
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
@@ -135,37 +136,30 @@ impl TunnelListener {
             HttpServer::start(listener, None, LIMITS, Arc::new(service))
         };
         let server = listening.await.map_err(|error| {
-            let text = error.to_string();
-            let reason = text.split(" (os error").next().unwrap_or(&text).to_lowercase();
+            let reason = os_error_text(&error);
             Fault::new(FaultClass::Unavailable, format!("cannot listen on 127.0.0.1:{port}: {reason}"))
                 .with_hint("keep the local port of the tunnel free for Dynflare")
         })?;
         let port = server.address().port();
-        let tunnel_command =
-            |command| program::TunnelCommand { command, port, hidden_variables: &settings.hidden_variables };
-        let (program, printed_url) = match (&settings.command, &settings.url_source) {
+        let tunnel_command = settings.command.as_deref().map(|command| program::TunnelCommand {
+            command,
+            port,
+            hidden_variables: &settings.hidden_variables,
+        });
+        let (program, url) = match (tunnel_command, &settings.url_source) {
             (Some(command), TunnelUrlSource::CommandOutput(url_part)) => {
-                let (process, url) = program::start_and_find_url(&tunnel_command(command), url_part).await?;
+                let (process, url) = program::start_and_find_url(&command, url_part).await?;
                 (Some(process), Some(url))
             }
-            (Some(command), TunnelUrlSource::Fixed(_) | TunnelUrlSource::Agent(_)) => {
-                (Some(program::TunnelProcess::start(&tunnel_command(command))?), None)
-            }
-            (None, _) => (None, None),
+            (command, _) => (command.as_ref().map(program::TunnelProcess::start).transpose()?, known_url),
         };
-        let url = known_url.or(printed_url);
         let url = url.ok_or_else(|| Fault::new(FaultClass::Invalid, "a tunnel needs a URL or a command"))?;
         Ok(Self { url, expected, _program: program, _server: server })
     }
 
     /// Registers a new one-time path.
     pub(super) fn expect(&self) -> Result<OneTimePath, Fault> {
-        let nonce = Nonce::fresh().map_err(|error| {
-            Fault::new(
-                FaultClass::Unavailable,
-                format!("cannot get random numbers from the operating system: {error}"),
-            )
-        })?;
+        let nonce = Nonce::fresh()?;
         self.expected.lock().insert(nonce.as_str().to_owned(), None);
         Ok(OneTimePath { nonce, expected: self.expected.clone() })
     }

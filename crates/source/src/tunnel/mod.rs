@@ -18,13 +18,14 @@ mod spec;
 pub use spec::TunnelSpecError;
 pub(super) use spec::parse_tunnel_source;
 
+use super::family_endpoints::is_reachable_over;
 use super::{Engine, SourceError, SourceQuestion};
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::Opinion;
 use dynflare_net::BoxFuture;
 use dynflare_net::http::header::{HeaderName, HeaderValue};
-use dynflare_net::http::{BaseUrl, Client, HttpRequest, Method};
+use dynflare_net::http::{BaseUrl, Client, HttpRequest};
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use listener::{ReceivedRequest, TunnelListener};
 use std::net::IpAddr;
@@ -93,12 +94,9 @@ impl TunnelEngine {
         let mut timer = question.retry_timer();
         let listener = self.listener(question).await?;
         let family = question.family;
-        if listener.url.host().parse().is_ok_and(|host: IpAddr| Family::of(host) != family) {
-            return Err(Fault::new(
-                FaultClass::Invalid,
-                format!("the tunnel cannot be reached over {family}"),
-            )
-            .into());
+        if !is_reachable_over(listener.url.host(), family) {
+            let description = format!("the tunnel cannot be reached over {family}");
+            return Err(Fault::new(FaultClass::Invalid, description).into());
         }
         let client = Client::new(question.network, listener.url.clone(), question.route);
         // A new tunnel takes a moment until its edge server knows it.
@@ -123,15 +121,8 @@ impl TunnelEngine {
         let one_time_path = listener.expect()?;
         let headers =
             SKIP_PAGE_HEADERS.map(|name| (HeaderName::from_static(name), HeaderValue::from_static("1")));
-        let request = HttpRequest {
-            method: Method::GET,
-            path: one_time_path.path(),
-            headers: headers.to_vec(),
-            body: None,
-            timeout,
-            limit: super::LIMIT,
-        };
-        let response = client.send(request).await;
+        let request = HttpRequest::get(&one_time_path.path(), timeout, super::LIMIT);
+        let response = client.send(HttpRequest { headers: headers.to_vec(), ..request }).await;
         if let Some(received) = one_time_path.received_request() {
             return Ok(received);
         }
@@ -175,9 +166,7 @@ impl Engine for TunnelEngine {
 
     fn supports_family(&self, family: Family) -> bool {
         match &self.settings.url_source {
-            TunnelUrlSource::Fixed(url) => {
-                url.host().parse().map_or(true, |host: IpAddr| Family::of(host) == family)
-            }
+            TunnelUrlSource::Fixed(url) => is_reachable_over(url.host(), family),
             TunnelUrlSource::Agent(_) | TunnelUrlSource::CommandOutput(_) => true,
         }
     }

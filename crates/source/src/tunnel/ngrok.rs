@@ -6,7 +6,7 @@
 use crate::http::check_status;
 use crate::{SourceQuestion, excerpt};
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_net::http::{BaseUrl, Client, HttpRequest, Method};
+use dynflare_net::http::{BaseUrl, Client, HttpRequest};
 use dynflare_net::{ConnectionRoute, RequestEffect};
 use serde::Deserialize;
 
@@ -45,14 +45,7 @@ pub(super) async fn find(
     question: &SourceQuestion<'_>,
 ) -> Result<NgrokTunnel, Fault> {
     let client = Client::new(question.network, agent.clone(), ConnectionRoute::default());
-    let request = HttpRequest {
-        method: Method::GET,
-        path: "/api/tunnels".to_owned(),
-        headers: Vec::new(),
-        body: None,
-        timeout: question.timeout,
-        limit: LIMIT,
-    };
+    let request = HttpRequest::get("/api/tunnels", question.timeout, LIMIT);
     let response = client.send(request).await.map_err(|error| {
         error
             .into_fault(RequestEffect::Read)

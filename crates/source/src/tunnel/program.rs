@@ -3,16 +3,18 @@
 
 use crate::excerpt;
 use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_net::error::os_error_text;
 use dynflare_net::http::BaseUrl;
+use dynflare_net::program::ProcessGroup;
 use std::process::Stdio;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, BufReader};
-use tokio::process::{Child, ChildStderr, ChildStdout, Command};
+use tokio::process::{ChildStderr, ChildStdout, Command};
 use tokio::task::JoinSet;
 
 /// A running program. Dropping it kills the process group.
 #[derive(Debug)]
 pub(super) struct TunnelProcess {
-    child: Child,
+    group: ProcessGroup,
     /// Tasks that keep reading the output, so that the program never blocks on a full pipe.
     drains: JoinSet<()>,
 }
@@ -34,31 +36,11 @@ const MAX_OUTPUT: u64 = 64 * 1024;
 impl TunnelProcess {
     /// Starts a program whose tunnel URL is already known.
     pub(super) fn start(tunnel_command: &TunnelCommand<'_>) -> Result<Self, Fault> {
-        let (child, out, err) = spawn(tunnel_command)?;
-        let mut output_tasks = JoinSet::new();
-        output_tasks.spawn(drain(out));
-        output_tasks.spawn(drain(err));
-        Ok(Self { child, drains: output_tasks })
+        let (mut process, out, err) = spawn(tunnel_command)?;
+        process.drains.spawn(drain(out));
+        process.drains.spawn(drain(err));
+        Ok(process)
     }
-}
-
-impl Drop for TunnelProcess {
-    fn drop(&mut self) {
-        end(&mut self.child);
-    }
-}
-
-/// Kills a process and its group. Errors are ignored, because they mean that the processes have ended.
-fn end(child: &mut Child) {
-    #[cfg(unix)]
-    {
-        use rustix::process::{Pid, Signal, kill_process_group};
-        let group = child.id().and_then(|id| i32::try_from(id).ok()).and_then(Pid::from_raw);
-        if let Some(group) = group {
-            let _ = kill_process_group(group, Signal::KILL);
-        }
-    }
-    let _ = child.start_kill();
 }
 
 /// Starts a program and waits until it prints a URL without a path that contains `url_part`.
@@ -66,8 +48,7 @@ pub(super) async fn start_and_find_url(
     tunnel_command: &TunnelCommand<'_>,
     url_part: &str,
 ) -> Result<(TunnelProcess, BaseUrl), Fault> {
-    let (child, out, err) = spawn(tunnel_command)?;
-    let mut process = TunnelProcess { child, drains: JoinSet::new() };
+    let (mut process, out, err) = spawn(tunnel_command)?;
     let (mut out, mut err) = (BufReader::new(out.take(MAX_OUTPUT)), BufReader::new(err.take(MAX_OUTPUT)));
     let (mut line, mut error_line) = (Vec::new(), Vec::new());
     let (mut out_ended, mut err_ended) = (false, false);
@@ -100,7 +81,7 @@ fn program(command: &[String]) -> &str {
     command.first().map_or("the command", String::as_str)
 }
 
-fn spawn(tunnel_command: &TunnelCommand<'_>) -> Result<(Child, ChildStdout, ChildStderr), Fault> {
+fn spawn(tunnel_command: &TunnelCommand<'_>) -> Result<(TunnelProcess, ChildStdout, ChildStderr), Fault> {
     let TunnelCommand { command, port, hidden_variables } = *tunnel_command;
     let fault = |reason: &str| {
         Fault::new(FaultClass::Invalid, format!("cannot start {}: {reason}", program(command)))
@@ -112,23 +93,15 @@ fn spawn(tunnel_command: &TunnelCommand<'_>) -> Result<(Child, ChildStdout, Chil
         .args(arguments.iter().map(|argument| argument.replace("{port}", &port)))
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .kill_on_drop(true);
+        .stderr(Stdio::piped());
     for name in hidden_variables {
         command.env_remove(name);
     }
-    #[cfg(unix)]
-    command.process_group(0);
-    let mut child = command.spawn().map_err(|error| {
-        let text = error.to_string();
-        fault(&text.split(" (os error").next().unwrap_or(&text).to_lowercase())
-    })?;
-    if let (Some(out), Some(err)) = (child.stdout.take(), child.stderr.take()) {
-        Ok((child, out, err))
-    } else {
-        end(&mut child);
-        Err(fault("cannot read its output"))
-    }
+    let group = ProcessGroup::spawn(&mut command).map_err(|error| fault(&os_error_text(&error)))?;
+    let mut process = TunnelProcess { group, drains: JoinSet::new() };
+    let output = process.group.0.stdout.take().zip(process.group.0.stderr.take());
+    let (out, err) = output.ok_or_else(|| fault("cannot read its output"))?;
+    Ok((process, out, err))
 }
 
 async fn drain(mut output: impl AsyncRead + Unpin) {
@@ -221,7 +194,7 @@ mod tests {
         let script = "sleep 600 & echo http://127.0.0.1:{port} $!; wait";
         let (process, url) = spoken(&shell(script)).await.expect("the program prints a URL");
         assert_eq!(url.to_string(), "http://127.0.0.1:4711");
-        let leader = process.child.id().expect("it runs").to_string();
+        let leader = process.group.0.id().expect("it runs").to_string();
         drop(process);
         // The process group must be gone: sending a signal to it fails.
         let group = format!("-{leader}");

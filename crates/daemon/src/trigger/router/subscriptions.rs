@@ -118,7 +118,7 @@ impl<'a> Subscriptions<'a> {
         for service in services {
             // The number in the URL is the index in the list of successful subscriptions.
             let callback = listener.callback(subscriptions.len());
-            match service.subscribe(&callback, network, TIMEOUT).await {
+            match service.subscribe(&callback, TIMEOUT).await {
                 Ok(subscription) => {
                     subscriptions.push(Subscription {
                         service,
@@ -217,7 +217,7 @@ impl<'a> Subscriptions<'a> {
 
     async fn renew(&mut self, filter: impl Fn(&Subscription) -> bool) -> Result<(), SubscriptionEnd> {
         for entry in self.subscriptions.iter_mut().filter(|entry| filter(entry)) {
-            match entry.service.renew(&entry.subscription.id, self.network, TIMEOUT).await {
+            match entry.service.renew(&entry.subscription.id, TIMEOUT).await {
                 Ok(subscription) => {
                     entry.subscription = subscription;
                     entry.renewed_at = Instant::now();
@@ -235,10 +235,8 @@ impl<'a> Subscriptions<'a> {
         }
         for subscription in &self.subscriptions {
             // If the request fails, the subscription expires.
-            let _told = subscription
-                .service
-                .unsubscribe(&subscription.subscription.id, self.network, UNSUBSCRIBE_TIMEOUT)
-                .await;
+            let _told =
+                subscription.service.unsubscribe(&subscription.subscription.id, UNSUBSCRIBE_TIMEOUT).await;
         }
     }
 }

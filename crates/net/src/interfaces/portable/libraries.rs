@@ -1,6 +1,9 @@
 //! Reads interfaces and their changes with system libraries.
 
-use super::{InterfaceState, RawAddressFlag, RawInterface, RawInterfaceAddress, build_snapshot};
+use super::{
+    DEPRECATED, DUPLICATE, LOOPBACK, RawInterface, RawInterfaceAddress, TEMPORARY, TENTATIVE, UP,
+    build_snapshot,
+};
 use crate::interfaces::NetworkSnapshot;
 use crate::local_address;
 use netdev::Interface;
@@ -23,25 +26,25 @@ pub fn network_snapshot() -> io::Result<NetworkSnapshot> {
 }
 
 fn raw_interface(interface: &Interface) -> RawInterface {
-    let state = match (interface.is_loopback(), interface.is_up() && interface.is_running()) {
-        (true, _) => InterfaceState::Loopback,
-        (false, true) => InterfaceState::Up,
-        (false, false) => InterfaceState::Down,
+    let flags = match (interface.is_loopback(), interface.is_up() && interface.is_running()) {
+        (true, _) => UP | LOOPBACK,
+        (false, true) => UP,
+        (false, false) => 0,
     };
     let v4 = interface.ipv4.iter().map(|net| RawInterfaceAddress {
         ip: net.addr().into(),
         length: net.prefix_len(),
-        flags: Vec::new(),
+        flags: 0,
     });
     let v6 = interface.ipv6.iter().enumerate().map(|(index, net)| {
         let reported = interface.ipv6_addr_flags.get(index).copied().unwrap_or_default();
         let flags = [
-            (reported.deprecated, RawAddressFlag::Deprecated),
-            (reported.duplicated, RawAddressFlag::Duplicate),
-            (reported.temporary, RawAddressFlag::Temporary),
-            (reported.tentative, RawAddressFlag::Tentative),
+            (reported.deprecated, DEPRECATED),
+            (reported.duplicated, DUPLICATE),
+            (reported.temporary, TEMPORARY),
+            (reported.tentative, TENTATIVE),
         ];
-        let flags = flags.into_iter().filter_map(|(is_set, flag)| is_set.then_some(flag)).collect();
+        let flags = flags.into_iter().filter_map(|(is_set, flag)| is_set.then_some(flag)).sum();
         RawInterfaceAddress { ip: net.addr().into(), length: net.prefix_len(), flags }
     });
     let gateways = interface.gateway.iter().flat_map(|gateway| {
@@ -53,7 +56,7 @@ fn raw_interface(interface: &Interface) -> RawInterface {
     RawInterface {
         index: interface.index,
         name: display_name.unwrap_or_else(|| interface.name.clone()),
-        state,
+        flags,
         addresses: v4.chain(v6).collect(),
         gateways: gateways.collect(),
     }

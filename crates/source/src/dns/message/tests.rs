@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::dns::query::parse_spec;
+use domain::base::iana::Class as DnsClass;
 use domain::base::name::Name;
 use domain::base::{MessageBuilder, Record, Ttl};
 use dynflare_net::dns::query::HEADER;
@@ -49,10 +50,10 @@ fn txt(text: &str) -> Txt<Vec<u8>> {
 
 fn interpret(query: &WhoamiQuery, octets: &[u8]) -> String {
     match query.match_response(octets) {
-        WhoamiResponseMatch::Foreign => "foreign".to_owned(),
-        WhoamiResponseMatch::Truncated => "truncated".to_owned(),
-        WhoamiResponseMatch::Answer(Ok(address)) => address.to_string(),
-        WhoamiResponseMatch::Answer(Err(fault)) => fault.to_string(),
+        ServerResponseMatch::Foreign => "foreign".to_owned(),
+        ServerResponseMatch::Truncated => "truncated".to_owned(),
+        ServerResponseMatch::Answer(Ok(address)) => address.to_string(),
+        ServerResponseMatch::Answer(Err(fault)) => fault.to_string(),
     }
 }
 
@@ -262,7 +263,7 @@ fn random_input_never_panics_or_yields_an_unrelated_address() {
                 _ => {}
             }
         }
-        if let WhoamiResponseMatch::Answer(Ok(address)) = query.match_response(&input) {
+        if let ServerResponseMatch::Answer(Ok(address)) = query.match_response(&input) {
             assert!(address.is_ipv4());
             assert_eq!(input[..2], query.octets()[..2]);
             assert_eq!(input[HEADER..query.octets().len()], query.octets()[HEADER..]);

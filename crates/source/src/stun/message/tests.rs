@@ -46,9 +46,10 @@ const MAPPED: &[u8] = &[0x00, 0x01, 0xa1, 0x47, 0xe1, 0x12, 0xa6, 0x43];
 
 fn interpret(octets: &[u8]) -> String {
     match binding(Family::V4).match_response(octets) {
-        StunResponseMatch::Foreign => "foreign".to_owned(),
-        StunResponseMatch::Answer(Ok(address)) => address.to_string(),
-        StunResponseMatch::Answer(Err(fault)) => fault.to_string(),
+        ServerResponseMatch::Foreign => "foreign".to_owned(),
+        ServerResponseMatch::Truncated => "truncated".to_owned(),
+        ServerResponseMatch::Answer(Ok(address)) => address.to_string(),
+        ServerResponseMatch::Answer(Err(fault)) => fault.to_string(),
     }
 }
 
@@ -56,7 +57,7 @@ fn interpret(octets: &[u8]) -> String {
 fn reads_the_vectors_of_rfc_5769() {
     assert_eq!(interpret(&octets(V4)), "192.0.2.1");
     let v6 = "2001:db8:1234:5678:11:2233:4455:6677".parse().expect("an address");
-    assert_eq!(binding(Family::V6).match_response(&octets(V6)), StunResponseMatch::Answer(Ok(v6)));
+    assert_eq!(binding(Family::V6).match_response(&octets(V6)), ServerResponseMatch::Answer(Ok(v6)));
 }
 
 #[test]
@@ -148,7 +149,7 @@ fn ignores_a_message_with_a_wrong_fingerprint() {
     for bit in 0..good.len() * 8 {
         let mut wrong = good.clone();
         wrong[bit / 8] ^= 1 << (bit % 8);
-        if let StunResponseMatch::Answer(Ok(address)) = binding(Family::V4).match_response(&wrong) {
+        if let ServerResponseMatch::Answer(Ok(address)) = binding(Family::V4).match_response(&wrong) {
             assert_eq!(address.to_string(), "192.0.2.1", "bit {bit}");
         }
     }
@@ -221,7 +222,7 @@ fn random_input_never_panics_and_damaged_messages_are_rejected() {
                 }
             }
         }
-        if let StunResponseMatch::Answer(Ok(address)) = binding(Family::V4).match_response(&input) {
+        if let ServerResponseMatch::Answer(Ok(address)) = binding(Family::V4).match_response(&input) {
             // Two changes can hide the fingerprint and change the address. RFC 8489 accepts that.
             assert!(address == original || changes > 1, "{input:02x?}");
             assert_eq!(input[4..HEADER], good[4..HEADER]);
