@@ -46,8 +46,9 @@ pub(super) async fn run(settings: &Settings, output: &Output) -> Exit {
     // `plan` reports the problems.
     let _problems = settings.set_services(&saved_state.services.requests(grace));
     let settings = &settings;
-    let Listing { published, listed, faults } =
+    let listing =
         progress::show_while("reading the records", output, find_records(settings, &saved_state)).await;
+    let faults = &listing.faults;
     let is_temporary = faults.iter().all(|(_, fault)| fault.class.policy().is_temporary());
     let exit = match (faults.is_empty(), is_temporary) {
         (true, _) => Exit::Success,
@@ -55,10 +56,10 @@ pub(super) async fn run(settings: &Settings, output: &Output) -> Exit {
         (false, false) => Exit::Failed,
     };
     match output.format {
-        OutputFormat::Json => output.json(&value(&listed, &published, &faults, (exit, output))),
-        OutputFormat::Text => print(listed, published, output),
+        OutputFormat::Json => output.json(&value(&listing, exit, output)),
+        OutputFormat::Text => print(&listing, output),
     }
-    for (account, fault) in &faults {
+    for (account, fault) in faults {
         let head = format!("cannot list the records at {account}");
         output.error(&human::fault_block(&head, fault, &output.cleaner));
     }
@@ -183,25 +184,22 @@ fn published_rows(saved_state: &SavedState, record: &RecordSettings) -> Vec<Row>
     values.map(row).collect()
 }
 
-fn print(
-    listed: Vec<(String, ProviderZone, Vec<Row>)>,
-    published: BTreeMap<String, Vec<Row>>,
-    output: &Output,
-) {
-    for (account, zone, rows) in listed {
+fn print(listing: &Listing, output: &Output) {
+    for (account, zone, rows) in &listing.listed {
         output.line(&format!("{} at {account}", zone.name));
         print_rows(rows, output);
     }
-    for (account, rows) in published {
+    for (account, rows) in &listing.published {
         output.line(&format!("{account} cannot list records; these values were sent last:"));
         print_rows(rows, output);
     }
 }
 
-fn print_rows(mut records: Vec<Row>, output: &Output) {
-    records.sort_by(|a, b| (&a.key, &a.content).cmp(&(&b.key, &b.content)));
+fn print_rows(rows: &[Row], output: &Output) {
+    let mut records: Vec<&Row> = rows.iter().collect();
+    records.sort_by_key(|row| (&row.key, &row.content));
     let rows = records.into_iter().map(|record| {
-        let RecordAttributes { ttl, proxied, comment, tags: _ } = record.attributes;
+        let RecordAttributes { ttl, proxied, comment, tags: _ } = &record.attributes;
         vec![
             format!("  {}", record.key.name),
             record.key.rtype.to_string(),
@@ -216,18 +214,13 @@ fn print_rows(mut records: Vec<Row>, output: &Output) {
                 output.cleaner.excerpt(&record.content),
                 if record.is_disabled { " (disabled)" } else { "" }
             ),
-            output.cleaner.excerpt(&comment.unwrap_or_default()),
+            output.cleaner.excerpt(comment.as_deref().unwrap_or_default()),
         ]
     });
     output.line(&table(&["  name", "type", "ttl", "proxied", "content", "comment"], rows.collect()));
 }
 
-fn value(
-    listed: &[(String, ProviderZone, Vec<Row>)],
-    published: &BTreeMap<String, Vec<Row>>,
-    faults: &[(String, Fault)],
-    (exit, output): (Exit, &Output),
-) -> Value {
+fn value(Listing { published, listed, faults }: &Listing, exit: Exit, output: &Output) -> Value {
     let row_json = |row: &Row| {
         json!({
             "name": row.key.name.as_str(),

@@ -84,13 +84,9 @@ fn families(source: &Source) -> Vec<&'static str> {
     Family::BOTH.into_iter().filter(|family| source.supports_family(*family)).map(Family::as_str).collect()
 }
 
-fn built_in(source: &Source) -> Option<&'static BuiltInSource> {
-    SOURCES.iter().find(|row| row.id == source.id)
-}
-
 /// One row for each address family. Cells that are the same for both are only in the first row.
 fn rows(source: &Source, breakers: &SourceBreakers, now: u64) -> Vec<Vec<String>> {
-    let built_in = built_in(source);
+    let built_in = BuiltInSource::find(&source.id);
     let votes = match source.vote {
         VotingRight::Full => "yes",
         VotingRight::Witness => "no",
@@ -125,7 +121,7 @@ fn output_id(source: &Source) -> String {
 }
 
 fn value(source: &Source) -> Value {
-    let built_in = built_in(source);
+    let built_in = BuiltInSource::find(&source.id);
     json!({
         "source": source.id,
         "operator": source.operator,

@@ -6,7 +6,7 @@
 //! missing. A system time that is far ahead then means that the machine was suspended.
 
 use super::Trigger;
-use super::watcher::{WatcherExit, WatcherReporter};
+use super::watcher::{WatcherOutcome, WatcherReporter};
 
 /// The clocks at one moment, in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,14 +78,8 @@ impl ClockReadings {
     }
 }
 
-/// Watches the clocks until an error occurs.
 #[cfg(target_os = "linux")]
-pub(super) async fn watch(reporter: WatcherReporter) -> WatcherExit {
-    match linux::watch_clock(&reporter).await {
-        Ok(never) => match never {},
-        Err(error) => error.into(),
-    }
-}
+pub(super) use linux::watch;
 
 /// The polling interval in milliseconds on systems that do not report clock changes.
 #[cfg(any(not(target_os = "linux"), test))]
@@ -106,7 +100,7 @@ fn triggers_after_wait(previous: ClockReadings, now: ClockReadings) -> Vec<Trigg
 
 /// Watches the clocks forever.
 #[cfg(not(target_os = "linux"))]
-pub(super) async fn watch(reporter: WatcherReporter) -> WatcherExit {
+pub(super) async fn watch(reporter: WatcherReporter) -> WatcherOutcome {
     let mut previous = ClockReadings::now();
     reporter.report_watching();
     loop {
@@ -121,21 +115,21 @@ pub(super) async fn watch(reporter: WatcherReporter) -> WatcherExit {
 
 #[cfg(target_os = "linux")]
 mod linux {
-    use super::{ClockReadings, WatcherReporter};
+    use super::{ClockReadings, WatcherOutcome, WatcherReporter};
     use dynflare_net::descriptor::Descriptor;
     use rustix::io::Errno;
     use rustix::time::{
         Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec, timerfd_create,
         timerfd_settime,
     };
-    use std::convert::Infallible;
     use std::io;
     use std::os::fd::OwnedFd;
 
     /// Uses a timer that never expires, and that the kernel cancels when the system time jumps
     /// (`timerfd_create(2)`, `TFD_TIMER_CANCEL_ON_SET`).
-    pub(super) async fn watch_clock(reporter: &WatcherReporter) -> io::Result<Infallible> {
-        let timer = timerfd_create(TimerfdClockId::Realtime, TimerfdFlags::CLOEXEC | TimerfdFlags::NONBLOCK)?;
+    pub(in super::super) async fn watch(reporter: WatcherReporter) -> WatcherOutcome {
+        let timer = timerfd_create(TimerfdClockId::Realtime, TimerfdFlags::CLOEXEC | TimerfdFlags::NONBLOCK);
+        let timer = timer.map_err(io::Error::from)?;
         let mut previous = ClockReadings::now();
         arm(&timer)?;
         let timer = Descriptor::new(timer)?;

@@ -16,20 +16,17 @@ mod inotify;
 #[cfg(any(not(target_os = "linux"), test))]
 mod polling;
 
-use super::watcher::{WatcherExit, WatcherReporter};
+use super::watcher::{WatcherExit, WatcherOutcome, WatcherReporter};
 use std::path::PathBuf;
 
 /// Watches these files until an error occurs.
-pub(super) async fn watch(reporter: WatcherReporter, files: Vec<PathBuf>) -> WatcherExit {
+pub(super) async fn watch(reporter: WatcherReporter, files: Vec<PathBuf>) -> WatcherOutcome {
     if files.is_empty() {
-        return WatcherExit::NotNeeded("there is no configuration file".to_owned());
+        return Err(WatcherExit::NotNeeded("there is no configuration file".to_owned()));
     }
     #[cfg(target_os = "linux")]
     let result = inotify::watch_files(&reporter, &files).await;
     #[cfg(not(target_os = "linux"))]
     let result = polling::watch_files(&reporter, &files).await;
-    match result {
-        Ok(never) => match never {},
-        Err(error) => error.into(),
-    }
+    Ok(result?)
 }

@@ -29,7 +29,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
-use watcher::{WatcherExit, WatcherReporter, supervise};
+use watcher::{WatcherOutcome, WatcherReporter, supervise};
 
 /// A reported change.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -258,7 +258,7 @@ impl TriggerWatchers {
 
     fn run<W>(&mut self, name: TriggerKind, watcher: impl Fn(WatcherReporter) -> W + Send + 'static)
     where
-        W: Future<Output = WatcherExit> + Send + 'static,
+        W: Future<Output = WatcherOutcome> + Send + 'static,
     {
         let reporter = WatcherReporter::new(
             name,

@@ -9,7 +9,7 @@ mod listener;
 mod subscriptions;
 
 use super::RouterEventMode;
-use super::watcher::{WatcherExit, WatcherReporter};
+use super::watcher::{WatcherExit, WatcherOutcome, WatcherReporter};
 use dynflare_net::Network;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -23,18 +23,15 @@ pub(super) async fn watch(
     network: Network,
     events: RouterEventMode,
     stop: watch::Receiver<bool>,
-) -> WatcherExit {
+) -> WatcherOutcome {
     match events {
-        RouterEventMode::Off => WatcherExit::NotNeeded("disabled by `router_events`".to_owned()),
-        RouterEventMode::Listen => {
-            announcements::watch_announcements(&reporter, RouterEventMode::Listen).await
-        }
+        RouterEventMode::Off => Err(WatcherExit::NotNeeded("disabled by `router_events`".to_owned())),
+        RouterEventMode::Listen => announcements::watch_announcements(&reporter, events).await,
         RouterEventMode::Subscribe => {
             // Without announcements, the events are even more important, so errors are ignored here.
             let listening = async {
                 loop {
-                    let _why =
-                        announcements::watch_announcements(&reporter, RouterEventMode::Subscribe).await;
+                    let _why = announcements::watch_announcements(&reporter, events).await;
                     tokio::time::sleep(RETRY_INTERVAL).await;
                 }
             };
@@ -42,7 +39,7 @@ pub(super) async fn watch(
                 () = listening => {}
                 () = subscriptions::keep_subscribed(&reporter, &network, stop) => {}
             }
-            WatcherExit::NotNeeded("stopped".to_owned())
+            Err(WatcherExit::NotNeeded("stopped".to_owned()))
         }
     }
 }

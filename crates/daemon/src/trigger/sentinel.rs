@@ -10,7 +10,7 @@
 //! Some networks block UDP. If a question over UDP has no answer after a second, another operator is asked over TCP, and
 //! so are all operators for the next hour.
 
-use super::{SentinelAnswer, WatcherState};
+use super::SentinelAnswer;
 use dynflare_config::{AddressDisclosure, Origin, Setting};
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{Opinion, QuorumTimeouts, check_address};
@@ -96,13 +96,6 @@ impl Sentinel {
             min_interval: MIN_INTERVAL,
             times: setup.rules.times(),
         }
-    }
-
-    /// Whether a source can be asked for this family.
-    pub fn check_family(&self, family: Family) -> WatcherState {
-        let has_source = |operator: &OperatorSources| operator.source(family, Transports::All).is_some();
-        let no_source = || format!("no source in the pool can be asked over {family} between checks");
-        if self.operators.iter().any(has_source) { Ok(()) } else { Err(no_source()) }
     }
 
     /// Asks one source for this detection path, with the time limit of a detection. The address is `None` if there is no
@@ -384,9 +377,9 @@ mod tests {
     async fn sources_on_this_machine_are_not_asked() {
         let sources = ["interface", "router", "static:192.0.2.1", "file:/nowhere"];
         let sentinel = sentinel(sources.map(|spec| Source::parse_spec(spec).expect("a source")).to_vec());
-        assert!(sentinel.check_family(Family::V4).is_err());
         let answer = sentinel.ask(&line(Family::V4)).await;
         assert_eq!(answer, SentinelAnswer { family: Family::V4, uplink: None, address: None });
+        assert!(sentinel.operators.is_empty());
     }
 
     #[tokio::test]

@@ -1,6 +1,6 @@
 //! Watches a platform such as Docker for services that request names.
 
-use super::watcher::{WatcherExit, WatcherReporter};
+use super::watcher::{WatcherOutcome, WatcherReporter};
 use super::{Trigger, TriggerKind, TriggerWatchers};
 use crate::discovery::{self, ServiceGroup};
 use dynflare_config::{DiscoverySettings, PlatformSettings};
@@ -71,7 +71,7 @@ async fn watch(
     settings: PlatformSettings,
     network: Network,
     interval: Duration,
-) -> WatcherExit {
+) -> WatcherOutcome {
     let report = |groups: Vec<ServiceGroup>| {
         let report = ServiceReport { kind: kind(&settings), platform: settings.id(), groups };
         reporter.fire(Trigger::Services(Arc::new(report)))

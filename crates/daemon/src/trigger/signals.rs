@@ -5,7 +5,7 @@
 //! equivalents of the other signals.
 
 use super::Trigger;
-use super::watcher::{WatcherExit, WatcherReporter};
+use super::watcher::{WatcherOutcome, WatcherReporter};
 use std::io;
 
 #[cfg(unix)]
@@ -100,17 +100,10 @@ impl ProcessSignals {
 }
 
 /// Forwards signals from existing or newly installed handlers.
-pub(super) async fn watch(reporter: WatcherReporter, registered: Option<ProcessSignals>) -> WatcherExit {
-    let registered = registered.map_or_else(ProcessSignals::register, Ok);
-    let mut signals = match registered {
-        Ok(signals) => signals,
-        Err(error) => return error.into(),
-    };
+pub(super) async fn watch(reporter: WatcherReporter, registered: Option<ProcessSignals>) -> WatcherOutcome {
+    let mut signals = registered.map_or_else(ProcessSignals::register, Ok)?;
     reporter.report_watching();
     loop {
-        match signals.next().await {
-            Ok(trigger) => reporter.fire(trigger).await,
-            Err(error) => return error.into(),
-        }
+        reporter.fire(signals.next().await?).await;
     }
 }

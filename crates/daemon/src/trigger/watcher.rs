@@ -1,6 +1,7 @@
 //! Runs a watcher, restarts it after a failure, and forwards its reports.
 
 use super::{Trigger, TriggerKind, TriggerSender, WatcherStates};
+use std::convert::Infallible;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -28,6 +29,9 @@ pub(super) enum WatcherExit {
     /// It failed and will be restarted. The text is the reason in one line.
     Failed(String),
 }
+
+/// The result of a watcher, which runs until there is a reason to end.
+pub(super) type WatcherOutcome = Result<Infallible, WatcherExit>;
 
 impl From<std::io::Error> for WatcherExit {
     fn from(error: std::io::Error) -> Self {
@@ -94,7 +98,7 @@ impl WatcherReporter {
 /// Runs a watcher, and restarts it with a delay if it fails or panics.
 pub(super) async fn supervise<W>(reporter: WatcherReporter, watcher: impl Fn(WatcherReporter) -> W)
 where
-    W: Future<Output = WatcherExit> + Send + 'static,
+    W: Future<Output = WatcherOutcome> + Send + 'static,
 {
     let mut wait = FIRST_WAIT;
     loop {
@@ -103,8 +107,8 @@ where
         let started = Instant::now();
         task.spawn(watcher(reporter.clone()));
         match task.join_next().await {
-            Some(Ok(WatcherExit::NotNeeded(reason))) => return reporter.report_not_watching(reason),
-            Some(Ok(WatcherExit::Failed(reason))) => reporter.report_not_watching(reason),
+            Some(Ok(Err(WatcherExit::NotNeeded(reason)))) => return reporter.report_not_watching(reason),
+            Some(Ok(Err(WatcherExit::Failed(reason)))) => reporter.report_not_watching(reason),
             Some(Err(_)) | None => {
                 reporter.report_not_watching("an internal error interrupted it".to_owned());
             }
@@ -132,7 +136,7 @@ mod tests {
         let reporter = WatcherReporter::new(TriggerKind::Interfaces, sender, states, watch::Sender::new(()));
         let watcher = |reporter: WatcherReporter| async move {
             match TURN.fetch_add(1, Ordering::Relaxed) {
-                0 => WatcherExit::Failed("no socket".to_owned()),
+                0 => Err(WatcherExit::Failed("no socket".to_owned())),
                 1 => panic!("a defect"),
                 _ => {
                     if reporter.report_watching() {
@@ -163,7 +167,7 @@ mod tests {
         let states = watch::Sender::new(WatcherStates::new());
         let seen = states.subscribe();
         let reporter = WatcherReporter::new(TriggerKind::Config, sender, states, watch::Sender::new(()));
-        supervise(reporter, |_| async { WatcherExit::NotNeeded("not here".to_owned()) }).await;
+        supervise(reporter, |_| async { Err(WatcherExit::NotNeeded("not here".to_owned())) }).await;
         assert_eq!(seen.borrow().get(&TriggerKind::Config), Some(&Err("not here".to_owned())));
     }
 }

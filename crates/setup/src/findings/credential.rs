@@ -11,6 +11,7 @@ use dynflare_provider::permissions::{
 use dynflare_report::clean::Cleaner;
 use dynflare_report::words::{format_duration, join_some, pluralize};
 use std::collections::BTreeSet;
+use std::fmt::Display;
 
 /// The time before the expiry at which a warning begins, in seconds: two weeks.
 const EXPIRY_WARNING: u64 = 14 * 86_400;
@@ -26,6 +27,18 @@ pub struct CredentialFacts<'a> {
     pub zones: &'a BTreeSet<DomainName>,
     /// The time, in seconds since 1970.
     pub now: u64,
+}
+
+impl CredentialFacts<'_> {
+    /// A finding about this credential.
+    fn finding(&self, level: FindingLevel, message: impl Display) -> Finding {
+        Finding::new(level, FindingSubject::Credential, format!("`{}`: {message}", self.account))
+    }
+
+    /// The finding if the provider rejects it.
+    fn fault_finding(&self, fault: &Fault, cleaner: &Cleaner) -> Finding {
+        Finding::of_fault(FindingSubject::Credential, &format!("`{}`", self.account), fault, cleaner)
+    }
 }
 
 /// What is known about a credential.
@@ -45,29 +58,22 @@ pub enum CredentialReport<'a> {
 
 /// The findings about the credential.
 pub fn judge(facts: &CredentialFacts<'_>, cleaner: &Cleaner) -> Vec<Finding> {
-    let account = format!("`{}`", facts.account);
-    let finding = |level, message: &str| {
-        Finding::new(level, FindingSubject::Credential, format!("{account}: {message}"))
-    };
-    match facts.report {
-        CredentialReport::Permissions(permissions) => permission_findings(permissions, facts, cleaner),
-        CredentialReport::Accepted => {
-            vec![finding(
-                FindingLevel::Ok,
-                "accepted for reading; this provider does not report its other permissions",
-            )]
+    vec![match facts.report {
+        CredentialReport::Permissions(permissions) => {
+            return permission_findings(permissions, facts, cleaner);
         }
-        CredentialReport::Refused(fault) => {
-            vec![Finding::of_fault(FindingSubject::Credential, &account, fault, cleaner)]
-        }
-        CredentialReport::NotTried => {
-            let finding = finding(FindingLevel::Note, "not checked: this provider only accepts updates");
-            vec![finding.hint("`dynflare update` uses it for the next change")]
-        }
+        CredentialReport::Accepted => facts.finding(
+            FindingLevel::Ok,
+            "accepted for reading; this provider does not report its other permissions",
+        ),
+        CredentialReport::Refused(fault) => facts.fault_finding(fault, cleaner),
+        CredentialReport::NotTried => facts
+            .finding(FindingLevel::Note, "not checked: this provider only accepts updates")
+            .hint("`dynflare update` uses it for the next change"),
         CredentialReport::NoRequest => {
-            vec![finding(FindingLevel::Note, "not checked: no request succeeded").hint("see `record`")]
+            facts.finding(FindingLevel::Note, "not checked: no request succeeded").hint("see `record`")
         }
-    }
+    }]
 }
 
 fn permission_findings(
@@ -76,41 +82,27 @@ fn permission_findings(
     cleaner: &Cleaner,
 ) -> Vec<Finding> {
     let CredentialFacts { account, zones, now, .. } = facts;
-    let noun = permissions.noun;
-    let new_finding = |level, message: String| {
-        Finding::new(level, FindingSubject::Credential, format!("`{account}`: {message}"))
+    let (noun, page) = (permissions.noun, &permissions.page_url);
+    let renewal_hint = format!("extend it, or create a new one ({page})");
+    let unusable = |problem: &str, hint| {
+        vec![facts.finding(FindingLevel::Error, format!("the {noun} {problem}")).hint(hint)]
     };
     let validity = match &permissions.validity {
         Ok(validity) => validity,
-        Err(fault) => {
-            return vec![Finding::of_fault(
-                FindingSubject::Credential,
-                &format!("`{account}`"),
-                fault,
-                cleaner,
-            )];
-        }
+        Err(fault) => return vec![facts.fault_finding(fault, cleaner)],
     };
     let mut findings = Vec::new();
     let mut summary = match validity {
         CredentialValidity::Disabled => {
-            let finding = new_finding(FindingLevel::Error, format!("the {noun} is disabled"));
-            return vec![finding.hint(format!("enable it, or create a new one ({})", permissions.page_url))];
+            return unusable("is disabled", format!("enable it, or create a new one ({page})"));
         }
-        CredentialValidity::Expired => {
-            return vec![with_renewal_hint(
-                new_finding(FindingLevel::Error, format!("the {noun} has expired")),
-                permissions,
-            )];
-        }
+        CredentialValidity::Expired => return unusable("has expired", renewal_hint),
         CredentialValidity::Valid { until: Some(until), .. } if until <= now => {
-            let message = format!("the {noun} expired on {}", http_date::format_utc_minutes(*until));
-            return vec![with_renewal_hint(new_finding(FindingLevel::Error, message), permissions)];
+            return unusable(&format!("expired on {}", http_date::format_utc_minutes(*until)), renewal_hint);
         }
         CredentialValidity::Valid { from: Some(from), .. } if from > now => {
-            let message = format!("the {noun} is not valid before {}", http_date::format_utc_minutes(*from));
-            let finding = new_finding(FindingLevel::Error, message);
-            return vec![finding.hint(format!("change its start date ({})", permissions.page_url))];
+            let problem = format!("is not valid before {}", http_date::format_utc_minutes(*from));
+            return unusable(&problem, format!("change its start date ({page})"));
         }
         CredentialValidity::Valid { until: Some(until), .. } => {
             let remaining = until - now;
@@ -120,7 +112,7 @@ fn permission_findings(
                     format_duration(remaining),
                     http_date::format_utc_minutes(*until)
                 );
-                findings.push(with_renewal_hint(new_finding(FindingLevel::Warning, message), permissions));
+                findings.push(facts.finding(FindingLevel::Warning, message).hint(renewal_hint));
             }
             format!("the {noun} is valid until {}", http_date::format_utc_minutes(*until))
         }
@@ -149,19 +141,11 @@ fn permission_findings(
     }
     if permissions.scope == PermissionScope::WholeUser {
         let message = format!("the {noun} gives full access to the user's account, not only to DNS");
-        let hint = format!(
-            "create a token with Zone.DNS:Edit for {} instead ({})",
-            zone_list(zones),
-            permissions.page_url
-        );
-        findings.push(new_finding(FindingLevel::Warning, message).hint(hint));
+        let hint = format!("create a token with Zone.DNS:Edit for {} instead ({page})", zone_list(zones));
+        findings.push(facts.finding(FindingLevel::Warning, message).hint(hint));
     }
-    findings.push(new_finding(FindingLevel::Ok, summary));
+    findings.push(facts.finding(FindingLevel::Ok, summary));
     findings
-}
-
-fn with_renewal_hint(finding: Finding, permissions: &CredentialPermissions) -> Finding {
-    finding.hint(format!("extend it, or create a new one ({})", permissions.page_url))
 }
 
 /// Reports zones of records that the provider does not serve (yet, or any more), because the registrar has
@@ -197,11 +181,8 @@ fn missing_permissions(
         return None;
     }
     let zones = join_some(&read_only);
-    let message = format!(
-        "`{}`: the {} can read {zones}, but not edit DNS records there",
-        facts.account, permissions.noun
-    );
-    let finding = Finding::new(FindingLevel::Warning, FindingSubject::Credential, message);
+    let message = format!("the {} can read {zones}, but not edit DNS records there", permissions.noun);
+    let finding = facts.finding(FindingLevel::Warning, message);
     Some(finding.hint(format!("add the permission Zone.DNS:Edit for {zones} ({})", permissions.page_url)))
 }
 
@@ -211,9 +192,6 @@ fn excessive_permissions(
     facts: &CredentialFacts<'_>,
     cleaner: &Cleaner,
 ) -> Vec<Finding> {
-    let new_finding = |level, message: String| {
-        Finding::new(level, FindingSubject::Credential, format!("`{}`: {message}", facts.account))
-    };
     let mut findings = Vec::new();
     let excess: BTreeSet<&String> = visible.iter().flat_map(|zone| &zone.unneeded).collect();
     if !excess.is_empty() {
@@ -225,7 +203,7 @@ fn excessive_permissions(
             "remove all permissions except Zone.DNS:Edit and Zone.Zone:Read ({})",
             permissions.page_url
         );
-        findings.push(new_finding(FindingLevel::Warning, message).hint(hint));
+        findings.push(facts.finding(FindingLevel::Warning, message).hint(hint));
     }
     let names: BTreeSet<&DomainName> = visible.iter().map(|zone| &zone.name).collect();
     let unused = names.iter().filter(|name| !facts.zones.contains(**name)).count();
@@ -237,7 +215,7 @@ fn excessive_permissions(
             zone_list(facts.zones)
         );
         let hint = format!("limit it to {} ({})", zone_list(facts.zones), permissions.page_url);
-        findings.push(new_finding(FindingLevel::Note, message).hint(hint));
+        findings.push(facts.finding(FindingLevel::Note, message).hint(hint));
     }
     findings
 }

@@ -4,7 +4,7 @@ use super::{Finding, FindingLevel, FindingSubject};
 use dynflare_report::detection::{DetectionReport, TemporaryAddress};
 use dynflare_report::words::join_and;
 use dynflare_source::interface::selection::{AddressSelection, UnselectedReason};
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
 
 /// The finding if the sources report a temporary address, and the published one is what the user wants.
 pub fn judge_temporary_address(report: &DetectionReport) -> Option<Finding> {
@@ -96,15 +96,11 @@ pub fn judge_address_selection(selection: &AddressSelection, agreed: Option<IpAd
 
 /// The reasons why the other addresses are not suitable. Link-local addresses are left out.
 fn other_addresses(selection: &AddressSelection) -> String {
-    let is_ignored = |address: IpAddr| matches!(address, IpAddr::V6(v6) if is_link_local(v6));
+    let is_ignored = |address: IpAddr| matches!(address, IpAddr::V6(v6) if v6.is_unicast_link_local());
     let unselected = selection.unselected.iter().filter(|(address, _)| !is_ignored(address.address));
     let addresses: Vec<String> =
         unselected.map(|(address, reason)| format!("{} ({reason})", address.address)).collect();
     if addresses.is_empty() { String::new() } else { format!("; not {}", join_and(&addresses)) }
-}
-
-fn is_link_local(address: Ipv6Addr) -> bool {
-    address.segments()[0] & 0xffc0 == 0xfe80
 }
 
 #[cfg(test)]

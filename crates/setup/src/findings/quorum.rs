@@ -16,64 +16,53 @@ pub fn judge(
     cleaner: &Cleaner,
 ) -> Option<Finding> {
     let label = report.label();
-    let finding = |level, message: String| {
-        Some(Finding::new(level, FindingSubject::Quorum, format!("{label}: {message}")))
-    };
+    let need = need?;
+    let finding =
+        |level, message: &str| Finding::new(level, FindingSubject::Quorum, format!("{label}: {message}"));
     if report.is_absent() {
         let message = if report.detection.has_no_route() {
             format!("no {} route", report.family())
         } else {
             format!("this machine has no {} address", report.family())
         };
-        return match need {
-            None => None,
-            Some(FamilyRequirement::IfPresent) => {
-                finding(FindingLevel::Note, format!("{message}, so its records are skipped")).map(|finding| {
-                    finding.hint(
-                        "no action needed if this is correct; otherwise, check the router and the connection",
-                    )
-                })
+        return Some(match need {
+            FamilyRequirement::IfPresent => {
+                finding(FindingLevel::Note, &format!("{message}, so its records are skipped")).hint(
+                    "no action needed if this is correct; otherwise, check the router and the connection",
+                )
             }
-            Some(FamilyRequirement::Required) => {
-                let hint = report
-                    .failures()
-                    .into_iter()
-                    .find_map(|(_, fault)| fault.hint.as_deref().map(|hint| cleaner.clean(hint)));
-                let hint = hint.unwrap_or_else(|| {
-                    let family = report.family();
-                    format!("remove {family} from the record, or enable it on this machine")
-                });
-                finding(FindingLevel::Error, format!("{message}, but a record requires it"))
-                    .map(|finding| finding.hint(hint))
+            FamilyRequirement::Required => {
+                let own_hint = report.failures().into_iter().find_map(|(_, fault)| fault.hint.as_deref());
+                let default_hint =
+                    || format!("remove {} from the record, or enable it on this machine", report.family());
+                let hint = own_hint.map_or_else(default_hint, |hint| cleaner.clean(hint));
+                finding(FindingLevel::Error, &format!("{message}, but a record requires it")).hint(hint)
             }
-        };
+        });
     }
-    need?;
     let (quorum, panel) = (report.verdict().quorum, report.verdict().panel);
     let agreeing = match report.verdict().outcome.agreed() {
         Some(Opinion::Address(_)) => report.agreeing_operators().len(),
         Some(Opinion::NoAddress) | None => {
             let Some(operators) = report.agreed_networks().iter().map(|(_, operators)| operators.len()).max()
             else {
-                let finding = finding(FindingLevel::Error, cleaner.clean(&why_not_agreed(report, cleaner)));
-                return finding.map(|finding| finding.hint(cleaner.clean(&hint(report))));
+                let finding = finding(FindingLevel::Error, &cleaner.clean(&why_not_agreed(report, cleaner)));
+                return Some(finding.hint(cleaner.clean(&hint(report))));
             };
             operators
         }
     };
-    if quorum == 1 && panel == 1 {
-        return finding(FindingLevel::Note, "a single source decides".to_owned()).map(|finding| {
-            finding.hint("no action needed if you trust it; otherwise, set `panel` and add more sources")
-        });
-    }
     let summary = format!("{} agree, {quorum} must", pluralize(agreeing, "operator"));
-    match agreeing.saturating_sub(quorum) {
-        0 => {
-            finding(FindingLevel::Warning, format!("{summary}; if another one fails, the address is unknown"))
-                .map(|finding| finding.hint("add sources of other operators to `pool`"))
-        }
-        redundancy => finding(FindingLevel::Ok, format!("{summary}, so {redundancy} may fail")),
-    }
+    Some(match agreeing.saturating_sub(quorum) {
+        _ if quorum == 1 && panel == 1 => finding(FindingLevel::Note, "a single source decides")
+            .hint("no action needed if you trust it; otherwise, set `panel` and add more sources"),
+        0 => finding(
+            FindingLevel::Warning,
+            &format!("{summary}; if another one fails, the address is unknown"),
+        )
+        .hint("add sources of other operators to `pool`"),
+        redundancy => finding(FindingLevel::Ok, &format!("{summary}, so {redundancy} may fail")),
+    })
 }
 
 /// The finding for a family that a record would use, but that the pool cannot detect. This is not an error,

@@ -4,6 +4,7 @@ use super::super::{ReloadCause, Trigger};
 use super::WatcherReporter;
 use super::folders::find_watch_folders;
 use dynflare_net::descriptor::Descriptor;
+use dynflare_net::error::os_error_text;
 use rustix::fs::inotify::{CreateFlags, WatchFlags, add_watch, init, remove_watch};
 use rustix::io::Errno;
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,7 +26,7 @@ const EVENTS: WatchFlags = WatchFlags::ATTRIB
 
 /// Identifies a version of a file: device, inode, size, modification time in seconds and nanoseconds, mode,
 /// and owners. `None` if the file does not exist.
-type FileFingerprint = Option<[i128; 8]>;
+type FileFingerprint = Option<([u64; 3], [i64; 2], [u32; 3])>;
 
 pub(super) async fn watch_files(reporter: &WatcherReporter, files: &[PathBuf]) -> io::Result<Infallible> {
     let descriptor = init(CreateFlags::CLOEXEC | CreateFlags::NONBLOCK)?;
@@ -57,14 +58,9 @@ fn fingerprints(files: &[PathBuf]) -> Vec<FileFingerprint> {
 
 fn fingerprint(file: &Path) -> FileFingerprint {
     let metadata = std::fs::metadata(file).ok()?;
-    let unsigned = [metadata.dev(), metadata.ino(), metadata.size()].map(i128::from);
-    let signed = [metadata.mtime(), metadata.mtime_nsec()].map(i128::from);
-    let small = [metadata.mode(), metadata.uid(), metadata.gid()].map(i128::from);
-    let mut fingerprint = [0; 8];
-    for (slot, part) in fingerprint.iter_mut().zip(unsigned.into_iter().chain(signed).chain(small)) {
-        *slot = part;
-    }
-    Some(fingerprint)
+    let (modified, access) =
+        ([metadata.mtime(), metadata.mtime_nsec()], [metadata.mode(), metadata.uid(), metadata.gid()]);
+    Some(([metadata.dev(), metadata.ino(), metadata.size()], modified, access))
 }
 
 /// How often the path is checked again if it changes during the check.
@@ -106,9 +102,7 @@ fn watch_folders(
 }
 
 fn watch_error(folder: &Path, error: Errno) -> io::Error {
-    let text = io::Error::from(error).to_string();
-    let text = text.split(" (os error").next().unwrap_or(&text).to_lowercase();
-    io::Error::other(format!("cannot watch {}: {text}", folder.display()))
+    io::Error::other(format!("cannot watch {}: {}", folder.display(), os_error_text(&error.into())))
 }
 
 /// Reads and discards all events. The comparison of the files shows what has changed.

@@ -1,22 +1,13 @@
 //! Watches the network with the kernel's notifications on Linux.
 
 use super::super::Trigger;
-use super::super::watcher::{WatcherExit, WatcherReporter};
+use super::super::watcher::{WatcherOutcome, WatcherReporter};
 use super::read_interfaces;
 use dynflare_net::interfaces::{NetworkChangeReport, NetworkWatcher};
 use dynflare_net::local_address;
-use std::convert::Infallible;
-use std::io;
 
 /// Watches until an error occurs.
-pub(in super::super) async fn watch(reporter: WatcherReporter) -> WatcherExit {
-    match watch_interfaces(&reporter).await {
-        Ok(never) => match never {},
-        Err(error) => error.into(),
-    }
-}
-
-async fn watch_interfaces(reporter: &WatcherReporter) -> io::Result<Infallible> {
+pub(in super::super) async fn watch(reporter: WatcherReporter) -> WatcherOutcome {
     // Subscribe before reading the state, so that no change is missed in between.
     let events = NetworkWatcher::subscribe()?;
     let mut last_sources = local_address::for_both_families();

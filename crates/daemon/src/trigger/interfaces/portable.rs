@@ -2,25 +2,16 @@
 //! are not reported there, so the state is also read regularly.
 
 use super::super::Trigger;
-use super::super::watcher::{WatcherExit, WatcherReporter};
+use super::super::watcher::{WatcherOutcome, WatcherReporter};
 use super::read_interfaces;
 use dynflare_net::interfaces::NetworkWatcher;
-use std::convert::Infallible;
-use std::io;
 use std::time::Duration;
 
 /// The interval for reading the state without a notification.
 const INTERVAL: Duration = Duration::from_secs(30);
 
 /// Watches until an error occurs.
-pub(in super::super) async fn watch(reporter: WatcherReporter) -> WatcherExit {
-    match watch_interfaces(&reporter).await {
-        Ok(never) => match never {},
-        Err(error) => error.into(),
-    }
-}
-
-async fn watch_interfaces(reporter: &WatcherReporter) -> io::Result<Infallible> {
+pub(in super::super) async fn watch(reporter: WatcherReporter) -> WatcherOutcome {
     // Subscribe before reading the state, so that no change is missed in between.
     let mut watcher = NetworkWatcher::subscribe()?;
     let mut last = read_interfaces().await?;

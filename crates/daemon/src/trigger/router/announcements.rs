@@ -3,7 +3,7 @@
 //! A router repeats each announcement up to ten times (RFC 6886 §3.2.1). Only a new address or a restart of
 //! the router is reported. A restart is recognized by the age of the router's state.
 
-use super::super::watcher::{WatcherExit, WatcherReporter};
+use super::super::watcher::{WatcherExit, WatcherOutcome, WatcherReporter};
 use super::super::{RouterEventMode, Trigger};
 use dynflare_source::router::announce::{self, GROUP_V4, GROUP_V6, LARGEST, PORT, RouterAnnouncement};
 use dynflare_source::router::{RouterProtocol, gateways};
@@ -22,17 +22,13 @@ const GATEWAY_CACHE_TIME: Duration = Duration::from_secs(1);
 const MAX_ROUTERS: usize = 16;
 
 /// Listens for announcements until an error occurs.
-pub(super) async fn watch_announcements(reporter: &WatcherReporter, events: RouterEventMode) -> WatcherExit {
-    if let Err(fault) = gateways() {
-        return WatcherExit::NotNeeded(fault.what);
-    }
-    let v4 = match group_v4() {
-        Ok(socket) => socket,
-        Err(error) => {
-            let text = format!("cannot listen on port {PORT}: {}", error.kind());
-            return WatcherExit::Failed(text);
-        }
-    };
+pub(super) async fn watch_announcements(
+    reporter: &WatcherReporter,
+    events: RouterEventMode,
+) -> WatcherOutcome {
+    gateways().map_err(|fault| WatcherExit::NotNeeded(fault.what))?;
+    let v4 = group_v4()
+        .map_err(|error| WatcherExit::Failed(format!("cannot listen on port {PORT}: {}", error.kind())))?;
     // IPv6 may not be available.
     let v6 = group_v6().ok();
     if events == RouterEventMode::Listen {
@@ -46,10 +42,7 @@ pub(super) async fn watch_announcements(reporter: &WatcherReporter, events: Rout
             received = v4.recv_from(&mut buffer_v4) => received.map(|(length, from)| (&buffer_v4[..length], from)),
             received = receive(v6.as_ref(), &mut buffer_v6) => received.map(|(length, from)| (&buffer_v6[..length], from)),
         };
-        let (message, from) = match received {
-            Ok(received) => received,
-            Err(error) => return error.into(),
-        };
+        let (message, from) = received?;
         let from = from.ip().to_canonical();
         let Some(announcement) = announce::read(message) else { continue };
         if !gateways.contains(from).await {
