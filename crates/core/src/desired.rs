@@ -406,6 +406,13 @@ impl DesiredRrSet {
         self.templates.iter().any(|template| template.matches_content(self.key.rtype, content))
     }
 
+    /// Whether `content` is the kind of record that the user has configured: it matches a template, or it is an alias,
+    /// of which a name has only one.
+    #[doc(hidden)]
+    pub fn could_replace(&self, content: &str) -> bool {
+        self.key.rtype == RecordType::Cname || self.matches_template(content)
+    }
+
     /// The attributes of a new record. Its comment contains the ownership mark.
     #[must_use]
     pub fn attributes_of_new(&self) -> RecordAttributes {

@@ -68,7 +68,7 @@ pub(super) struct ValueAssignment<'v> {
 struct ValuesByOwner<'v> {
     /// Values that must be kept are first, so that an update replaces them, and the others can be deleted.
     owned: Vec<OwnedValue<'v>>,
-    /// Without a mark, but with a content that could come from Dynflare. They are the candidates for adoption.
+    /// Without a mark, but with a content that Dynflare could replace. They are the candidates for adoption.
     unmarked: Vec<OwnedValue<'v>>,
     /// With the mark of another instance.
     others: Vec<&'v ObservedValue>,
@@ -193,7 +193,7 @@ fn sort<'v>(existing: &'v [MarkedValue], desired: &DesiredRrSet, known: &KnownVa
                 mark.is_none() && is_in(&known.created),
                 true,
             ));
-        } else if desired.matches_template(&value.content) {
+        } else if desired.could_replace(&value.content) {
             sorted.unmarked.push(owned(OwnershipEvidence::Adoption, false, false));
         }
     }

@@ -3,7 +3,7 @@
 
 use super::super::{ObservedValue, PlanNote, PlanRefusal};
 use super::{OTHERS, OURS, after_all, contents, desired, key, plan_records, plan_rrset, rrset, spf, txt};
-use crate::desired::{ContentTemplate, DesiredRrSet};
+use crate::desired::{ContentTemplate, DesiredRrSet, TakeoverPolicy};
 use crate::record::{Record, RecordType, RrSet};
 use alloc::vec;
 use alloc::vec::Vec;
@@ -47,7 +47,7 @@ fn updates_a_marked_spf_record_to_another_template() {
 }
 
 #[test]
-fn never_adds_a_second_cname_record() {
+fn replaces_a_single_cname_record_and_never_adds_a_second_one() {
     let wanted = DesiredRrSet {
         key: key(RecordType::Cname),
         templates: vec![ContentTemplate::parse("new.example.net").expect("a template")],
@@ -55,20 +55,25 @@ fn never_adds_a_second_cname_record() {
     };
     let aliases = |values: &[&str]| RrSet { key: key(RecordType::Cname), ..rrset(300, values) };
     let old = || vec!["old.example.net".into()];
-    // Another program has replaced the managed value.
     let foreign = ObservedValue { content: "foreign.example.net".into(), id: None };
-    let plan = plan_rrset(&aliases(&["foreign.example.net"]), &wanted, &old());
-    assert_eq!(plan, Err(PlanRefusal::Cname(foreign)));
+    let plan = plan_rrset(&aliases(&["foreign.example.net"]), &wanted, &[]).expect("a plan");
+    assert_eq!(plan.step.expect("a step").values, ["new.example.net"]);
+    assert_eq!((plan.notes, plan.created), (vec![PlanNote::Adopted(foreign.clone())], vec![]));
+    let forbidden = DesiredRrSet { takeover: TakeoverPolicy::Forbidden, ..wanted.clone() };
+    let plan = plan_rrset(&aliases(&["foreign.example.net"]), &forbidden, &[]);
+    assert_eq!(plan, Err(PlanRefusal::NotManaged(vec![foreign])));
     let plan = plan_rrset(&aliases(&["old.example.net"]), &wanted, &old()).expect("a plan");
     assert_eq!(plan.step.expect("a step").values, ["new.example.net"]);
 
     let cname = |content, comment| Record { key: key(RecordType::Cname), ..txt("1", content, comment) };
-    let foreign = cname("foreign.example.net", "");
+    let foreign = cname("foreign.example.net", OTHERS);
     let refusal = Err(PlanRefusal::Cname(ObservedValue::from(&foreign)));
     assert_eq!(plan_records(&[foreign], &wanted), refusal);
-    let observed = [cname("old.example.net", OURS)];
-    let plan = plan_records(&observed, &wanted).expect("a plan");
-    assert_eq!(contents(&after_all(&observed, &plan)), ["new.example.net"]);
+    for comment in [OURS, ""] {
+        let observed = [cname("old.example.net", comment)];
+        let plan = plan_records(&observed, &wanted).expect("a plan");
+        assert_eq!(contents(&after_all(&observed, &plan)), ["new.example.net"]);
+    }
 }
 
 #[test]
