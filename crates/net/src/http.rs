@@ -11,7 +11,7 @@ use super::connection_pool::{
 };
 use super::header_spelling::HeaderSpelling;
 use super::proxy::Proxy;
-use super::{BoxFuture, ConnectionRoute, NetError, Network, RequestPhase, SocketBinding};
+use super::{BoxFuture, ConnectionRoute, NetError, Network, RequestEffect, RequestPhase, SocketBinding};
 use http_body_util::Full;
 use hyper::body::Bytes;
 use hyper::header::{CONTENT_LENGTH, HOST, HeaderName, HeaderValue, PROXY_AUTHORIZATION, USER_AGENT};
@@ -115,11 +115,21 @@ impl Client {
 
     /// Sends a request and reads the complete response. The future is boxed because the compiler copies an `async`
     /// function into every crate that waits for it.
-    #[inline(never)]
     pub fn send(&self, request: HttpRequest) -> BoxFuture<'_, Result<HttpResponse, NetError>> {
+        self.send_with_effect(request, RequestEffect::Read)
+    }
+
+    /// Like [`Self::send`], but a write is not repeated even if its method is safe: some APIs create records with GET.
+    #[inline(never)]
+    pub fn send_with_effect(
+        &self,
+        request: HttpRequest,
+        effect: RequestEffect,
+    ) -> BoxFuture<'_, Result<HttpResponse, NetError>> {
         Box::pin(async move {
             let progress = ExchangeProgress::default();
-            let response = self.network.timeout(request.timeout, self.exchange(request, &progress)).await;
+            let response =
+                self.network.timeout(request.timeout, self.exchange(request, effect, &progress)).await;
             let response = response.unwrap_or_else(|after| {
                 // The connection may be dead, so the next request opens a new one.
                 self.pool.forget_shared();
@@ -160,6 +170,7 @@ impl Client {
     async fn exchange(
         &self,
         request: HttpRequest,
+        effect: RequestEffect,
         progress: &ExchangeProgress,
     ) -> Result<HttpResponse, NetError> {
         let limit = request.limit;
@@ -188,12 +199,17 @@ impl Client {
             if connection.is_http2() {
                 self.pool.forget_shared();
             }
-            message = self.retry_message(error, retry)?;
+            message = self.retry_message(error, retry, effect)?;
         }
     }
 
     /// Returns the request if a reused connection failed and the request can be repeated safely.
-    fn retry_message(&self, failure: RequestError, retry: Option<Message>) -> Result<Message, NetError> {
+    fn retry_message(
+        &self,
+        failure: RequestError,
+        retry: Option<Message>,
+        effect: RequestEffect,
+    ) -> Result<Message, NetError> {
         match (failure, retry) {
             (RequestError::Unsent(request), Some(_)) => Ok(*request),
             (RequestError::Refused, Some(retry)) => Ok(retry),
@@ -205,7 +221,11 @@ impl Client {
             // must find out whether it was processed.
             (RequestError::Broken(error), retry) => {
                 match (convert_hyper_error(&self.base.authority(), &error), retry) {
-                    (NetError::ConnectionClosed { .. }, Some(retry)) if retry.method().is_safe() => Ok(retry),
+                    (NetError::ConnectionClosed { .. }, Some(retry))
+                        if effect == RequestEffect::Read && retry.method().is_safe() =>
+                    {
+                        Ok(retry)
+                    }
                     (error, _) => Err(error),
                 }
             }

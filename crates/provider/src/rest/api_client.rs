@@ -265,8 +265,9 @@ impl ApiClient {
     ) -> Result<ApiResult, Fault> {
         let attempt = || async {
             let request = request(&api_request(), self.api.extras.timeout())?;
-            let response =
-                ApiResponse::new(client.send(request).await.map_err(|error| error.into_fault(effect))?);
+            let response = ApiResponse::new(
+                client.send_with_effect(request, effect).await.map_err(|error| error.into_fault(effect))?,
+            );
             Ok(match (self.api.refusal)(&response) {
                 None => Ok(response),
                 Some(refusal) => Err((response, refusal)),
