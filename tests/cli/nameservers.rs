@@ -122,3 +122,36 @@ async fn prints_the_records_of_a_zone() {
         assert!(ran.stdout.contains("198.51.100.9"), "{}", ran.stdout);
     }
 }
+
+#[tokio::test]
+async fn replaces_an_existing_alias_if_the_record_is_one() {
+    let lab = Lab::new().await;
+    for server in servers() {
+        server.change(&format!("update add www.{ZONE} 300 CNAME old.example.net.\nsend\n"));
+        let record = format!("rfc2136:{ZONE}:CNAME:www?content=new.example.net");
+        let ran = run(&lab, &server, &["-r", &record]).await.exits(0);
+        assert_eq!(server.read(&format!("www.{ZONE}"), "CNAME"), ["new.example.net."], "{}", ran.stdout);
+    }
+}
+
+#[cfg(unix)]
+#[tokio::test]
+async fn updates_many_names_with_few_open_files() {
+    let (lab, Some(server)) = (Lab::new().await, TestNameServer::start(NameServerKind::Knot)) else { return };
+    let records: Vec<String> = (0..300).map(|number| format!("rfc2136:auto:A:h{number}.{ZONE}")).collect();
+    let config = lab.folder.file("dynflare.toml", &lab.config(&format!("records = {records:?}")));
+    let mut command = tokio::process::Command::new("/bin/sh");
+    command.args(["-c", r#"ulimit -n 64 && exec "$0""#, env!("CARGO_BIN_EXE_dynflare")]).env_clear();
+    command.env("DYNFLARE_CONFIG", config).env("STATE_DIRECTORY", lab.folder.path().join("state"));
+    command.env("RFC2136_SERVER", server.v4().to_string());
+    command.env("RFC2136_KEY", format!("{}:{}:{}", KEYS[0].algorithm, KEYS[0].name, KEYS[0].secret));
+    let output = command.output().await.expect("the program can be started");
+    let created = String::from_utf8_lossy(&output.stdout).matches("created 203.0.113.7").count();
+    assert_eq!(
+        (output.status.code(), created),
+        (Some(0), 300),
+        "{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
+    assert_eq!(server.read(&format!("h299.{ZONE}"), "A"), ["203.0.113.7"]);
+}

@@ -11,6 +11,8 @@ use dynflare_provider::registry::ADDRESSES;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+pub(crate) use crate::interrupted::completes_an_update_after_each_failed_request;
+
 type This = &'static dyn Fake;
 
 pub(crate) async fn creates_an_address_record(fake: This) {
@@ -107,11 +109,11 @@ pub(crate) async fn changes_one_of_several_values_and_keeps_the_others(fake: Thi
     let foreign = || world.records(NAME, "A").into_iter().find(|record| record.value == "192.0.2.9");
     let before = foreign();
     assert_eq!(world.get(&key(NAME, A)).await.values, ["192.0.2.1", "192.0.2.9"]);
-    world.put(&key(NAME, A), &["192.0.2.2", "192.0.2.9"], 3600).await.expect("one is changed");
+    world.change(&key(NAME, A), &["192.0.2.2", "192.0.2.9"]).await.expect("one is changed");
     assert_eq!(world.values(NAME, "A"), ["192.0.2.2", "192.0.2.9"]);
     assert_eq!(foreign(), before);
-    world.put(&key(NAME, A), &["192.0.2.2", "192.0.2.3", "192.0.2.9"], 3600).await.expect("one is added");
-    world.put(&key(NAME, A), &["192.0.2.9"], 3600).await.expect("two are removed");
+    world.change(&key(NAME, A), &["192.0.2.2", "192.0.2.3", "192.0.2.9"]).await.expect("one is added");
+    world.change(&key(NAME, A), &["192.0.2.9"]).await.expect("two are removed");
     assert_eq!(world.values(NAME, "A"), ["192.0.2.9"]);
     assert_eq!(foreign(), before);
 }

@@ -82,6 +82,11 @@ pub(crate) trait Fake: Send + Sync {
         asked.method != "GET"
     }
 
+    /// Whether the name servers return the stored records after this request. Some APIs have a separate request for that.
+    fn publishes(&self, _asked: &Asked) -> bool {
+        true
+    }
+
     /// The response during an outage.
     fn broken(&self) -> Reply {
         with(500, &json!({ "message": "Internal Server Error" }))

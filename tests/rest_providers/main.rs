@@ -10,6 +10,7 @@ mod fake_request;
 mod fakes;
 mod host_names;
 mod intercepted;
+mod interrupted;
 mod limits;
 mod peers;
 mod recorded;

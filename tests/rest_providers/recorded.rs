@@ -147,6 +147,7 @@ async fn play(id: &str, fields: &BTreeMap<String, String>, case: &Case) {
             values.sort();
             let ttl = set.ttl.filter(|_| !set.values.is_empty()).unwrap_or(3600);
             adapter.replace(&zone, &RrSetReplacement { expect: set, values, ttl }).await?;
+            adapter.publish(&zone).await?;
         }
         if let Some((alias, target)) = &case.alias {
             assert_eq!(adapter.find_alias(&zone, &name(alias)).await.as_ref(), Some(target), "{id} {alias}");

@@ -9,6 +9,7 @@
 //! * A record **may be deleted** only if Dynflare created it. The saved state proves that: it lists each value whose
 //!   creation the provider has confirmed. An updated record keeps its origin. At Cloudflare, the record must also have
 //!   the mark. Without proof, the record is kept, and a note says so.
+//! * If a replacement was interrupted after it had created the new value, it is completed: the old value is deleted.
 //! * Write-only providers do not return records. There, Dynflare deletes only the address that it sent last. It sends an
 //!   unchanged address again after an outage, or if the name servers return another one, but at most once an hour. After
 //!   three updates without effect, it waits until the address changes.
@@ -185,16 +186,21 @@ fn plan_for_records(input: &DecisionInput, records: &[Record]) -> Result<UpdateD
 fn plan_for_rrset(input: &DecisionInput, set: &RrSet) -> Result<UpdateDecision, PlanRefusal> {
     // Values of the last attempt are managed, because they were saved before it. But another program may have
     // written the same ones at that time, so only a confirmed change proves that Dynflare created them.
-    let known = input.state.known_rrset_values(input.key);
+    let mut known = input.state.known_rrset_values(input.key);
+    let half = input.state.half_replacement(input.key, set, input.desired);
+    known.created.extend(half.redundant);
     let plan = plan_replacement(set, input.desired, &known)?;
     if input.cleanup() == CleanupPolicy::Keep {
         return Ok(UpdateDecision::keep(plan.current));
     }
     let plan = plan.refreshed(set, input.desired, input.refresh());
+    // The effect of completing a replacement is that of the whole replacement.
+    let is_added = |value: &String| half.added.contains(value) && input.desired.contains_value(value);
+    let earlier: Vec<String> = set.values.iter().filter(|value| !is_added(value)).cloned().collect();
     Ok(match plan.step {
         None => UpdateDecision::Keep(KeptRecords { current: plan.current, notes: plan.notes }),
         Some(step) => UpdateDecision::Change(PlannedChange {
-            effect: PlanEffect::of_replace(&step),
+            effect: PlanEffect::between(&set.key, &earlier, &step.values),
             steps: Steps::RrSet(step),
             notes: plan.notes,
             before: plan.current,

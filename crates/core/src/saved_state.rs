@@ -11,7 +11,7 @@ use crate::incident::Incidents;
 use crate::known_zones::KnownZones;
 use crate::name::DomainName;
 use crate::notice::ShownNotices;
-use crate::plan::{KnownValues, ObservedRecords, PlanEffect, PlannedChange};
+use crate::plan::{KnownValues, ObservedRecords, PlanEffect, PlannedChange, Steps};
 use crate::record::{AccountRrSetKey, comparison_form};
 use crate::record_policy::{Absence, GraceState};
 #[cfg(feature = "serde")]
@@ -27,6 +27,7 @@ mod details;
 mod push;
 #[cfg(test)]
 mod tests;
+mod unfinished;
 
 #[doc(hidden)]
 pub use details::{RecordDetails, RecordWarning};
@@ -54,7 +55,7 @@ pub struct PastChange {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 pub struct SavedRrSetState {
-    /// The values managed by Dynflare, as of the last confirmed write.
+    /// The values managed by Dynflare, as of the last confirmed write or the start of an unfinished one.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub published: Vec<String>,
     /// Values that an unconfirmed write may have created.
@@ -197,7 +198,9 @@ impl SavedState {
     /// Notes, before a change is made, the values that only the saved state will show as managed. Returns the
     /// same as [`Self::note_intended`].
     pub fn note_planned(&mut self, key: &AccountRrSetKey, change: &PlannedChange) -> Vec<String> {
-        if !change.after.are_all_created() {
+        if matches!(change.steps, Steps::RrSet(_)) {
+            self.note_replaced(key, change);
+        } else if !change.after.are_all_created() {
             // An earlier version would otherwise delete the new values.
             let entry = self.places.entry(key.clone()).or_default();
             entry.created.clone_from(&change.before.created);
@@ -211,6 +214,10 @@ impl SavedState {
     pub fn forget_intended(&mut self, key: &AccountRrSetKey, fresh: &[String]) {
         if let Some(entry) = self.places.get_mut(key) {
             entry.intended.retain(|value| !fresh.contains(value));
+            if entry.written.is_none() && entry.intended.is_empty() && entry.created.is_empty() {
+                // The existing value was not taken over.
+                entry.published.clear();
+            }
         }
     }
 

@@ -195,6 +195,16 @@ pub trait RrSetAdapter: Send + Sync {
         None
     }
 
+    /// Whether the name servers only return changes after [`RrSetAdapter::publish`].
+    fn needs_publication(&self, _zone: &ProviderZone) -> bool {
+        false
+    }
+
+    /// Publishes all changes of a zone. It may be called again without a change.
+    fn publish<'a>(&'a self, _zone: &'a ProviderZone) -> BoxFuture<'a, Result<(), Fault>> {
+        Box::pin(async { Ok(()) })
+    }
+
     /// Like [`Adapter::close`].
     fn close(&self) -> BoxFuture<'_, ()> {
         Box::pin(async {})

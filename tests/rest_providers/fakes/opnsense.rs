@@ -53,6 +53,10 @@ impl Fake for OpnSense {
         false
     }
 
+    fn publishes(&self, asked: &Asked) -> bool {
+        asked.path.ends_with("/service/reconfigure")
+    }
+
     fn answer(&self, store: &mut Store, asked: &Asked) -> Reply {
         let (method, route) = asked.route();
         let address = asked.text("/host/server").to_owned();

@@ -62,6 +62,10 @@ impl Fake for Ovh {
         with(403, &body)
     }
 
+    fn publishes(&self, asked: &Asked) -> bool {
+        asked.path.ends_with("/refresh")
+    }
+
     fn answer(&self, store: &mut Store, asked: &Asked) -> Reply {
         let (method, route) = asked.route();
         match (method, route.as_slice()) {

@@ -60,6 +60,10 @@ impl Fake for Wedos {
         !request(asked)["command"].as_str().unwrap_or_default().ends_with("-list")
     }
 
+    fn publishes(&self, asked: &Asked) -> bool {
+        asked.body.contains("dns-domain-commit")
+    }
+
     fn answer(&self, store: &mut Store, asked: &Asked) -> Reply {
         let request = request(asked);
         let data = &request["data"];

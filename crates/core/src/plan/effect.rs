@@ -50,7 +50,8 @@ impl PlanEffect {
         Self::between(&step.key, step.reason.previous_values(), &step.values)
     }
 
-    fn between(key: &RrSetKey, before: &[String], after: &[String]) -> Self {
+    /// The effect of replacing the values `before` with those `after`.
+    pub(crate) fn between(key: &RrSetKey, before: &[String], after: &[String]) -> Self {
         let missing_in = |set: &[String], value: &String| {
             let value = comparison_form(key.rtype, value);
             !set.iter().any(|other| comparison_form(key.rtype, other) == value)

@@ -1,6 +1,7 @@
 //! The records of a zone as the provider has returned them.
 
 use crate::event::ExistingValues;
+use dynflare_core::address::Family;
 use dynflare_core::decision::ExistingAddress;
 use dynflare_core::desired::RecordTemplate;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -50,7 +51,7 @@ impl ExistingRecords {
             ObservedRecords::Accepted { .. } => return None,
         }
         let kind = template.empty_rrset();
-        existing.values.retain(|value| kind.matches_template(value));
+        existing.values.retain(|value| kind.could_replace(value));
         existing.values.sort();
         Some(existing)
     }
@@ -66,9 +67,8 @@ impl ExistingRecords {
                 }
             }
             Self::RrSets(sets) => {
-                for set in
-                    sets.values().filter_map(|set| set.as_ref().ok()).filter(|set| set.key.name == *name)
-                {
+                let keys = Family::BOTH.map(|family| RrSetKey { name: name.clone(), rtype: family.into() });
+                for set in keys.iter().filter_map(|key| sets.get(key)).flatten() {
                     let address = |content| ExistingAddress { key: &set.key, content, comment: None };
                     addresses.extend(set.values.iter().map(String::as_str).map(address));
                 }

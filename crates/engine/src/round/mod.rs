@@ -17,6 +17,7 @@ mod late_results;
 mod managed_record;
 mod mode;
 mod new_names;
+mod publication;
 mod push;
 mod reconcile;
 mod review;

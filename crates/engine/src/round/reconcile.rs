@@ -2,7 +2,7 @@
 //! the changes and verifies the result.
 //!
 //! If it is unclear whether a write succeeded, the records are listed again. Missing changes are applied once
-//! more, and after that in a later round.
+//! more, and after that in a later round. A change only counts as made when the zone is published.
 
 use super::existing_records::ExistingRecords;
 use super::isolated_tasks;
@@ -28,7 +28,7 @@ use std::convert::identity;
 use std::sync::{Arc, MutexGuard};
 
 /// The maximum number of attempts per round for a record with unclear results.
-const MAX_ATTEMPTS: usize = 2;
+pub(super) const MAX_ATTEMPTS: usize = 2;
 
 /// The zone and its context.
 pub(super) struct ZoneReconciler<'a> {
@@ -56,7 +56,24 @@ pub(super) struct RecordTarget {
 struct PendingRecord {
     target: RecordTarget,
     /// The changes of the last attempt, and the fault that left its result unclear.
-    failed_attempt: Option<(PlannedChange, Fault)>,
+    failed_attempt: Option<Box<(PlannedChange, Fault)>>,
+}
+
+impl PendingRecord {
+    fn last_change(&self) -> Option<&PlannedChange> {
+        self.failed_attempt.as_deref().map(|(change, _)| change)
+    }
+}
+
+/// The results of one attempt to update records.
+#[derive(Default)]
+struct AttemptResults {
+    /// The records with a final outcome.
+    events: IndexedRecordEvents,
+    /// The records whose changes the provider has saved.
+    written: Vec<(RecordTarget, PlannedChange)>,
+    /// The records with unclear results.
+    open: Vec<PendingRecord>,
 }
 
 /// A record whose changes are about to be made.
@@ -132,8 +149,7 @@ impl ZoneReconciler<'_> {
                     let requested = key.clone();
                     (key, async move { adapter.get(&zone, &requested).await })
                 });
-                let sets = isolated_tasks::run_all(pieces).await.into_iter();
-                ExistingRecords::RrSets(sets.map(|(key, set)| (key, set.and_then(identity))).collect())
+                ExistingRecords::RrSets(isolated_tasks::read_all(pieces).await.into_iter().collect())
             }
             Adapter::Push(_) => ExistingRecords::Unavailable,
         }
@@ -155,7 +171,8 @@ impl ZoneReconciler<'_> {
         }
         let todo = targets.into_iter().map(|target| PendingRecord { target, failed_attempt: None }).collect();
         let mut events = IndexedRecordEvents::new();
-        let mut open = self.try_once(listing, todo, &mut events).await;
+        let results = self.try_once(listing, todo).await;
+        let mut open = self.finish(results, &mut events).await;
         let unclear: BTreeSet<usize> = open.iter().map(|pending| pending.target.index).collect();
         for remaining in (0..MAX_ATTEMPTS).rev() {
             if open.is_empty() {
@@ -163,11 +180,12 @@ impl ZoneReconciler<'_> {
             }
             let keys = open.iter().map(|pending| pending.target.desired.key.clone()).collect();
             let listing = self.list_keys(keys).await;
-            if remaining > 0 {
-                open = self.try_once(&listing, open, &mut events).await;
+            let results = if remaining > 0 {
+                self.try_once(&listing, open).await
             } else {
-                self.check_result(&listing, std::mem::take(&mut open), &mut events);
-            }
+                self.check_result(&listing, open)
+            };
+            open = self.finish(results, &mut events).await;
         }
         for (index, event) in &mut events {
             event.had_unclear_write = unclear.contains(index);
@@ -175,72 +193,87 @@ impl ZoneReconciler<'_> {
         events
     }
 
-    /// Plans, checks and applies the changes once. Returns the records with unclear results.
-    async fn try_once(
-        &self,
-        listing: &ExistingRecords,
-        todo: Vec<PendingRecord>,
-        events: &mut IndexedRecordEvents,
-    ) -> Vec<PendingRecord> {
+    /// Plans, checks and applies the changes once.
+    async fn try_once(&self, listing: &ExistingRecords, todo: Vec<PendingRecord>) -> AttemptResults {
+        let mut results = AttemptResults::default();
         let mut planned: Vec<PlannedRecord> = Vec::new();
         let decide = |pending: PendingRecord| {
-            let attempt = pending.failed_attempt.as_ref().map(|(change, _)| change);
-            let decision = self.decide(listing, &pending.target, attempt);
+            let decision = self.decide(listing, &pending.target, pending.last_change());
             (pending, decision)
         };
         let decided: Vec<_> = todo.into_iter().map(decide).collect();
         let new_names = new_names(decided.iter().filter_map(|(_, decision)| decision.as_ref().ok()));
         let new_names = self.examine(new_names).await;
         for (pending, decision) in decided {
-            let index = pending.target.index;
             match decision.map(|decision| new_names.reconsider(decision)) {
                 Ok(UpdateDecision::Change(change)) if self.context.round.mode.writes() => {
                     planned.push(PlannedRecord { pending, change, new_values: Vec::new() });
                 }
-                decision => events.push((index, self.event_after_reading(pending, decision))),
+                decision => self.note_read(pending, decision, &mut results),
             }
         }
         self.note_planned(&mut planned).await;
-        let results = self.apply(&planned).await;
-        let mut any_done = false;
-        let mut open = Vec::new();
-        for (planned, result) in planned.into_iter().zip(results) {
+        let outcomes = self.apply(&planned).await;
+        let mut any_partial = false;
+        for (planned, outcome) in planned.into_iter().zip(outcomes) {
             let PlannedRecord { mut pending, change, new_values } = planned;
             let (index, key) = (pending.target.index, &pending.target.desired.key);
-            match result {
-                ApplyOutcome::Done => {
-                    any_done = true;
-                    let known = change.after.clone();
-                    events.push((index, self.changed_event(&pending.target, change, &known)));
-                }
+            match outcome {
+                ApplyOutcome::Done => results.written.push((pending.target, change)),
                 ApplyOutcome::Failed(fault, _) if fault.class.policy().relist => {
-                    pending.failed_attempt = Some((change, fault));
-                    open.push(pending);
+                    pending.failed_attempt = Some(Box::new((change, fault)));
+                    results.open.push(pending);
                 }
                 ApplyOutcome::Failed(fault, is_done) => {
-                    self.state().forget_intended(&self.account_rrset_key(key), &new_values);
+                    // The intended values also show that an earlier write may be unpublished.
+                    if self.publisher().is_none() {
+                        self.state().forget_intended(&self.account_rrset_key(key), &new_values);
+                    }
                     let is_partial = is_done.contains(&true);
                     if is_partial {
-                        any_done = true;
+                        any_partial = true;
                         self.note_known(key, &change.after_some(&is_done));
                     }
                     let fault = self.give_up_rejected_options(&pending.target, &change, fault);
                     // An earlier attempt may have already applied a part of the changes.
                     let was_partial =
-                        pending.failed_attempt.is_some_and(|(before, _)| before.steps != change.steps);
+                        pending.last_change().is_some_and(|before| before.steps != change.steps);
                     let progress = if is_partial || was_partial {
                         ApplyProgress::Partial
                     } else {
                         ApplyProgress::Nothing
                     };
-                    events.push((index, self.event(index, RecordOutcome::Failed(fault, progress))));
+                    results.events.push((index, self.event(index, RecordOutcome::Failed(fault, progress))));
                 }
             }
         }
-        if any_done {
+        if any_partial {
             self.context.round.state.save_results().await;
         }
-        open
+        results
+    }
+
+    /// Publishes and saves the changes of an attempt, and adds its events. Returns the records with unclear results.
+    async fn finish(&self, results: AttemptResults, events: &mut IndexedRecordEvents) -> Vec<PendingRecord> {
+        events.extend(results.events);
+        if results.written.is_empty() {
+            return results.open;
+        }
+        let publication = self.publish().await;
+        events.reserve(results.written.len());
+        for (target, change) in results.written {
+            let event = match &publication {
+                Ok(()) => self.changed_event(&target, change),
+                Err(fault) => {
+                    self.state()
+                        .note_unpublished(&self.account_rrset_key(&target.desired.key), &change.after);
+                    self.event(target.index, RecordOutcome::Failed(fault.clone(), ApplyProgress::Partial))
+                }
+            };
+            events.push((target.index, event));
+        }
+        self.context.round.state.save_results().await;
+        results.open
     }
 
     /// Makes sure that changed options which the provider rejects do not prevent later updates of the address. The
@@ -273,49 +306,55 @@ impl ZoneReconciler<'_> {
     }
 
     /// Determines the outcome of unclear writes from the existing records.
-    fn check_result(
-        &self,
-        listing: &ExistingRecords,
-        open: Vec<PendingRecord>,
-        events: &mut IndexedRecordEvents,
-    ) {
+    fn check_result(&self, listing: &ExistingRecords, open: Vec<PendingRecord>) -> AttemptResults {
+        let mut results = AttemptResults::default();
         for pending in open {
             let index = pending.target.index;
-            let attempt = pending.failed_attempt.as_ref().map(|(change, _)| change);
-            let decision = self.decide(listing, &pending.target, attempt);
-            let event = match (decision, &pending.failed_attempt) {
+            let decision = self.decide(listing, &pending.target, pending.last_change());
+            match (decision, pending.failed_attempt.as_deref()) {
                 (
                     Ok(UpdateDecision::Change(_) | UpdateDecision::DeleteLater(_) | UpdateDecision::Block(_)),
                     Some((_, fault)),
-                ) => self.event(index, RecordOutcome::Unconfirmed(fault.clone())),
-                (decision, _) => self.event_after_reading(pending, decision),
-            };
-            events.push((index, event));
+                ) => {
+                    results
+                        .events
+                        .push((index, self.event(index, RecordOutcome::Unconfirmed(fault.clone()))));
+                }
+                (decision, _) => self.note_read(pending, decision, &mut results),
+            }
         }
+        results
     }
 
-    /// The event of a record that was read and is not written now.
-    fn event_after_reading(
+    /// Adds the result of a record that was read and is not written now.
+    fn note_read(
         &self,
         PendingRecord { target, failed_attempt }: PendingRecord,
         decision: Result<UpdateDecision, Fault>,
-    ) -> RecordEvent {
-        let outcome = match (decision, failed_attempt) {
+        results: &mut AttemptResults,
+    ) {
+        let (index, key) = (target.index, &target.desired.key);
+        let event = match (decision, failed_attempt.map(|attempt| *attempt)) {
             // The last attempt has succeeded.
             (Ok(UpdateDecision::Keep(kept)), Some((change, _))) => {
-                return self.changed_event(&target, change, &kept.current);
+                return results.written.push((target, PlannedChange { after: kept.current, ..change }));
             }
-            (Ok(decision), _) => {
-                if let UpdateDecision::Keep(kept) = &decision {
-                    self.note_found(&target.desired.key, &kept.current);
-                    self.note_options(&target);
+            (Ok(UpdateDecision::Keep(kept)), None) => match self.unpublished_change(key, &kept) {
+                Some(change) if self.context.round.mode.writes() => {
+                    return results.written.push((target, change));
                 }
-                return self.event_without_write(target, decision);
-            }
-            (Err(_), Some((_, fault))) => RecordOutcome::Unconfirmed(fault),
-            (Err(fault), None) => RecordOutcome::Failed(fault, ApplyProgress::Nothing),
+                Some(change) => self.event_without_write(target, UpdateDecision::Change(change)),
+                None => {
+                    self.note_found(key, &kept.current);
+                    self.note_options(&target);
+                    self.event_without_write(target, UpdateDecision::Keep(kept))
+                }
+            },
+            (Ok(decision), _) => self.event_without_write(target, decision),
+            (Err(_), Some((_, fault))) => self.event(index, RecordOutcome::Unconfirmed(fault)),
+            (Err(fault), None) => self.event(index, RecordOutcome::Failed(fault, ApplyProgress::Nothing)),
         };
-        self.event(target.index, outcome)
+        results.events.push((index, event));
     }
 
     /// The event of a record that is not written now.
@@ -519,15 +558,10 @@ impl ZoneReconciler<'_> {
         Some(results.take(planned.len()).map(|result| ApplyOutcome::of(std::iter::once(result))).collect())
     }
 
-    /// The event of a record whose changes were made. `known` contains the managed values that it has now.
-    fn changed_event(
-        &self,
-        target: &RecordTarget,
-        change: PlannedChange,
-        known: &KnownValues,
-    ) -> RecordEvent {
+    /// The event of a record whose changes were made.
+    fn changed_event(&self, target: &RecordTarget, change: PlannedChange) -> RecordEvent {
         let key = &target.desired.key;
-        self.note_known(key, known);
+        self.note_known(key, &change.after);
         self.note_options(target);
         self.state().note_change(&self.account_rrset_key(key), &change.effect, self.context.round.now);
         let event = self.event(target.index, RecordOutcome::Changed(change.steps, change.effect));

@@ -19,7 +19,6 @@ use dynflare_core::record_policy::{CleanupPolicy, FamilyRequirement, GraceState}
 use dynflare_provider::push::PushFamilyScope;
 use dynflare_provider::{Adapter, ProviderZone};
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::identity;
 use std::sync::Arc;
 
 /// Events with the index of their record.
@@ -209,11 +208,7 @@ async fn locate(
         };
         (indices, work)
     });
-    isolated_tasks::run_all(tasks)
-        .await
-        .into_iter()
-        .map(|(indices, found)| (found.and_then(identity), indices))
-        .collect()
+    isolated_tasks::read_all(tasks).await.into_iter().map(|(indices, found)| (found, indices)).collect()
 }
 
 /// Updates the records of a zone. `None` if its identifier is from an earlier run and the provider does not accept it any

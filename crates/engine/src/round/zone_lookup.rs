@@ -28,12 +28,11 @@ pub(super) enum ZoneOrigin {
     Earlier,
 }
 
-/// The permits for each account whose API has zones with identifiers.
+/// The permits for each account.
 pub(super) type ZonePermits = BTreeMap<String, Semaphore>;
 
 pub(super) fn zone_permits(accounts: &BTreeMap<String, Adapter>) -> ZonePermits {
-    let with_records = accounts.iter().filter(|(_, adapter)| matches!(adapter, Adapter::Records(_)));
-    with_records.map(|(key, _)| (key.clone(), Semaphore::new(MAX_PARALLEL_ZONES))).collect()
+    accounts.keys().map(|key| (key.clone(), Semaphore::new(MAX_PARALLEL_ZONES))).collect()
 }
 
 /// When the first of these records was written last. The others are more likely to be up to date, so they can wait.

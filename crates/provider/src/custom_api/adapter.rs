@@ -21,11 +21,14 @@ use dynflare_net::secret::{SecretMasker, collect_query_values};
 use dynflare_net::{ConnectionRoute, Network, RequestEffect};
 use ring::digest::{SHA256, digest};
 use std::time::{Duration, SystemTime};
+use tokio::sync::Semaphore;
 
 /// The time limit for one exchange.
 const TIMEOUT: Duration = Duration::from_secs(20);
 /// The maximum size of a reply.
 const LIMIT: usize = 1 << 20;
+/// The maximum number of simultaneous reads or replacements.
+const MAX_PARALLEL: usize = 4;
 /// Headers that contain no credentials.
 const HARMLESS: [HeaderName; 2] = [ACCEPT, CONTENT_TYPE];
 /// The value of `{ttl}` in push updates, because a `PushUpdate` contains no TTL.
@@ -38,6 +41,7 @@ pub(super) struct CustomApiAdapter {
     reader: Option<Client>,
     budget: CredentialRequestBudget,
     masker: SecretMasker,
+    permits: Semaphore,
 }
 
 /// The values of the placeholders.
@@ -68,6 +72,7 @@ impl CustomApiAdapter {
             writer: client(&settings.write),
             reader: settings.read.as_ref().map(|read| client(&read.request)),
             masker: SecretMasker::new(&secrets),
+            permits: Semaphore::new(MAX_PARALLEL),
             settings,
         }
     }
@@ -227,6 +232,7 @@ impl CustomApiAdapter {
 
     async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
         let value = one(&step.values)?;
+        let _permit = self.permits.acquire().await;
         if self.read(zone, &step.expect.key).await?.values != step.expect.values {
             return Err(Fault::new(
                 FaultClass::Unconfirmed,
@@ -304,7 +310,10 @@ impl RrSetAdapter for CustomApiAdapter {
     }
 
     fn get<'a>(&'a self, zone: &'a ProviderZone, key: &'a RrSetKey) -> BoxFuture<'a, Result<RrSet, Fault>> {
-        Box::pin(self.read(zone, key))
+        Box::pin(async move {
+            let _permit = self.permits.acquire().await;
+            self.read(zone, key).await
+        })
     }
 
     fn replace<'a>(

@@ -99,14 +99,10 @@ impl RestAdapter {
                 write_rrsets(client, |set| write(set, &rest), &query, &edits, &mut done).await
             }
         };
-        let written = written.inspect_err(|fault| self.zones.forget_after(fault));
-        // The changes that were made before a failure are published, too.
-        let published = if done > 0 { self.publish(zone).await } else { Ok(()) };
-        match written {
-            Ok(()) => published,
+        match written.inspect_err(|fault| self.zones.forget_after(fault)) {
             // The caller reads the records again, because a part of them has changed.
             Err(fault) if done > 0 => Err(Fault { class: FaultClass::Unconfirmed, ..fault }),
-            Err(fault) => Err(fault),
+            written => written,
         }
     }
 
@@ -153,6 +149,7 @@ impl RestAdapter {
 
     async fn publish(&self, zone: &ProviderZone) -> Result<(), Fault> {
         if let Some(request) = (self.client.api.publish)(zone) {
+            let _guard = self.client.write_lock.lock().await;
             self.client.send(request, RequestEffect::Write, RequestSubject::Zone).await?;
         }
         Ok(())
@@ -223,6 +220,14 @@ impl RrSetAdapter for RestAdapter {
             }
             results
         }))
+    }
+
+    fn needs_publication(&self, zone: &ProviderZone) -> bool {
+        (self.client.api.publish)(zone).is_some()
+    }
+
+    fn publish<'a>(&'a self, zone: &'a ProviderZone) -> BoxFuture<'a, Result<(), Fault>> {
+        Box::pin(self.publish(zone))
     }
 
     fn close(&self) -> BoxFuture<'_, ()> {

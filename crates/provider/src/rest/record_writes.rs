@@ -56,8 +56,7 @@ pub(super) async fn write_records(
         client.send(request, RequestEffect::Write, RequestSubject::Record).await?;
         *done += 1;
     }
-    // Otherwise, the caller notices the rest when it reads the records again.
-    obstacle.filter(|_| *done == 0).map_or(Ok(()), Err)
+    obstacle.map_or(Ok(()), Err)
 }
 
 fn unchangeable_ttl_fault(name: &str) -> Fault {

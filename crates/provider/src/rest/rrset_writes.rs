@@ -33,7 +33,7 @@ pub(super) async fn write_rrsets(
         }
         *done += 1;
     }
-    Ok(())
+    edits.obstacle.clone().map_or(Ok(()), Err)
 }
 
 /// The request that writes an RRset, if it depends on the response to another one. A deletion never does.

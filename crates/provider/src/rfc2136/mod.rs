@@ -38,6 +38,10 @@ use dynflare_net::dns::{EncodedName, PAYLOAD, delegated_zone, encode_name};
 use dynflare_net::{ConnectionRoute, Network, RequestEffect};
 use dynflare_presentation::to_wire;
 use std::sync::Arc;
+use tokio::sync::Semaphore;
+
+/// The maximum number of simultaneous requests. Each has its own socket, and PowerDNS accepts 20 connections by default.
+const MAX_PARALLEL: usize = 16;
 
 /// The provider's row in the registry.
 pub const INFO: ProviderInfo = ProviderInfo {
@@ -65,6 +69,7 @@ pub struct Rfc2136 {
     route: ConnectionRoute,
     network: Network,
     connections: IdleConnections,
+    permits: Semaphore,
 }
 
 impl Rfc2136 {
@@ -79,10 +84,12 @@ impl Rfc2136 {
             route: ConnectionRoute { binding: network.socket_binding(), ..ConnectionRoute::default() },
             network: network.clone(),
             connections: IdleConnections::default(),
+            permits: Semaphore::new(MAX_PARALLEL),
         })
     }
 
     async fn send(&self, request: &Rfc2136Request, effect: RequestEffect) -> Result<Rfc2136Response, Fault> {
+        let _permit = self.permits.acquire().await.expect("invariant: the semaphore is never closed");
         let Self { server, transport, route, network, connections, .. } = self;
         let client =
             transport::Rfc2136Client { server, transport: *transport, route: *route, network, connections };

@@ -8,7 +8,7 @@ use crate::random::Random;
 use crate::record::{AccountRrSetKey, Record, RecordType};
 use crate::record_policy::{CleanupPolicy, RecordPolicy};
 use crate::safety::SafetyLimits;
-use crate::saved_state::SavedState;
+use crate::saved_state::{SavedRrSetState, SavedState};
 use alloc::borrow::ToOwned;
 use alloc::collections::BTreeSet;
 use alloc::format;
@@ -98,11 +98,22 @@ impl Life {
         // A value that Dynflare has created, and that is created again before Dynflare sees that it was deleted,
         // cannot be distinguished.
         let known = self.state.known_rrset_values(&Self::account_key());
-        let is_known = known.created.iter().any(|created| created == value);
+        // Neither can a value of an interrupted write that appears next to the one that it should replace.
+        let is_known = known.created.iter().any(|created| created == value) || self.is_in_replacement(value);
         if !is_known && !self.values().iter().any(|current| current == value) {
             let id = self.id();
             self.records.push(record(&id, value, comment));
         }
+    }
+
+    /// Whether an unfinished write of a set replaces values, and this is one of the old or new ones.
+    fn is_in_replacement(&self, value: &str) -> bool {
+        let is_replacing = |entry: &SavedRrSetState| {
+            !entry.intended.is_empty() && entry.published.iter().any(|old| !entry.intended.contains(old))
+        };
+        self.api == Api::RrSet
+            && self.state.entries().any(|(_, entry)| is_replacing(entry))
+            && self.state.managed_values(&Self::account_key()).iter().any(|managed| managed == value)
     }
 
     fn decide(&self, values: &[&str], removal: Option<RemovalCause>) -> UpdateDecision {
