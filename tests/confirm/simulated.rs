@@ -6,8 +6,9 @@ use dynflare::report::status::confirmation_text;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_net::{Network, NetworkSettings};
+use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -538,6 +539,8 @@ async fn also_asks_the_accounts_own_server_unless_it_requires_a_key() {
     assert_eq!((confirmation.state.as_str(), confirmation.servers, confirmation.right), ("confirmed", 2, 2));
     // A server listed for the zone must answer without a key.
     place.play(refused).await;
+    // The result of the first search is used for a short time.
+    tokio::time::advance(Duration::from_secs(10)).await;
     let confirmation = confirming.confirm(question(&[NEW], &[]), |_| {}).await;
     assert_eq!(
         confirmation_text(&confirmation),
@@ -599,4 +602,38 @@ async fn retries_a_failing_resolver_and_uses_the_others() {
     };
     let confirming = Confirmer::new(Network::new(NetworkSettings::default()), both);
     assert_eq!(confirming.confirm(question(&[NEW], &[]), |_| {}).await.state, "confirmed");
+}
+
+#[tokio::test]
+async fn only_some_of_many_changes_are_confirmed_at_the_same_time() {
+    let (mut place, names) = (Place::anywhere().await, Arc::new(Mutex::new(BTreeSet::new())));
+    let seen = Arc::clone(&names);
+    let count = move || seen.lock().expect("the mutex is not poisoned").len();
+    let has_arrived = Arc::new(AtomicBool::new(false));
+    let is_new = Arc::clone(&has_arrived);
+    place
+        .play(move |message, _| {
+            names.lock().expect("the mutex is not poisoned").insert(asked(message).0);
+            vec![answer(message, &[a(if is_new.load(Ordering::SeqCst) { NEW } else { OLD })])]
+        })
+        .await;
+    let (confirmer, mut tasks) = (place.confirming().await, tokio::task::JoinSet::new());
+    for number in 0..100 {
+        let (confirmer, mut request) = (confirmer.clone(), question(&[NEW], &[]));
+        request.key.name = name(&format!("h{number}.{ZONE}"));
+        tasks.spawn(async move { confirmer.confirm(request, |_| {}).await });
+    }
+    while count() < 16 {
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+    tokio::time::sleep(Duration::from_millis(100)).await;
+    assert_eq!(count(), 16);
+    // The other confirmations do not search for the servers again, so they do not find this one.
+    place.list(Ipv4Addr::new(127, 0, 53, 99));
+    has_arrived.store(true, Ordering::SeqCst);
+    let results = tasks.join_all().await;
+    assert!(
+        results.iter().all(|result| (result.state.as_str(), result.servers) == ("confirmed", 1)),
+        "{results:?}"
+    );
 }

@@ -1,26 +1,102 @@
-//! Decides how a change is confirmed: by querying the authoritative name servers, or only by the provider's
-//! API.
+//! Confirms changes in the background: by querying the authoritative name servers, or only by the provider's API.
 
 use dynflare_config::{AccountSettings, Settings};
 use dynflare_core::record::AccountRrSetKey;
-use dynflare_engine::confirm::ConfirmationRequest;
+use dynflare_engine::confirm::{ConfirmationRequest, Confirmer};
+use dynflare_net::Network;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
 use dynflare_report::status::Confirmation;
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::task::{AbortHandle, JoinSet};
+use tokio::time::{Instant, sleep_until};
+
+/// How long results are collected before the status is updated, for each configured record. An update takes longer with
+/// more records, so its share of the CPU time stays the same.
+const COLLECTION_TIME: Duration = Duration::from_micros(200);
+
+/// The latest result for each record.
+pub(super) type ConfirmationResults = BTreeMap<AccountRrSetKey, Confirmation>;
+
+/// The confirmations of the last change of each record.
+pub(super) struct Confirmations {
+    confirmer: Confirmer,
+    tasks: JoinSet<()>,
+    by_record: BTreeMap<AccountRrSetKey, AbortHandle>,
+    /// The results that were not returned yet.
+    results: watch::Sender<ConfirmationResults>,
+    /// When they are returned.
+    due: Option<Instant>,
+}
+
+impl Confirmations {
+    pub(super) fn new(confirmer: Confirmer) -> Self {
+        let results = watch::Sender::default();
+        Self { confirmer, tasks: JoinSet::new(), by_record: BTreeMap::new(), results, due: None }
+    }
+
+    /// Starts to confirm the change of a record. Returns the result if it is known at once.
+    pub(super) fn start(
+        &mut self,
+        settings: &Settings,
+        network: &Network,
+        event: &RecordEvent,
+    ) -> Option<Confirmation> {
+        let request = confirmation_request(settings, event)?;
+        let key = event.account_rrset_key();
+        // The confirmation of an earlier change is no longer needed.
+        if let Some(previous) = self.by_record.remove(&key) {
+            previous.abort();
+            self.results.send_modify(|results| drop(results.remove(&key)));
+        }
+        let request = match request {
+            Ok(request) => request,
+            Err(confirmation) => return Some(confirmation),
+        };
+        let confirmer = self
+            .confirmer
+            .with_network_and_deadline(network.clone(), settings.general.confirm_deadline.value);
+        let (results, task_key) = (self.results.clone(), key.clone());
+        let task = self.tasks.spawn(async move {
+            let report = |confirmation: &Confirmation| {
+                results.send_modify(|results| drop(results.insert(key.clone(), confirmation.clone())));
+            };
+            report(&confirmer.confirm(request, report).await);
+        });
+        self.by_record.insert(task_key, task);
+        None
+    }
+
+    /// Waits for the next results, with this number of configured records. The future can be dropped without losing one.
+    pub(super) async fn next_results(&mut self, records: usize) -> ConfirmationResults {
+        // The channel is never closed, because `self` has a sender.
+        drop(self.results.subscribe().wait_for(|results| !results.is_empty()).await);
+        let delay = COLLECTION_TIME * u32::try_from(records).unwrap_or(u32::MAX);
+        sleep_until(*self.due.get_or_insert_with(|| Instant::now() + delay)).await;
+        self.due = None;
+        while self.tasks.try_join_next().is_some() {}
+        if self.tasks.is_empty() {
+            // A handle keeps the memory of its task.
+            self.by_record.clear();
+        }
+        self.results.send_replace(ConfirmationResults::new())
+    }
+}
 
 /// The query that confirms a change of a record. If name servers cannot show the change, the result is the
 /// final confirmation instead. `None` if nothing has changed or the user has disabled confirmation.
-pub(super) fn question(
+pub fn confirmation_request(
     settings: &Settings,
     event: &RecordEvent,
-) -> Option<(AccountRrSetKey, Result<ConfirmationRequest, Confirmation>)> {
+) -> Option<Result<ConfirmationRequest, Confirmation>> {
     let RecordOutcome::Changed(_, effect) = &event.outcome else { return None };
     let (Some(zone), true) = (&event.zone, settings.general.confirm.value) else { return None };
-    let record_key = event.account_rrset_key();
     let is_dns = settings.accounts.get(&event.account).is_none_or(answers_by_dns);
     // Name servers return the addresses of the proxy.
     if event.is_proxied() == Some(true) || !is_dns {
-        return Some((record_key, Err(Confirmation::by_api())));
+        return Some(Err(Confirmation::by_api()));
     }
     let desired = event.desired.as_ref().map(|desired| desired.values.clone());
     let values = desired.unwrap_or_else(|| effect.added.clone());
@@ -33,7 +109,7 @@ pub(super) fn question(
         removed_values,
         extra_servers,
     };
-    Some((record_key, Ok(request)))
+    Some(Ok(request))
 }
 
 /// Whether DNS queries can show what was written to this account.
@@ -67,30 +143,49 @@ mod tests {
     use dynflare_core::name::DomainName;
     use dynflare_core::plan::{PlanEffect, RecordChange, Steps};
     use dynflare_core::record::{Record, RecordAttributes, RecordType, RrSetKey};
+    use dynflare_engine::confirm::ConfirmationSettings;
+    use dynflare_net::NetworkSettings;
     use std::path::Path;
 
     fn key() -> RrSetKey {
         RrSetKey { name: DomainName::parse("home.example.org").expect("a name"), rtype: RecordType::A }
     }
 
-    /// The query after this change.
-    fn asked(step: RecordChange) -> Result<ConfirmationRequest, Confirmation> {
+    fn settings() -> Settings {
         let text = "version = 1\nrecords = [\"cloudflare:example.org:A:home\"]\nconfirm = true\n";
         let file = (Path::new("dynflare.toml"), text);
         let loaded =
             load_text(&Environment::from_os([]), &ConfigArguments::default(), file, SecretsToRead::None);
-        let (settings, _) = loaded.expect("a configuration");
-        let added = vec!["203.0.113.7".to_owned()];
+        loaded.expect("a configuration").0
+    }
+
+    fn changed(steps: Vec<RecordChange>, value: &str) -> RecordEvent {
+        let added = vec![value.to_owned()];
         let effect = PlanEffect { key: key(), added, removed: Vec::new(), deletions: 0 };
-        let event = RecordEvent {
+        RecordEvent {
             zone: Some(DomainName::parse("example.org").expect("a name")),
-            ..RecordEvent::new(
-                "cloudflare",
-                key(),
-                RecordOutcome::Changed(Steps::Records(vec![step]), effect),
-            )
-        };
-        question(&settings, &event).expect("a change is confirmed").1
+            ..RecordEvent::new("cloudflare", key(), RecordOutcome::Changed(Steps::Records(steps), effect))
+        }
+    }
+
+    /// The query after this change.
+    fn asked(step: RecordChange) -> Result<ConfirmationRequest, Confirmation> {
+        confirmation_request(&settings(), &changed(vec![step], "203.0.113.7")).expect("a change is confirmed")
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_results_of_many_records_are_returned_together() {
+        let (settings, network) = (settings(), Network::new(NetworkSettings::default()));
+        let mut confirmations =
+            Confirmations::new(Confirmer::new(network.clone(), ConfirmationSettings::default()));
+        for number in 0..1_000 {
+            // An invalid value needs no query.
+            let event = RecordEvent { account: number.to_string(), ..changed(Vec::new(), "invalid") };
+            assert_eq!(confirmations.start(&settings, &network, &event), None);
+        }
+        let results = confirmations.next_results(1_000).await;
+        assert_eq!(results.values().filter(|result| result.state == "not-possible").count(), 1_000);
+        assert!(confirmations.by_record.is_empty());
     }
 
     #[test]

@@ -27,6 +27,7 @@ mod translate;
 pub mod trigger;
 
 pub use actions::{ConfigLoadError, ConfigLoadResult, ConfigLoader, DaemonActions, DefaultDaemonActions};
+pub use confirmation::confirmation_request;
 pub use dependencies::{DaemonDependencies, HistoryEventSink, LogEventSink, RoundEvent};
 use dynflare_config::Settings;
 use dynflare_report::status::DaemonStatus;

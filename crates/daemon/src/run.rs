@@ -11,7 +11,7 @@ mod triggers;
 
 use super::actions::ConfigLoadResult;
 use super::clock::DaemonClock;
-use super::confirmation;
+use super::confirmation::{ConfirmationResults, Confirmations};
 use super::dependencies::{DaemonDependencies, RoundEvent};
 use super::last_attempts::LastAttempts;
 use super::lease::Replica;
@@ -22,28 +22,26 @@ use super::translate;
 use super::trigger::{self, Sentinel};
 use dynflare_config::Settings;
 use dynflare_config::round_setup::{self, RoundSetup};
-use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{
     AttemptOutcome, DaemonEvent, DetectionPath, ReadPolicy, RoundCause, RoundReport, RoundTrigger, Scheduler,
     SchedulerAction,
 };
-use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
+use dynflare_engine::confirm::Confirmer;
 use dynflare_engine::round::{Interrupt, Interrupter, LateResultSender, ManagedRecord, RoundOutcome};
 use dynflare_engine::state_file::StateFileWarning;
 use dynflare_provider::RequestBudgets;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::{LogEvent, RecordEvent, RecordOutcome};
 use dynflare_report::history_event::HistoryEvent;
-use dynflare_report::status::{Confirmation, DaemonStatus, RoundStatus};
+use dynflare_report::status::{DaemonStatus, RoundStatus};
 use dynflare_report::words::pluralize;
 use services::{ServiceProblems, ServiceReports};
-use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::slice;
 use std::sync::Arc;
 use tokio::sync::{mpsc, watch};
-use tokio::task::{AbortHandle, JoinError, JoinHandle, JoinSet};
+use tokio::task::{JoinError, JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep_until};
 
 /// A running round.
@@ -63,7 +61,6 @@ struct RoundTask {
 enum BackgroundOutcome {
     Loaded(Box<ConfigLoadResult>),
     SentinelAnswered(DetectionPath, Option<IpAddr>),
-    Confirmed(AccountRrSetKey, Confirmation),
     Withdrawn(Option<Box<RoundOutcome>>),
 }
 
@@ -73,6 +70,7 @@ enum WakeUp {
     RoundEnded(Box<Result<RoundOutcome, JoinError>>),
     LateResults(Vec<RecordEvent>),
     Background(BackgroundOutcome),
+    Confirmed(ConfirmationResults),
     ReplicaChanged,
     WatchersChanged,
     Watchdog,
@@ -120,8 +118,7 @@ pub(super) struct Daemon {
     /// The records that were being written when their round was cancelled.
     unconfirmed: Vec<ManagedRecord>,
     background: JoinSet<()>,
-    /// The confirmation tasks for the last change of each record.
-    confirmations: BTreeMap<AccountRrSetKey, AbortHandle>,
+    confirmations: Confirmations,
     background_sender: mpsc::UnboundedSender<BackgroundOutcome>,
     background_results: mpsc::UnboundedReceiver<BackgroundOutcome>,
     snapshot: watch::Sender<Arc<DaemonStatus>>,
@@ -149,6 +146,7 @@ impl Daemon {
         let (late_sender, late_results) = mpsc::unbounded_channel();
         let status = tracker.status(&scheduler, now);
         let (snapshot, receiver) = watch::channel(status);
+        let confirmer = Confirmer::new(setup.network().clone(), dependencies.confirmation_settings.clone());
         let daemon = Self {
             dependencies,
             cleaner: Cleaner::new(settings.secrets()),
@@ -174,7 +172,7 @@ impl Daemon {
             withdrawing: Vec::new(),
             unconfirmed: Vec::new(),
             background: JoinSet::new(),
-            confirmations: BTreeMap::new(),
+            confirmations: Confirmations::new(confirmer),
             background_sender,
             background_results,
             snapshot,
@@ -235,6 +233,7 @@ impl Daemon {
                 () = self.dependencies.service.wait_for_watchdog() => WakeUp::Watchdog,
                 trigger = self.dependencies.triggers.recv() => WakeUp::Event(self.triggered(trigger.as_ref())),
                 Some(background) = self.background_results.recv() => WakeUp::Background(background),
+                results = self.confirmations.next_results(self.setup.records.len()) => WakeUp::Confirmed(results),
                 // A late outcome of a round must be processed after the end of the round.
                 result = round_result(&mut self.running) => WakeUp::RoundEnded(Box::new(result)),
                 Some(events) = self.late_results.recv() => WakeUp::LateResults(events),
@@ -260,8 +259,10 @@ impl Daemon {
                     self.finish_withdrawal(outcome);
                     return DaemonEvent::Withdrawn;
                 }
-                WakeUp::Background(BackgroundOutcome::Confirmed(record_key, confirmation)) => {
-                    self.tracker.note_confirmation(&record_key, confirmation);
+                WakeUp::Confirmed(results) => {
+                    for (record_key, confirmation) in results {
+                        self.tracker.note_confirmation(&record_key, confirmation);
+                    }
                     self.publish_status();
                 }
                 WakeUp::ReplicaChanged => {
@@ -441,30 +442,8 @@ impl Daemon {
     }
 
     fn confirm(&mut self, event: &RecordEvent) {
-        let Some((record_key, request)) = confirmation::question(&self.settings, event) else { return };
-        // The confirmation of an earlier change is no longer needed.
-        if let Some(previous) = self.confirmations.remove(&record_key) {
-            previous.abort();
-        }
-        match request {
-            Err(confirmation) => self.tracker.note_confirmation(&record_key, confirmation),
-            Ok(request) => {
-                let settings = ConfirmationSettings {
-                    deadline: self.settings.general.confirm_deadline.value,
-                    ..self.dependencies.confirmation_settings.clone()
-                };
-                let confirmer = Confirmer::new(self.setup.network().clone(), settings);
-                let (sender, task_key) = (self.background_sender.clone(), record_key.clone());
-                let task = self.background.spawn(async move {
-                    let report_progress = |confirmation: &Confirmation| {
-                        let _ended = sender
-                            .send(BackgroundOutcome::Confirmed(record_key.clone(), confirmation.clone()));
-                    };
-                    let confirmation = confirmer.confirm(request, report_progress).await;
-                    let _ended = sender.send(BackgroundOutcome::Confirmed(record_key.clone(), confirmation));
-                });
-                self.confirmations.insert(task_key, task);
-            }
+        if let Some(confirmation) = self.confirmations.start(&self.settings, self.setup.network(), event) {
+            self.tracker.note_confirmation(&event.account_rrset_key(), confirmation);
         }
     }
 

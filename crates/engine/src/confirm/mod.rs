@@ -23,11 +23,12 @@ pub use confirmation::Confirmation;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_net::Network;
-use servers::{ServerSearchOutcome, ZoneServerFinder};
+use servers::{RecentSearches, ServerSearchOutcome, ZoneServerFinder};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tally::ServerConfirmations;
+use tokio::sync::Semaphore;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout_at};
@@ -37,6 +38,12 @@ const FIRST_DELAY: Duration = Duration::from_millis(100);
 
 /// The longest pause between two queries.
 const MAX_DELAY: Duration = Duration::from_secs(5);
+
+/// How many changes are confirmed at the same time. Each needs a socket for every server.
+const MAX_PARALLEL: usize = 16;
+
+/// How long servers are asked at least if a change had to wait for others.
+const MIN_TIME: Duration = Duration::from_secs(5);
 
 /// How changes are confirmed.
 #[derive(Clone, Debug)]
@@ -75,11 +82,13 @@ pub struct ConfirmationRequest {
     pub extra_servers: Vec<SocketAddr>,
 }
 
-/// Confirms changes.
+/// Confirms changes. Its clones share the limit of simultaneous confirmations, and the servers that were found.
 #[derive(Clone, Debug)]
 pub struct Confirmer {
     network: Network,
     options: ConfirmationSettings,
+    permits: Arc<Semaphore>,
+    searches: RecentSearches,
 }
 
 /// A message from a task of a confirmation.
@@ -91,7 +100,20 @@ enum TaskMessage {
 impl Confirmer {
     /// Creates a confirmer. Opens no connection.
     pub fn new(network: Network, options: ConfirmationSettings) -> Self {
-        Self { network, options }
+        Self {
+            network,
+            options,
+            permits: Arc::new(Semaphore::new(MAX_PARALLEL)),
+            searches: RecentSearches::default(),
+        }
+    }
+
+    /// A clone with another network and deadline.
+    #[must_use]
+    pub fn with_network_and_deadline(&self, network: Network, deadline: Duration) -> Self {
+        let mut confirmer = Self { network, ..self.clone() };
+        confirmer.options.deadline = deadline;
+        confirmer
     }
 
     fn finder(&self, zone: DomainName) -> ZoneServerFinder {
@@ -100,6 +122,7 @@ impl Confirmer {
             resolvers: self.options.resolvers.clone(),
             port: self.options.port,
             binding: self.network.socket_binding(),
+            recent: self.searches.clone(),
         }
     }
 
@@ -113,9 +136,27 @@ impl Confirmer {
         request: ConfirmationRequest,
         mut progress: impl FnMut(&Confirmation) + Send,
     ) -> Confirmation {
+        let start = Instant::now();
+        let _permit = if let Ok(permit) = self.permits.try_acquire() {
+            Ok(permit)
+        } else {
+            progress(&ServerConfirmations::new(start).report_progress());
+            self.permits.acquire().await
+        };
+        // Thousands of confirmations may be waiting, so the larger part of their memory is only allocated now.
+        Box::pin(self.ask_servers(request, start, progress)).await
+    }
+
+    async fn ask_servers(
+        &self,
+        request: ConfirmationRequest,
+        start: Instant,
+        mut progress: impl FnMut(&Confirmation) + Send,
+    ) -> Confirmation {
         let ConfirmationRequest { zone, key, values, removed_values: removed, extra_servers } = request;
-        let mut confirmations = ServerConfirmations::new(Instant::now());
-        let deadline = Instant::now() + self.options.deadline;
+        let mut confirmations = ServerConfirmations::new(start);
+        let limit = self.options.deadline;
+        let deadline = (start + limit).max(Instant::now() + limit.min(MIN_TIME));
         let expected = match ExpectedValues::new(zone.clone(), key, &values, &removed) {
             Ok(expected) => Arc::new(expected),
             Err(reason) => return confirmations.not_possible_result(reason),

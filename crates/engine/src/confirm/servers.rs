@@ -10,8 +10,12 @@ use dynflare_core::name::DomainName;
 use dynflare_net::dns::exchange::{DnsTimeouts, ask};
 use dynflare_net::dns::{CaseMatching, DnsLookup, DnsQuery, EncodedName, PAYLOAD, Recursion, encode_name};
 use dynflare_net::{ConnectionRoute, SocketBinding};
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::Mutex;
+use tokio::time::Instant;
 
 /// Longer limits, because a resolver may have to ask many other servers first.
 const TIMEOUTS: DnsTimeouts =
@@ -21,12 +25,20 @@ const TIMEOUTS: DnsTimeouts =
 /// causing many queries.
 const MAX_SERVERS: usize = 32;
 
+/// How long the result of a search is used again. Many names of a zone change together, and resolvers limit the number of
+/// queries.
+const REUSE_TIME: Duration = Duration::from_secs(10);
+
+/// The results of searches by zone, with their times.
+pub(super) type RecentSearches = Arc<Mutex<BTreeMap<DomainName, (Instant, ServerSearchOutcome)>>>;
+
 /// Finds the servers of one zone.
 pub(super) struct ZoneServerFinder {
     pub(super) zone: DomainName,
     pub(super) resolvers: Resolvers,
     pub(super) port: u16,
     pub(super) binding: SocketBinding,
+    pub(super) recent: RecentSearches,
 }
 
 /// The result of a search.
@@ -41,8 +53,24 @@ pub(super) enum ServerSearchOutcome {
 }
 
 impl ZoneServerFinder {
-    /// Searches once.
+    /// Searches once, unless there is a recent result.
     pub(super) async fn search(&self) -> ServerSearchOutcome {
+        let is_recent = |time: &Instant| time.elapsed() < REUSE_TIME;
+        if let Some((_, outcome)) =
+            self.recent.lock().await.get(&self.zone).filter(|(time, _)| is_recent(time))
+        {
+            return outcome.clone();
+        }
+        let outcome = self.ask_resolvers().await;
+        if !matches!(outcome, ServerSearchOutcome::Failed(_)) {
+            let mut recent = self.recent.lock().await;
+            recent.retain(|_, (time, _)| is_recent(time));
+            recent.insert(self.zone.clone(), (Instant::now(), outcome.clone()));
+        }
+        outcome
+    }
+
+    async fn ask_resolvers(&self) -> ServerSearchOutcome {
         let zone = encode_name(&self.zone);
         let message = match self.resolve(&zone, Rtype::NS).await {
             Ok(message) => message,
