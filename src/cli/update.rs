@@ -20,6 +20,7 @@ use dynflare_report::human::DetailLevel;
 use dynflare_report::round_text::{self, RoundResults};
 use dynflare_report::{breakers, json};
 use serde_json::{Value, json};
+use std::borrow::Cow;
 use std::fmt::Display;
 use std::io::{self, IsTerminal};
 
@@ -82,12 +83,14 @@ pub(super) async fn run(
         RoundCommand::Update => RoundMode::Apply,
         RoundCommand::DryRun | RoundCommand::Plan => RoundMode::Plan,
     };
-    let (network, mut settings) = (round_setup::network(settings), settings.clone());
-    let problems =
-        discovery::find_services(&mut settings, &network, &mut saved_state, dynflare_engine::now());
-    let problems = progress::show_while("asking for services", output, problems).await;
-    notes.extend(problems.iter().map(|problem| note(&output.cleaner.clean(problem))));
-    let settings = &settings;
+    let (network, mut settings) = (round_setup::network(settings), Cow::Borrowed(settings));
+    if settings.discovery.is_some() {
+        let problems =
+            discovery::find_services(settings.to_mut(), &network, &mut saved_state, dynflare_engine::now());
+        let problems = progress::show_while("asking for services", output, problems).await;
+        notes.extend(problems.iter().map(|problem| note(&output.cleaner.clean(problem))));
+    }
+    let settings = &*settings;
     let setup = RoundSetup::with_network(network, settings, &RequestBudgets::new());
     let state = StateHandle::new(saved_state, file).for_single_run();
     let mut round = setup.round(settings, setup.records.clone(), state.clone(), mode);

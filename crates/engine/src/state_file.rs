@@ -11,6 +11,7 @@ use dynflare_net::atomic_file;
 use dynflare_net::program::error_text;
 use serde::{Deserialize, Serialize};
 use std::fs;
+use std::hash::{DefaultHasher, Hasher};
 use std::io::{self, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 use thiserror::Error;
@@ -145,6 +146,8 @@ pub struct StateFile {
     path: PathBuf,
     /// The content of the file when it was last read or written, or `None` if it exists but was never read.
     base: Option<SavedState>,
+    /// The hash of a file that contains exactly `base`. Such a file is not parsed again, which needs much memory.
+    base_hash: Option<u64>,
     /// Whether the last attempt to read or write it failed, so that only the first error is reported.
     has_failed: bool,
 }
@@ -164,13 +167,15 @@ impl StateFile {
     /// Reads the saved state in `directory`, to save it there later. An invalid file is renamed.
     pub fn open(directory: &Path) -> LoadedState {
         let path = directory.join(FILE_NAME);
+        // If another process replaces the file in between, the hash is outdated and has no effect.
+        let hash = hash_file(&path);
         let (base, warning) = match load_or_move_aside(&path) {
             Ok((state, warning)) => (Some(state.unwrap_or_default()), warning),
             Err(warning) => (None, Some(warning)),
         };
         let state = base.clone().unwrap_or_default();
-        let has_failed = base.is_none();
-        LoadedState { file: Some(Self { path, base, has_failed }), saved_state: state, warning }
+        let (has_failed, base_hash) = (base.is_none(), hash.filter(|_| warning.is_none()));
+        LoadedState { file: Some(Self { path, base, base_hash, has_failed }), saved_state: state, warning }
     }
 
     /// Writes `saved_state` if it has changed since it was read. Changed entries are merged into the current
@@ -204,13 +209,18 @@ impl StateFile {
         }
         // No other process may replace the file between reading and writing, or its changes would be lost.
         let _alone = self.path.parent().and_then(atomic_file::lock_directory);
-        let (current, warning) = match load_or_move_aside(&self.path) {
-            Ok((current, warning)) => (current.unwrap_or_else(|| base.clone()), warning),
-            // The file may contain changes of other processes, so it is not overwritten.
-            Err(warning) => return first_warning(&mut self.has_failed, warning),
+        let (bytes, is_unmerged, warning) = if self.contains_base() {
+            (render(saved_state), true, None)
+        } else {
+            let (current, warning) = match load_or_move_aside(&self.path) {
+                Ok((current, warning)) => (current.unwrap_or_else(|| base.clone()), warning),
+                // The file may contain changes of other processes, so it is not overwritten.
+                Err(warning) => return first_warning(&mut self.has_failed, warning),
+            };
+            // Two cron jobs may run at the same time, so only the changes since the file was read are applied.
+            let merged = Self::merge(current, base, saved_state);
+            (render(&merged), merged == *saved_state, warning)
         };
-        // Two cron jobs may run at the same time, so only the changes since the file was read are applied.
-        let bytes = render(&Self::merge(current, base, saved_state));
         let written = if bytes.len() as u64 > MAX_SIZE {
             let reason = format!("it would be larger than {}", format_size(MAX_SIZE));
             Err(io::Error::new(ErrorKind::FileTooLarge, reason))
@@ -221,6 +231,7 @@ impl StateFile {
             Ok(()) => {
                 // The entries of other processes are not included, because this run does not know them.
                 self.base = Some(saved_state.clone());
+                self.base_hash = is_unmerged.then(|| hash(&bytes));
                 self.has_failed = false;
                 warning
             }
@@ -237,14 +248,22 @@ impl StateFile {
     /// Applies the changes that other processes have made in the file since it was last read or written to
     /// `saved_state`.
     pub fn refresh(&mut self, saved_state: SavedState) -> SavedState {
+        if self.contains_base() {
+            return saved_state;
+        }
         let Ok(Some(current)) = load(&self.path) else { return saved_state };
         let saved_state = match &self.base {
             Some(base) => Self::merge(saved_state, base, &current),
             // The file can be read for the first time. What this process knows is newer.
             None => Self::merge(current.clone(), &SavedState::default(), &saved_state),
         };
-        self.base = Some(current);
+        (self.base, self.base_hash) = (Some(current), None);
         saved_state
+    }
+
+    /// Whether no other process has changed the file.
+    fn contains_base(&self) -> bool {
+        self.base_hash.is_some() && self.base_hash == hash_file(&self.path)
     }
 
     /// Whether a later process would act and report in the same way with the file as with `saved_state`.
@@ -309,6 +328,16 @@ fn read(path: &Path) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     file.take(MAX_SIZE).read_to_end(&mut bytes)?;
     Ok(bytes)
+}
+
+fn hash(bytes: &[u8]) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    hasher.write(bytes);
+    hasher.finish()
+}
+
+fn hash_file(path: &Path) -> Option<u64> {
+    read(path).ok().map(|bytes| hash(&bytes))
 }
 
 fn move_aside(path: &Path, reason: StateFileParseError) -> StateFileWarning {
