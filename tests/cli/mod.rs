@@ -21,6 +21,8 @@ mod demo;
 mod discovery;
 mod doctor;
 #[cfg(unix)]
+mod doctor_write;
+#[cfg(unix)]
 mod documented;
 #[cfg(target_os = "linux")]
 mod full_disk;

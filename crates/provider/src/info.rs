@@ -125,6 +125,8 @@ impl AdapterKind {
 /// What an adapter was tested against, strongest evidence first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProviderTestEvidence {
+    /// A user has reported that `dynflare doctor --write` passed with a live account, in this month.
+    LiveAccount(&'static str),
     /// Real servers that the tests run.
     Servers(&'static str),
     /// Published recordings of exchanges with the real API, from these years.
@@ -141,6 +143,7 @@ pub enum ProviderTestEvidence {
 impl std::fmt::Display for ProviderTestEvidence {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
+            Self::LiveAccount(month) => write!(f, "a user's live account ({month})"),
             Self::Servers(which) => write!(f, "real servers: {which}"),
             Self::Recorded(years) => write!(f, "recorded exchanges ({years})"),
             Self::Schema(which) => write!(f, "published schema: {which}"),

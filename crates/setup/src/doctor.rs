@@ -1,8 +1,10 @@
 //! `dynflare doctor`: checks everything in parallel without changing anything, and suggests fixes. A check
-//! that cannot be run is a finding, too.
+//! that cannot be run is a finding, too. With `--write`, it runs [`write_test`] instead.
 
 mod gather;
 mod render;
+mod scratch_record;
+mod write_test;
 
 use crate::findings::{Finding, FindingLevel, FindingSubject, configuration, sorted, worst};
 use crate::other_instances::{self, OtherInstance};
@@ -21,6 +23,12 @@ pub struct Args {
     /// Also ask the router for its address, to detect double NAT
     #[arg(long)]
     pub router: bool,
+    /// Test writing instead: create, change and delete the name dynflare-write-test at each provider
+    #[arg(long, conflicts_with = "router")]
+    pub write: bool,
+    /// Do not ask before writing
+    #[arg(long, requires = "write")]
+    pub yes: bool,
 }
 
 /// The usable part of the configuration.
@@ -77,6 +85,13 @@ pub async fn run(
     // For every command, it is an error if there is nothing to do.
     let is_usable = worst(&findings) < FindingLevel::Error;
     match &config {
+        UsableConfig::Complete(settings, _) if arguments.write && is_usable => {
+            return Box::pin(write_test::run(settings, arguments.yes, &output)).await;
+        }
+        _ if arguments.write => {
+            render::print_findings(&findings, &[], Exit::Usage, &output);
+            return Exit::Usage;
+        }
         UsableConfig::Complete(settings, notices) => {
             let checks = Box::pin(gather::gather_all_findings(settings, arguments, notices, &cleaner));
             findings.extend(progress::show_while("running all checks", &output, checks).await);
@@ -119,7 +134,7 @@ pub async fn run(
     }
     let findings = sorted(findings);
     let exit = exit(&findings, is_usable);
-    render::print_findings(&findings, exit, &output);
+    render::print_findings(&findings, &[], exit, &output);
     folders.show_service_hint("doctor", &output);
     exit
 }

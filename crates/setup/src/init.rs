@@ -16,7 +16,7 @@ mod lookup;
 mod missing_settings;
 mod notification;
 mod preset_answers;
-mod prompt;
+pub(crate) mod prompt;
 mod question;
 #[cfg(test)]
 mod tests;
@@ -173,7 +173,7 @@ fn check_arguments(arguments: &Args, invocation: &Invocation) -> Result<(), Stri
 /// Completes on SIGINT, SIGTERM or SIGHUP. The handlers are installed by the call, not by the first poll, so
 /// that Ctrl-C at the first question is not missed.
 #[cfg(unix)]
-fn wait_for_interrupt() -> impl Future<Output = ()> {
+pub(crate) fn wait_for_interrupt() -> impl Future<Output = ()> {
     use tokio::signal::unix::{SignalKind, signal};
     let streams = [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()].map(signal);
     async {
@@ -189,7 +189,7 @@ fn wait_for_interrupt() -> impl Future<Output = ()> {
 }
 
 #[cfg(not(unix))]
-async fn wait_for_interrupt() {
+pub(crate) async fn wait_for_interrupt() {
     if tokio::signal::ctrl_c().await.is_err() {
         std::future::pending::<()>().await;
     }

@@ -18,7 +18,8 @@ Each provider has a section with an example configuration. If yours is not in th
 A credential can also be an environment variable. With `_FILE` at the end of its name, the variable contains the path of a \
 file. Some settings [exist for most providers](configuration.md#accounts-providersname).
 
-No provider was tested with a live account. Each section says what the support for it was tested with.";
+Each section says what the support for a provider was tested with. The best grade is a live account: a user has run \
+`dynflare doctor --write` and shared its report.";
 
 const CLOUDFLARE_NOTE: &str = "
 Without `CLOUDFLARE_EMAIL`, the variable `CLOUDFLARE_API_KEY` is an API token. It can also contain the e-mail address, if \
@@ -34,6 +35,10 @@ pub(super) fn page() -> String {
     let mut all = registry::all();
     all.sort_by_key(|info| info.name.to_lowercase());
     let mut page = start_page("Providers", INTRODUCTION);
+    let live = all.iter().filter(|info| matches!(info.evidence, ProviderTestEvidence::LiveAccount(_)));
+    let live: Vec<&str> = live.map(|info| info.name).collect();
+    let live = if live.is_empty() { "none".to_owned() } else { live.join(", ") };
+    write_to(&mut page, format_args!("\nProviders with this grade: {live}.\n"));
     let rows = all.iter().map(|info| {
         let title = heading(info.name);
         vec![format!("[{title}](#{})", anchor(&title)), format!("`{}`", info.id)]
@@ -77,6 +82,7 @@ fn add_provider(info: &ProviderInfo, page: &mut String) {
         write_to(page, format_args!("* Not supported: {}\n", limitations.join(", ")));
     }
     let evidence = match info.evidence {
+        ProviderTestEvidence::LiveAccount(_) => info.evidence.to_string(),
         ProviderTestEvidence::Servers(which) => which.to_owned(),
         ProviderTestEvidence::Recorded(years) => format!("recorded responses ({years})"),
         ProviderTestEvidence::Schema(which) => format!("its published schema ({which})"),

@@ -10,21 +10,35 @@ use dynflare_report::style::Style;
 use dynflare_report::words::pluralize;
 use serde_json::{Value, json};
 
-/// Prints the findings, which are sorted by subject.
-pub(super) fn print_findings(findings: &[Finding], exit: Exit, output: &Output) {
+/// Prints the findings, which are sorted by subject, and the report of write tests.
+pub(super) fn print_findings(findings: &[Finding], report: &[String], exit: Exit, output: &Output) {
     match output.format {
         OutputFormat::Json => {
             let values: Vec<Value> = findings.iter().map(value).collect();
-            output.json(&json!({
+            let mut all = json!({
                 "findings": values,
                 "worst": worst(findings).as_str(),
                 "errors": count(findings, FindingLevel::Error),
                 "warnings": count(findings, FindingLevel::Warning),
                 "notes": count(findings, FindingLevel::Note),
                 "exit": exit.code(),
-            }));
+            });
+            if !report.is_empty() {
+                all["report"] = report.into();
+            }
+            output.json(&all);
         }
-        OutputFormat::Text => output.blocks(&blocks(findings, output.detail)),
+        OutputFormat::Text if report.is_empty() || output.detail == DetailLevel::Quiet => {
+            output.blocks(&blocks(findings, output.detail));
+        }
+        OutputFormat::Text => {
+            output.blocks(&blocks(findings, DetailLevel::Verbose));
+            let issues = concat!(env!("CARGO_PKG_REPOSITORY"), "/issues");
+            let request =
+                format!("\nThis report contains no names, addresses or secrets. Please share it at {issues}");
+            output.blocks(&[Block::Text(request)]);
+            output.line(&report.join("\n"));
+        }
     }
 }
 

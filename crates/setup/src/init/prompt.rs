@@ -19,7 +19,7 @@ use std::io::{self, BufRead, IsTerminal};
 
 /// The reason why there is no answer.
 #[derive(Debug)]
-pub(super) enum PromptError {
+pub(crate) enum PromptError {
     /// The user cancelled: end of input, or Ctrl-C while typing a secret.
     Cancelled,
     /// The terminal cannot be used.
@@ -27,7 +27,7 @@ pub(super) enum PromptError {
 }
 
 /// Whether a user can answer questions at a terminal.
-pub(super) fn is_interactive() -> bool {
+pub(crate) fn is_interactive() -> bool {
     io::stdin().is_terminal() && io::stderr().is_terminal()
 }
 
@@ -41,7 +41,7 @@ pub(super) fn supports_lists() -> bool {
 }
 
 /// Asks for a line.
-pub(super) async fn line(prompt: &str) -> Result<String, PromptError> {
+pub(crate) async fn line(prompt: &str) -> Result<String, PromptError> {
     if terminal::supports_cursor() {
         let prompt = prompt.to_owned();
         return with_single_keys(move || {

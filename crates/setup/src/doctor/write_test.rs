@@ -1,0 +1,224 @@
+//! `dynflare doctor --write`: creates, changes and deletes a scratch record at each account, and prints a report that can
+//! be shared.
+//!
+//! An interruption skips the remaining steps except for the deletion. It never cancels a write, which could then take
+//! effect after the deletion.
+
+use super::scratch_record::{ADDRESSES, ScratchRecord};
+use crate::findings::{Finding, FindingLevel, FindingSubject};
+use crate::init::{prompt, wait_for_interrupt};
+use dynflare_command::exit::Exit;
+use dynflare_command::output::Output;
+use dynflare_command::progress;
+use dynflare_config::round_setup::RoundSetup;
+use dynflare_config::{AccountSettings, Settings};
+use dynflare_core::fault::Fault;
+use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
+use dynflare_provider::registry::{AdapterKind, ProviderInfo};
+use dynflare_provider::{RequestBudgets, cloudflare, custom_api, exec, rfc2136, update_url};
+use dynflare_report::event::RecordEvent;
+use dynflare_report::status::confirmation_text;
+use dynflare_report::words::join_and;
+use tokio::sync::watch;
+
+/// What the tests of all accounts share.
+struct WriteTests<'a> {
+    settings: &'a Settings,
+    setup: &'a RoundSetup,
+    output: &'a Output,
+    is_interrupted: watch::Receiver<bool>,
+}
+
+/// The results at one account.
+struct AccountResults<'a> {
+    account: &'a str,
+    provider: &'static ProviderInfo,
+    findings: Vec<Finding>,
+    /// The result of each step, without names, addresses or texts of the provider.
+    steps: Vec<String>,
+}
+
+/// Tests all accounts and prints the results. `is_confirmed` is whether the user has agreed in advance.
+pub(super) async fn run(settings: &Settings, is_confirmed: bool, output: &Output) -> Exit {
+    if !is_confirmed && !prompt::is_interactive() {
+        let text = "error: cannot ask before writing, because there is no terminal\n  hint: add `--yes`";
+        return output.fail(text, Exit::Usage);
+    }
+    let ((sender, is_interrupted), interrupt) = (watch::channel(false), wait_for_interrupt());
+    tokio::spawn(async move {
+        interrupt.await;
+        sender.send_replace(true);
+    });
+    let setup = RoundSetup::new(settings, &RequestBudgets::new());
+    let tests = WriteTests { settings, setup: &setup, output, is_interrupted };
+    let results = tests.run(is_confirmed).await;
+    setup.close().await;
+    let Some(results) = results else { return output.fail("cancelled; nothing was written", Exit::Failed) };
+    let report: Vec<String> = results.iter().map(AccountResults::report).collect();
+    let findings: Vec<Finding> = results.into_iter().flat_map(|results| results.findings).collect();
+    let exit = super::exit(&findings, true);
+    super::render::print_findings(&findings, &report, exit, output);
+    exit
+}
+
+impl<'a> WriteTests<'a> {
+    /// The results by account. `None` if the user does not agree.
+    async fn run(&self, is_confirmed: bool) -> Option<Vec<AccountResults<'a>>> {
+        let mut tests = Vec::new();
+        for (account, settings) in &self.settings.accounts {
+            let mut results = AccountResults {
+                account,
+                provider: provider_of(settings),
+                findings: Vec::new(),
+                steps: Vec::new(),
+            };
+            let record = self.unless_interrupted(self.find_record(&mut results)).await?;
+            tests.push((record, results));
+        }
+        let name = |record: &ScratchRecord<'_>| record.record.template.key().name.to_string();
+        let names: Vec<String> = tests.iter().filter_map(|(record, _)| record.as_ref().map(name)).collect();
+        if !is_confirmed && !names.is_empty() {
+            let question = format!("Create, change and delete {}? [y/N]: ", join_and(&names));
+            let answer = self.unless_interrupted(prompt::line(&question)).await?.ok()?;
+            matches!(answer.trim().to_lowercase().as_str(), "y" | "yes").then_some(())?;
+        }
+        for (record, results) in &mut tests {
+            if let Some(record) = record {
+                let message = format!("testing {}", name(record));
+                progress::show_while(&message, self.output, Box::pin(self.test(record, results))).await;
+            }
+        }
+        Some(tests.into_iter().map(|(_, results)| results).collect())
+    }
+
+    async fn unless_interrupted<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        let mut is_interrupted = self.is_interrupted.clone();
+        tokio::select! {
+            biased;
+            _ = is_interrupted.wait_for(|is_interrupted| *is_interrupted) => None,
+            result = work => Some(result),
+        }
+    }
+
+    /// The scratch record in the zone of the account's first record, if the account can be tested.
+    async fn find_record(&self, results: &mut AccountResults<'_>) -> Option<ScratchRecord<'a>> {
+        let (provider, account) = (results.provider, results.account);
+        let (reason, hint) = match self.setup.records.iter().find(|record| record.account == account) {
+            _ if provider.adapter == AdapterKind::Push || !provider.has_dns_records() => (
+                "the provider cannot create and delete names",
+                "run `dynflare update`, which shows whether it accepts an update",
+            ),
+            None => ("no configured record uses the account", "add one, so that the zone is known"),
+            Some(configured) => {
+                return match ScratchRecord::next_to(configured, self.settings, self.setup).await {
+                    Ok(record) => Some(record),
+                    failed => results.note("prepare", "cannot find the zone", failed, self.output),
+                };
+            }
+        };
+        results.steps.push(format!("not tested, because {reason}"));
+        results.add(FindingLevel::Warning, &format!("not tested, because {reason}"), hint);
+        None
+    }
+
+    async fn test(&self, record: &mut ScratchRecord<'_>, results: &mut AccountResults<'_>) {
+        let name = record.record.template.key().name.to_string();
+        if self.write(record, &name, results).await.is_none() && *self.is_interrupted.borrow() {
+            results.steps.push("interrupted".to_owned());
+            results.add(FindingLevel::Error, "the test was interrupted", "run it again");
+        }
+        if record.may_exist {
+            let failure = format!("cannot delete {name}; delete it at the provider, or run this test again");
+            results.note("delete", &failure, record.delete().await, self.output);
+        }
+        if results.findings.is_empty() {
+            let message = format!("`{}`: created, changed and deleted {name}", results.account);
+            results.findings.push(Finding::new(FindingLevel::Ok, FindingSubject::Record, message));
+        }
+    }
+
+    /// Creates and changes the record, and asks the name servers. `None` after a failure or an interruption.
+    async fn write(
+        &self,
+        record: &mut ScratchRecord<'_>,
+        name: &str,
+        results: &mut AccountResults<'_>,
+    ) -> Option<()> {
+        let proceed = || (!*self.is_interrupted.borrow()).then_some(());
+        let [first, second] = ADDRESSES.map(Some);
+        proceed()?;
+        results.note(
+            "prepare",
+            &format!("cannot check whether {name} is free"),
+            record.prepare().await,
+            self.output,
+        )?;
+        proceed()?;
+        results.note("create", &format!("cannot create {name}"), record.write(first).await, self.output)?;
+        proceed()?;
+        let change = results.note(
+            "change",
+            &format!("cannot change {name}"),
+            record.write(second).await,
+            self.output,
+        )?;
+        self.unless_interrupted(self.ask_name_servers(&change, results)).await
+    }
+
+    async fn ask_name_servers(&self, change: &RecordEvent, results: &mut AccountResults<'_>) {
+        let request = dynflare_daemon::confirmation_request(self.settings, change);
+        let Some(Ok(request)) = request.filter(|_| results.provider.has_public_zones()) else {
+            return results.steps.push("name servers not asked".to_owned());
+        };
+        let deadline = self.settings.general.confirm_deadline.value;
+        let options = ConfirmationSettings { deadline, ..ConfirmationSettings::default() };
+        let confirmation =
+            Confirmer::new(self.setup.network().clone(), options).confirm(request, |_| {}).await;
+        if confirmation.took_ms.is_some() {
+            return results.steps.push("name servers ok".to_owned());
+        }
+        results
+            .steps
+            .push(format!("name servers not confirmed ({} of {})", confirmation.right, confirmation.servers));
+        let message =
+            self.output.cleaner.clean(&format!("{}: {}", change.key.name, confirmation_text(&confirmation)));
+        let hint = "check that the domain uses the name servers of this provider; if they are slow, increase `confirm_deadline`";
+        results.add(FindingLevel::Warning, &message, hint);
+    }
+}
+
+impl AccountResults<'_> {
+    fn add(&mut self, level: FindingLevel, message: &str, hint: &str) {
+        let message = format!("`{}`: {message}", self.account);
+        self.findings.push(Finding::new(level, FindingSubject::Record, message).hint(hint));
+    }
+
+    /// Notes the result of a step. `failure` is the start of the message for a fault.
+    fn note<T>(&mut self, step: &str, failure: &str, result: Result<T, Fault>, output: &Output) -> Option<T> {
+        match &result {
+            Ok(_) => self.steps.push(format!("{step} ok")),
+            Err(fault) => {
+                self.steps.push(format!("{step} failed ({})", fault.class));
+                let message = format!("`{}`: {failure}", self.account);
+                let finding = Finding::of_fault(FindingSubject::Record, &message, fault, &output.cleaner);
+                self.findings.push(Finding { level: FindingLevel::Error, ..finding });
+            }
+        }
+        result.ok()
+    }
+
+    fn report(&self) -> String {
+        format!("dynflare {} at {}: {}", env!("CARGO_PKG_VERSION"), self.provider.id, self.steps.join(", "))
+    }
+}
+
+fn provider_of(account: &AccountSettings) -> &'static ProviderInfo {
+    match account {
+        AccountSettings::Cloudflare(_) => &cloudflare::INFO,
+        AccountSettings::Exec(_) => &exec::INFO,
+        AccountSettings::Http(_) => &custom_api::INFO,
+        AccountSettings::Rfc2136(_) => &rfc2136::INFO,
+        AccountSettings::CustomUpdateUrl(_) => &update_url::OWN,
+        AccountSettings::Fields(account) => account.provider,
+    }
+}

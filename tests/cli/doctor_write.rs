@@ -1,0 +1,145 @@
+//! `dynflare doctor --write`: the scratch record, its deletion, and the report.
+
+use crate::cli::lab::{Lab, Ran, TOKEN};
+use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, FakeZone};
+use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, TestTsigKey};
+
+const RECORD: &str = "records = [\"cloudflare:auto:A:home.example.org\"]\nconfirm = false";
+const ZONE: &str = "example.org";
+const NAME: &str = "dynflare-write-test.example.org";
+const WRITE: [&str; 3] = ["doctor", "--write", "--yes"];
+const PASSED: &str = "cloudflare: prepare ok, create ok, change ok, name servers not asked, delete ok";
+
+async fn lab() -> Lab {
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new(ZONE));
+    lab
+}
+
+/// The last line without the version.
+fn report(ran: &Ran) -> &str {
+    let start = concat!("dynflare ", env!("CARGO_PKG_VERSION"), " at ");
+    ran.stdout.lines().last().and_then(|line| line.strip_prefix(start)).unwrap_or(&ran.stdout)
+}
+
+#[tokio::test]
+async fn creates_changes_and_deletes_a_scratch_record() {
+    let lab = lab().await;
+    let ran = lab.run(RECORD, &WRITE).await.exits(0).warns("");
+    assert_eq!(report(&ran), PASSED);
+    assert!(ran.stdout.contains(&format!("created, changed and deleted {NAME}")), "{}", ran.stdout);
+    assert_eq!((lab.cloudflare.writes().len(), lab.cloudflare.records(ZONE).len()), (3, 0));
+    assert!(!lab.folder.path().join("state").exists());
+
+    let ran = lab.run(RECORD, &["doctor", "--write", "--yes", "--json"]).await.exits(0);
+    let json: serde_json::Value = serde_json::from_str(&ran.stdout).expect("one JSON value");
+    assert!(json["report"][0].as_str().is_some_and(|line| line.ends_with(PASSED)), "{json}");
+}
+
+#[tokio::test]
+async fn tests_a_provider_that_replaces_whole_sets() {
+    let (lab, Some(server)) = (lab().await, TestNameServer::start(NameServerKind::Knot)) else { return };
+    let (address, TestTsigKey { name, algorithm, secret }) = (server.v4(), KEYS[0]);
+    let config = format!(
+        "records = [\"rfc2136:{ZONE}:A:home\"]\nconfirm = false\n\
+         providers.rfc2136 = {{ server = \"{address}\", key = \"{algorithm}:{name}:{secret}\" }}"
+    );
+    // The record of a killed test.
+    server.change(&format!("update add {NAME} 300 A 192.0.2.1\nsend\n"));
+    assert_eq!(report(&lab.run(&config, &WRITE).await.exits(0)), PASSED.replace("cloudflare", "rfc2136"));
+    assert!(server.read(NAME, "A").is_empty());
+
+    server.change(&format!("update add {NAME} 300 A 203.0.113.9\nsend\n"));
+    assert_eq!(
+        report(&lab.run(&config, &WRITE).await.exits(1)),
+        "rfc2136: prepare ok, create failed (invalid)"
+    );
+    assert_eq!(server.read(NAME, "A"), ["203.0.113.9"]);
+}
+
+#[tokio::test]
+async fn writes_nothing_without_consent() {
+    let lab = lab().await;
+    let ran = lab.run(RECORD, &["doctor", "--write"]).await.exits(2);
+    assert!(ran.stderr.contains("add `--yes`"), "{}", ran.stderr);
+    assert!(lab.cloudflare.log().is_empty());
+}
+
+#[tokio::test]
+async fn never_touches_an_existing_name() {
+    for (rtype, value) in
+        [("A", "203.0.113.9"), ("A", "192.0.2.1"), ("AAAA", "2001:db8::9"), ("CNAME", "example.net")]
+    {
+        let lab = lab().await;
+        lab.cloudflare.add_record(ZONE, FakeRecord::new(rtype, NAME, value));
+        let ran = lab.run(RECORD, &WRITE).await.exits(1);
+        assert_eq!(report(&ran), "cloudflare: prepare ok, create failed (invalid)", "{value}");
+        assert!(lab.cloudflare.writes().is_empty(), "{value}");
+    }
+}
+
+#[tokio::test]
+async fn deletes_the_record_of_a_killed_test() {
+    let lab = lab().await;
+    lab.cloudflare.add_record(ZONE, FakeRecord::new("A", NAME, "192.0.2.2").comment("dynflare"));
+    assert_eq!(report(&lab.run(RECORD, &WRITE).await.exits(0)), PASSED);
+    assert!(lab.cloudflare.records(ZONE).is_empty());
+}
+
+#[tokio::test]
+async fn reports_a_token_that_may_only_read() {
+    let lab = lab().await;
+    lab.cloudflare.add_token(TOKEN, FakePermissions::all().read_only());
+    let ran = lab.run(RECORD, &WRITE).await.exits(1);
+    assert!(
+        ran.stdout.contains(&format!("error: record: `cloudflare`: cannot create {NAME}: ")),
+        "{}",
+        ran.stdout
+    );
+    assert_eq!(report(&ran), "cloudflare: prepare ok, create failed (denied)");
+}
+
+#[tokio::test]
+async fn says_that_a_provider_cannot_create_names() {
+    let lab = lab().await;
+    let config = format!(
+        "version = 1\nrecords = [\"duckdns:duckdns.org:A:example\"]\n\
+         [providers.duckdns]\ntoken = \"00000000-0000-0000-0000-000000000000\"\nbase_url = \"{}\"\n",
+        lab.api()
+    );
+    let config = lab.folder.file("dynflare.toml", &config).display().to_string();
+    let arguments = ["--config", &config].into_iter().chain(WRITE).map(str::to_owned).collect();
+    let ran = crate::cli::lab::program(arguments, Vec::new()).await.exits(5);
+    assert_eq!(report(&ran), "duckdns: not tested, because the provider cannot create and delete names");
+    assert!(lab.cloudflare.log().is_empty());
+}
+
+#[tokio::test]
+async fn deletes_the_record_after_an_interruption() {
+    use dynflare_testkit::http_server::{TestHttpServer, handler};
+    use rustix::process::{Pid, Signal, kill_process};
+    use std::sync::{Arc, OnceLock};
+
+    let (lab, process) = (lab().await, Arc::new(OnceLock::new()));
+    let (api, target) = (lab.cloudflare.handler(), Arc::clone(&process));
+    // The signal arrives while the record is being created.
+    let server = TestHttpServer::http(handler(move |request| {
+        if let Some(pid) = target.get().filter(|_| request.method() != "GET") {
+            kill_process(*pid, Signal::INT).expect("the program runs");
+        }
+        api(request)
+    }))
+    .await;
+    let config = lab.folder.file("dynflare.toml", &lab.config_at(RECORD, server.base()));
+    let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_dynflare"));
+    command.arg("--config").arg(config).args(WRITE).env_clear().env("CLOUDFLARE_API_TOKEN", TOKEN);
+    let child = command.stdout(std::process::Stdio::piped()).spawn().expect("the program can be started");
+    let pid = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)).expect("a process ID");
+    process.set(pid).expect("it is set once");
+    let output = child.wait_with_output().await.expect("the program ends");
+    let stdout = String::from_utf8(output.stdout).expect("UTF-8");
+    let ran =
+        Ran { stdout, stderr: String::new(), code: output.status.code().expect("an exit code") }.exits(1);
+    assert_eq!(report(&ran), "cloudflare: prepare ok, create ok, interrupted, delete ok");
+    assert!(lab.cloudflare.records(ZONE).is_empty());
+}
