@@ -14,6 +14,7 @@ pub(crate) mod soak;
 
 pub(crate) use child::measure_for_parent;
 use child::{DurationStats, RunMeasurement};
+pub(crate) use scale::confirm_for_parent;
 use servers::{BenchServers, InitialRecords};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -131,8 +132,8 @@ pub(crate) fn react(program: &str) -> Result<(), String> {
 }
 
 /// Measures with an existing program how time and memory grow with the size, and updates the page.
-pub(crate) fn scale(program: &str) -> Result<(), String> {
-    let results = scale::measure(Path::new(program))?;
+pub(crate) fn scale(program: &str, filter: &str) -> Result<(), String> {
+    let results = scale::measure(Path::new(program), filter)?;
     println!("Measured on {}.\n\n{}", page::machine(), scale::section(&results));
     page::update(&root()?.join("docs/performance.md"), &scale::rows(&results))
 }

@@ -20,8 +20,12 @@ fn main() -> ExitCode {
         ["measure", until, program, arguments @ ..] => {
             bench::measure_for_parent(until, program, arguments).map(|figures| println!("{figures}"))
         }
+        ["measure-confirm", program, count] => {
+            bench::confirm_for_parent(program, count).map(|figures| println!("{figures}"))
+        }
         ["reaction", program] => bench::react(program),
-        ["scale", program] => bench::scale(program),
+        ["scale", program] => bench::scale(program, ""),
+        ["scale", program, filter] => bench::scale(program, filter),
         ["soak", program] => bench::soak(program, bench::soak::ROUNDS),
         ["soak", program, rounds] => match rounds.parse() {
             Ok(rounds) => bench::soak(program, rounds),

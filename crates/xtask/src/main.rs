@@ -43,8 +43,9 @@ const USAGE: &str = "usage: cargo xtask COMMAND
   reproducible [static|PLATFORM]
                   build the release program twice, in different folders, and compare the results: the program for this
                   machine, its static variant, or the one for a PLATFORM of `build`
-  scale PROGRAM   measure how time and memory grow with the number of records, zones and accounts, and update
-                  docs/performance.md
+  scale PROGRAM [TEXT]
+                  measure how time and memory grow with the number of records, zones and accounts, and update
+                  docs/performance.md; with TEXT, only the rows that contain it
   soak PROGRAM [ROUNDS]
                   measure memory, CPU time and wake-ups over 10,000 rounds, a day, and an idle minute
   test            install what the tests need, and run all tests and checks, as CI does

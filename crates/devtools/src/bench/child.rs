@@ -18,6 +18,13 @@ pub(super) struct RunMeasurement {
     pub(super) memory: u64,
 }
 
+impl RunMeasurement {
+    /// The text for another process.
+    pub(super) fn figures(self) -> String {
+        format!("{} {} {}", self.wall.as_micros(), self.cpu.as_micros(), self.memory)
+    }
+}
+
 /// What ends a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RunEnd {
@@ -102,12 +109,15 @@ fn run_until(
 pub(super) fn run_apart(program: &Path, arguments: &[&str], end: RunEnd) -> Result<RunMeasurement, String> {
     let failed = |error: std::io::Error| format!("cannot measure {}: {error}", program.display());
     let until = if end == RunEnd::Started { UNTIL_STARTED } else { UNTIL_EXIT };
-    let output = Command::new(std::env::current_exe().map_err(failed)?)
-        .args(["measure", until])
-        .arg(program)
-        .args(arguments)
+    let mut command = Command::new(std::env::current_exe().map_err(failed)?);
+    read_figures(command.args(["measure", until]).arg(program).args(arguments))
+}
+
+/// Runs a command that prints [`RunMeasurement::figures`].
+pub(super) fn read_figures(command: &mut Command) -> Result<RunMeasurement, String> {
+    let output = command
         .output()
-        .map_err(failed)?;
+        .map_err(|error| format!("cannot run {}: {error}", command.get_program().display()))?;
     let text = String::from_utf8_lossy(&output.stdout);
     let figures: Vec<u64> = text.split_whitespace().filter_map(|figure| figure.parse().ok()).collect();
     match figures.as_slice() {
@@ -124,6 +134,5 @@ pub(super) fn run_apart(program: &Path, arguments: &[&str], end: RunEnd) -> Resu
 pub(crate) fn measure_for_parent(until: &str, program: &str, arguments: &[&str]) -> Result<String, String> {
     let end = if until == UNTIL_STARTED { RunEnd::Started } else { RunEnd::Exit };
     let arguments: Vec<String> = arguments.iter().map(|argument| (*argument).to_owned()).collect();
-    let RunMeasurement { wall, cpu, memory } = run_until(Path::new(program), &arguments, &[], end)?;
-    Ok(format!("{} {} {memory}", wall.as_micros(), cpu.as_micros()))
+    Ok(run_until(Path::new(program), &arguments, &[], end)?.figures())
 }

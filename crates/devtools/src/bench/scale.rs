@@ -3,10 +3,12 @@
 
 mod accounts;
 mod inputs;
+mod name_server;
 
 use super::child::{self, RunEnd, RunMeasurement};
 use super::page::{self, PageRow};
 use accounts::BenchAccounts;
+pub(crate) use name_server::confirm_for_parent;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -20,6 +22,12 @@ const FACTOR: u32 = 10;
 /// How much more than [`FACTOR`] the costs may grow because of inaccurate measurements.
 const TOLERANCE: f64 = 1.2;
 
+/// What the titles of the cases with a name server contain.
+const NAME_SERVER: &str = "RFC 2136";
+
+/// Their maximum memory at both sizes: the limits in the generated files for Kubernetes and systemd.
+const NAME_SERVER_MEMORY: [u64; 2] = [64_000_000, 128_000_000];
+
 /// Something to measure at two sizes.
 struct ScaleCase {
     /// The title of its row on the page, with the smaller size.
@@ -28,7 +36,7 @@ struct ScaleCase {
     measure: fn(&ScaleBench<'_>, usize) -> Result<RunMeasurement, String>,
 }
 
-const CASES: [ScaleCase; 10] = [
+const CASES: [ScaleCase; 13] = [
     ScaleCase {
         title: "Configuration check, 1,000 records",
         size: 1_000,
@@ -58,6 +66,21 @@ const CASES: [ScaleCase; 10] = [
         title: "Repeated run, 1,000 records in one zone",
         size: 1_000,
         measure: |bench, size| bench.update(&BenchAccounts::with_records(size)?, RunHistory::OneRun),
+    },
+    ScaleCase {
+        title: "First run, 1,000 names with RFC 2136",
+        size: 1_000,
+        measure: |bench, size| name_server::update(bench, size, RunHistory::None),
+    },
+    ScaleCase {
+        title: "Address change, 1,000 names with RFC 2136",
+        size: 1_000,
+        measure: |bench, size| name_server::update(bench, size, RunHistory::OneRun),
+    },
+    ScaleCase {
+        title: "Daemon with `confirm`, 1,000 names with RFC 2136",
+        size: 1_000,
+        measure: name_server::confirm,
     },
     ScaleCase {
         title: "`dynflare status`, 1,000 records",
@@ -185,16 +208,19 @@ pub(super) struct Scaling {
     large: Cost,
 }
 
-/// Measures all cases with this program.
-pub(super) fn measure(program: &Path) -> Result<Vec<Scaling>, String> {
+/// Measures the cases whose titles contain `filter` with this program.
+pub(super) fn measure(program: &Path, filter: &str) -> Result<Vec<Scaling>, String> {
     let mut results = Vec::new();
-    for case in &CASES {
+    for case in CASES.iter().filter(|case| case.title.contains(filter)) {
         let small = cost(program, case, case.size)?;
         let large = cost(program, case, case.size * FACTOR as usize)?;
         let scaling = Scaling { title: case.title, small, large };
         // A failure of a later case does not hide the results.
         println!("{}", scaling.row());
         results.push(scaling);
+    }
+    if results.is_empty() {
+        return Err(format!("no title contains `{filter}`"));
     }
     Ok(results)
 }
@@ -211,14 +237,19 @@ fn cost(program: &Path, case: &ScaleCase, size: usize) -> Result<Cost, String> {
 }
 
 impl Scaling {
+    fn meets_targets(&self) -> bool {
+        let [small, large] =
+            if self.title.contains(NAME_SERVER) { NAME_SERVER_MEMORY } else { [u64::MAX; 2] };
+        self.large.is_proportional_to(self.small) && self.small.memory <= small && self.large.memory <= large
+    }
+
     fn row(&self) -> String {
-        let is_proportional = self.large.is_proportional_to(self.small);
         format!(
             "| {} | {} | {} | {} |",
             self.title,
             self.small.text(),
             self.large.text(),
-            page::verdict(is_proportional)
+            page::verdict(self.meets_targets())
         )
     }
 }
@@ -233,8 +264,7 @@ pub(super) fn titles() -> impl Iterator<Item = &'static str> {
 pub(super) fn rows(results: &[Scaling]) -> Vec<PageRow> {
     let row = |scaling: &Scaling| {
         let large = scaling.large.text();
-        let is_proportional = scaling.large.is_proportional_to(scaling.small);
-        PageRow::judged(scaling.title, &large, is_proportional).after(&scaling.small.text())
+        PageRow::judged(scaling.title, &large, scaling.meets_targets()).after(&scaling.small.text())
     };
     results.iter().map(row).collect()
 }

@@ -37,15 +37,17 @@ const TICKS_PER_SECOND: u32 = 100;
 const PRIVATE_LIMIT_KIB: u64 = 2_000_000 / 1024;
 
 /// The kernel's counters for a process.
-struct ProcessUsage {
+pub(super) struct ProcessUsage {
     /// The memory that only this process uses, without mapped program code, which the kernel can drop at any time.
     private_kib: u64,
-    cpu: Duration,
+    /// The maximum of all its memory so far.
+    pub(super) peak_kib: u64,
+    pub(super) cpu: Duration,
     wakes: u64,
 }
 
 impl ProcessUsage {
-    fn of(pid: u32) -> Result<Self, String> {
+    pub(super) fn of(pid: u32) -> Result<Self, String> {
         let read = |file: &str| {
             let path = format!("/proc/{pid}/{file}");
             std::fs::read_to_string(&path).map_err(|error| format!("{path}: {error}"))
@@ -62,6 +64,7 @@ impl ProcessUsage {
         let ticks = ticks(14).zip(ticks(15)).map(|(user, system)| user + system);
         Ok(Self {
             private_kib: value(&memory, "Private_Dirty")?,
+            peak_kib: value(&status, "VmHWM")?,
             cpu: Duration::from_secs(1) * ticks.ok_or("the kernel does not show CPU times")?
                 / TICKS_PER_SECOND,
             // Only of the thread that runs the event loop.
