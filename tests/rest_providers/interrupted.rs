@@ -38,6 +38,8 @@ const NOW: u64 = 1_780_000_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Origin {
     Missing,
+    /// A record set without values, which only the fake of Azure supports.
+    EmptySet,
     User,
     Dynflare,
 }
@@ -251,6 +253,10 @@ impl Lab {
     }
 }
 
+fn find_fake(id: &str) -> &'static dyn Fake {
+    crate::fakes::all().into_iter().find(|fake| fake.id() == id).expect("a fake")
+}
+
 fn is_success(outcome: &RecordOutcome) -> bool {
     matches!(outcome.severity(), OutcomeSeverity::UpToDate | OutcomeSeverity::Updated)
 }
@@ -325,6 +331,12 @@ async fn cloudflare_completes_an_update_after_each_failed_request() {
 }
 
 #[tokio::test]
+async fn azure_fills_an_empty_set_after_each_failed_request() {
+    let lab = Lab::with_fake(find_fake("azure")).await;
+    lab.fail_each_request(Update { name: NAME, origin: Origin::EmptySet, address: Some(NEW) }).await;
+}
+
+#[tokio::test]
 async fn rfc2136_completes_an_update_after_each_failed_request() {
     let Some(server) = NameServer::start() else { return };
     let lab = Lab::new(server).await;
@@ -339,8 +351,7 @@ async fn after_failed_last_request(
     update: Update,
     failure: Failure,
 ) -> (Lab, Option<RecordOutcome>) {
-    let fake = crate::fakes::all().into_iter().find(|fake| fake.id() == id).expect("a fake");
-    let lab = Lab::with_fake(fake).await;
+    let lab = Lab::with_fake(find_fake(id)).await;
     lab.reset(update).await;
     lab.complete(update, id).await;
     let last = lab.server().requests.len() - 1;

@@ -83,7 +83,8 @@ impl Provider for RestFake {
         self.store.add_zone(ZONE);
         self.store.add(NEIGHBOUR.0, "A", NEIGHBOUR.1, 3600);
         if update.origin != Origin::Missing {
-            self.store.add(update.name, "A", OLD, 3600);
+            let value = if update.origin == Origin::EmptySet { "" } else { OLD };
+            self.store.add(update.name, "A", value, 3600);
         }
         self.published.clone_from(&self.store.records);
     }
@@ -129,7 +130,7 @@ impl Provider for FakeCloudflare {
         self.add_record(ZONE, cloudflare::FakeRecord::new("A", NEIGHBOUR.0, NEIGHBOUR.1));
         let record = cloudflare::FakeRecord::new("A", update.name, OLD);
         match update.origin {
-            Origin::Missing => {}
+            Origin::Missing | Origin::EmptySet => {}
             Origin::User => drop(self.add_record(ZONE, record)),
             Origin::Dynflare => drop(self.add_record(ZONE, record.comment("dynflare"))),
         }
