@@ -12,7 +12,7 @@ use dynflare_net::http_server::client_address::TrustedProxies;
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::http_server::metrics;
 use dynflare_net::secret::Secret;
-use dynflare_server::update::account::{HostnamePattern, UpdateAccount};
+use dynflare_server::update::account::UpdateAccount;
 use dynflare_server::update::audit::{AuditLog, NAME};
 use dynflare_server::update::counters::UpdateCounters;
 use dynflare_server::update::endpoint::{UpdateEndpoint, UpdateEndpointSettings};
@@ -72,7 +72,8 @@ fn account(own: &str, password: Option<&str>, token: Option<&str>, name: &str) -
         name: own.into(),
         password: password.map(|text| HashedPassword::from_password(&Secret::new(text)).expect("randomness")),
         token: token.map(|text| HashedToken::from_token(&Secret::new(text))),
-        names: vec![HostnamePattern::of(DomainName::parse(name).expect("a name"))],
+        names: vec![name.parse().expect("a pattern")],
+        reserved_names: Arc::default(),
         families: Family::BOTH.to_vec(),
     }
 }

@@ -171,18 +171,21 @@ fn families(
         &["zone"],
         per_zone(&|status| u64::from(status.fault.is_some())),
     );
-    if let Some(stats) = name_server {
-        let serials = stats.zones.iter().map(|zone| sample(&zone.zone, u64::from(zone.serial))).collect();
+    if let Some(NameServerStats { zones, counters }) = name_server {
+        let serials = zones.iter().map(|zone| sample(&zone.name, u64::from(zone.serial))).collect();
         let help = "Serial number of a local zone.";
         family("dynflare_dns_zone_serial", MetricKind::Gauge, help, &["zone"], serials);
-        let names = stats.zones.iter().map(|zone| sample(&zone.zone, zone.names as u64)).collect();
+        let names = zones.iter().map(|zone| sample(&zone.name, zone.names as u64)).collect();
         let help = "Number of names with records in a local zone.";
         family("dynflare_dns_zone_names", MetricKind::Gauge, help, &["zone"], names);
-        let transports = vec![sample(&"udp", stats.datagrams as u64), sample(&"tcp", stats.requests as u64)];
+        let transports =
+            vec![sample(&"udp", counters.datagrams as u64), sample(&"tcp", counters.requests as u64)];
         let help = "DNS requests since the start.";
         family("dynflare_dns_requests", MetricKind::Counter, help, &["transport"], transports);
-        let limited =
-            vec![sample(&"dropped", stats.dropped as u64), sample(&"truncated", stats.truncated as u64)];
+        let limited = vec![
+            sample(&"dropped", counters.dropped as u64),
+            sample(&"truncated", counters.truncated as u64),
+        ];
         let help = "DNS answers limited because one network sent too many requests.";
         family("dynflare_dns_limited", MetricKind::Counter, help, &["how"], limited);
     }
@@ -202,8 +205,9 @@ fn families(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::name_server::ZoneStats;
     use dynflare_core::fault::{Fault, FaultClass};
+    use dynflare_nameserver::ServedZoneInfo;
+    use dynflare_nameserver::net::DnsCounters;
     use std::time::Duration;
 
     const DAY: Duration = Duration::from_secs(86_400);
@@ -266,11 +270,18 @@ mod tests {
         let fault = Some(Fault::new(FaultClass::Unavailable, "no answer"));
         let status = [status("example.net", 0, 7, None), status("example.org", 2, 3, fault)];
         let name_server = NameServerStats {
-            zones: vec![ZoneStats { zone: "lab.example.org".to_owned(), serial: 2026, names: 41 }],
-            datagrams: 12,
-            requests: 3,
-            dropped: 2,
-            truncated: 1,
+            zones: vec![ServedZoneInfo {
+                name: DomainName::parse("lab.example.org").expect("a name"),
+                serial: 2026,
+                names: 41,
+            }],
+            counters: DnsCounters {
+                datagrams: 12,
+                requests: 3,
+                dropped: 2,
+                truncated: 1,
+                ..DnsCounters::default()
+            },
         };
         let valid_until = Some(UNIX_EPOCH + Duration::from_secs(1_800_000_000));
         let certificate = CertificateStatus { valid_until, failed: 4, ..CertificateStatus::default() };

@@ -10,11 +10,12 @@ use dynflare_core::address::{Family, Prefix};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_nameserver::net::{
-    self, DnsListener, DnsListenerSettings, ResponseRateLimits, SecondaryServer, Sockets, TcpLimits,
+    self, DnsCounters, DnsListener, DnsListenerSettings, ResponseRateLimits, SecondaryServer, Sockets,
+    TcpLimits,
 };
 use dynflare_nameserver::{
     DnsUpdateGrant, KeySettings, NameMatcher, NameServer, NameServerSettings, NameServerSetupError,
-    ServedZoneSettings, StorageLocation, TransferPermission,
+    ServedZoneInfo, ServedZoneSettings, StorageLocation, TransferPermission,
 };
 use std::io;
 use std::net::{IpAddr, SocketAddr, TcpListener, UdpSocket};
@@ -74,23 +75,8 @@ struct NameServerInputs {
 
 /// The numbers of the name server for the metrics.
 pub(crate) struct NameServerStats {
-    pub(crate) zones: Vec<ZoneStats>,
-    /// Requests over UDP.
-    pub(crate) datagrams: usize,
-    /// Requests over TCP.
-    pub(crate) requests: usize,
-    /// Requests without an answer, because their network exceeded the rate limit.
-    pub(crate) dropped: usize,
-    /// Truncated answers for the same reason.
-    pub(crate) truncated: usize,
-}
-
-/// A zone of the name server.
-pub(crate) struct ZoneStats {
-    pub(crate) zone: String,
-    pub(crate) serial: u32,
-    /// The number of names with records.
-    pub(crate) names: usize,
+    pub(crate) zones: Vec<ServedZoneInfo>,
+    pub(crate) counters: DnsCounters,
 }
 
 /// Returns the current numbers.
@@ -173,19 +159,8 @@ impl NameServerService {
         let instance = self.0.as_ref()?;
         let (server, listener) = (instance.server.clone(), Arc::downgrade(&instance.listener));
         Some(Arc::new(move || {
-            let zones = server.get().zones().into_iter().map(|zone| ZoneStats {
-                zone: zone.name.to_string(),
-                serial: zone.serial,
-                names: zone.names,
-            });
             let counters = listener.upgrade().map(|listener| listener.counters()).unwrap_or_default();
-            NameServerStats {
-                zones: zones.collect(),
-                datagrams: counters.datagrams,
-                requests: counters.requests,
-                dropped: counters.dropped,
-                truncated: counters.truncated,
-            }
+            NameServerStats { zones: server.get().zones(), counters }
         }))
     }
 }

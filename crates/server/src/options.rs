@@ -3,11 +3,13 @@
 //! Some of these types are also the settings of the table `[serve]`, because they are plain values.
 
 use crate::acme::ExternalAccountBinding;
-use crate::update::account::{HostnamePattern, UpdateAccount};
+pub use crate::update::account::NamePattern;
+use crate::update::account::UpdateAccount;
 use crate::update::endpoint::UpdateEndpointSettings;
 use crate::update::password::{HashedPassword, HashedToken};
 use crate::update::rate::ClientRateLimit;
-use dynflare_core::address::{HostId, HostIdError, Prefix};
+use crate::update::shared_logins::SharedLoginStore;
+use dynflare_core::address::Prefix;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_nameserver::TsigHmacKey;
@@ -18,7 +20,6 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
-use std::str::FromStr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -109,61 +110,6 @@ pub struct DnsKeyOptions {
     pub transfer: bool,
 }
 
-/// The names that an account or a key may change.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum NamePattern {
-    /// Only this name.
-    Exact(DomainName),
-    /// Every name below this one, including the wildcard. Written as `*.NAME`.
-    Subdomains(DomainName),
-    /// Only this name, which belongs to a device behind a router. Its IPv6 address consists of the prefix that the
-    /// router reports and this host ID. Written as `NAME?host_id=ID`.
-    Device(DomainName, HostId),
-}
-
-impl NamePattern {
-    /// Whether the pattern includes a name.
-    pub fn matches(&self, name: &DomainName) -> bool {
-        match self {
-            Self::Exact(base) | Self::Device(base, _) => base == name,
-            Self::Subdomains(base) => base != name && name.is_within(base),
-        }
-    }
-
-    /// The name that must be in a served zone.
-    pub fn base(&self) -> &DomainName {
-        match self {
-            Self::Exact(name) | Self::Subdomains(name) | Self::Device(name, _) => name,
-        }
-    }
-}
-
-impl fmt::Display for NamePattern {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Exact(name) => write!(f, "{name}"),
-            Self::Subdomains(name) => write!(f, "*.{name}"),
-            Self::Device(name, host_id) => write!(f, "{name}?host_id={host_id}"),
-        }
-    }
-}
-
-impl FromStr for NamePattern {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        let parse = |name| DomainName::parse(name).map_err(|error| error.to_string());
-        if let Some((name, host_id)) = text.split_once("?host_id=") {
-            let host_id = host_id.parse().map_err(|error: HostIdError| error.to_string())?;
-            return Ok(Self::Device(parse(name)?, host_id));
-        }
-        match text.strip_prefix("*.") {
-            Some(parent) => parse(parent).map(Self::Subdomains),
-            None => parse(text).map(Self::Exact),
-        }
-    }
-}
-
 /// A secondary name server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServeSecondarySettings {
@@ -241,7 +187,10 @@ impl ServerOptions {
     }
 
     /// The settings of the update endpoint.
-    pub(crate) fn endpoint_settings(&self) -> Result<UpdateEndpointSettings, String> {
+    pub(crate) fn endpoint_settings(
+        &self,
+        shared_logins: Option<Arc<dyn SharedLoginStore>>,
+    ) -> Result<UpdateEndpointSettings, String> {
         let per_minute = |number: u32| ClientRateLimit {
             burst: number,
             interval: Duration::from_secs(60) / number.max(1),
@@ -251,6 +200,7 @@ impl ServerOptions {
             self.accounts.iter().map(|(name, account)| account.to_update_account(name, &own_names));
         Ok(UpdateEndpointSettings {
             accounts: accounts.collect::<Result<_, _>>()?,
+            shared_logins,
             trusted_proxies: self.trusted_proxies.clone(),
             allow: self.allow.clone(),
             per_account: per_minute(self.limits.updates_per_minute),
@@ -270,18 +220,12 @@ impl UpdateAccountOptions {
             |noun: &str, error: &dyn fmt::Display| format!("the {noun} of the account `{name}` {error}");
         let password = self.password.as_ref().map(|text| HashedPassword::parse(text.expose()));
         let token = self.token.as_ref().map(|text| HashedToken::parse(text.expose()));
-        let pattern = |pattern: &NamePattern| match pattern {
-            NamePattern::Exact(name) => HostnamePattern::Exact(name.clone()),
-            NamePattern::Subdomains(name) => {
-                HostnamePattern::Subdomains { parent: name.clone(), except: Arc::clone(own_names) }
-            }
-            NamePattern::Device(name, host_id) => HostnamePattern::Device(name.clone(), *host_id),
-        };
         Ok(UpdateAccount {
             name: name.into(),
             password: password.transpose().map_err(|error| describe("password", &error))?,
             token: token.transpose().map_err(|error| describe("token", &error))?,
-            names: self.names.iter().map(pattern).collect(),
+            names: self.names.clone(),
+            reserved_names: Arc::clone(own_names),
             families: self.types.iter().filter_map(|rtype| rtype.family()).collect(),
         })
     }

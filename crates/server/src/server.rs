@@ -18,7 +18,6 @@ use crate::update::counters::UpdateCounters;
 use crate::update::endpoint::{UpdateEndpoint, UpdateEndpointSettings};
 use crate::update::handler::{UpdateHandler, ZoneWriter};
 use crate::update::permissions::UpdatePermissions;
-use crate::update::shared_logins::SharedLoginStore;
 use dynflare_net::echo_signature::EchoSigner;
 use dynflare_net::http_server::HttpService;
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
@@ -100,10 +99,7 @@ impl Server {
     ) -> Result<Self, ServerStartError> {
         let name_server = NameServerService::open(options, &mut inherited)?;
         let database = open_database(options, None, &event_sink)?;
-        let endpoint_settings = UpdateEndpointSettings {
-            shared_logins: shared_logins(database.as_ref()),
-            ..options.endpoint_settings()?
-        };
+        let endpoint_settings = options.endpoint_settings(database.clone().map(|database| database as _))?;
         let counters = Arc::new(UpdateCounters::default());
         let directory = options.directory.as_deref();
         let audit_log =
@@ -180,10 +176,7 @@ impl Server {
         };
         let identity = if unchanged { self.identity.as_ref() } else { new_identity.as_ref() };
         let database = open_database(options, self.database.as_ref(), &self.event_sink)?;
-        let endpoint_settings = UpdateEndpointSettings {
-            shared_logins: shared_logins(database.as_ref()),
-            ..options.endpoint_settings()?
-        };
+        let endpoint_settings = options.endpoint_settings(database.clone().map(|database| database as _))?;
         let services = http_services(options, identity, &self.endpoint)?;
         let new_listeners = self.open_new(options)?;
         self.name_server.reconfigure(options, &mut self.inherited).await?;
@@ -372,10 +365,6 @@ fn writer_inputs(
         permissions: UpdatePermissions::of(&endpoint_settings.accounts),
         audit_log: Weak::clone(audit_log),
     }
-}
-
-fn shared_logins(database: Option<&Arc<Database>>) -> Option<Arc<dyn SharedLoginStore>> {
-    database.map(|database| Arc::clone(database) as Arc<dyn SharedLoginStore>)
 }
 
 /// Keeps the connection if its settings are unchanged.

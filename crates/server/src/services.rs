@@ -6,7 +6,6 @@
 
 use super::echo::EchoService;
 use super::update::endpoint::UpdateEndpoint;
-use dynflare_net::http_server::client_address::{ForwardingMethod, TrustedProxies};
 use dynflare_net::http_server::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
 use hyper::header::{AUTHORIZATION, HOST, HeaderValue, LOCATION};
 use std::net::SocketAddr;
@@ -134,13 +133,11 @@ impl HttpService for ServiceRouter {
     }
 
     fn begins_with_proxy_header(&self, peer: SocketAddr) -> bool {
-        let services = self.services.services();
-        let trusted_proxies: &TrustedProxies = &services.echo.trusted_proxies;
-        trusted_proxies.method == ForwardingMethod::ProxyProtocol && trusted_proxies.is_trusted(peer.ip())
+        self.services.services().echo.begins_with_proxy_header(peer)
     }
 
     fn is_proxy(&self, peer: SocketAddr) -> bool {
-        self.services.services().echo.trusted_proxies.is_trusted(peer.ip())
+        self.services.services().echo.is_proxy(peer)
     }
 
     fn max_form_size(&self, path: &str) -> Option<usize> {

@@ -17,7 +17,7 @@ use dynflare_nameserver::TsigHmacKey;
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest;
 use dynflare_provider::rfc2136::settings::TsigKey;
-use dynflare_server::options::{DnsKeyOptions, NamePattern, ServeSecondarySettings};
+use dynflare_server::options::{DnsKeyOptions, NamePattern, ServeSecondarySettings, UpdateAccountOptions};
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
@@ -102,14 +102,8 @@ declare_keys! {
 pub struct ServeAccountSettings {
     /// Its location.
     pub location: ConfigLocation,
-    /// The hash of its password.
-    pub password: Option<Secret>,
-    /// The hash of its token.
-    pub token: Option<Secret>,
-    /// The names it may set.
-    pub names: Vec<NamePattern>,
-    /// The types it may set.
-    pub types: Vec<RecordType>,
+    /// Its credentials and permissions.
+    pub options: UpdateAccountOptions,
 }
 
 /// The tables `[serve.accounts.NAME]`.
@@ -143,9 +137,9 @@ pub(super) fn accounts(
                 "add `names`, for example `names = [\"home.dyn.example.org\", \"*.lab.dyn.example.org\"]`";
             errors.push(table.error(format!("the account `{name}` has no `names`"), hint));
         }
-        let (names, types) = (names.unwrap_or_default(), types.value);
-        accounts
-            .insert(name, ServeAccountSettings { location: table.location, password, token, names, types });
+        let options =
+            UpdateAccountOptions { password, token, names: names.unwrap_or_default(), types: types.value };
+        accounts.insert(name, ServeAccountSettings { location: table.location, options });
     }
     accounts
 }

@@ -58,8 +58,8 @@ pub(super) fn check(serve: &ServeSettings, table: &ConfigTable, errors: &mut Vec
         let hint = "add `dns = [\"[::]:53\"]`";
         report("`whoami` requires `dns`".to_owned(), &table.location, hint.to_owned());
     }
-    for (account, ServeAccountSettings { location, names, .. }) in &serve.accounts {
-        for pattern in names {
+    for (account, ServeAccountSettings { location, options }) in &serve.accounts {
+        for pattern in &options.names {
             if serve.zone_of(pattern.base()).is_none() {
                 report(
                     outside_zones_message(pattern, &format!("the account `{account}`")),
@@ -93,7 +93,7 @@ impl ServeSettings {
     pub fn missing_addresses(&self) -> Vec<Diagnostic> {
         let own_hosts = self.hosts_with_own_addresses();
         let is_local = |host: &DomainName| self.zone_of(host).is_some_and(|zone| self.is_local_zone(zone));
-        let patterns = self.accounts.values().flat_map(|account| &account.names);
+        let patterns = self.accounts.values().flat_map(|account| &account.options.names);
         let patterns: Vec<&NamePattern> =
             patterns.chain(self.keys.values().flat_map(|key| &key.names)).collect();
         // A client can set the address only with an explicit permission.

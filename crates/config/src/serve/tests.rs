@@ -70,7 +70,7 @@ fn a_typical_configuration_is_short_and_the_rest_has_defaults() {
     let (_, settings, local) = serve.local_zones().next().expect("a local zone");
     assert_eq!((local.servers[0].as_str(), settings.ttl), ("ns.dyn.example.org", None));
     assert_eq!(serve.zone_of(&DomainName::parse("a.b.dyn.example.org").expect("a name")), Some(&zone));
-    let account = &serve.accounts["fritzbox"];
+    let account = &serve.accounts["fritzbox"].options;
     assert_eq!(account.password.as_ref().map(Secret::expose), Some(HASH));
     assert_eq!(account.types.len(), 2);
     let is_allowed = |name: &str| {
@@ -101,7 +101,8 @@ fn the_names_of_an_account_can_have_host_ids() {
         )
     };
     let serve = serve(&text("\"home.example.org\", \"nas.example.org?host_id=::1234\""));
-    let names: Vec<String> = serve.accounts["fritzbox"].names.iter().map(ToString::to_string).collect();
+    let names: Vec<String> =
+        serve.accounts["fritzbox"].options.names.iter().map(ToString::to_string).collect();
     assert_eq!(names, ["home.example.org", "nas.example.org?host_id=::1234"]);
     for (name, expected) in [
         ("nas.example.org?host_id=12", "expected a host id such as ::1234 or mac(02:00:5e:00:53:01)"),
@@ -123,7 +124,7 @@ fn listens_on_loopback_by_default_and_supports_zones_at_any_provider() {
     let zone = &serve.zones[&DomainName::parse("example.org").expect("a name")];
     assert_eq!(zone.provider, ZoneBackend::Account("cloudflare".to_owned()));
     assert_eq!((zone.zone_id.as_deref(), zone.ttl), (Some("abc"), Some(120)));
-    assert_eq!(serve.accounts["nas"].types, [dynflare_core::record::RecordType::Aaaa]);
+    assert_eq!(serve.accounts["nas"].options.types, [dynflare_core::record::RecordType::Aaaa]);
 }
 
 #[test]

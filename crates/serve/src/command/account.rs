@@ -5,7 +5,6 @@ use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_command::table::table;
 use dynflare_config::round_setup;
-use dynflare_config::serve::ServeAccountSettings;
 use dynflare_config::{ConfigEditor, ServeSettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
@@ -317,8 +316,7 @@ async fn all_accounts(settings: &Settings) -> Result<BTreeMap<String, UpdateAcco
         None => BTreeMap::new(),
     };
     for (name, account) in settings.serve.iter().flat_map(|serve| &serve.accounts) {
-        let ServeAccountSettings { location: _, password, token, names, types } = account.clone();
-        accounts.insert(name.clone(), UpdateAccountOptions { password, token, names, types });
+        accounts.insert(name.clone(), account.options.clone());
     }
     Ok(accounts)
 }

@@ -1,10 +1,10 @@
 //! Converts the settings in `[serve]` to the options of the server.
 
 use dynflare_config::round_setup;
-use dynflare_config::serve::{ServeAccountSettings, ServeSettings};
+use dynflare_config::serve::ServeSettings;
 use dynflare_config::{Origin, Settings};
 use dynflare_net::http_server::client_address::TrustedProxies;
-use dynflare_server::options::{LocalZoneOptions, ServerOptions, UpdateAccountOptions};
+use dynflare_server::options::{LocalZoneOptions, ServerOptions};
 
 pub(super) fn server_options(settings: &Settings, serve: &ServeSettings) -> ServerOptions {
     let own_hosts = serve.hosts_with_own_addresses();
@@ -17,10 +17,7 @@ pub(super) fn server_options(settings: &Settings, serve: &ServeSettings) -> Serv
             .map(|host| (*host).clone())
             .collect(),
     });
-    let accounts = serve.accounts.iter().map(|(name, account)| {
-        let ServeAccountSettings { location: _, password, token, names, types } = account.clone();
-        (name.clone(), UpdateAccountOptions { password, token, names, types })
-    });
+    let accounts = serve.accounts.iter().map(|(name, account)| (name.clone(), account.options.clone()));
     ServerOptions {
         name: serve.name.clone(),
         listen: (serve.listen.origin != Origin::Default).then(|| serve.listen.value.clone()),

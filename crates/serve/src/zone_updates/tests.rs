@@ -13,7 +13,7 @@ use dynflare_net::BoxFuture;
 use dynflare_net::secret::Secret;
 use dynflare_net::{Network, NetworkSettings};
 use dynflare_provider::{ProviderZone, RrSetAdapter};
-use dynflare_server::update::account::{HostnamePattern, UpdateAccount};
+use dynflare_server::update::account::UpdateAccount;
 use dynflare_server::update::password::HashedToken;
 use std::collections::HashMap;
 use std::sync::Mutex;
@@ -99,7 +99,8 @@ fn account(names: &[&str], token: &str) -> UpdateAccount {
         name: "box".into(),
         password: None,
         token: Some(HashedToken::from_token(&Secret::new(token))),
-        names: names.iter().map(|text| HostnamePattern::of(name(text))).collect(),
+        names: names.iter().map(|text| text.parse().expect("a pattern")).collect(),
+        reserved_names: Arc::default(),
         families: Family::BOTH.to_vec(),
     }
 }

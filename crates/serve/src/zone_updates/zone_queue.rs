@@ -18,7 +18,7 @@ use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::{LoadedState, StateFile};
 use dynflare_report::event::LogEvent;
 use dynflare_server::database::RequestedUpdate;
-use dynflare_server::update::account::HostnamePattern;
+use dynflare_server::update::account::NamePattern;
 use dynflare_server::update::handler::{UpdateOutcome, UpdateRefusal, ZoneQueueStatus};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::net::IpAddr;
@@ -355,7 +355,7 @@ impl Worker {
         let context = self.queue.context();
         let mut capacity: HashMap<DomainName, usize> = HashMap::new();
         for QueuedUpdate { request, sender, queued_at: _ } in updates {
-            if let Some(HostnamePattern::Subdomains { parent, .. }) =
+            if let Some(NamePattern::Subdomains(parent)) =
                 context.permissions.allow(&request.identity, &request.key)
                 && !self.has_name(&context, &request.key.name)
             {

@@ -27,7 +27,7 @@ const ADD: &str = "WITH expired AS (DELETE FROM dynflare.login WHERE secret IS N
     INSERT INTO dynflare.login (client, account, secret) VALUES ($1, $2, $3)";
 
 impl Database {
-    async fn past_logins(&self, client_network: IpAddr) -> Result<(i64, Vec<PastLogin>), DatabaseError> {
+    async fn past_logins(&self, client_network: IpAddr) -> Result<Vec<PastLogin>, DatabaseError> {
         let rows = self.connection.query(READ, &[&client_network.to_string()]).await?;
         let mut logins = Vec::new();
         let mut version = 0;
@@ -41,7 +41,8 @@ impl Database {
                 age: Duration::try_from_secs_f64(row.try_get(3)?).unwrap_or_default(),
             });
         }
-        Ok((version, logins))
+        self.accounts_of(version).await?;
+        Ok(logins)
     }
 }
 
@@ -50,11 +51,7 @@ impl SharedLoginStore for Database {
         self.accounts()
     }
 
-    fn read_accounts(&self, version: i64) -> BoxFuture<'_, Option<Arc<SharedAccounts>>> {
-        Box::pin(async move { self.accounts_of(version).await.ok() })
-    }
-
-    fn read_logins(&self, client_network: IpAddr) -> BoxFuture<'_, Option<(i64, Vec<PastLogin>)>> {
+    fn read_logins(&self, client_network: IpAddr) -> BoxFuture<'_, Option<Vec<PastLogin>>> {
         Box::pin(async move { self.past_logins(client_network).await.ok() })
     }
 

@@ -7,45 +7,66 @@ use super::credential::ClientCredential;
 use super::handler::UpdateAccountIdentity;
 use super::lockouts::CredentialDigest;
 use super::password::{HashedPassword, HashedToken};
-use dynflare_core::address::{Family, HostId};
+use dynflare_core::address::{Family, HostId, HostIdError};
 use dynflare_core::name::DomainName;
 use dynflare_net::secret::Secret;
 use ring::{digest, hmac};
 use std::collections::HashMap;
+use std::fmt;
+use std::str::FromStr;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// The names that a permission covers.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum HostnamePattern {
-    /// Exactly this name.
+/// The names that an account or a key may change.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum NamePattern {
+    /// Only this name.
     Exact(DomainName),
-    /// All names below this one at any depth, including wildcards.
-    Subdomains {
-        /// The parent name.
-        parent: DomainName,
-        /// Exceptions: names that an account may only update if they are listed exactly.
-        except: Arc<[DomainName]>,
-    },
-    /// Exactly this name, which belongs to a device behind a router. Its IPv6 address consists of the prefix that the
-    /// router reports and this host ID.
+    /// Every name below this one, including the wildcard. Written as `*.NAME`.
+    Subdomains(DomainName),
+    /// Only this name, which belongs to a device behind a router. Its IPv6 address consists of the prefix that the
+    /// router reports and this host ID. Written as `NAME?host_id=ID`.
     Device(DomainName, HostId),
 }
 
-impl HostnamePattern {
-    /// Parses a name. `*.lab.example.org` covers all names below `lab.example.org`.
-    pub fn of(name: DomainName) -> Self {
-        match name.parent() {
-            Some(parent) if name.is_wildcard() => Self::Subdomains { parent, except: Arc::default() },
-            Some(_) | None => Self::Exact(name),
+impl NamePattern {
+    /// Whether the pattern includes a name.
+    pub fn matches(&self, name: &DomainName) -> bool {
+        match self {
+            Self::Exact(base) | Self::Device(base, _) => base == name,
+            Self::Subdomains(base) => base != name && name.is_within(base),
         }
     }
 
-    fn matches(&self, name: &DomainName) -> bool {
+    /// The name that must be in a served zone.
+    pub fn base(&self) -> &DomainName {
         match self {
-            Self::Exact(exact) | Self::Device(exact, _) => exact == name,
-            Self::Subdomains { parent, except } => {
-                name != parent && name.is_within(parent) && !except.contains(name)
-            }
+            Self::Exact(name) | Self::Subdomains(name) | Self::Device(name, _) => name,
+        }
+    }
+}
+
+impl fmt::Display for NamePattern {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Exact(name) => write!(f, "{name}"),
+            Self::Subdomains(name) => write!(f, "*.{name}"),
+            Self::Device(name, host_id) => write!(f, "{name}?host_id={host_id}"),
+        }
+    }
+}
+
+impl FromStr for NamePattern {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let parse = |name| DomainName::parse(name).map_err(|error| error.to_string());
+        if let Some((name, host_id)) = text.split_once("?host_id=") {
+            let host_id = host_id.parse().map_err(|error: HostIdError| error.to_string())?;
+            return Ok(Self::Device(parse(name)?, host_id));
+        }
+        match text.strip_prefix("*.") {
+            Some(parent) => parse(parent).map(Self::Subdomains),
+            None => parse(text).map(Self::Exact),
         }
     }
 }
@@ -60,23 +81,28 @@ pub struct UpdateAccount {
     /// The hash of the token.
     pub token: Option<HashedToken>,
     /// The names that it may update.
-    pub names: Vec<HostnamePattern>,
+    pub names: Vec<NamePattern>,
+    /// The names that it may only update if they are listed exactly.
+    pub reserved_names: Arc<[DomainName]>,
     /// The address families that it may update.
     pub families: Vec<Family>,
 }
 
 impl UpdateAccount {
     /// The permission that covers a name. An exact name takes precedence over a wildcard.
-    pub fn matching_pattern(&self, name: &DomainName) -> Option<&HostnamePattern> {
+    pub fn matching_pattern(&self, name: &DomainName) -> Option<&NamePattern> {
         let grants = self.names.iter().filter(|pattern| pattern.matches(name));
-        grants.min_by_key(|pattern| matches!(pattern, HostnamePattern::Subdomains { .. }))
+        let is_wildcard = |pattern: &&NamePattern| matches!(pattern, NamePattern::Subdomains(_));
+        grants
+            .min_by_key(is_wildcard)
+            .filter(|pattern| !(is_wildcard(pattern) && self.reserved_names.contains(name)))
     }
 
     /// The devices behind the router that uses this account.
     pub fn devices(&self) -> impl Iterator<Item = (&DomainName, HostId)> {
         self.names.iter().filter_map(|pattern| match pattern {
-            HostnamePattern::Device(name, host_id) => Some((name, *host_id)),
-            HostnamePattern::Exact(_) | HostnamePattern::Subdomains { .. } => None,
+            NamePattern::Device(name, host_id) => Some((name, *host_id)),
+            NamePattern::Exact(_) | NamePattern::Subdomains(_) => None,
         })
     }
 
@@ -176,8 +202,8 @@ fn text(user: &str, secret: &str) -> Secret {
     Secret::new(format!("{}:{user}{secret}", user.len()))
 }
 
-impl std::fmt::Debug for UpdateAccounts {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+impl fmt::Debug for UpdateAccounts {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_list().entries(self.by_name.keys()).finish()
     }
 }
@@ -305,9 +331,10 @@ mod tests {
             password: Some(password.clone()),
             token: Some(HashedToken::from_token(&Secret::new(format!("token of {account_name}")))),
             names: vec![
-                HostnamePattern::of(name("home.example.org")),
-                HostnamePattern::of(name("*.lab.example.org")),
+                "home.example.org".parse().expect("a pattern"),
+                "*.lab.example.org".parse().expect("a pattern"),
             ],
+            reserved_names: Arc::default(),
             families: Family::BOTH.to_vec(),
         }
     }

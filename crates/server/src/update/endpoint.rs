@@ -16,7 +16,7 @@ use super::rate::{ClientRateLimit, ClientRateLimiter, RateDecision};
 use super::request::{Dyndns2Request, MOST_NAMES};
 use super::requested_updates::{RequestedName, RequestedUpdates, UpdateClient};
 use super::return_codes::{self, Dyndns2Code, Dyndns2Line};
-use super::shared_logins::{SharedAccounts, SharedLoginStore};
+use super::shared_logins::SharedLoginStore;
 use dynflare_core::address::Prefix;
 use dynflare_net::http_server::client_address::{ForwardingMethod, TrustedProxies};
 use dynflare_net::http_server::connection_slots::client_prefix;
@@ -90,67 +90,32 @@ pub struct UpdateEndpoint {
 }
 
 struct State {
+    settings: UpdateEndpointSettings,
+    /// The accounts of the settings, and the shared ones.
     accounts: UpdateAccounts,
-    /// The accounts in the configuration.
-    configured: Vec<UpdateAccount>,
-    shared_logins: Option<Arc<dyn SharedLoginStore>>,
     /// The version of the shared accounts.
     shared_version: Option<i64>,
-    trusted_proxies: TrustedProxies,
-    allow: Vec<Prefix>,
-    timeout: Duration,
 }
 
 impl State {
     /// Accepted passwords of the previous state stay accepted.
     fn new(settings: UpdateEndpointSettings, previous: Option<&Self>) -> Result<Self, getrandom::Error> {
-        let UpdateEndpointSettings { accounts, shared_logins, trusted_proxies, allow, timeout, .. } =
-            settings;
-        let key = match (&shared_logins, previous) {
+        let key = match (&settings.shared_logins, previous) {
             (Some(store), _) => DigestKey::from_shared_secret(store.shared_secret()),
-            (None, Some(previous)) if previous.shared_logins.is_none() => {
+            (None, Some(previous)) if previous.settings.shared_logins.is_none() => {
                 previous.accounts.digest_key().clone()
             }
             (None, _) => DigestKey::fresh()?,
         };
-        let shared = shared_logins.as_ref().map(|store| store.known_accounts()).unwrap_or_default();
-        Ok(Self {
-            accounts: merge_accounts(&accounts, &shared, key, previous)?,
-            configured: accounts,
-            shared_logins,
-            shared_version: shared.version,
-            trusted_proxies,
-            allow,
-            timeout,
-        })
+        let shared = settings.shared_logins.as_ref().map(|store| store.known_accounts()).unwrap_or_default();
+        // Accounts in the configuration take precedence over shared ones.
+        let names: HashSet<&str> = settings.accounts.iter().map(|account| &*account.name).collect();
+        let is_new = |account: &&UpdateAccount| !names.contains(&*account.name);
+        let accounts =
+            settings.accounts.iter().chain(shared.accounts.iter().filter(is_new)).cloned().collect();
+        let accounts = UpdateAccounts::new(accounts, key, previous.map(|previous| &previous.accounts))?;
+        Ok(Self { settings, accounts, shared_version: shared.version })
     }
-
-    /// The same state with other shared accounts.
-    fn with_shared_accounts(&self, shared: &SharedAccounts) -> Result<Self, getrandom::Error> {
-        let key = self.accounts.digest_key().clone();
-        Ok(Self {
-            accounts: merge_accounts(&self.configured, shared, key, Some(self))?,
-            configured: self.configured.clone(),
-            shared_logins: self.shared_logins.clone(),
-            shared_version: shared.version,
-            trusted_proxies: self.trusted_proxies.clone(),
-            allow: self.allow.clone(),
-            timeout: self.timeout,
-        })
-    }
-}
-
-/// Accounts in the configuration take precedence over shared ones.
-fn merge_accounts(
-    configured: &[UpdateAccount],
-    shared: &SharedAccounts,
-    key: DigestKey,
-    previous: Option<&State>,
-) -> Result<UpdateAccounts, getrandom::Error> {
-    let names: HashSet<&str> = configured.iter().map(|account| &*account.name).collect();
-    let is_new = |account: &&UpdateAccount| !names.contains(&*account.name);
-    let accounts = configured.iter().chain(shared.accounts.iter().filter(is_new)).cloned().collect();
-    UpdateAccounts::new(accounts, key, previous.map(|previous| &previous.accounts))
 }
 
 struct Limiters {
@@ -231,7 +196,7 @@ impl UpdateEndpoint {
     /// The state with the shared accounts that were last read.
     fn current_state(&self) -> Arc<State> {
         let state = self.state();
-        let Some(accounts) = state.shared_logins.as_ref().map(|store| store.known_accounts()) else {
+        let Some(accounts) = state.settings.shared_logins.as_ref().map(|store| store.known_accounts()) else {
             return state;
         };
         if accounts.version == state.shared_version {
@@ -239,7 +204,7 @@ impl UpdateEndpoint {
         }
         let mut current = self.state.write().unwrap_or_else(PoisonError::into_inner);
         if accounts.version != current.shared_version
-            && let Ok(new) = current.with_shared_accounts(&accounts)
+            && let Ok(new) = State::new(current.settings.clone(), Some(&current))
         {
             *current = Arc::new(new);
         }
@@ -287,7 +252,7 @@ impl UpdateEndpoint {
             return ServerResponse::text(405, Dyndns2Code::Badagent.as_str())
                 .with_header(ALLOW, HeaderValue::from_static("GET, POST"));
         }
-        let Some(client_address) = state.trusted_proxies.client(request) else {
+        let Some(client_address) = state.settings.trusted_proxies.client(request) else {
             self.counters.count_rejection(RequestRejection::UnknownClient);
             return ServerResponse::text(
                 400,
@@ -309,14 +274,12 @@ impl UpdateEndpoint {
             return return_codes::challenge();
         };
         let is_old = self.has_just_resumed();
-        let refreshed = self.read_shared_logins(&state, client_address, &credential).await;
-        let account = match refreshed {
-            Ok(refreshed) => {
-                state = refreshed.unwrap_or(state);
-                self.authenticate(&state, client_address, &credential).await
-            }
-            Err(refusal) => Err(refusal),
+        let account = async {
+            self.read_shared_logins(&state, client_address, &credential).await?;
+            state = self.current_state();
+            self.authenticate(&state, client_address, &credential).await
         };
+        let account = account.await;
         let is_old = is_old || self.has_just_resumed() || self.now() > now + MAX_LOGIN_TIME;
         let account = match account.and_then(|account| if is_old { Err(Refusal::Busy) } else { Ok(account) })
         {
@@ -336,31 +299,26 @@ impl UpdateEndpoint {
     }
 
     /// Before an unknown credential is checked, reads the logins at other instances and the current accounts.
-    /// Returns a new state if the accounts have changed.
     async fn read_shared_logins(
         &self,
         state: &State,
         from: IpAddr,
         credential: &ClientCredential,
-    ) -> Result<Option<Arc<State>>, Refusal> {
-        let Some(store) = &state.shared_logins else { return Ok(None) };
+    ) -> Result<(), Refusal> {
+        let Some(store) = &state.settings.shared_logins else { return Ok(()) };
         let client = client_prefix(from);
         let CredentialDigests { user, .. } = state.accounts.digests(credential);
         let is_admitted = self.limiters().lockouts.admit((client, user), self.now()).is_ok();
         if !is_admitted || matches!(state.accounts.check_cached(credential), CachedLoginOutcome::Right(_)) {
-            return Ok(None);
+            return Ok(());
         }
         // If the store is unavailable, the account may exist although this instance does not know it.
-        let (version, logins) = store.read_logins(client).await.ok_or(Refusal::Busy)?;
+        let logins = store.read_logins(client).await.ok_or(Refusal::Busy)?;
         if matches!(credential, ClientCredential::Password { .. }) {
             let now = self.now();
             self.limiters().lockouts.restore((client, user), &logins, now);
         }
-        if state.shared_version == Some(version) {
-            return Ok(None);
-        }
-        store.read_accounts(version).await.ok_or(Refusal::Busy)?;
-        Ok(Some(self.current_state()))
+        Ok(())
     }
 
     /// Checks the credentials and returns their account.
@@ -406,7 +364,7 @@ impl UpdateEndpoint {
         // A match with the decoy hash does not count, because it belongs to no account.
         let account = if is_match { state.accounts.remember(credential, &hash) } else { None };
         self.counters.count_password_check(account.is_some());
-        if let Some(store) = &state.shared_logins {
+        if let Some(store) = &state.settings.shared_logins {
             let wrong_secret = account.is_none().then_some(secret);
             // If this fails, this instance still counts the login.
             let _noted = store.save_login(client, user, wrong_secret).await;
@@ -462,8 +420,8 @@ impl UpdateEndpoint {
             &UpdateClient {
                 account: &caller.account,
                 address: caller.client_address,
-                trusted_proxies: &state.trusted_proxies,
-                allow: &state.allow,
+                trusted_proxies: &state.settings.trusted_proxies,
+                allow: &state.settings.allow,
             },
         );
         let lines = match form.names.len() {
@@ -514,7 +472,7 @@ impl UpdateEndpoint {
         }
         let mut unanswered = UnansweredUpdates { endpoint: self, updates };
         let pending = self.handler.set(unanswered.updates.clone());
-        let Ok(outcomes) = tokio::time::timeout(state.timeout, pending).await else {
+        let Ok(outcomes) = tokio::time::timeout(state.settings.timeout, pending).await else {
             return vec![Dyndns2Line::from_code(Dyndns2Code::NineEleven); unanswered.updates.len()];
         };
         let mut outcomes = outcomes.into_iter();
@@ -611,7 +569,7 @@ impl HttpService for UpdateEndpoint {
     fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
         match Page::at(request.path) {
             Some(Page::Update) => EventualResponse::Later(Box::pin(self.update(request))),
-            Some(Page::CheckIp) => match self.state().trusted_proxies.client(request) {
+            Some(Page::CheckIp) => match self.state().settings.trusted_proxies.client(request) {
                 Some(address) => return_codes::check_ip(address).into(),
                 None => {
                     ServerResponse::text(400, "the proxy does not forward the client's address correctly")
@@ -628,12 +586,12 @@ impl HttpService for UpdateEndpoint {
 
     fn begins_with_proxy_header(&self, peer: SocketAddr) -> bool {
         let state = self.state();
-        state.trusted_proxies.method == ForwardingMethod::ProxyProtocol
-            && state.trusted_proxies.is_trusted(peer.ip())
+        state.settings.trusted_proxies.method == ForwardingMethod::ProxyProtocol
+            && state.settings.trusted_proxies.is_trusted(peer.ip())
     }
 
     fn is_proxy(&self, peer: SocketAddr) -> bool {
-        self.state().trusted_proxies.is_trusted(peer.ip())
+        self.state().settings.trusted_proxies.is_trusted(peer.ip())
     }
 
     fn max_form_size(&self, path: &str) -> Option<usize> {

@@ -1,7 +1,7 @@
 //! Checks whether a postponed update is still permitted, because the account, its credentials or its names
 //! may have changed since the request.
 
-use super::account::{HostnamePattern, UpdateAccount};
+use super::account::{NamePattern, UpdateAccount};
 use super::handler::UpdateAccountIdentity;
 use dynflare_core::record::RrSetKey;
 use std::collections::HashMap;
@@ -32,7 +32,7 @@ impl UpdatePermissions {
 
     /// The permission that covers a name and type. `None` if the account no longer exists, has other
     /// credentials than at the time of the request, or may not update this record.
-    pub fn allow(&self, identity: &UpdateAccountIdentity, key: &RrSetKey) -> Option<&HostnamePattern> {
+    pub fn allow(&self, identity: &UpdateAccountIdentity, key: &RrSetKey) -> Option<&NamePattern> {
         let name = &identity.account;
         let (current, account) = self.configured.get(name).or_else(|| self.shared.get(name))?;
         let has_family = key.rtype.family().is_some_and(|family| account.families.contains(&family));
@@ -57,15 +57,16 @@ mod tests {
             name: "home".into(),
             password: Some(quick("right")),
             token: None,
-            names: names.iter().map(|text| HostnamePattern::of(name(text))).collect(),
+            names: names.iter().map(|text| text.parse().expect("a pattern")).collect(),
+            reserved_names: Arc::default(),
             families: vec![Family::V4],
         };
         let (identity, permissions) =
             (account.identity(), UpdatePermissions::of(std::slice::from_ref(&account)));
-        let exactly = HostnamePattern::Exact(name("nas.lab.example.org"));
+        let exactly = NamePattern::Exact(name("nas.lab.example.org"));
         assert_eq!(permissions.allow(&identity, &key("nas.lab.example.org", RecordType::A)), Some(&exactly));
         let below = permissions.allow(&identity, &key("a.lab.example.org", RecordType::A));
-        assert!(matches!(below, Some(HostnamePattern::Subdomains { .. })), "{below:?}");
+        assert!(matches!(below, Some(NamePattern::Subdomains(_))), "{below:?}");
         assert_eq!(permissions.allow(&identity, &key("a.lab.example.org", RecordType::Aaaa)), None);
         assert_eq!(permissions.allow(&identity, &key("lab.example.org", RecordType::A)), None);
         let configured = UpdatePermissions::of(&[UpdateAccount { names: Vec::new(), ..account.clone() }]);

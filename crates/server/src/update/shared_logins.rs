@@ -24,11 +24,8 @@ pub trait SharedLoginStore: Debug + Send + Sync {
     /// The accounts as they were last read.
     fn known_accounts(&self) -> Arc<SharedAccounts>;
 
-    /// Reads the accounts if `version` is not the last one that was read.
-    fn read_accounts(&self, version: i64) -> BoxFuture<'_, Option<Arc<SharedAccounts>>>;
-
-    /// Reads the earlier logins from a network, oldest first, and the version of the accounts.
-    fn read_logins(&self, client_network: IpAddr) -> BoxFuture<'_, Option<(i64, Vec<PastLogin>)>>;
+    /// Reads the earlier logins from a network, oldest first. Also reads the accounts if they have changed.
+    fn read_logins(&self, client_network: IpAddr) -> BoxFuture<'_, Option<Vec<PastLogin>>>;
 
     /// Saves a login: a successful one, or one with a wrong secret.
     fn save_login(

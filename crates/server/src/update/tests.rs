@@ -1,6 +1,6 @@
 //! Tests the update endpoint with complete requests, without sockets.
 
-use super::account::{HostnamePattern, UpdateAccount};
+use super::account::{NamePattern, UpdateAccount};
 use super::counters::UpdateCounters;
 use super::endpoint::{UpdateEndpoint, UpdateEndpointSettings};
 use super::handler::fake::Fake;
@@ -39,9 +39,16 @@ fn account(
     names: &[&str],
     families: &[Family],
 ) -> UpdateAccount {
-    let names = names.iter().map(|text| HostnamePattern::of(name(text))).collect();
+    let names = names.iter().map(|text| text.parse().expect("a pattern")).collect();
     let token = password.is_none().then(|| HashedToken::from_token(&Secret::new(TOKEN)));
-    UpdateAccount { name: account_name.into(), password, token, names, families: families.to_vec() }
+    UpdateAccount {
+        name: account_name.into(),
+        password,
+        token,
+        names,
+        reserved_names: Arc::default(),
+        families: families.to_vec(),
+    }
 }
 
 fn settings() -> UpdateEndpointSettings {
@@ -164,8 +171,7 @@ async fn the_default_is_the_clients_address_and_the_other_family_stays() {
 /// An account with two devices behind the router.
 fn with_devices() -> Stage {
     let mut settings = settings();
-    let device =
-        |text, host_id: &str| HostnamePattern::Device(name(text), host_id.parse().expect("a host ID"));
+    let device = |text, host_id: &str| NamePattern::Device(name(text), host_id.parse().expect("a host ID"));
     settings.accounts[0].names.extend([
         device("nas.example.org", "::1234"),
         device("printer.example.org", "mac(02:00:5e:00:53:01)"),
