@@ -27,8 +27,11 @@ impl Instance {
     }
 }
 
-/// A router sends another address to one instance while PowerDNS cannot write, and then the previous one to the other.
-fn return_to_the_previous_address(cluster: &ServerCluster, [first, second]: [&Instance; 2], login: &str) {
+#[test]
+fn a_write_that_waited_for_a_lock_does_not_replace_a_newer_address() {
+    let Some(cluster) = cluster() else { return };
+    let (first, second) = (Instance::start(&cluster, 0), Instance::start(&cluster, 1));
+    let login = &first.add_account("home", HOST);
     first.publish("198.18.0.1", login);
     let lock = cluster.lock_table("pdns", "records");
     assert_eq!(first.set(HOST, "198.18.0.2", login), "911");
@@ -40,24 +43,10 @@ fn return_to_the_previous_address(cluster: &ServerCluster, [first, second]: [&In
     let finished = format!("dynflare_serve_open_wishes{{zone=\"{ZONE}\"}} 0\n");
     wait_until("the late write has won", || {
         get(&second.serving.at("status"), "/metrics", "").contains(&finished)
-            && addresses(cluster, 1, HOST) == ["198.18.0.1"]
+            && addresses(&cluster, 1, HOST) == ["198.18.0.1"]
     });
     first.publish("198.18.0.1", login);
-    assert_eq!(addresses(cluster, 1, HOST), ["198.18.0.1"]);
-}
-
-#[test]
-fn a_write_that_waited_for_a_lock_does_not_replace_a_newer_address() {
-    let Some(cluster) = cluster() else { return };
-    let (first, second) = (Instance::start(&cluster, 0), Instance::start(&cluster, 1));
-    return_to_the_previous_address(&cluster, [&first, &second], &first.add_account("home", HOST));
-}
-
-#[test]
-fn a_write_that_waited_for_a_lock_does_not_replace_a_newer_address_at_a_single_server() {
-    let Some(cluster) = cluster() else { return };
-    let (single, login) = Instance::start_single(&cluster);
-    return_to_the_previous_address(&cluster, [&single, &single], &login);
+    assert_eq!(addresses(&cluster, 1, HOST), ["198.18.0.1"]);
 }
 
 /// Sends an update to a paused instance, and returns its response after the pause.

@@ -90,7 +90,7 @@ pub(super) fn to_write_outcome(event: &RecordEvent) -> WriteOutcome {
         }
         RecordOutcome::Guarded(refusal) => safety_outcome(refusal),
         RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) => {
-            WriteOutcome::Retry(retry_reason(fault))
+            WriteOutcome::Retry(retry_reason(fault, event.existing.is_some()))
         }
         RecordOutcome::Pending(..)
         | RecordOutcome::Absent(_)
@@ -114,8 +114,11 @@ fn safety_outcome(refusal: &safety::SafetyRefusal) -> WriteOutcome {
     }
 }
 
-fn retry_reason(fault: &Fault) -> RetryReason {
+/// `was_read` is whether the provider has returned the record before the fault.
+fn retry_reason(fault: &Fault, was_read: bool) -> RetryReason {
     let scope = match fault.class {
+        // A key may be limited to some names, or to one address family.
+        FaultClass::Denied if was_read => RetryScope::Name,
         FaultClass::Denied
         | FaultClass::NoSuchZone
         | FaultClass::RateLimited

@@ -100,3 +100,30 @@ impl StateStore for SharedStateStore {
         })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use dynflare_core::record::RecordType;
+    use dynflare_server::database::RequestedUpdate;
+    use dynflare_server::update::handler::UpdateAccountIdentity;
+
+    #[test]
+    fn a_state_without_unsettled_writes_keeps_its_released_form() {
+        let text = r#"{"provider":"rfc2136","state":{"published":["192.0.2.1"],"written":1800000000,"created":["192.0.2.1"]}}"#;
+        let key =
+            RrSetKey { name: DomainName::parse("home.example.org").expect("a name"), rtype: RecordType::A };
+        let identity = UpdateAccountIdentity { account: "home".into(), credentials: 1 };
+        let record = OpenRecord {
+            update: RequestedUpdate { key: key.clone(), address: None, identity },
+            sequence: 2,
+            failures: 0,
+            state: Some(text.to_owned()),
+            is_recheck: false,
+            age: Duration::ZERO,
+        };
+        let mut state = SavedState::default();
+        let updates = read_state(&mut state, "rfc2136", &[record], 1_800_000_100);
+        assert_eq!(write_states(&state, "rfc2136", &updates)[&key], text);
+    }
+}

@@ -294,7 +294,7 @@ impl SharedZone {
             StateHandle::new(std::mem::take(&mut writer.saved_state), None).with_store(Arc::new(store));
         let round = ZoneRound { zone, context: &context, state: &handle, now: claim.now };
         writer.session.extend(&context);
-        let Some(results) = self.while_held((claimed, lease), round.run(updates)).await else {
+        let Some(mut results) = self.while_held((claimed, lease), round.run(updates)).await else {
             writer.lease = (lease * 2).min(MAX_LEASE);
             self.database.recheck(zone, &keys).await?;
             return Ok(NextStep::Continue);
@@ -303,6 +303,7 @@ impl SharedZone {
         writer.saved_state = std::mem::take(&mut handle.lock());
         self.queue.rounds.fetch_add(1, Ordering::Relaxed);
         log_round(zone, &results, true, &self.log_sender);
+        pass_on_denied(&records, &mut results);
         let pause = self.note_zone_fault(writer, &context, &results, claim.failures);
         let updates = results.iter().map(|result| &result.update);
         let mut states = write_states(&writer.saved_state, &context.account, updates);
@@ -399,6 +400,19 @@ fn answer(senders: impl IntoIterator<Item = UpdateSender>, outcome: &UpdateOutco
     for sender in senders {
         // The client may have disconnected.
         let _heard = sender.send(outcome.clone());
+    }
+}
+
+/// Leaves a record to another instance before its long delay begins, because only the key or the name server of this one
+/// may refuse the update.
+fn pass_on_denied(records: &[OpenRecord], results: &mut [ZoneRoundRecord]) {
+    for (record, result) in records.iter().zip(results) {
+        if let WriteOutcome::Retry(reason) = &mut result.outcome
+            && (reason.fault.class, reason.scope, record.failures)
+                == (FaultClass::Denied, RetryScope::Name, 0)
+        {
+            (reason.scope, reason.min_wait) = (RetryScope::Zone, Some(2 * IDLE_INTERVAL));
+        }
     }
 }
 

@@ -25,6 +25,8 @@ struct Held {
     fault: Mutex<Option<Fault>>,
     /// How many of the next writes get no response and have no effect.
     stalled_writes: AtomicUsize,
+    /// The type whose records may not be written.
+    denied_type: Mutex<Option<RecordType>>,
     reads: AtomicUsize,
     writes: AtomicUsize,
     ended_sessions: AtomicUsize,
@@ -63,6 +65,9 @@ impl RrSetAdapter for Fake {
     ) -> BoxFuture<'a, Result<(), Fault>> {
         Box::pin(async move {
             self.0.writes.fetch_add(1, Ordering::SeqCst);
+            if *self.0.denied_type.lock().expect("no panic") == Some(step.expect.key.rtype) {
+                return Err(Fault::new(FaultClass::Denied, "the server refused the update"));
+            }
             if self
                 .0
                 .stalled_writes
@@ -549,4 +554,25 @@ async fn new_settings_end_the_cooldown_and_cause_a_new_check() {
     let before = stage.calls().0;
     assert_eq!(stage.set("a.example.org", address(1)).await, UpdateOutcome::Unchanged);
     assert!(stage.calls().0 > before, "the record was checked again");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_family_that_the_provider_denies_does_not_delay_the_other() {
+    let stage = stage("denied-family");
+    *stage.provider.denied_type.lock().expect("no panic") = Some(RecordType::Aaaa);
+    let mut context = context(&stage.provider);
+    context.limits.allow.push("2001:db8::/32".parse().expect("a prefix"));
+    stage.dispatcher.reconfigure(BTreeMap::from([(name("example.org"), context)]));
+    let v6 = DesiredAddress::Address("2001:db8::7".parse().expect("an address"));
+    for last in [7, 8] {
+        let outcomes = stage
+            .dispatcher
+            .set(vec![HostnameUpdate { v6, ..update("home.example.org", address(last)) }])
+            .await;
+        assert!(
+            matches!(&outcomes[..], [UpdateOutcome::Postponed(fault)] if fault.class == FaultClass::Denied)
+        );
+        assert_eq!(stage.values("home.example.org"), [format!("203.0.113.{last}")]);
+    }
+    assert_eq!(stage.calls().1, 3, "the denied record is not tried again soon");
 }

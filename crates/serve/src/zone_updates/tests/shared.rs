@@ -113,3 +113,23 @@ async fn a_wrong_key_only_pauses_its_instance_but_a_rate_limit_pauses_all() {
     assert!(matches!(working.set("home.example.org", 9).await, UpdateOutcome::Postponed(_)));
     assert_eq!(is_paused().trim(), "t");
 }
+
+#[tokio::test]
+async fn a_write_that_one_name_server_denies_is_left_to_another_instance() {
+    let Some(server) = PostgresServer::start() else { return };
+    let url = server.add_database("dynflare");
+    let providers: [Arc<Held>; 2] = Default::default();
+    *providers[0].denied_type.lock().expect("no panic") = Some(RecordType::A);
+    let denied = Instance::start(&providers[0], &url, "denied");
+    let waiting = denied.begin("home.example.org", 7).await;
+    while providers[0].writes.load(Ordering::SeqCst) == 0 {
+        pass(Duration::from_millis(20)).await;
+    }
+    // A new instance ends all delays, so the delay is checked here.
+    while server.sql("dynflare", "SELECT failures FROM dynflare.record").trim() != "1" {
+        pass(Duration::from_millis(20)).await;
+    }
+    assert_eq!(server.sql("dynflare", "SELECT retry <= now() FROM dynflare.record").trim(), "t");
+    let _working = Instance::start(&providers[1], &url, "working");
+    assert_eq!(waiting.await.expect("no panic"), [UpdateOutcome::Changed]);
+}
