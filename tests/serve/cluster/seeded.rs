@@ -1,6 +1,6 @@
 //! Routers change their addresses while instances and name servers are killed and paused, and tables are locked.
 //!
-//! The seed determines the faults, the addresses and their times. Set `DYNFLARE_TEST_SEED` to try another one.
+//! The seed determines the faults, the addresses and their times.
 
 use super::*;
 use dynflare_core::random::Random;
@@ -156,8 +156,7 @@ fn wrong_names(cluster: &ServerCluster, index: usize, routers: &[Router<'_>]) ->
 #[test]
 fn every_name_ends_with_its_last_acknowledged_address_or_a_later_one() {
     let Some(cluster) = cluster() else { return };
-    let seed = std::env::var("DYNFLARE_TEST_SEED").map_or(SEED, |text| text.parse().expect("a number"));
-    let mut seeds = Random::new(seed);
+    let mut seeds = Random::new(SEED);
     let mut random = || Random::new(seeds.next_u64());
     let mut instances = [0, 1].map(|index| Instance::start(&cluster, index));
     let login = instances[0].add_account("router", &format!("*.{ZONE}"));
@@ -176,9 +175,6 @@ fn every_name_ends_with_its_last_acknowledged_address_or_a_later_one() {
         scope.spawn(|| lock_tables(&cluster, for_tables));
         disturb_instances(&cluster, &mut instances, random());
     });
-    let answers = || routers.iter().flat_map(|router| &router.history);
-    let acknowledged = answers().filter(|(_, answer)| is_acknowledged(answer)).count();
-    println!("seed {seed}: {acknowledged} of {} updates were acknowledged", answers().count());
 
     // No router sends anything from now on.
     wait_until("updates are still open", || open_records(&cluster) == "0");
@@ -188,7 +184,7 @@ fn every_name_ends_with_its_last_acknowledged_address_or_a_later_one() {
         if wrong.is_empty() {
             break;
         }
-        assert!(start.elapsed() < TIMEOUT, "seed {seed}: {wrong:#?}");
+        assert!(start.elapsed() < TIMEOUT, "{wrong:#?}");
         sleep(Duration::from_secs(1));
     }
 }
