@@ -5,8 +5,8 @@ use dynflare_command::exit::Exit;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_command::progress;
-use dynflare_config::Settings;
 use dynflare_config::round_setup;
+use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::address::Family;
 use dynflare_core::fault::Fault;
 use dynflare_core::quorum::AddressPart;
@@ -21,7 +21,6 @@ use dynflare_report::nat::{self, NatReport};
 use dynflare_report::{json, words};
 use dynflare_source::router::{RouterProtocol, RouterReport};
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// The options of `dynflare detect`.
@@ -40,10 +39,12 @@ pub(super) async fn run(settings: &Settings, arguments: Args, output: &Output) -
         settings.records.iter().flat_map(|record| record.template.needs()).collect();
     let tasks = async {
         let reports = detect_everything(&setup, &needs, &round_setup::detection_history(settings)).await;
-        (reports, ask_router(settings, arguments.router, &network).await)
+        let named = round_setup::ask_named_sources(settings, &setup).await;
+        (reports, named, ask_router(settings, arguments.router, &network).await)
     };
-    let (reports, router) = progress::show_while("asking all services", output, tasks).await;
+    let (mut reports, named, router) = progress::show_while("asking all services", output, tasks).await;
     let connection = detect_nat(&reports, router.as_ref().and_then(|report| report.external)).await;
+    reports.extend(named);
     let exit = exit(settings, &reports);
     match output.format {
         OutputFormat::Json => {
@@ -70,7 +71,8 @@ fn blocks(
     let results = reports.iter().map(|report| detection_text(report, &output.cleaner));
     let unanswered = router.filter(|report| report.external.is_none());
     let router = unanswered.map(|report| router_failure(report, output));
-    let is_disconnected = reports.iter().all(|report| report.detection.has_no_route());
+    let mut of_pool = reports.iter().filter(|report| report.named_source.is_none());
+    let is_disconnected = of_pool.all(|report| report.detection.has_no_route());
     let hint = is_disconnected.then(|| "hint: connect this machine to a network".to_owned());
     let lines = results.chain(router).chain(nat::lines(connection)).chain(hint);
     let mut blocks: Vec<Block> = lines.map(Block::Text).collect();
@@ -80,16 +82,22 @@ fn blocks(
     blocks
 }
 
-/// Whether the required addresses are known: those of the families that a record requires, or of any family
-/// if none is required. If records only need the network, that is sufficient. Certainty that there is no
+/// Whether the required addresses are known: a public one, and those of the families that a record
+/// requires. If records only need the network, that is sufficient. Certainty that there is no
 /// address does not count.
 fn exit(settings: &Settings, reports: &[DetectionReport]) -> Exit {
-    let has_address =
-        |family: &Family| reports.iter().any(|report| report.family() == *family && report.has_result());
-    let required =
+    let has_address = |source: Option<&String>, family: Family| {
+        let is_asked =
+            |report: &&DetectionReport| report.named_source.as_ref() == source && report.family() == family;
+        reports.iter().filter(is_asked).any(DetectionReport::has_result)
+    };
+    let has_addresses = |record: &RecordSettings| {
+        let source = record.source.as_ref().map(|source| &source.id);
+        record.template.families().into_iter().all(|family| has_address(source, family))
+    };
+    let mut required =
         settings.records.iter().filter(|record| record.family_requirement == FamilyRequirement::Required);
-    let required: BTreeSet<Family> = required.flat_map(|record| record.template.families()).collect();
-    if Family::BOTH.iter().any(has_address) && required.iter().all(has_address) {
+    if Family::BOTH.into_iter().any(|family| has_address(None, family)) && required.all(has_addresses) {
         Exit::Success
     } else {
         Exit::NotAgreed

@@ -60,7 +60,7 @@ pub(super) async fn run(
     let (sender, triggers) = mpsc::channel(TRIGGER_QUEUE);
     let recent_events = Arc::new(dynflare_daemon::page::RecentEvents::default());
     let mut watchers = TriggerWatchers::start(run_services::targets_to_watch(settings), sender.clone());
-    watchers.watch_services(settings.discovery.as_ref());
+    watchers.watch_records(settings);
     let watch_states = watchers.states();
     let services = RunServices {
         reporter: EventLogger::new(output, environment),

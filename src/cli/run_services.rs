@@ -59,7 +59,7 @@ impl RunServices {
     /// Applies a new configuration.
     pub(super) fn reconfigure(&mut self, settings: &Settings) {
         self.watchers.reconfigure(targets_to_watch(settings));
-        self.watchers.watch_services(settings.discovery.as_ref());
+        self.watchers.watch_records(settings);
         self.notifications.reconfigure(settings);
         if let Some(pages) = &mut self.pages {
             pages.reconfigure(settings);

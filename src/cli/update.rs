@@ -166,9 +166,7 @@ pub(super) async fn run(
                 };
                 round_text::plan_blocks(&report, next_step, output.detail, &output.cleaner)
             }
-            RoundMode::Apply | RoundMode::Withdraw => {
-                round_text::update_blocks(&report, output.detail, &output.cleaner)
-            }
+            RoundMode::Apply => round_text::update_blocks(&report, output.detail, &output.cleaner),
         });
     }
     if let Some(notifications) = notifications {

@@ -42,6 +42,8 @@ mod memory_use;
 mod metrics;
 #[cfg(unix)]
 mod name_only;
+#[cfg(unix)]
+mod named_sources;
 mod nameservers;
 #[cfg(unix)]
 mod next_to_daemon;

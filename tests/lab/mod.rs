@@ -8,6 +8,7 @@ mod change_during_detection;
 mod forged_responses;
 mod home_ipv6;
 mod interface;
+mod named_interfaces;
 mod panel;
 mod router;
 mod running;

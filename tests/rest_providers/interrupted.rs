@@ -15,7 +15,9 @@ use dynflare_core::safety::SafetyLimits;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::event::{OutcomeSeverity, RecordOutcome};
-use dynflare_engine::round::{DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode};
+use dynflare_engine::round::{
+    AddressInput, DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode,
+};
 use dynflare_engine::state::{StateHandle, StateStore};
 use dynflare_engine::state_file;
 use dynflare_net::{BoxFuture, Network, NetworkSettings};
@@ -278,7 +280,7 @@ fn round(update: Update, adapter: Adapter, network: Network, state: StateHandle)
         family_requirement: FamilyRequirement::Required,
         uplink_selection: UplinkSelection::Default,
         provider_uplink: None,
-        known_addresses: Some(AgreedAddresses::new(address, DetectedAddress::NoAddress)),
+        addresses: AddressInput::Given(AgreedAddresses::new(address, DetectedAddress::NoAddress)),
         up_to_date_rrset: None,
         policy: RecordPolicy { on_no_address: CleanupPolicy::Delete, grace: 0, ..RecordPolicy::default() },
     };
@@ -303,9 +305,8 @@ fn round(update: Update, adapter: Adapter, network: Network, state: StateHandle)
         state,
         now: NOW,
         mode: RoundMode::Apply,
-        interrupt: Interrupt::never(),
+        interrupt: Interrupt::default(),
         late_results: None,
-        write_permit: None,
         name_servers: None,
     }
 }

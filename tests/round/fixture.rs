@@ -3,7 +3,8 @@
 use dynflare::confirm::Confirmer;
 use dynflare::report::event::RecordOutcome;
 use dynflare::round::{
-    DetectionSetup, Interrupt, LateResultSender, ManagedRecord, ReviewSetup, Round, RoundMode, Uplink,
+    AddressInput, DetectionSetup, Interrupt, LateResultSender, ManagedRecord, ReviewSetup, Round, RoundMode,
+    Uplink,
 };
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::desired::{DesiredRrSet, OwnerMark, RecordTemplate};
@@ -330,6 +331,7 @@ pub(crate) struct Play {
     pub(crate) v6: Says,
     /// The uplinks in the order of preference, with the answers of the [`VOICES`] sources over each.
     pub(crate) uplinks: Vec<(&'static str, [Says; VOICES])>,
+    pub(crate) addresses: AddressInput,
     pub(crate) interrupt: Interrupt,
     pub(crate) need: FamilyRequirement,
     pub(crate) mode: RoundMode,
@@ -354,7 +356,8 @@ impl Play {
             v4: Says::Address("203.0.113.7"),
             v6: Says::Address("2001:db8::7"),
             uplinks: Vec::new(),
-            interrupt: Interrupt::never(),
+            addresses: AddressInput::Pool,
+            interrupt: Interrupt::default(),
             need: FamilyRequirement::Required,
             mode: RoundMode::Apply,
             memory: SavedState::default(),
@@ -432,7 +435,7 @@ impl Play {
             provider_uplink: (self.by_uplink == Some(key.rtype)).then(|| "fibre".into()),
             text: None,
             up_to_date_rrset: self.settled.iter().find(|desired| desired.key == *key).cloned(),
-            known_addresses: None,
+            addresses: self.addresses.clone(),
             policy: self.conditions,
         };
         let allow = ["203.0.113.0/24", "198.51.100.0/24", "2001:db8::/32"];
@@ -456,7 +459,6 @@ impl Play {
             mode: self.mode,
             interrupt: self.interrupt,
             late_results: self.late,
-            write_permit: None,
             name_servers: self.name_servers,
         };
         let outcome = round.run().await;

@@ -6,7 +6,7 @@ use crate::round::fixture::{Account, Play, Says, key, outcomes};
 use dynflare::confirm::Confirmer;
 use dynflare::report::event::KnowledgeOrigin;
 use dynflare::report::{cause, clean::Cleaner};
-use dynflare::round::RoundMode;
+use dynflare::round::{AddressInput, RoundMode};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{PlanEffect, PlanNote};
@@ -330,7 +330,7 @@ async fn deletes_sent_addresses_on_shutdown_and_nothing_else() {
     adapter.calls();
     let conditions = RecordPolicy { on_stop: CleanupPolicy::Delete, ..RecordPolicy::default() };
     let withdraw =
-        |saved_state, now| Play { mode: RoundMode::Withdraw, conditions, ..play(saved_state, now) };
+        |saved_state, now| Play { addresses: AddressInput::Withdrawn, conditions, ..play(saved_state, now) };
     let gone = withdraw(saved_state, NOW + 60).pushes(&home(), adapter.clone()).await;
     assert_eq!((outcomes(&gone), adapter.calls()), (vec!["changed"], vec!["A=+".to_owned()]));
     let gone = withdraw(gone.saved_state, NOW + 120).pushes(&home(), adapter.clone()).await;

@@ -2,7 +2,7 @@
 
 use super::fixture::FinishedRound;
 use crate::round::fixture::{Account, Play, Says, Write, key, outcomes};
-use dynflare::round::RoundMode;
+use dynflare::round::{AddressInput, RoundMode};
 use dynflare_core::plan::{KnownValues, PlanNote};
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_core::record_policy::{CleanupPolicy, RecordPolicy};
@@ -134,7 +134,13 @@ async fn does_not_delete_more_managed_records_than_the_template_creates() {
 
 fn stopping(account: &Account) -> Play {
     let conditions = RecordPolicy { on_stop: CleanupPolicy::Delete, ..RecordPolicy::default() };
-    Play { mode: RoundMode::Withdraw, v4: Says::Nothing, v6: Says::Nothing, conditions, ..Play::new(account) }
+    Play {
+        addresses: AddressInput::Withdrawn,
+        v4: Says::Nothing,
+        v6: Says::Nothing,
+        conditions,
+        ..Play::new(account)
+    }
 }
 
 fn set(values: &[&str]) -> RrSet {

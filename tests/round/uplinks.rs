@@ -53,11 +53,12 @@ async fn changes_to_the_next_uplink_if_one_has_no_connection() {
 #[tokio::test(start_paused = true)]
 async fn an_interrupted_detection_does_not_cause_a_change_of_the_uplink() {
     let (account, saved_state) = following_the_fibre().await;
-    let (interrupter, interrupt) = Interrupt::new();
-    let asking = Play { interrupt, ..play(&account, saved_state, [Says::Nothing; VOICES]) };
+    let interrupt = Interrupt::default();
+    let asking =
+        Play { interrupt: interrupt.clone(), ..play(&account, saved_state, [Says::Nothing; VOICES]) };
     let event = async {
         sleep(Duration::from_secs(1)).await;
-        interrupter.interrupt();
+        interrupt.set();
     };
     let (finished, ()) = tokio::join!(round(asking), event);
     assert_eq!(outcomes(&finished), ["not-agreed"]);

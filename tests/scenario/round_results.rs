@@ -72,6 +72,7 @@ pub(crate) fn ended(managed: &ManagedRecord, word: &str) -> RecordEvent {
     RecordEvent {
         existing: None,
         record_text: None,
+        named_source: None,
         account: managed.account.clone(),
         key: managed.template.key().clone(),
         zone: managed.zone.clone(),

@@ -172,7 +172,8 @@ impl Settings {
         });
     }
 
-    /// Replaces the records of services. Returns a message for each invalid option, which is ignored.
+    /// Replaces the records of services. Returns a message for each invalid option, which is ignored. A name with an invalid
+    /// `source` gets no record.
     pub fn set_services(&mut self, requests: &BTreeMap<DomainName, ServiceRequest>) -> Vec<String> {
         self.records.retain(|record| record.service.is_none());
         let Some(discovery) = &self.discovery else { return Vec::new() };
@@ -182,7 +183,13 @@ impl Settings {
             let Some(domain) = discovery.domain_of(name) else { continue };
             let (options, of_options) = domain.valid_options(name, request);
             problems.extend(of_options);
-            match domain.records(name, &ServiceRequest { options, ..request.clone() }) {
+            let created = domain.records(name, &ServiceRequest { options, ..request.clone() });
+            // Without its source, a name that is meant for a private network would get the public address.
+            let created = created.and_then(|mut created| match self.record_sources.assign(&mut created) {
+                errors if errors.is_empty() => Ok(created),
+                errors => Err(errors),
+            });
+            match created {
                 Ok(created) => records.extend(created),
                 Err(errors) => {
                     let service = &request.service;

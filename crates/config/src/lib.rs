@@ -45,6 +45,7 @@ mod provider_support;
 mod proxies;
 pub mod record;
 mod record_policy;
+mod record_sources;
 mod relative_path;
 mod rfc2136;
 pub mod round_setup;

@@ -223,8 +223,13 @@ impl SettingsLoader {
         let configured = records.len();
         records.extend(discovery.iter_mut().flat_map(|table| std::mem::take(&mut table.examples)));
         let allowed = AllowedOperators::of(general.privacy.value, &records, &self.layers);
-        let pool =
-            sources::configured_pool(&self.layers, allowed.as_ref(), &mut secrets_reader, &mut self.errors);
+        let (pool, record_sources) = sources::configured_sources(
+            &self.layers,
+            (&records, allowed.as_ref()),
+            &mut secrets_reader,
+            &mut self.errors,
+        );
+        self.errors.extend(record_sources.assign(&mut records));
         let proxies = ProxySettings::read(&self.layers, environment, &mut self.errors, &mut self.notes);
         let notify = {
             secrets_reader.environment = secrets.includes_notifications().then_some(environment);
@@ -296,6 +301,7 @@ impl SettingsLoader {
             serve,
             other_secrets: secrets_reader.secrets,
             pool,
+            record_sources,
             rules,
             panel: Setting { value: rules.panel_size(), origin: panel.origin },
             quorum: Setting { value: rules.quorum(), origin: quorum.origin },

@@ -97,6 +97,13 @@ pub const OPTIONS: &[RecordOption] = &[
         set: |options, value| store(&mut options.overrides.refresh_after, parse_refresh_interval(value)),
     },
     RecordOption {
+        key: "source",
+        description: "where the address comes from, instead of the public one: `interface:eth0`, or the name of a table \
+                      `[sources.NAME]`; a source on this machine may report a private address",
+        // It is checked with the tables of the sources.
+        set: |options, value| store(&mut options.source, Ok(value.clone())),
+    },
+    RecordOption {
         key: "tags",
         description: "tags of the record (Cloudflare), separated by commas",
         set: |options, value| store(&mut options.tags, parse_tags(value)),
@@ -135,22 +142,23 @@ const DEFAULT_PREFIX_LEN: u8 = 64;
 /// The options of one record.
 #[derive(Debug, Default)]
 pub(super) struct RecordOptions {
-    overrides: RecordPolicyOverrides,
+    pub(super) overrides: RecordPolicyOverrides,
     comment: Option<String>,
     content: Vec<(ContentTemplate, ConfigLocation)>,
     enforce: Option<bool>,
     host_id: Vec<HostId>,
-    paused: Option<bool>,
+    pub(super) paused: Option<bool>,
     prefix_len: Option<u8>,
     proxied: Option<bool>,
+    pub(super) source: Option<LocatedValue>,
     tags: Option<Vec<String>>,
     ttl: Option<u32>,
-    uplink_selection: UplinkSelection,
+    pub(super) uplink_selection: UplinkSelection,
     /// The names of uplinks, as written.
-    uplinks: Vec<LocatedValue>,
-    zone_id: Option<String>,
+    pub(super) uplinks: Vec<LocatedValue>,
+    pub(super) zone_id: Option<String>,
     /// The names of the given options, with their locations.
-    given: Vec<(String, ConfigLocation)>,
+    pub(super) given: Vec<(String, ConfigLocation)>,
 }
 
 impl RecordOptions {
@@ -204,7 +212,7 @@ impl RecordOptions {
     ) {
         let Ok(name) = key.text() else { return };
         let is_repeatable = matches!(name, "content" | "host_id");
-        let is_repeated = self.given.iter().any(|(given_name, _)| given_name == name);
+        let is_repeated = self.has_option(name);
         self.given.push((name.to_owned(), key.location.clone()));
         if is_repeated && !is_repeatable {
             errors.push(Diagnostic::error(format!("the option `{name}` is set twice"), &key.location));
@@ -228,19 +236,14 @@ impl RecordOptions {
         Err(Diagnostic::error(format!("unknown option `{name}`"), &key.location).with_hint(hint))
     }
 
-    /// Checks the options against the types of the record. `location` is the location of the types.
+    /// Checks the options against each other, and against the types of the record. `location` is the location of the types.
     pub(super) fn check_against_types(
         &self,
         types: &[RecordType],
         location: &ConfigLocation,
         errors: &mut Vec<Diagnostic>,
     ) {
-        let location_of = |name: &str| {
-            self.given
-                .iter()
-                .find(|(given_name, _)| given_name == name)
-                .map_or(location, |(_, location)| location)
-        };
+        let location_of = |name: &str| self.location(name).unwrap_or(location);
         if let [rtype] = types {
             if rtype.family().is_none() && self.content.is_empty() && !self.has_option("content") {
                 let message = format!("a record of type {rtype} requires the option `content`");
@@ -249,14 +252,7 @@ impl RecordOptions {
                     RecordType::Https | RecordType::Svcb => {
                         "add it, for example `?content=1 . ipv4hint={ipv4}`"
                     }
-                    RecordType::A
-                    | RecordType::Aaaa
-                    | RecordType::Caa
-                    | RecordType::Cname
-                    | RecordType::Mx
-                    | RecordType::Srv => {
-                        "add a template of the content; only A and AAAA records have a default"
-                    }
+                    _ => "add a template of the content; only A and AAAA records have a default",
                 };
                 errors.push(Diagnostic::error(message, location).with_hint(hint));
             }
@@ -266,6 +262,14 @@ impl RecordOptions {
                 Diagnostic::error(message, location_of("content"))
                     .with_hint("add a separate record for each type"),
             );
+        }
+        if self.has_option("source") && self.has_option("uplink") {
+            let error =
+                Diagnostic::error("`source` cannot be used together with `uplink`", location_of("source"));
+            errors
+                .push(error.with_hint(
+                    "remove `source` to get the public address of the uplink, or remove `uplink`",
+                ));
         }
         if types == [RecordType::A] {
             for name in ["host_id", "prefix_len"] {
@@ -287,12 +291,7 @@ impl RecordOptions {
         owner: &OwnerMark,
         location: &ConfigLocation,
     ) -> Result<RecordTemplate, Diagnostic> {
-        let location_of = |name: &str| {
-            self.given
-                .iter()
-                .find(|(given_name, _)| given_name == name)
-                .map_or(location, |(_, location)| location)
-        };
+        let location_of = |name: &str| self.location(name).unwrap_or(location);
         let to_diagnostic = |error: &RecordTemplateError| {
             let location = match error {
                 RecordTemplateError::NoContent(_) => location,
@@ -324,7 +323,7 @@ impl RecordOptions {
     }
 
     fn has_option(&self, name: &str) -> bool {
-        self.given.iter().any(|(given_name, _)| given_name == name)
+        self.location(name).is_some()
     }
 
     pub(super) fn attributes(&self) -> RecordAttributes {
@@ -334,29 +333,6 @@ impl RecordOptions {
             comment: self.comment.clone(),
             tags: self.tags.clone(),
         }
-    }
-
-    /// The given options, with their locations.
-    pub(super) fn given_options(&self) -> Vec<(String, ConfigLocation)> {
-        self.given.clone()
-    }
-
-    /// The selected uplinks, and their names as written.
-    pub(super) fn uplink_options(&self) -> (UplinkSelection, Vec<LocatedValue>) {
-        (self.uplink_selection.clone(), self.uplinks.clone())
-    }
-
-    /// The policies that are set for this record.
-    pub(super) fn overrides(&self) -> RecordPolicyOverrides {
-        self.overrides
-    }
-
-    pub(super) fn is_paused(&self) -> bool {
-        self.paused == Some(true)
-    }
-
-    pub(super) fn zone_id(&self) -> Option<String> {
-        self.zone_id.clone()
     }
 }
 
@@ -397,34 +373,13 @@ fn non_empty(value: &LocatedValue) -> Result<&str, Diagnostic> {
 
 /// The items of an array, or a single value that is not split at commas.
 fn as_list(value: &LocatedValue) -> Vec<LocatedValue> {
-    match &value.value {
-        ConfigValue::List(items) => items.clone(),
-        ConfigValue::Untyped(_)
-        | ConfigValue::Text(_)
-        | ConfigValue::Integer(_)
-        | ConfigValue::Boolean(_)
-        | ConfigValue::Table(_)
-        | ConfigValue::Secret(_)
-        | ConfigValue::Unsupported(_) => {
-            vec![value.clone()]
-        }
-    }
+    if let ConfigValue::List(items) = &value.value { items.clone() } else { vec![value.clone()] }
 }
 
 /// Decodes a form-encoded value. If this changes the text, its location can no longer be divided.
 fn percent_decoded(value: LocatedValue) -> LocatedValue {
-    match value.value {
-        ConfigValue::Untyped(text) => {
-            let decoded = from_form(&text);
-            let location = if decoded == text { value.location } else { value.location.into_indivisible() };
-            LocatedValue::new_untyped(decoded, location)
-        }
-        other @ (ConfigValue::Text(_)
-        | ConfigValue::Integer(_)
-        | ConfigValue::Boolean(_)
-        | ConfigValue::List(_)
-        | ConfigValue::Table(_)
-        | ConfigValue::Secret(_)
-        | ConfigValue::Unsupported(_)) => LocatedValue { value: other, location: value.location },
-    }
+    let ConfigValue::Untyped(text) = &value.value else { return value };
+    let decoded = from_form(text);
+    let location = if decoded == *text { value.location } else { value.location.into_indivisible() };
+    LocatedValue::new_untyped(decoded, location)
 }

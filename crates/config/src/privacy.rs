@@ -73,6 +73,11 @@ impl AllowedOperators {
         Source::pool_for_operators(&self.operators)
     }
 
+    /// Whether a source may learn the address.
+    pub(super) fn permits(&self, source: &Source) -> bool {
+        source.is_limited_to_operators(&self.operators)
+    }
+
     /// Checks the sources that the user names. Those of other operators are errors.
     pub(super) fn check_sources(
         &self,
@@ -81,7 +86,7 @@ impl AllowedOperators {
         errors: &mut Vec<Diagnostic>,
     ) {
         for (source, item) in sources.iter().zip(items) {
-            if !source.is_limited_to_operators(&self.operators) {
+            if !self.permits(source) {
                 let message = format!(
                     "`pool`: `{}` would reveal this machine's address to {}, but `privacy` is provider-only",
                     source.id, source.operator
@@ -111,7 +116,7 @@ impl AllowedOperators {
         for family in Family::BOTH {
             let is_voting =
                 |source: &Source| source.vote == VotingRight::Full && source.supports_family(family);
-            let is_needed = records.iter().any(|record| record.template.families().contains(&family));
+            let is_needed = records.iter().any(|record| record.needs_pool_for(family));
             if !is_needed || pool.value.iter().any(is_voting) {
                 continue;
             }

@@ -12,6 +12,7 @@ use super::options::RecordOptions;
 use super::origin::{ConfigLocation, Origin};
 use super::record_policy::RecordPolicyOverrides;
 use super::value::LocatedValue;
+use dynflare_core::address::Family;
 use dynflare_core::desired::{OwnerMark, RecordTemplate};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordAttributes, RecordType, RrSetKey};
@@ -20,6 +21,7 @@ use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::service_names::{ServiceNeed, ServiceRequest};
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_net::suggest;
+use dynflare_source::Source;
 use std::net::IpAddr;
 
 /// The settings for one name and type.
@@ -47,6 +49,8 @@ pub struct RecordSettings {
     pub location: ConfigLocation,
     /// The uplinks whose addresses it contains.
     pub uplink_selection: UplinkSelection,
+    /// The source of its addresses. `None` if the pool votes on the public address.
+    pub source: Option<Source>,
     /// When Dynflare deletes the record, and when it writes an unchanged one again.
     pub policy: RecordPolicy,
     /// The service that requests the name. `None` for a configured record.
@@ -57,6 +61,8 @@ pub struct RecordSettings {
     pub(super) overrides: RecordPolicyOverrides,
     /// The names of uplinks, as written.
     pub(super) uplinks: Vec<LocatedValue>,
+    /// The option `source`, as written.
+    pub(super) source_option: Option<LocatedValue>,
     /// The given options, with their locations.
     pub(super) options: Vec<(String, ConfigLocation)>,
 }
@@ -77,6 +83,16 @@ impl RecordSettings {
         self.service.as_ref().is_some_and(|service| service.need == ServiceNeed::Ended)
     }
 
+    /// The value of the option `source`.
+    pub(super) fn source_name(&self) -> Option<&str> {
+        self.source_option.as_ref()?.text().ok().map(str::trim)
+    }
+
+    /// Whether the record contains the public address of this family.
+    pub(super) fn needs_pool_for(&self, family: Family) -> bool {
+        self.source_option.is_none() && self.template.families().contains(&family)
+    }
+
     /// Whether the record is written without zone and type, such as `home.example.org`.
     pub(super) fn is_name_only(&self) -> bool {
         RecordNotation::parse(&self.text).is_some_and(|record| record.zone_and_types.is_none())
@@ -89,6 +105,7 @@ impl RecordSettings {
             && self.family_requirement == other.family_requirement
             && self.template == other.template
             && self.uplink_selection == other.uplink_selection
+            && self.source_name() == other.source_name()
             && self.overrides == other.overrides
             && self.is_paused == other.is_paused
     }
@@ -161,20 +178,22 @@ pub(super) fn parse_record_settings(
                 Ok(template) => records.push(RecordSettings {
                     policy: RecordPolicy::default(),
                     service: None,
-                    is_paused: options.is_paused(),
-                    overrides: options.overrides(),
-                    uplink_selection: options.uplink_options().0,
-                    uplinks: options.uplink_options().1,
+                    is_paused: options.paused == Some(true),
+                    overrides: options.overrides,
+                    uplink_selection: options.uplink_selection.clone(),
+                    uplinks: options.uplinks.clone(),
+                    source: None,
+                    source_option: options.source.clone(),
                     account: fields.account.map_or("", |account| account.text).to_owned(),
                     zone: zone.clone(),
-                    zone_id: options.zone_id(),
+                    zone_id: options.zone_id.clone(),
                     family_requirement,
                     template,
                     attributes: options.attributes(),
                     origin: value.location.origin(),
                     text: text.to_owned(),
                     location: value.location.part(0..text.len()),
-                    options: options.given_options(),
+                    options: options.given.clone(),
                 }),
                 Err(error) if errors.contains(&error) => {}
                 Err(error) => errors.push(error),

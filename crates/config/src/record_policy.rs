@@ -120,12 +120,13 @@ pub(super) fn ineffective_on_no_address_notice(
     records: &[RecordSettings],
     pool: &[Source],
 ) -> Option<ConfigNotice> {
-    let deletes = |record: &&RecordSettings| record.policy.on_no_address == CleanupPolicy::Delete;
-    let record = records.iter().find(deletes)?;
-    if pool.iter().any(|source| !source.is_remote()) {
-        return None;
-    }
-    let message = "`on_no_address` has no effect: no source in the pool can detect that there is no address";
+    let is_ineffective = |record: &&RecordSettings| {
+        let sources = record.source.as_ref().map_or(pool, std::slice::from_ref);
+        record.policy.on_no_address == CleanupPolicy::Delete && sources.iter().all(Source::is_remote)
+    };
+    let record = records.iter().find(is_ineffective)?;
+    let subject = if record.source.is_some() { "this source cannot" } else { "no source in the pool can" };
+    let message = format!("`on_no_address` has no effect: {subject} detect that there is no address");
     let hint = "add a source that reads the addresses of this machine, such as `interface:eth0`";
     Some(ConfigNotice::new_note(message, Some(&record.location)).with_hint(hint))
 }

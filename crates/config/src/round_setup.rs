@@ -7,8 +7,10 @@ use dynflare_core::quorum::QuorumTimeouts;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
+use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::round::{
-    DetectionHistory, DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode, Uplink,
+    AddressInput, DetectionHistory, DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode,
+    Uplink,
 };
 use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::{self, LoadedState, StateFile};
@@ -134,6 +136,11 @@ pub fn detection_history(settings: &Settings) -> DetectionHistory {
     DetectionHistory::new(&managed_records(settings), &read_saved_state(settings).saved_state)
 }
 
+/// Asks the sources that records name, for the same commands.
+pub async fn ask_named_sources(settings: &Settings, setup: &DetectionSetup) -> Vec<DetectionReport> {
+    setup.ask_named_sources(&managed_records(settings), detection_history(settings)).await
+}
+
 /// The uplink for requests to the provider of a record: the record's uplink, if it has only one with
 /// `provider_calls`.
 fn provider_call_uplink(settings: &Settings, selection: &UplinkSelection) -> Option<Arc<str>> {
@@ -143,7 +150,7 @@ fn provider_call_uplink(settings: &Settings, selection: &UplinkSelection) -> Opt
 }
 
 /// The records, in the order of the settings.
-fn managed_records(settings: &Settings) -> Vec<ManagedRecord> {
+pub fn managed_records(settings: &Settings) -> Vec<ManagedRecord> {
     settings
         .records
         .iter()
@@ -151,9 +158,14 @@ fn managed_records(settings: &Settings) -> Vec<ManagedRecord> {
             uplink_selection: record.uplink_selection.clone(),
             provider_uplink: provider_call_uplink(settings, &record.uplink_selection),
             up_to_date_rrset: None,
-            known_addresses: record
-                .has_ended()
-                .then(|| AgreedAddresses::new(DetectedAddress::NoAddress, DetectedAddress::NoAddress)),
+            addresses: match &record.source {
+                _ if record.has_ended() => AddressInput::Given(AgreedAddresses::new(
+                    DetectedAddress::NoAddress,
+                    DetectedAddress::NoAddress,
+                )),
+                Some(source) => AddressInput::Source(source.clone()),
+                None => AddressInput::Pool,
+            },
             policy: record.policy,
             account: record.account.clone(),
             zone: record.zone.clone(),
@@ -224,9 +236,8 @@ impl RoundSetup {
             state,
             now: now(),
             mode,
-            interrupt: Interrupt::never(),
+            interrupt: Interrupt::default(),
             late_results: None,
-            write_permit: None,
             name_servers: settings
                 .general
                 .confirm

@@ -9,6 +9,7 @@ use super::mask;
 use super::origin::Setting;
 use super::proxies::ProxySettings;
 use super::record::RecordSettings;
+use super::record_sources::RecordSources;
 use super::serve::ServeSettings;
 use super::uplinks::UplinkSettings;
 use crate::calendar::Schedule;
@@ -66,6 +67,8 @@ pub struct Settings {
     pub state_dir: Setting<Option<PathBuf>>,
     /// When the daemon starts a round without another reason.
     pub schedule: Setting<Schedule>,
+    /// The sources that records and labels can name.
+    pub(super) record_sources: RecordSources,
     /// The configuration file, or the paths that were tried if there is none.
     pub(super) config_file: Result<PathBuf, Vec<PathBuf>>,
     /// The configuration file and the files with secrets, as far as they were read.
@@ -113,6 +116,11 @@ impl Settings {
     pub fn files(&self) -> Vec<PathBuf> {
         let authorities = self.ca_files.iter().map(|file| file.value.clone());
         self.files.iter().cloned().chain(authorities).collect()
+    }
+
+    /// The files with the addresses of sources that records or labels name.
+    pub fn source_files(&self) -> &[PathBuf] {
+        &self.record_sources.files
     }
 
     /// The safety limits, with the address blocks of `allow` and `deny`.

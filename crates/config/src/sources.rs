@@ -6,6 +6,8 @@ use super::environment::NOTIFICATION_URLS;
 use super::layers::{ConfigTable, Layers, with_key_name};
 use super::origin::{ConfigLocation, Setting};
 use super::privacy::AllowedOperators;
+use super::record::RecordSettings;
+use super::record_sources::RecordSources;
 use super::secret_reader::SecretReader;
 use super::source_settings::read_source_settings;
 use super::value::{ConfigValue, LocatedValue};
@@ -16,6 +18,7 @@ use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
 use dynflare_source::{SOURCES, Source, SourceSettings};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use std::path::PathBuf;
 
 /// The values of `trust`.
 const TRUST_VALUES: &[(&str, VotingRight)] =
@@ -24,14 +27,20 @@ const TRUST_VALUES: &[(&str, VotingRight)] =
 /// The values of `family`.
 const FAMILIES: &[(&str, Family)] = &[("ipv4", Family::V4), ("ipv6", Family::V6)];
 
-/// The pool for detections: the built-in sources, or those that the user has chosen.
-pub(super) fn configured_pool(
+/// The pool for detections, which has the built-in sources unless the user has chosen others, and the sources that
+/// records can name.
+pub(super) fn configured_sources(
     layers: &Layers,
-    allowed: Option<&AllowedOperators>,
+    (records, allowed): (&[RecordSettings], Option<&AllowedOperators>),
     secrets: &mut SecretReader<'_>,
     errors: &mut Vec<Diagnostic>,
-) -> Setting<Vec<Source>> {
-    let tables = read_tables(layers, secrets, errors);
+) -> (Setting<Vec<Source>>, RecordSources) {
+    let named: BTreeSet<&str> = records.iter().filter_map(RecordSettings::source_name).collect();
+    // The label of a service can name any of the user's own sources.
+    let is_for_records =
+        |name: &str| named.contains(name) || (layers.discovery.is_some() && !is_built_in(name));
+    let tables =
+        read_tables(layers, |name| is_for_records(name) || is_in_pool(name, layers), secrets, errors);
     let mut pool = Setting::from_default(None);
     for value in layers.values("pool") {
         if let Some(selected) = read_pool(value, &tables, errors) {
@@ -64,15 +73,23 @@ pub(super) fn configured_pool(
         }
     }
     let used: BTreeSet<&str> = value.iter().map(|source| source.id.as_str()).collect();
-    for (name, table) in &layers.sources {
-        if !used.contains(name.as_str()) {
+    let mut for_records = RecordSources::default();
+    for ((name, table), source) in layers.sources.iter().zip(tables.into_values()) {
+        for_records.add(
+            name,
+            source.map(|source| source.without_environment_variables(&secret_names)),
+            allowed,
+        );
+        if is_for_records(name) {
+            let file = table.get("spec").and_then(|spec| spec.text().ok()?.trim().strip_prefix("file:"));
+            for_records.files.extend(file.map(PathBuf::from));
+        } else if !used.contains(name.as_str()) {
             let message = format!("the source `{name}` is not used because `pool` does not contain it");
-            secrets
-                .notes
-                .push(ConfigNotice::new_note(message, Some(&table.location)).with_hint("add it to `pool`"));
+            let note = ConfigNotice::new_note(message, Some(&table.location));
+            secrets.notes.push(note.with_hint("add it to `pool`"));
         }
     }
-    Setting { value, origin: pool.origin }
+    (Setting { value, origin: pool.origin }, for_records)
 }
 
 /// The variables that contain a credential or refer to one. The user's programs do not get them, because each of
@@ -114,38 +131,36 @@ fn texts_of(value: &LocatedValue) -> Vec<&str> {
 /// The sources in the tables `[sources.NAME]`. One with errors, which are already reported, is `None`.
 fn read_tables(
     layers: &Layers,
+    is_used: impl Fn(&str) -> bool,
     reader: &mut SecretReader<'_>,
     errors: &mut Vec<Diagnostic>,
 ) -> BTreeMap<String, Option<Source>> {
     let mut sources = BTreeMap::new();
-    let (mut secrets_read, mut notes) = (Vec::new(), Vec::new());
     for (name, table) in &layers.sources {
         let mut errors_found = Vec::new();
         // The secrets of a source that is not queried are not read.
-        let environment = reader.environment.filter(|_| is_named(name, layers));
+        let environment = reader.environment.filter(|_| is_used(name));
         let mut table_reader = SecretReader { environment, ..SecretReader::default() };
         let source = if is_built_in(name) {
             with_other_url(name, table, &mut errors_found)
         } else {
             custom_source(name, table, &mut table_reader, &mut errors_found)
         };
-        secrets_read.extend(table_reader.secrets);
-        notes.extend(table_reader.notes);
+        reader.secrets.extend(table_reader.secrets);
+        reader.notes.extend(table_reader.notes);
         sources.insert(name.clone(), source.filter(|_| errors_found.is_empty()));
         errors.append(&mut errors_found);
     }
-    reader.secrets.extend(secrets_read);
-    reader.notes.extend(notes);
     sources
 }
 
 /// Whether the pool of any layer contains this source.
-fn is_named(name: &str, layers: &Layers) -> bool {
+fn is_in_pool(name: &str, layers: &Layers) -> bool {
     let names = |value: &LocatedValue| value.items().unwrap_or_default();
     layers.values("pool").flat_map(names).any(|item| item.text().is_ok_and(|text| text.trim() == name))
 }
 
-fn is_built_in(name: &str) -> bool {
+pub(super) fn is_built_in(name: &str) -> bool {
     SOURCES.iter().any(|row| row.id == name)
 }
 
@@ -208,7 +223,7 @@ fn with_family_and_trust(mut source: Source, table: &ConfigTable, errors: &mut V
     source
 }
 
-fn parse_spec(value: &LocatedValue, settings: &SourceSettings) -> Result<Source, Diagnostic> {
+pub(super) fn parse_spec(value: &LocatedValue, settings: &SourceSettings) -> Result<Source, Diagnostic> {
     Source::parse_with(value.text()?, settings).map_err(|error| {
         // In the library's message, a hint follows the semicolon.
         let text = error.to_string();

@@ -38,38 +38,24 @@ impl From<String> for ConfigLoadError {
 /// Loads the configuration.
 pub type ConfigLoader = Arc<dyn Fn() -> ConfigLoadResult + Send + Sync>;
 
-/// Implements the actions. Dropping a future cancels its action.
+/// The actions, by default those of the real daemon. Dropping a future cancels its action.
 pub trait DaemonActions: Send + Sync {
-    /// Runs a round. `cause` is the reason for it.
-    fn round(&self, round: Round, cause: RoundCause) -> BoxFuture<'static, RoundOutcome>;
-
-    /// Runs the last round, which deletes managed records.
-    fn withdraw(&self, round: Round) -> BoxFuture<'static, RoundOutcome>;
-
-    /// Asks one source for the address of a detection path. `None` if there is no usable answer.
-    fn ask(&self, sentinel: Arc<Sentinel>, path: DetectionPath) -> BoxFuture<'static, Option<IpAddr>>;
-
-    /// Loads the configuration.
-    fn load(&self, load: ConfigLoader) -> BoxFuture<'static, ConfigLoadResult>;
-}
-
-/// The actions of the real daemon.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct DefaultDaemonActions;
-
-impl DaemonActions for DefaultDaemonActions {
-    fn round(&self, round: Round, _: RoundCause) -> BoxFuture<'static, RoundOutcome> {
+    /// Runs a round that has started for this cause.
+    fn round(&self, round: Round, _cause: RoundCause) -> BoxFuture<'static, RoundOutcome> {
         Box::pin(round.run())
     }
 
+    /// Runs the last round, which deletes managed records.
     fn withdraw(&self, round: Round) -> BoxFuture<'static, RoundOutcome> {
         Box::pin(round.run())
     }
 
+    /// Asks one source for the address of a detection path. `None` if there is no usable answer.
     fn ask(&self, sentinel: Arc<Sentinel>, path: DetectionPath) -> BoxFuture<'static, Option<IpAddr>> {
-        Box::pin(async move { sentinel.ask(&path).await.address })
+        Box::pin(async move { sentinel.ask(&path).await })
     }
 
+    /// Loads the configuration.
     fn load(&self, load: ConfigLoader) -> BoxFuture<'static, ConfigLoadResult> {
         Box::pin(async move {
             // A secret may come from a slow program, or from a file on an unreachable server.
@@ -81,3 +67,9 @@ impl DaemonActions for DefaultDaemonActions {
         })
     }
 }
+
+/// The actions of the real daemon.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct DefaultDaemonActions;
+
+impl DaemonActions for DefaultDaemonActions {}

@@ -51,6 +51,7 @@ fn note_details(
 ) -> Vec<HistoryEvent> {
     let details = state.details_mut(&event.account_rrset_key());
     details.proxied = event.is_proxied().unwrap_or(details.proxied);
+    details.source.clone_from(&event.named_source);
     details.skipped = matches!(event.outcome, RecordOutcome::Absent(_));
     let explanation = explain(event, cleaner);
     details.hint = explanation.as_ref().and_then(|explanation| explanation.hint.clone());

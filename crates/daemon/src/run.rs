@@ -28,7 +28,7 @@ use dynflare_core::scheduler::{
     SchedulerAction,
 };
 use dynflare_engine::confirm::Confirmer;
-use dynflare_engine::round::{Interrupt, Interrupter, LateResultSender, ManagedRecord, RoundOutcome};
+use dynflare_engine::round::{Interrupt, LateResultSender, ManagedRecord, RoundOutcome};
 use dynflare_engine::state_file::StateFileWarning;
 use dynflare_provider::RequestBudgets;
 use dynflare_report::clean::Cleaner;
@@ -47,14 +47,12 @@ use tokio::time::{Instant, sleep_until};
 /// A running round.
 struct RoundTask {
     task: JoinHandle<RoundOutcome>,
-    interrupter: Interrupter,
+    /// Interrupts the address detection. Records without an agreed address then do not count as failed.
+    interrupt: Interrupt,
     /// The indexes of the records, in the order of the round.
     records: Vec<usize>,
     cause: RoundCause,
     started: Instant,
-    /// Whether the address detection was interrupted. Records without an agreed address then do not count as
-    /// failed.
-    stopped_asking: bool,
 }
 
 /// The results of the background tasks.
@@ -283,12 +281,7 @@ impl Daemon {
     fn perform(&mut self, action: SchedulerAction) {
         match action {
             SchedulerAction::Round { records, cause } => self.start(records, cause),
-            SchedulerAction::StopAsking => {
-                if let Some(running) = &mut self.running {
-                    running.stopped_asking = true;
-                    running.interrupter.interrupt();
-                }
-            }
+            SchedulerAction::StopAsking => self.running.iter().for_each(|running| running.interrupt.set()),
             SchedulerAction::DropRound => self.drop_round(),
             SchedulerAction::Ask(path) => self.ask_sentinel(path),
             SchedulerAction::Load => self.load(),
@@ -323,16 +316,12 @@ impl Daemon {
         self.adopt_writer_state();
         let mut round =
             self.setup.round(&self.settings, managed, self.state.handle.clone(), self.round_mode());
-        self.limit_to_term(&mut round);
         self.notify_round(&RoundEvent::Began);
-        let (interrupter, interrupt) = Interrupt::new();
-        round.interrupt = interrupt;
+        let interrupt = round.interrupt.clone();
         round.late_results = Some(self.late_sender.clone());
         let task = tokio::spawn(self.dependencies.actions.round(round, cause));
         let records = records.into_iter().map(|(record, _)| record).collect();
-        let started = Instant::now();
-        let stopped_asking = false;
-        self.running = Some(RoundTask { task, interrupter, records, cause, started, stopped_asking });
+        self.running = Some(RoundTask { task, interrupt, records, cause, started: Instant::now() });
     }
 
     fn round_ended(&mut self, result: Result<RoundOutcome, JoinError>) -> RoundReport {
@@ -353,13 +342,13 @@ impl Daemon {
         let mut events = round.records.into_iter().peekable();
         for record in running.records {
             let event = events.next_if(|event| self.tracker.is_event_of_record(record, event));
-            let note = |event| self.note_record(record, event, running.stopped_asking);
+            let note = |event| self.note_record(record, event, running.interrupt.is_set());
             let outcome = event.map_or(AttemptOutcome::Unanswered, note);
             if outcome == AttemptOutcome::Unanswered {
                 self.tracker.note_awaiting_provider(record, now);
             }
             // Another round or the shutdown follows immediately.
-            self.round_report_due &= !(running.stopped_asking && outcome == AttemptOutcome::NotAgreed);
+            self.round_report_due &= !(running.interrupt.is_set() && outcome == AttemptOutcome::NotAgreed);
             report.endings.push((record, outcome));
         }
         self.forget_deleted_services(&report);

@@ -1,7 +1,6 @@
 //! Collects the status of records and addresses over all rounds, and creates the status report from it.
 
 use super::clock::DaemonClock;
-use super::translate;
 use dynflare_config::calendar::Schedule;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::address::Family;
@@ -24,7 +23,7 @@ use dynflare_report::status::{
     AddressStatus, Confirmation, DaemonCounters, DaemonStatus, DetectionSummary, LeaseStatus, NextRound,
     PAUSED, RecordStatus, RoundStatus, ServiceStatus, TriggerStatus,
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// The status of one record.
@@ -129,8 +128,7 @@ impl StatusTracker {
             self.entries.push(entry);
         }
         self.positions = self.keys.iter().cloned().zip(0..).collect();
-        let paths: Vec<DetectionPath> =
-            records.iter().flat_map(translate::detection_paths_of_record).collect();
+        let paths: BTreeSet<DetectionPath> = records.iter().flat_map(ManagedRecord::pool_paths).collect();
         self.addresses.retain(|path, _| paths.contains(path));
     }
 
@@ -328,8 +326,25 @@ impl StatusTracker {
 
     /// Stores the result of a detection.
     pub(super) fn note_detection(&mut self, report: &DetectionReport, now: u64, cleaner: &Cleaner) {
-        let path = report.path();
-        let status = self.addresses.entry(path).or_insert_with(|| AddressStatus {
+        for source in report.source_outcomes() {
+            let counts = match source.outcome {
+                detection::SourceOutcome::Answered(opinion) => {
+                    let agreed = report.verdict().outcome.agreed();
+                    if agreed.is_some_and(|agreed| agreed != opinion) { [1, 0, 1] } else { [1, 0, 0] }
+                }
+                detection::SourceOutcome::Failed(_) => [0, 1, 0],
+                detection::SourceOutcome::NotNeeded => [0, 0, 0],
+            };
+            let sum = self.counters.sources.entry(cleaner.excerpt(&source.source.id)).or_default();
+            for (total, one) in sum.iter_mut().zip(counts) {
+                *total += one;
+            }
+        }
+        // The records show the addresses of named sources, which need not be public.
+        if report.named_source.is_some() {
+            return;
+        }
+        let status = self.addresses.entry(report.path()).or_insert_with(|| AddressStatus {
             family: family_number(report.family()),
             uplink: report.uplink.as_deref().map(str::to_owned),
             ..AddressStatus::default()
@@ -354,20 +369,6 @@ impl StatusTracker {
                 (status.address, status.since) = (address, Some(now));
             }
             status.agreed_at = Some(now);
-        }
-        for source in report.source_outcomes() {
-            let counts = match source.outcome {
-                detection::SourceOutcome::Answered(opinion) => {
-                    let agreed = report.verdict().outcome.agreed();
-                    if agreed.is_some_and(|agreed| agreed != opinion) { [1, 0, 1] } else { [1, 0, 0] }
-                }
-                detection::SourceOutcome::Failed(_) => [0, 1, 0],
-                detection::SourceOutcome::NotNeeded => [0, 0, 0],
-            };
-            let sum = self.counters.sources.entry(cleaner.excerpt(&source.source.id)).or_default();
-            for (total, one) in sum.iter_mut().zip(counts) {
-                *total += one;
-            }
         }
     }
 

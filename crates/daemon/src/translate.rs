@@ -11,37 +11,17 @@ use dynflare_core::scheduler::{
 use dynflare_engine::round::ManagedRecord;
 use dynflare_report::detection::{DetectionReport, TemporaryAddress};
 use dynflare_report::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
-use std::collections::BTreeSet;
-use std::sync::Arc;
 
 /// The settings of the scheduler.
 pub(super) fn scheduler_settings(settings: &Settings, setup: &RoundSetup) -> SchedulerSettings {
     let scheduled_record = |managed: &ManagedRecord| ScheduledRecord {
         place: managed.account_rrset_key(),
-        lines: detection_paths_of_record(managed),
+        lines: managed.pool_paths().collect(),
         together: setup.sets_whole_names(managed),
     };
     SchedulerSettings {
         records: setup.records.iter().map(scheduled_record).collect(),
         timing: timing(settings, &setup.records),
-    }
-}
-
-/// The detection paths that determine the values of a record.
-pub(super) fn detection_paths_of_record(managed: &ManagedRecord) -> BTreeSet<DetectionPath> {
-    let paths = |uplink: Option<&Arc<str>>| {
-        let uplink = uplink.cloned();
-        managed
-            .template
-            .families()
-            .into_iter()
-            .map(move |family| DetectionPath { family, uplink: uplink.clone() })
-    };
-    let names = managed.uplink_selection.names();
-    if names.is_empty() {
-        paths(None).collect()
-    } else {
-        names.iter().flat_map(|name| paths(Some(name))).collect()
     }
 }
 
@@ -78,7 +58,8 @@ pub(super) fn attempt_outcome(event: &RecordEvent) -> AttemptOutcome {
 }
 
 /// What the sources agree on, which is also the answer that the sentinel expects. This can be an address that is not
-/// published: a temporary one, or that of a detour. `None` if there was no agreement.
+/// published: a temporary one, or that of a detour. `None` if there was no agreement. The scheduler only follows the
+/// public address, and not the sources that records name.
 pub(super) fn agreed_opinion(report: &DetectionReport) -> Option<(DetectionPath, Opinion)> {
     let opinion = match report.temporary {
         Some(TemporaryAddress::Replaced(seen)) => Opinion::Address(seen),
@@ -86,5 +67,5 @@ pub(super) fn agreed_opinion(report: &DetectionReport) -> Option<(DetectionPath,
             report.verdict().outcome.agreed()?
         }
     };
-    Some((report.path(), opinion))
+    report.named_source.is_none().then(|| (report.path(), opinion))
 }

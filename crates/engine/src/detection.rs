@@ -6,8 +6,17 @@ use dynflare_core::fault::Fault;
 use dynflare_core::quorum::{AddressPart, Opinion, QuorumOutcome, Verdict};
 use dynflare_core::uplink::DetectionPath;
 use dynflare_source::{AnswerDetails, Detection, Source};
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
+
+/// Identifies one of the detections of a round. Those of the pool are sorted first.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct DetectionKey {
+    /// The source that records name. `None` stands for the pool.
+    pub(crate) named_source: Option<String>,
+    pub(crate) path: DetectionPath,
+}
 
 /// The result of a detection for one family, with the sources.
 #[derive(Clone, Debug)]
@@ -18,6 +27,8 @@ pub struct DetectionReport {
     pub sources: Arc<[Source]>,
     /// The uplink. `None` stands for the default route.
     pub uplink: Option<Arc<str>>,
+    /// The source that records name. `None` if the pool was asked for the public address.
+    pub named_source: Option<String>,
     /// The VPN or transparent proxy that has affected the result.
     pub detour: Option<DetourFinding>,
     /// Whether the sources have agreed on a temporary address of this machine.
@@ -71,12 +82,16 @@ pub struct SourceReport<'a> {
 impl DetectionReport {
     /// A result that has not been reviewed.
     pub fn new(detection: Detection, sources: Arc<[Source]>, uplink: Option<Arc<str>>) -> Self {
-        Self { detection, sources, uplink, detour: None, temporary: None }
+        Self { detection, sources, uplink, named_source: None, detour: None, temporary: None }
     }
 
     /// The family and the uplink.
     pub fn path(&self) -> DetectionPath {
         DetectionPath { family: self.family(), uplink: self.uplink.clone() }
+    }
+
+    pub(crate) fn key(&self) -> DetectionKey {
+        DetectionKey { named_source: self.named_source.clone(), path: self.path() }
     }
 
     /// The agreed address, even if it [is held](Self::is_held).
@@ -97,11 +112,12 @@ impl DetectionReport {
         self.detour.as_ref().is_some_and(|finding| finding.decision == DetourDecision::Hold)
     }
 
-    /// A label for the detection: `IPv4`, `IPv4 over fibre`.
+    /// A label for the detection: `IPv4`, `IPv4 over fibre`, `IPv4 from interface:eth0`.
     pub fn label(&self) -> String {
-        match &self.uplink {
-            None => self.family().to_string(),
-            Some(uplink) => format!("{} over {uplink}", self.family()),
+        match (&self.named_source, &self.uplink) {
+            (Some(source), _) => format!("{} from {source}", self.family()),
+            (None, Some(uplink)) => format!("{} over {uplink}", self.family()),
+            (None, None) => self.family().to_string(),
         }
     }
 
@@ -157,34 +173,23 @@ impl DetectionReport {
 
     /// The answers of sources without a vote, if there are no others: each answer with its sources.
     pub fn non_voting_answers(&self) -> Vec<(Opinion, Vec<&str>)> {
-        let answers = || {
-            let silent = self.verdict().ballots.is_empty();
-            self.detection.answers.iter().filter(move |_| silent)
-        };
-        let mut opinions: Vec<Opinion> =
-            answers().filter_map(|answer| answer.result.as_ref().ok().copied()).collect();
-        opinions.sort_unstable();
-        opinions.dedup();
-        let operators_of = |opinion: Opinion| {
-            let matching =
-                answers().filter(move |answer| answer.result.as_ref().is_ok_and(|value| *value == opinion));
-            matching.map(|answer| self.source(answer.source).id.as_str()).collect()
-        };
-        opinions.into_iter().map(|opinion| (opinion, operators_of(opinion))).collect()
+        let answers = self.detection.answers.iter().filter(|_| self.verdict().ballots.is_empty());
+        let mut sources: BTreeMap<Opinion, Vec<&str>> = BTreeMap::new();
+        for answer in answers {
+            if let Ok(opinion) = answer.result {
+                sources.entry(opinion).or_default().push(&self.source(answer.source).id);
+            }
+        }
+        sources.into_iter().collect()
     }
 
     /// The networks that were agreed on, if only those were needed, with the sorted operators behind each.
     pub fn agreed_networks(&self) -> Vec<(Prefix, Vec<&str>)> {
-        let network_agreement = |(length, outcome): &(u8, QuorumOutcome)| match outcome {
-            QuorumOutcome::Agreed(Opinion::Address(address)) => {
-                let ballots = self.verdict().agreeing_on_part(AddressPart::Network(*length));
-                let operators = self.operators(ballots.map(|ballot| ballot.source));
-                Some((Prefix::covering(*address, *length).ok()?, operators))
-            }
-            QuorumOutcome::Agreed(Opinion::NoAddress)
-            | QuorumOutcome::Split
-            | QuorumOutcome::TooFew
-            | QuorumOutcome::Unknown => None,
+        let network_agreement = |(length, outcome): &(u8, QuorumOutcome)| {
+            let Opinion::Address(address) = outcome.agreed()? else { return None };
+            let ballots = self.verdict().agreeing_on_part(AddressPart::Network(*length));
+            let operators = self.operators(ballots.map(|ballot| ballot.source));
+            Some((Prefix::covering(address, *length).ok()?, operators))
         };
         self.verdict().networks.iter().filter_map(network_agreement).collect()
     }

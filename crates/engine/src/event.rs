@@ -28,6 +28,8 @@ pub struct RecordEvent {
     pub notes: Vec<PlanNote>,
     /// The detections of the addresses.
     pub detections: Vec<Arc<DetectionReport>>,
+    /// The source that the record names. `None` if it has the public address.
+    pub named_source: Option<String>,
     /// The desired state, if known.
     pub desired: Option<DesiredRrSet>,
     /// What the record contained before the update, if known.
@@ -54,6 +56,7 @@ impl RecordEvent {
             outcome,
             notes: Vec::new(),
             detections: Vec::new(),
+            named_source: None,
             desired: None,
             existing: None,
             record_text: None,

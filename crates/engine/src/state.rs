@@ -6,6 +6,7 @@
 //! does not stop the round, because updating a record is more important than recording the update.
 
 use crate::state_file::{StateFile, StateFileWarning};
+use dynflare_core::fault::Fault;
 use dynflare_core::saved_state::SavedState;
 use dynflare_net::BoxFuture;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -20,6 +21,11 @@ pub trait StateStore: Send + Sync {
     /// Replaces the saved state, and completes when it is durable. Calls do not overlap, and later calls contain later
     /// states.
     fn save(&self, state: SavedState) -> BoxFuture<'_, ()>;
+
+    /// Why no record may be written now, if another process may have taken over this state.
+    fn write_refusal(&self) -> Option<Fault> {
+        None
+    }
 }
 
 /// A handle for the state. Its clones refer to the same state.
@@ -73,6 +79,11 @@ impl StateHandle {
     /// Locks the state for reading or changing it. Unlock it before you call another method.
     pub fn lock(&self) -> MutexGuard<'_, SavedState> {
         lock(&self.shared.current)
+    }
+
+    /// Why no record may be written now. `None` if writing is permitted.
+    pub(crate) fn write_refusal(&self) -> Option<Fault> {
+        self.store.as_ref()?.write_refusal()
     }
 
     /// Adopts the changes that other processes have made in the file.

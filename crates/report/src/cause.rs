@@ -105,13 +105,22 @@ pub fn undeleted_values(record: &RecordEvent, cleaner: &Cleaner) -> Vec<String> 
 /// Explains why a record has no address of a family.
 pub fn absence_reason(record: &RecordEvent, family: Family) -> String {
     let mut of_family = record.detections.iter().filter(|detection| detection.family() == family).peekable();
-    if of_family.peek().is_none() {
+    if record.named_source.is_some() {
+        no_address(record.named_source.as_deref(), family)
+    } else if of_family.peek().is_none() {
         format!("no source in `pool` supports {family}")
     } else if of_family.any(|detection| detection.detection.has_no_route()) {
         format!("no {family} route")
     } else {
-        format!("this machine has no {family} address")
+        no_address(None, family)
     }
+}
+
+/// Says that there is no address of a family, in the source that a record names or else on this machine.
+pub fn no_address(named_source: Option<&str>, family: Family) -> String {
+    let subject =
+        named_source.map_or_else(|| "this machine".to_owned(), |source| format!("the source `{source}`"));
+    format!("{subject} has no {family} address")
 }
 
 /// Explains which outdated values remain after an address family has disappeared, with a suggestion.
@@ -179,9 +188,9 @@ pub fn hold_reason(report: &DetectionReport) -> Option<Explanation> {
 /// Why the user may not want the result that is published. The text stays the same as long as the reason does, and
 /// is not cleaned.
 pub fn address_warning(report: &DetectionReport) -> Option<Explanation> {
-    let subject = report.uplink.as_ref().map_or_else(
+    let subject = report.uplink.as_deref().or(report.named_source.as_deref()).map_or_else(
         || format!("the {} address", report.family()),
-        |uplink| format!("the {} address of {uplink}", report.family()),
+        |origin| format!("the {} address of {origin}", report.family()),
     );
     let (cause, hint) = match (&report.detour, report.temporary) {
             (Some(finding), _) if finding.decision == DetourDecision::Warn => (
@@ -233,7 +242,7 @@ fn blocked_services_hint(detection: &DetectionReport) -> Option<String> {
         source.is_remote() && !detection.answer_details(source).is_some_and(|details| details.is_refused)
     });
     let has_too_few = matches!(verdict.outcome, QuorumOutcome::TooFew | QuorumOutcome::Unknown);
-    if !has_too_few || failures.is_empty() {
+    if !has_too_few || failures.is_empty() || detection.named_source.is_some() {
         return None;
     }
     let names = join_some(&failures.iter().map(|(source, _)| source.id.as_str()).collect::<Vec<_>>());
@@ -269,6 +278,9 @@ pub fn why_not_agreed(detection: &DetectionReport, cleaner: &Cleaner) -> String 
     if let Some(reason) = hold_reason(detection) {
         return reason.cause;
     }
+    if let (Some(source), [(_, fault), ..]) = (&detection.named_source, detection.failures().as_slice()) {
+        return format!("the source `{source}` failed: {}", fault_cause(fault, cleaner));
+    }
     let verdict = detection.verdict();
     let family = detection.family();
     let list = |opinions: Vec<(Opinion, Vec<&str>)>| {
@@ -281,7 +293,7 @@ pub fn why_not_agreed(detection: &DetectionReport, cleaner: &Cleaner) -> String 
         failed => format!("{} must agree, {failed} failed", verdict.quorum),
     };
     match verdict.outcome {
-        QuorumOutcome::Agreed(_) => format!("this machine has no {family} address"),
+        QuorumOutcome::Agreed(_) => no_address(detection.named_source.as_deref(), family),
         QuorumOutcome::Split => {
             format!(
                 "the services disagree about the {family} address: {} ({required})",

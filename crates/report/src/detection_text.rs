@@ -25,6 +25,9 @@ pub fn detection_text(report: &DetectionReport, cleaner: &Cleaner) -> String {
 
 fn result_text(report: &DetectionReport, cleaner: &Cleaner) -> String {
     let (label, family) = (report.label(), report.family());
+    if report.named_source.is_some() && report.is_absent() {
+        return format!("{label}: none ({})", cleaner.clean(&why_not_agreed(report, cleaner)));
+    }
     if report.detection.has_no_route() {
         return format!("{label}: none (no {family} route)");
     }
@@ -50,7 +53,9 @@ pub fn address_text(report: &DetectionReport) -> Option<String> {
             let additional =
                 report.additional_addresses().into_iter().map(|address| format!(" and {address}"));
             let additional = additional.collect::<Vec<_>>().concat();
-            Some(format!("{}{additional} ({})", Style::Strong.paint(address), agreement(report)))
+            // The label contains a named source.
+            let agreement = report.named_source.is_none().then(|| format!(" ({})", agreement(report)));
+            Some(format!("{}{additional}{}", Style::Strong.paint(address), agreement.unwrap_or_default()))
         }
         (_, Some((network, operators))) => {
             let operators = operators.join(", ");

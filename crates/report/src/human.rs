@@ -158,6 +158,9 @@ fn details(record: &RecordEvent, detail: DetailLevel, cleaner: &Cleaner) -> Vec<
 }
 
 fn agreement(record: &RecordEvent) -> String {
+    if let Some(source) = &record.named_source {
+        return format!(" (from {source})");
+    }
     let describe = |detection: &DetectionReport| {
         let is_ambiguous = record.detections.len() > 1 || detection.uplink.is_some();
         let family = if is_ambiguous { format!("{}: ", detection.label()) } else { String::new() };

@@ -52,6 +52,9 @@ pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
     if !warnings.is_empty() {
         object["warnings"] = json!(warnings);
     }
+    if let Some(source) = &event.named_source {
+        object["source"] = json!(source);
+    }
     if let Some(request) = &event.service {
         object["service"] = json!(cleaner.excerpt(&request.service));
     }
@@ -132,6 +135,7 @@ pub fn detection(detection: &DetectionReport, cleaner: &Cleaner) -> Value {
     json!({
         "family": detection.family().as_str(),
         "uplink": detection.uplink.as_deref(),
+        "source": detection.named_source,
         "outcome": verdict.outcome.as_str(),
         "address": verdict.outcome.agreed().map(|opinion| opinion.to_string()),
         "beside": detection.additional_addresses().iter().map(ToString::to_string).collect::<Vec<_>>(),

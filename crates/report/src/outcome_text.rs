@@ -1,6 +1,6 @@
 //! The outcome of a record that is not an error, as a clause: `up to date (203.0.113.7)`.
 
-use super::cause::{absence_reason, left_over_reason};
+use super::cause::{absence_reason, left_over_reason, no_address};
 use super::clean::Cleaner;
 use super::event::{RecordEvent, RecordOutcome, Steps, changed_attributes};
 use super::warning::has_difference;
@@ -35,7 +35,8 @@ fn outcome_without_service(record: &RecordEvent, cleaner: &Cleaner) -> Option<St
             left_over_reason(record, *family, left_over, cleaner).cause
         }
         RecordOutcome::Grace(family, seconds) => format!(
-            "this machine has no {family} address; the record is deleted in {} unless one appears",
+            "{}; the record is deleted in {} unless one appears",
+            no_address(record.named_source.as_deref(), *family),
             format_wait(*seconds)
         ),
         RecordOutcome::NotAgreed(_)

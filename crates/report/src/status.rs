@@ -47,7 +47,7 @@ pub struct DaemonStatus {
     pub round: Option<RoundStatus>,
     /// The next planned round.
     pub next: Option<NextRound>,
-    /// The addresses of this machine.
+    /// The public addresses of this machine.
     pub addresses: Vec<AddressStatus>,
     /// The records, in the order of the configuration. The paused ones are last.
     pub records: Vec<RecordStatus>,
@@ -309,6 +309,9 @@ pub struct RecordStatus {
     /// The service that requests the name. `None` for a configured record.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub service: Option<ServiceStatus>,
+    /// The source that the record names. `None` if it has the public address.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source: Option<String>,
     /// Whether the provider's proxy answers for the record.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub proxied: bool,
@@ -336,6 +339,7 @@ impl RecordStatus {
     #[must_use]
     pub fn with_details(mut self, details: &RecordDetails) -> Self {
         self.proxied = details.proxied;
+        self.source.clone_from(&details.source);
         if self.condition() == RecordCondition::UpToDate {
             self.warnings.clone_from(&details.warnings);
             self.right = !self.warnings.iter().any(|warning| warning.differs);
@@ -387,7 +391,7 @@ fn format_tenths(milliseconds: u64) -> String {
 /// The status of a trigger.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct TriggerStatus {
-    /// The name: `interfaces`, `router`, `sentinel`, `resume`, `kick`, `config`.
+    /// The name: `interfaces`, `router`, `source-files`, `resume`, `kick`, `config`.
     pub name: String,
     /// Whether it is active.
     pub watching: bool,

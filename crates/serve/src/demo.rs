@@ -16,7 +16,7 @@ use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::safety::SafetyLimits;
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::round::{
-    DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode, RoundOutcome,
+    AddressInput, DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode, RoundOutcome,
 };
 use dynflare_engine::state::StateHandle;
 use dynflare_net::secret::Secret;
@@ -162,7 +162,7 @@ impl DemoEnvironment {
                 provider_uplink: None,
                 text: None,
                 up_to_date_rrset: None,
-                known_addresses: None,
+                addresses: AddressInput::Pool,
                 policy: RecordPolicy::default(),
             }],
             accounts: Arc::new(BTreeMap::from([(
@@ -181,9 +181,8 @@ impl DemoEnvironment {
             state: StateHandle::default(),
             now: 0,
             mode,
-            interrupt: Interrupt::never(),
+            interrupt: Interrupt::default(),
             late_results: None,
-            write_permit: None,
             name_servers: None,
         };
         Ok(round.run().await)

@@ -48,8 +48,7 @@ impl SettingsLoader {
                 continue;
             }
             let requires_family = |record: &&RecordSettings| {
-                record.family_requirement == FamilyRequirement::Required
-                    && record.template.families().contains(&family)
+                record.family_requirement == FamilyRequirement::Required && record.needs_pool_for(family)
             };
             let Some(record) = records.iter().find(requires_family) else { continue };
             let key = record.key();

@@ -259,7 +259,7 @@ const BAD: &[(&str, &str, &str, &str)] = &[
         "c:example.org:A:a?colour=red",
         "unknown option `colour`",
         "colour",
-        "valid options are `comment`, `content`, `enforce`, `host_id`, `on_no_address`, `on_stop`, `paused`, `prefix_len`, `proxied`, `refresh_after`, `tags`, `ttl`, `uplink` and `zone_id`",
+        "valid options are `comment`, `content`, `enforce`, `host_id`, `on_no_address`, `on_stop`, `paused`, `prefix_len`, `proxied`, `refresh_after`, `source`, `tags`, `ttl`, `uplink` and `zone_id`",
     ),
     (
         "c:auto:A:a.example.org?zone_id=0123",

@@ -17,6 +17,9 @@ pub struct RecordDetails {
     /// Whether the provider's proxy answers for the record.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub proxied: bool,
+    /// The source that the record names. `None` if it has the public address.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub source: Option<String>,
     /// Whether the record needs no value, because this machine has no address for it.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub skipped: bool,

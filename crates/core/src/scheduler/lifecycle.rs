@@ -41,21 +41,35 @@ impl Scheduler {
                 if self.config_wrong.take().is_some() {
                     actions.push(SchedulerAction::Tell(IncidentNotification::ConfigRight));
                 }
-                let before = core::mem::replace(&mut self.settings, *settings);
-                let keys = before.records.into_iter().map(|scheduled| scheduled.place);
-                let mut known: BTreeMap<AccountRrSetKey, TrackedRecord> =
-                    keys.zip(core::mem::take(&mut self.jobs)).collect();
-                let track = |scheduled: &ScheduledRecord| {
-                    known.remove(&scheduled.place).map_or_else(TrackedRecord::new, TrackedRecord::reset)
-                };
-                self.jobs = self.settings.records.iter().map(track).collect();
-                self.update_unanswered_accounts();
-                self.keep_views();
+                self.replace_settings(*settings, now, TrackedRecord::reset);
                 self.plan_regular(now);
                 self.plan_sentinel(now);
-                self.requests.ask(RoundCause::Reload, now.at);
             }
         }
+    }
+
+    /// Continues with other settings, and requests a round. `keep` converts the state of each record that remains.
+    pub(super) fn replace_settings(
+        &mut self,
+        settings: SchedulerSettings,
+        now: CurrentTime,
+        keep: fn(TrackedRecord) -> TrackedRecord,
+    ) {
+        if self.jobs.is_empty() {
+            // Nothing could fail until now.
+            self.last_healthy = Some(now.wall);
+        }
+        let before = core::mem::replace(&mut self.settings, settings);
+        let keys = before.records.into_iter().map(|scheduled| scheduled.place);
+        let mut known: BTreeMap<AccountRrSetKey, TrackedRecord> =
+            keys.zip(core::mem::take(&mut self.jobs)).collect();
+        let track = |scheduled: &ScheduledRecord| {
+            known.remove(&scheduled.place).map_or_else(TrackedRecord::new, keep)
+        };
+        self.jobs = self.settings.records.iter().map(track).collect();
+        self.update_unanswered_accounts();
+        self.keep_views();
+        self.requests.ask(RoundCause::Reload, now.at);
     }
 
     pub(super) fn stop(&mut self, now: CurrentTime, actions: &mut Vec<SchedulerAction>) {

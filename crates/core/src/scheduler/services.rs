@@ -1,10 +1,7 @@
 //! Records of services, which change while the configuration stays the same.
 
-use super::events::{CurrentTime, RoundCause, ScheduledRecord, SchedulerSettings};
-use super::tracked_record::TrackedRecord;
+use super::events::{CurrentTime, SchedulerSettings};
 use super::{Phase, Scheduler};
-use crate::record::AccountRrSetKey;
-use alloc::collections::BTreeMap;
 
 impl Scheduler {
     /// Notes that services request other names. The answer is a [`Load`](super::SchedulerAction::Load) at the next time at
@@ -20,19 +17,6 @@ impl Scheduler {
             return;
         }
         self.phase = Phase::Idle;
-        if self.jobs.is_empty() {
-            // Nothing could fail until now.
-            self.last_healthy = Some(now.wall);
-        }
-        let before = core::mem::replace(&mut self.settings, settings);
-        let keys = before.records.into_iter().map(|scheduled| scheduled.place);
-        let mut known: BTreeMap<AccountRrSetKey, TrackedRecord> =
-            keys.zip(core::mem::take(&mut self.jobs)).collect();
-        let track =
-            |scheduled: &ScheduledRecord| known.remove(&scheduled.place).unwrap_or_else(TrackedRecord::new);
-        self.jobs = self.settings.records.iter().map(track).collect();
-        self.update_unanswered_accounts();
-        self.keep_views();
-        self.requests.ask(RoundCause::Reload, now.at);
+        self.replace_settings(settings, now, core::convert::identity);
     }
 }

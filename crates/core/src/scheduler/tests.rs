@@ -71,6 +71,15 @@ fn round(policy: ReadPolicy, cause: RoundCause) -> SchedulerAction {
     SchedulerAction::Round { records: vec![(0, policy), (1, policy)], cause }
 }
 
+#[test]
+fn a_daemon_without_records_stays_healthy_when_a_reload_adds_some() {
+    let mut scheduler = Scheduler::new(SchedulerSettings { records: vec![], timing: timing() }, now(0), 1);
+    scheduler.handle_event(now(90_000), DaemonEvent::ConfigChanged);
+    assert_eq!(scheduler.handle_event(now(90_005), DaemonEvent::Tick), [SchedulerAction::Load]);
+    scheduler.handle_event(now(90_006), DaemonEvent::Loaded(Ok(Box::new(wants(timing())))));
+    assert!(scheduler.healthy_until() > now(90_006).wall);
+}
+
 /// A scheduler after a successful first round.
 fn settled() -> Scheduler {
     let mut scheduler = new_scheduler();

@@ -12,7 +12,7 @@ const MAX_LENGTH: usize = 300;
 const OWN: &str = "dynflare.";
 
 /// The record options that have a label.
-const OPTIONS: [&str; 3] = ["enforce", "proxied", "ttl"];
+const OPTIONS: [&str; 4] = ["enforce", "proxied", "source", "ttl"];
 
 /// The prefix of the annotations of external-dns.
 const EXTERNAL_DNS: &str = "external-dns.alpha.kubernetes.io/";
@@ -66,7 +66,7 @@ fn read_with_hosts<'l>(
             let known = || OPTIONS.into_iter().chain(["name"]);
             let hint = match suggest::nearest(option, known()) {
                 Some(word) => format!("did you mean `{OWN}{word}`?"),
-                None => "the labels are `dynflare.name`, `dynflare.proxied`, `dynflare.ttl` and `dynflare.enforce`".to_owned(),
+                None => "the labels are `dynflare.name`, `dynflare.proxied`, `dynflare.source`, `dynflare.ttl` and `dynflare.enforce`".to_owned(),
             };
             service.problems.push(format!("unknown label `{}`; {hint}", shorten(key)));
         }

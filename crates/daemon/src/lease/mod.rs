@@ -4,7 +4,7 @@
 //! changes from [`Replica`]. A replica without the lease runs rounds that change nothing, so that it notices problems and
 //! knows the address when it becomes the writer.
 //!
-//! Each write needs a [`WritePermit`] of the current term. It is checked with a clock that counts suspend, so a machine
+//! Each write needs a [`LeasePermit`] of the current term. It is checked with a clock that counts suspend, so a machine
 //! that wakes up cannot write with its old lease. A virtual machine whose host has stopped all of its clocks cannot notice
 //! that.
 //!
@@ -23,7 +23,6 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::lease::LeaseRole;
 use dynflare_core::pacing::MonotonicTime;
 use dynflare_core::saved_state::SavedState;
-use dynflare_engine::round::WritePermit;
 use dynflare_net::Network;
 use dynflare_report::status::LeaseStatus;
 use keeper::{LeaseKeeper, LeaseRequest};
@@ -58,12 +57,14 @@ struct Tenure {
 type SharedTenure = Arc<Mutex<Tenure>>;
 
 /// The permission to write in one term.
+#[derive(Clone)]
 struct LeasePermit {
     tenure: SharedTenure,
     term: u64,
 }
 
-impl WritePermit for LeasePermit {
+impl LeasePermit {
+    /// Why nothing may be written now. `None` if writing is permitted.
     fn refusal(&self) -> Option<Fault> {
         let tenure = *self.tenure.lock().unwrap_or_else(PoisonError::into_inner);
         let is_valid = tenure.term == self.term && tenure.until.is_some_and(|until| now() < until);
@@ -174,8 +175,9 @@ impl Replica {
                 format!("this replica changes no records, because it cannot use the lease `{name}`: {cause}")
             }
         };
+        let permit = LeasePermit { tenure: Arc::clone(&self.tenure), term: *term };
         let new_term =
-            is_new_term.then(|| LeaseStateWriter::new(self.requests.clone(), *term, inherited.as_deref()));
+            is_new_term.then(|| LeaseStateWriter::new(self.requests.clone(), permit, inherited.as_deref()));
         Some(ReplicaChange { text, needs_round: is_new_term || previous.role != *role, new_term })
     }
 
@@ -193,11 +195,6 @@ impl Replica {
     pub(super) fn writer_state(&self) -> Option<SavedState> {
         let state = self.writer_state.borrow().clone().filter(|_| self.is_standby())?;
         state_text::decode(&state).ok()
-    }
-
-    /// The permission for the writes of a round that starts now.
-    pub(super) fn permit(&self) -> Arc<dyn WritePermit> {
-        Arc::new(LeasePermit { tenure: Arc::clone(&self.tenure), term: self.current.term })
     }
 
     /// The fault of a record that needs an update while the writer is unknown.

@@ -1,7 +1,8 @@
 //! Stores with the lease what the next writer must know.
 
 use super::keeper::LeaseRequest;
-use super::state_text;
+use super::{LeasePermit, state_text};
+use dynflare_core::fault::Fault;
 use dynflare_core::quantity::format_size;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::state::StateStore;
@@ -17,11 +18,11 @@ pub(super) const MAX_SIZE: usize = 250_000;
 /// How long a write waits until the state is stored.
 const TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Stores the state in one term.
+/// Stores the state in one term, and only permits writes during it.
 #[derive(Clone)]
 pub(crate) struct LeaseStateWriter {
     requests: mpsc::UnboundedSender<LeaseRequest>,
-    term: u64,
+    permit: LeasePermit,
     stored: Arc<Mutex<StoredState>>,
 }
 
@@ -42,7 +43,7 @@ impl LeaseStateWriter {
     /// Reads the state that the previous writer has stored.
     pub(super) fn new(
         requests: mpsc::UnboundedSender<LeaseRequest>,
-        term: u64,
+        permit: LeasePermit,
         inherited: Option<&str>,
     ) -> Self {
         let mut stored = StoredState::default();
@@ -55,7 +56,7 @@ impl LeaseStateWriter {
             }
             None => {}
         }
-        Self { requests, term, stored: Arc::new(Mutex::new(stored)) }
+        Self { requests, permit, stored: Arc::new(Mutex::new(stored)) }
     }
 
     /// The state of the previous writer, if there is one.
@@ -88,7 +89,7 @@ impl LeaseStateWriter {
         stored.state = Some(shared);
         let (done, receiver) = oneshot::channel();
         // Sent while the lock is held, so that an older state never replaces a newer one.
-        self.requests.send(LeaseRequest::Save { term: self.term, state: text, done }).ok()?;
+        self.requests.send(LeaseRequest::Save { term: self.permit.term, state: text, done }).ok()?;
         Some(receiver)
     }
 
@@ -108,5 +109,9 @@ impl StateStore for LeaseStateWriter {
                 let _in_time = tokio::time::timeout(TIMEOUT, stored).await;
             }
         })
+    }
+
+    fn write_refusal(&self) -> Option<Fault> {
+        self.permit.refusal()
     }
 }

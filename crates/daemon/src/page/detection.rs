@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 pub(super) fn is_missing(status: &DaemonStatus, address: &AddressStatus) -> bool {
     let other_type = if address.family == 6 { "A" } else { "AAAA" };
     let is_needed = || {
-        let mut records = status.records.iter();
+        let mut records = status.records.iter().filter(|record| record.source.is_none());
         records.any(|record| record.state == "not-agreed" && record.record.rtype != other_type)
     };
     match address.verdict.as_str() {

@@ -69,7 +69,7 @@ pub(super) fn render_overview(
     html! {
         section.card.overview #overview aria-labelledby="overview-title" {
             div {
-                h2 #overview-title { @if known.len() > 1 { "Public addresses" } @else { "Public address" } }
+                h2 #overview-title { @if page.status.addresses.is_empty() { "Status" } @else if known.len() > 1 { "Public addresses" } @else { "Public address" } }
                 @if !known.is_empty() {
                     dl.addresses.labelled[has_uplinks] {
                         @for address in known { (render_address(address, has_uplinks)) }

@@ -51,6 +51,7 @@ fn render_row(page: PageContent<'_>, record: &RecordStatus, with_account: bool) 
         tr role="row" {
             th.name role="rowheader" scope="row" {
                 (text(&record.record.name))
+                @if let Some(source) = &record.source { " " small.quiet { "from " (text(source)) } }
                 @if let Some(service) = &record.service { " " small.quiet { (text(&service.title)) } }
             }
             td.type role="cell" { (text(&record.record.rtype)) }

@@ -4,7 +4,7 @@ use super::Daemon;
 use crate::Replica;
 use dynflare_config::Settings;
 use dynflare_core::scheduler::{DaemonEvent, RoundTrigger};
-use dynflare_engine::round::{Round, RoundMode};
+use dynflare_engine::round::RoundMode;
 use dynflare_report::event::{ApplyProgress, LogEvent, RecordEvent, RecordOutcome};
 
 impl Daemon {
@@ -27,11 +27,6 @@ impl Daemon {
             shared.services = std::mem::take(&mut state.services);
             state.adopt_shared_part(shared);
         }
-    }
-
-    /// Limits the writes of a round to the current term.
-    pub(super) fn limit_to_term(&self, round: &mut Round) {
-        round.write_permit = self.dependencies.replica.as_ref().map(Replica::permit);
     }
 
     /// Reacts to a change of the lease.

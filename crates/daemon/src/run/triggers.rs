@@ -14,7 +14,8 @@ impl Daemon {
             (status.fired, status.last) = (status.fired + 1, Some(now));
         }
         match trigger {
-            Some(Trigger::Interfaces) => DaemonEvent::Noticed(RoundTrigger::Interfaces),
+            // Like an interface, a file often changes in several steps.
+            Some(Trigger::Interfaces | Trigger::SourceFile) => DaemonEvent::Noticed(RoundTrigger::Interfaces),
             Some(Trigger::Router(address)) => DaemonEvent::Noticed(RoundTrigger::Router(*address)),
             Some(Trigger::Resumed) => DaemonEvent::Noticed(RoundTrigger::Resumed),
             Some(Trigger::ClockSet) => DaemonEvent::Noticed(RoundTrigger::ClockSet),

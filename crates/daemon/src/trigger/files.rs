@@ -1,4 +1,4 @@
-//! Watches the configuration files for changes.
+//! Watches the configuration files, or the files of sources, for changes.
 //!
 //! On Linux, the folders of the files are watched with inotify(7), so that a file replaced by an editor is
 //! noticed. All folders with symbolic links on the path are watched, too, because Kubernetes replaces a
@@ -16,17 +16,52 @@ mod inotify;
 #[cfg(any(not(target_os = "linux"), test))]
 mod polling;
 
+use super::Trigger;
 use super::watcher::{WatcherExit, WatcherOutcome, WatcherReporter};
 use std::path::PathBuf;
 
-/// Watches these files until an error occurs.
-pub(super) async fn watch(reporter: WatcherReporter, files: Vec<PathBuf>) -> WatcherOutcome {
+/// The size in bytes above which the file of a source is not read. The source rejects much smaller ones.
+const MAX_SOURCE_SIZE: u64 = 64 * 1024;
+
+/// Watches these files until an error occurs, and sends `trigger` after each change.
+pub(super) async fn watch(
+    reporter: WatcherReporter,
+    files: Vec<PathBuf>,
+    trigger: Trigger,
+) -> WatcherOutcome {
     if files.is_empty() {
         return Err(WatcherExit::NotNeeded("there is no configuration file".to_owned()));
     }
+    let changes = FileChanges { reporter, trigger, contents: None };
     #[cfg(target_os = "linux")]
-    let result = inotify::watch_files(&reporter, &files).await;
+    let Err(error) = inotify::watch_files(changes, &files).await;
     #[cfg(not(target_os = "linux"))]
-    let result = polling::watch_files(&reporter, &files).await;
-    Ok(result?)
+    let Err(error) = polling::watch_files(changes, &files).await;
+    Err(error.into())
+}
+
+/// Reports the changes of files.
+struct FileChanges {
+    reporter: WatcherReporter,
+    trigger: Trigger,
+    /// The contents of the files of sources at the last report.
+    contents: Option<Vec<Option<Vec<u8>>>>,
+}
+
+impl FileChanges {
+    /// Sends the trigger, unless a program has only written the same addresses again. Some do that every minute.
+    async fn report(&mut self, files: &[PathBuf]) {
+        if self.trigger == Trigger::SourceFile {
+            let read = |file: &PathBuf| {
+                // Reading a pipe or a device could block forever.
+                let metadata = file.metadata().ok()?;
+                (metadata.is_file() && metadata.len() <= MAX_SOURCE_SIZE).then(|| std::fs::read(file).ok())?
+            };
+            let contents = Some(files.iter().map(read).collect());
+            if std::mem::replace(&mut self.contents, contents) == self.contents {
+                return;
+            }
+        }
+        self.reporter.fire(self.trigger.clone()).await;
+    }
 }

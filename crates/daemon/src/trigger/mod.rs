@@ -19,8 +19,7 @@ pub use sentinel::Sentinel;
 pub use services::ServiceReport;
 pub use signals::install_early_handlers;
 
-use dynflare_config::PlatformSettings;
-use dynflare_core::address::Family;
+use dynflare_config::{PlatformSettings, Settings};
 use dynflare_net::Network;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -38,6 +37,8 @@ pub enum Trigger {
     Interfaces,
     /// The router reported a new external address or a restart. Contains the address, if known.
     Router(Option<IpAddr>),
+    /// The file of a source that records name has another content.
+    SourceFile,
     /// The machine was suspended.
     Resumed,
     /// The clock was set.
@@ -59,17 +60,6 @@ pub enum ReloadCause {
     File,
     /// The user requested it.
     Requested,
-}
-
-/// The answer to a question of the sentinel, from one source.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SentinelAnswer {
-    /// The address family.
-    pub family: Family,
-    /// The uplink. `None` stands for the system's default route.
-    pub uplink: Option<Arc<str>>,
-    /// The address. `None` if there was no usable answer.
-    pub address: Option<IpAddr>,
 }
 
 /// Sends triggers to the loop.
@@ -97,8 +87,8 @@ pub enum TriggerKind {
     Resume,
     /// Announcements and UPnP events of the router.
     Router,
-    /// Questions to single sources between rounds.
-    Sentinel,
+    /// The files of the sources that records name.
+    SourceFiles,
     /// The routers of Traefik.
     Traefik,
 }
@@ -120,7 +110,7 @@ impl TriggerKind {
             Self::Kubernetes => "kubernetes",
             Self::Resume => "resume",
             Self::Router => "router",
-            Self::Sentinel => "sentinel",
+            Self::SourceFiles => "source-files",
             Self::Traefik => "traefik",
         }
     }
@@ -132,6 +122,7 @@ impl Trigger {
         match self {
             Self::Interfaces => Some(TriggerKind::Interfaces),
             Self::Router(_) => Some(TriggerKind::Router),
+            Self::SourceFile => Some(TriggerKind::SourceFiles),
             Self::Resumed | Self::ClockSet => Some(TriggerKind::Resume),
             Self::Kick | Self::Reload(ReloadCause::Requested) => Some(TriggerKind::Kick),
             Self::Reload(ReloadCause::File) => Some(TriggerKind::Config),
@@ -224,7 +215,27 @@ impl TriggerWatchers {
 
     fn run_files(&mut self) {
         let files = self.targets.files.clone();
-        self.run(TriggerKind::Config, move |reporter| files::watch(reporter, files.clone()));
+        self.run(TriggerKind::Config, move |reporter| {
+            files::watch(reporter, files.clone(), Trigger::Reload(ReloadCause::File))
+        });
+    }
+
+    /// Watches what the records of these settings depend on: the platforms of services, and the files of sources.
+    pub fn watch_records(&mut self, settings: &Settings) {
+        self.watch_services(settings.discovery.as_ref());
+        self.remove(TriggerKind::SourceFiles);
+        let files = settings.source_files().to_vec();
+        if !files.is_empty() {
+            self.run(TriggerKind::SourceFiles, move |reporter| {
+                files::watch(reporter, files.clone(), Trigger::SourceFile)
+            });
+        }
+    }
+
+    /// Ends a watcher.
+    fn remove(&mut self, kind: TriggerKind) {
+        self.running.remove(&kind);
+        self.states.send_if_modified(|states| states.remove(&kind).is_some());
     }
 
     /// Applies a changed configuration. Only the affected watchers are restarted.

@@ -10,7 +10,6 @@
 //! Some networks block UDP. If a question over UDP has no answer after a second, another operator is asked over TCP, and
 //! so are all operators for the next hour.
 
-use super::SentinelAnswer;
 use dynflare_config::{AddressDisclosure, Origin, Setting};
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{Opinion, QuorumTimeouts, check_address};
@@ -98,17 +97,15 @@ impl Sentinel {
         }
     }
 
-    /// Asks one source for this detection path, with the time limit of a detection. The address is `None` if there is no
-    /// acceptable answer, or if no source may be asked now.
-    pub async fn ask(&self, path: &DetectionPath) -> SentinelAnswer {
-        let address = match (self.network(path), self.choose(path)) {
-            (Some(network), Some(source)) if uses_udp(source) => {
-                self.ask_over_udp(source, path, &network).await
-            }
-            (Some(network), Some(source)) => self.ask_source(source, path.family, &network).await,
-            (Some(_) | None, _) => None,
-        };
-        SentinelAnswer { family: path.family, uplink: path.uplink.clone(), address }
+    /// Asks one source for this detection path, with the time limit of a detection. `None` if there is no acceptable
+    /// answer, or if no source may be asked now.
+    pub async fn ask(&self, path: &DetectionPath) -> Option<IpAddr> {
+        let (network, source) = (self.network(path)?, self.choose(path)?);
+        if uses_udp(source) {
+            self.ask_over_udp(source, path, &network).await
+        } else {
+            self.ask_source(source, path.family, &network).await
+        }
     }
 
     /// The network settings for the uplink of a detection path. `None` if the uplink does not exist.
@@ -361,7 +358,7 @@ mod tests {
         // Questions for more than two hours.
         for question in 0..260 {
             let start = Instant::now();
-            assert_eq!(sentinel.ask(&line(Family::V4)).await.address, Some(ADDRESS), "question {question}");
+            assert_eq!(sentinel.ask(&line(Family::V4)).await, Some(ADDRESS), "question {question}");
             delayed.extend(Some(start.elapsed()).filter(|delay| !delay.is_zero()));
             tokio::time::sleep_until(start + Duration::from_secs(30)).await;
         }
@@ -370,23 +367,20 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn waits_for_a_second_name_server() {
-        assert_eq!(behind_firewall(6).ask(&line(Family::V4)).await.address, Some(ADDRESS));
+        assert_eq!(behind_firewall(6).ask(&line(Family::V4)).await, Some(ADDRESS));
     }
 
     #[tokio::test]
     async fn sources_on_this_machine_are_not_asked() {
         let sources = ["interface", "router", "static:192.0.2.1", "file:/nowhere"];
         let sentinel = sentinel(sources.map(|spec| Source::parse_spec(spec).expect("a source")).to_vec());
-        let answer = sentinel.ask(&line(Family::V4)).await;
-        assert_eq!(answer, SentinelAnswer { family: Family::V4, uplink: None, address: None });
-        assert!(sentinel.operators.is_empty());
+        assert!(sentinel.choose(&line(Family::V4)).is_none());
     }
 
     #[tokio::test]
     async fn an_unknown_uplink_has_no_address() {
         let source = Source::parse_spec("url:http://127.0.0.1:9/").expect("a source");
         let path = DetectionPath { family: Family::V4, uplink: Some("wan2".into()) };
-        let answer = sentinel(vec![source]).ask(&path).await;
-        assert_eq!((answer.uplink.as_deref(), answer.address), (Some("wan2"), None));
+        assert_eq!(sentinel(vec![source]).ask(&path).await, None);
     }
 }

@@ -53,8 +53,7 @@ impl TriggerWatchers {
             .collect();
         let previous = std::mem::replace(&mut self.platforms, targets.clone());
         for kind in previous.keys().filter(|kind| !targets.contains_key(kind)) {
-            self.running.remove(kind);
-            self.states.send_modify(|states| drop(states.remove(kind)));
+            self.remove(*kind);
         }
         for (kind, target) in targets.into_iter().filter(|(kind, target)| previous.get(kind) != Some(target))
         {

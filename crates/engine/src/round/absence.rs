@@ -2,10 +2,12 @@
 
 use super::RoundContext;
 use super::detections::RunningDetections;
+use crate::detection::DetectionReport;
 use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
 use dynflare_core::address::Family;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
 use dynflare_core::record_policy::FamilyRequirement;
+use std::sync::Arc;
 
 impl RoundContext {
     /// Ends the grace period, because the record has an address or its state is unknown.
@@ -32,9 +34,34 @@ impl RoundContext {
         }
     }
 
-    /// Whether the source pool can detect addresses of this family.
-    pub(super) fn can_detect(&self, family: Family) -> bool {
-        self.round.detection.detection_context().check_source_count(family).is_ok()
+    /// Whether the sources of a record can detect addresses of this family.
+    pub(super) fn can_detect(&self, index: usize, family: Family) -> bool {
+        match self.round.records[index].named_source() {
+            Some(source) => source.supports_family(family),
+            None => self.round.detection.detection_context().check_source_count(family).is_ok(),
+        }
+    }
+
+    /// The results of the source that a record names, or else those of the pool. An address in the home network says
+    /// nothing about the Internet connection, nor the other way round.
+    fn related<'r>(
+        &self,
+        index: usize,
+        reports: &'r [Arc<DetectionReport>],
+    ) -> impl Iterator<Item = &'r Arc<DetectionReport>> {
+        let source = self.round.records[index].named_source().map(|source| &source.id);
+        reports.iter().filter(move |report| report.named_source.as_ref() == source)
+    }
+
+    /// Notes the records whose sources have found no address at all. Another machine may update their names meanwhile,
+    /// and providers that do not return records do not show that.
+    pub(super) fn note_outages(&self, reports: &[Arc<DetectionReport>]) {
+        for (index, managed) in self.round.records.iter().enumerate() {
+            let mut related = self.related(index, reports).peekable();
+            if related.peek().is_some() && related.all(|report| report.is_absent() || report.is_silent()) {
+                self.state().note_push_outdated(&managed.account_rrset_key());
+            }
+        }
     }
 
     /// Skips the records that only fail because their provider does, and that have neither a value nor an address. The
@@ -50,8 +77,9 @@ impl RoundContext {
                 && matches!(event.outcome, RecordOutcome::Failed(_, ApplyProgress::Nothing))
                 && self.state().managed_values(&managed.account_rrset_key()).is_empty();
             let Some(family) = event.key.rtype.family().filter(|_| is_optional) else { continue };
+            let reports = detections.wait_for_all().await;
             let (own, others): (Vec<_>, Vec<_>) =
-                detections.wait_for_all().await.into_iter().partition(|report| report.family() == family);
+                self.related(*index, &reports).cloned().partition(|report| report.family() == family);
             if own.iter().all(|report| report.is_absent()) && others.iter().any(|report| !report.is_absent())
             {
                 (event.outcome, event.detections) = (RecordOutcome::Absent(family), own);
@@ -71,12 +99,17 @@ impl RoundContext {
 
     /// Determines the final outcome of a record without an address, once it is known whether another family has
     /// one.
-    pub(super) fn check_absence(&self, index: usize, event: &mut RecordEvent, offline: bool) {
+    pub(super) fn check_absence(
+        &self,
+        index: usize,
+        event: &mut RecordEvent,
+        reports: &[Arc<DetectionReport>],
+    ) {
         // Without any address, the machine is offline. Missing addresses are then a failure, not the desired
         // state. But if the record would be deleted without an address, the notes explain why it was not.
         // A family that the name never had stays skipped.
         if let RecordOutcome::Absent(family) | RecordOutcome::LeftOver(family, ..) = event.outcome
-            && offline
+            && self.related(index, reports).all(|report| report.is_absent())
             && event.notes.is_empty()
             && !self.has_only_other_family(event)
             && event.detections.iter().any(|report| report.family() == family)

@@ -1,9 +1,9 @@
-//! The address detections of a round. There is one for each family and uplink, shared by all zones that need
-//! it.
+//! The address detections of a round. There is one for each family and uplink or named source, shared by all zones
+//! that need it.
 
-use super::{DetectionHistory, Interrupt, ReviewSetup};
-use crate::detection::DetectionReport;
-use dynflare_core::address::DetectedAddress;
+use super::{DetectionHistory, Interrupt, ManagedRecord, ReviewSetup};
+use crate::detection::{DetectionKey, DetectionReport};
+use dynflare_core::address::{DetectedAddress, Family};
 use dynflare_core::quorum::{AddressPart, Opinion, QuorumOutcome, QuorumRules};
 pub use dynflare_core::uplink::DetectionPath;
 use dynflare_net::{BoxFuture, Network, SocketBinding};
@@ -52,14 +52,24 @@ impl DetectionSetup {
         DetectionContext { sources, rules, filters, network }
     }
 
-    /// The settings for one uplink. `None` if the uplink does not exist.
-    fn for_uplink(&self, uplink: Option<&Arc<str>>) -> Option<Self> {
-        let Some(name) = uplink else { return Some(self.clone()) };
-        let network = self.network.with_socket_binding(self.uplinks.get(name)?.binding);
-        // Each uplink uses another selection of sources. Otherwise, the same operators would get several
-        // questions at once.
-        let seed = name.bytes().fold(self.seed, |seed, byte| seed.rotate_left(5) ^ u64::from(byte));
-        Some(Self { network, seed, ..self.clone() })
+    /// The settings for one detection. `None` if its uplink does not exist.
+    fn for_key(&self, key: &DetectionKey, history: &DetectionHistory) -> Option<Self> {
+        let published = history.addresses(key);
+        let sources = self.sources.iter().map(|source| source.clone().with_published_addresses(&published));
+        let mut setup = Self { sources: sources.collect(), ..self.clone() };
+        if let Some(name) = &key.path.uplink {
+            setup.network = self.network.with_socket_binding(self.uplinks.get(name)?.binding);
+            // Each uplink uses another selection of sources. Otherwise, the same operators would get several
+            // questions at once.
+            setup.seed = name.bytes().fold(self.seed, |seed, byte| seed.rotate_left(5) ^ u64::from(byte));
+        }
+        Some(setup)
+    }
+
+    /// Asks sources until the vote is decided. `None` if too few support the family, which the configuration check
+    /// only accepts if no record requires it.
+    pub(super) async fn vote(&self, family: Family, parts: &[AddressPart]) -> Option<Detection> {
+        self.detection_context().detect_parts(family, parts, self.seed).await.ok()
     }
 
     /// Asks every source that serves the family, over an uplink or the default route.
@@ -69,65 +79,84 @@ impl DetectionSetup {
         parts: &[AddressPart],
         history: &DetectionHistory,
     ) -> Option<DetectionReport> {
-        let setup = self.for_uplink(path.uplink.as_ref())?;
+        let key = DetectionKey { named_source: None, path: path.clone() };
+        let setup = self.for_key(&key, history)?;
         let detection = async { Some(setup.detection_context().ask_all_for_parts(path.family, parts).await) };
-        setup.run_and_review(detection, (path, parts), history).await
+        setup.run_and_review(detection, (&key, parts), history).await
+    }
+
+    /// Asks the sources that these records name, as a round does.
+    pub async fn ask_named_sources(
+        &self,
+        records: &[ManagedRecord],
+        history: DetectionHistory,
+    ) -> Vec<DetectionReport> {
+        let named = records.iter().filter(|managed| managed.named_source().is_some());
+        let (running, tasks) = self.prepare(named, history, &Interrupt::default());
+        let _running: JoinSet<()> = tasks.into_iter().collect();
+        running.wait_for_all().await.into_iter().map(Arc::unwrap_or_clone).collect()
     }
 
     /// Runs a detection and reviews its result.
     async fn run_and_review(
         &self,
         detection: impl Future<Output = Option<Detection>>,
-        (path, parts): (&DetectionPath, &[AddressPart]),
+        (key, parts): (&DetectionKey, &[AddressPart]),
         history: &DetectionHistory,
     ) -> Option<DetectionReport> {
         let (before, detection) = tokio::join!(self.review.read_network(), detection);
-        let mut report = DetectionReport::new(detection?, Arc::clone(&self.sources), path.uplink.clone());
+        let mut report = DetectionReport::new(detection?, Arc::clone(&self.sources), key.path.uplink.clone());
+        report.named_source.clone_from(&key.named_source);
         let after = self.review.read_network().await;
         self.review.replace_temporary_address(&mut report, parts, (&after, &self.filters), history);
         report.detour = self.review.find_detour(&report, [&before, &after], history);
         Some(report)
     }
 
-    /// Prepares one detection for each path, with the parts of the address that any record needs. The caller must spawn
-    /// the returned tasks.
-    pub(super) fn prepare(
+    /// Prepares the detections of these records, each with the parts of the address that any record needs. The caller
+    /// must spawn the returned tasks.
+    pub(super) fn prepare<'r>(
         &self,
-        needs: &[(DetectionPath, AddressPart)],
-        history: &Arc<DetectionHistory>,
+        records: impl Iterator<Item = &'r ManagedRecord>,
+        history: DetectionHistory,
         interrupt: &Interrupt,
     ) -> (RunningDetections, Vec<BoxFuture<'static, ()>>) {
+        let mut needs: BTreeMap<DetectionKey, (Option<&Source>, Vec<AddressPart>)> = BTreeMap::new();
+        for managed in records {
+            for key in managed.detection_keys() {
+                let family = key.path.family;
+                let (_, parts) = needs.entry(key).or_insert((managed.named_source(), Vec::new()));
+                for (other, part) in managed.template.needs() {
+                    parts.extend((other == family && !parts.contains(&part)).then_some(part));
+                }
+            }
+        }
+        let history = Arc::new(history);
         let mut tasks: Vec<BoxFuture<'static, ()>> = Vec::new();
-        let mut running: BTreeMap<DetectionPath, watch::Receiver<Option<Arc<DetectionReport>>>> =
-            BTreeMap::new();
-        for (path, _) in needs {
-            if running.contains_key(path) {
-                continue;
-            }
-            let for_path = needs.iter().filter(|(other, _)| other == path);
-            let parts: Vec<AddressPart> = for_path.map(|(_, part)| *part).collect();
+        let mut running = BTreeMap::new();
+        for (key, (source, parts)) in needs {
             let (sender, receiver) = watch::channel(None);
+            running.insert(key.clone(), receiver);
+            let named = source.map(|source| self.for_named_source(source));
             // The configuration check rejects records with unknown uplinks.
-            if let Some(setup) = self.for_uplink(path.uplink.as_ref()) {
-                let (path, history) = (path.clone(), Arc::clone(history));
-                let interrupted = interrupt.clone().wait();
-                tasks.push(Box::pin(async move {
-                    let context = setup.detection_context();
-                    // The configuration check rejects sources that cannot reach the quorum, except for
-                    // families that no record requires.
-                    let detection =
-                        async { context.detect_parts(path.family, &parts, setup.seed).await.ok() };
-                    let result = tokio::select! {
-                        result = setup.run_and_review(detection, (&path, &parts), &history) => result,
-                        () = interrupted => return,
-                    };
-                    if let Some(report) = result {
-                        // All zones that needed the result may have failed.
-                        let _unheard = sender.send(Some(Arc::new(report)));
+            let Some(setup) = named.as_ref().unwrap_or(self).for_key(&key, &history) else { continue };
+            let (history, interrupt) = (Arc::clone(&history), interrupt.clone());
+            tasks.push(Box::pin(async move {
+                let detection = async {
+                    match key.named_source {
+                        Some(_) => setup.ask_named_source(key.path.family, &parts).await,
+                        None => setup.vote(key.path.family, &parts).await,
                     }
-                }));
-            }
-            running.insert(path.clone(), receiver);
+                };
+                let report = tokio::select! {
+                    report = setup.run_and_review(detection, (&key, &parts), &history) => report,
+                    () = interrupt.wait() => None,
+                };
+                if let Some(report) = report {
+                    // All zones that needed the result may have failed.
+                    let _unheard = sender.send(Some(Arc::new(report)));
+                }
+            }));
         }
         (RunningDetections { running }, tasks)
     }
@@ -136,7 +165,7 @@ impl DetectionSetup {
 /// The running detections. Each clone can wait independently.
 #[derive(Clone)]
 pub(super) struct RunningDetections {
-    running: BTreeMap<DetectionPath, watch::Receiver<Option<Arc<DetectionReport>>>>,
+    running: BTreeMap<DetectionKey, watch::Receiver<Option<Arc<DetectionReport>>>>,
 }
 
 /// The progress of a detection.
@@ -151,11 +180,11 @@ pub(super) enum DetectionProgress {
 }
 
 impl RunningDetections {
-    /// Waits until one of the unknown detection paths has a result, and then briefly for the others.
-    pub(super) async fn next(&self, paths: &[DetectionPath], known: &[DetectionPath]) {
+    /// Waits until one of these detections has a result, and then briefly for the others.
+    pub(super) async fn next(&self, keys: &[DetectionKey]) {
         let mut receivers = JoinSet::new();
-        for path in paths.iter().filter(|path| !known.contains(path)) {
-            if let Some(mut receiver) = self.running.get(path).cloned() {
+        for key in keys {
+            if let Some(mut receiver) = self.running.get(key).cloned() {
                 receivers.spawn(async move {
                     // The channel closes if the detection panics. [`Self::progress`] then reports that.
                     drop(receiver.wait_for(Option::is_some).await);
@@ -170,12 +199,9 @@ impl RunningDetections {
     }
 
     /// The progress of a detection.
-    pub(super) fn progress(&self, path: &DetectionPath) -> DetectionProgress {
-        let Some(receiver) = self.running.get(path) else { return DetectionProgress::Failed };
-        if let Some(report) = receiver.borrow().clone() {
-            return DetectionProgress::Finished(report);
-        }
-        // The sender may have sent a result just before it was dropped.
+    pub(super) fn progress(&self, key: &DetectionKey) -> DetectionProgress {
+        let Some(receiver) = self.running.get(key) else { return DetectionProgress::Failed };
+        // The channel is checked first, because the sender may send a result just before it is dropped.
         match (receiver.has_changed().is_err(), receiver.borrow().clone()) {
             (_, Some(report)) => DetectionProgress::Finished(report),
             (true, None) => DetectionProgress::Failed,
@@ -183,7 +209,7 @@ impl RunningDetections {
         }
     }
 
-    /// All results, IPv4 first.
+    /// All results: those of the pool first, and IPv4 before IPv6.
     pub(super) async fn wait_for_all(&self) -> Vec<Arc<DetectionReport>> {
         let mut reports = Vec::new();
         for receiver in self.running.values() {

@@ -1,43 +1,25 @@
 //! Interrupts the detections of a round when their results are no longer needed.
 
-use std::future::pending;
-use tokio::sync::watch;
+use std::sync::Arc;
+use tokio::sync::SetOnce;
 
-/// Interrupts the detections of one round.
-#[derive(Debug)]
-pub struct Interrupter(watch::Sender<bool>);
-
-impl Interrupter {
-    /// Ends the detections. Running writes are completed. Addresses without a result stay unknown.
-    pub fn interrupt(&self) {
-        self.0.send_replace(true);
-    }
-}
-
-/// The receiver for a round.
-#[derive(Clone, Debug)]
-pub struct Interrupt(Option<watch::Receiver<bool>>);
+/// Ends the detections of one round. Its clones refer to the same round.
+#[derive(Clone, Debug, Default)]
+pub struct Interrupt(Arc<SetOnce<()>>);
 
 impl Interrupt {
-    /// A receiver for a round that is never interrupted.
-    pub fn never() -> Self {
-        Self(None)
+    /// Ends the detections. Running writes are completed. Addresses without a result stay unknown.
+    pub fn set(&self) {
+        let _repeated = self.0.set(());
     }
 
-    /// Creates a connected pair.
-    pub fn new() -> (Interrupter, Self) {
-        let (sender, receiver) = watch::channel(false);
-        (Interrupter(sender), Self(Some(receiver)))
+    /// Whether the round was interrupted.
+    pub fn is_set(&self) -> bool {
+        self.0.initialized()
     }
 
     /// Waits until the round is interrupted.
-    pub async fn wait(mut self) {
-        if let Some(receiver) = &mut self.0
-            && receiver.wait_for(|interrupted| *interrupted).await.is_ok()
-        {
-            return;
-        }
-        // The round cannot be interrupted.
-        pending::<()>().await;
+    pub async fn wait(&self) {
+        self.0.wait().await;
     }
 }

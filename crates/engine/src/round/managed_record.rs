@@ -1,11 +1,27 @@
 //! A managed record with its settings.
 
+use crate::detection::DetectionKey;
+use dynflare_core::address::Family;
 use dynflare_core::desired::{AgreedAddresses, DesiredRrSet, RecordTemplate};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
-use dynflare_core::uplink::UplinkSelection;
+use dynflare_core::uplink::{DetectionPath, UplinkSelection};
+use dynflare_source::Source;
 use std::sync::Arc;
+
+/// Where the addresses of a record come from.
+#[derive(Clone, Debug)]
+pub enum AddressInput {
+    /// The pool votes on the public address of each of the record's uplinks.
+    Pool,
+    /// The record names its own source, which decides alone.
+    Source(Source),
+    /// The caller knows them, for example from a client of `dynflare serve`.
+    Given(AgreedAddresses),
+    /// The record gets no more addresses. With `on_stop = delete`, its managed values are deleted.
+    Withdrawn,
+}
 
 /// A managed record with its settings.
 #[derive(Clone, Debug)]
@@ -26,8 +42,8 @@ pub struct ManagedRecord {
     pub uplink_selection: UplinkSelection,
     /// The uplink for requests to the provider. `None` uses the default route.
     pub provider_uplink: Option<Arc<str>>,
-    /// Addresses that are already known, so that no detection is needed. Only used by `dynflare serve`.
-    pub known_addresses: Option<AgreedAddresses>,
+    /// Where its addresses come from.
+    pub addresses: AddressInput,
     /// The last known state at the provider, if it need not be read again. The provider is then only asked if
     /// the desired state has changed.
     pub up_to_date_rrset: Option<DesiredRrSet>,
@@ -48,6 +64,36 @@ impl ManagedRecord {
     /// The key in the saved state.
     pub fn account_rrset_key(&self) -> AccountRrSetKey {
         AccountRrSetKey { account: self.account.clone(), key: self.template.key().clone() }
+    }
+
+    /// The source that the record names, if it does not use the pool.
+    pub fn named_source(&self) -> Option<&Source> {
+        if let AddressInput::Source(source) = &self.addresses { Some(source) } else { None }
+    }
+
+    /// The paths on which the pool detects the record's addresses.
+    pub fn pool_paths(&self) -> impl Iterator<Item = DetectionPath> + use<> {
+        self.detection_keys().into_iter().filter(|key| key.named_source.is_none()).map(|key| key.path)
+    }
+
+    /// The detections that the record needs.
+    pub(super) fn detection_keys(&self) -> Vec<DetectionKey> {
+        let uplinks: Vec<Option<&Arc<str>>> = match (&self.addresses, self.uplink_selection.names()) {
+            (AddressInput::Given(_) | AddressInput::Withdrawn, _) => Vec::new(),
+            (_, []) => vec![None],
+            (_, names) => names.iter().map(Some).collect(),
+        };
+        let families = self.template.families();
+        let keys = |uplink| families.iter().map(move |family| self.detection_key(*family, uplink));
+        uplinks.into_iter().flat_map(keys).collect()
+    }
+
+    /// The detection of the record's address of one family.
+    pub(super) fn detection_key(&self, family: Family, uplink: Option<&Arc<str>>) -> DetectionKey {
+        DetectionKey {
+            named_source: self.named_source().map(|source| source.id.clone()),
+            path: DetectionPath { family, uplink: uplink.cloned() },
+        }
     }
 
     /// The account and the name, which records of several types can share.

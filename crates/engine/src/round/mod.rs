@@ -13,13 +13,13 @@ mod evidence;
 mod existing_records;
 mod interrupt;
 mod isolated_tasks;
-mod late_results;
 mod managed_record;
-mod mode;
+mod named_source;
 mod new_names;
 mod publication;
 mod push;
 mod reconcile;
+mod results;
 mod review;
 mod write_permit;
 mod zone;
@@ -42,18 +42,31 @@ use dynflare_core::uplink::UplinkHistory;
 use dynflare_provider::push::PushFamilyScope;
 use dynflare_provider::{Adapter, ProviderZone};
 use evidence::UplinkSelector;
-pub use interrupt::{Interrupt, Interrupter};
+pub use interrupt::Interrupt;
 use isolated_tasks::IsolatedTasks;
-pub use late_results::LateResultSender;
-use late_results::RecordGroupTasks;
-pub use managed_record::ManagedRecord;
-pub use mode::RoundMode;
+pub use managed_record::{AddressInput, ManagedRecord};
+pub use results::LateResultSender;
+use results::{RecordGroupTasks, RecordResults};
 pub use review::{DetectionHistory, LocalNetworkReader, ReviewSetup};
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 use std::sync::{Arc, MutexGuard};
-pub use write_permit::WritePermit;
 use zone_lookup::ZonePermits;
+
+/// What a round does with the required changes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RoundMode {
+    /// Apply them.
+    Apply,
+    /// Only show them.
+    Plan,
+}
+
+impl RoundMode {
+    /// Whether the round changes records.
+    fn writes(self) -> bool {
+        self == Self::Apply
+    }
+}
 
 /// The input of a round.
 pub struct Round {
@@ -67,7 +80,8 @@ pub struct Round {
     pub detection: DetectionSetup,
     /// The limits of the safety checks.
     pub limits: SafetyLimits,
-    /// The state of earlier rounds. The round changes it, and saves it around each write.
+    /// The state of earlier rounds. The round changes it, and saves it around each write. Its store may
+    /// forbid writes.
     pub state: StateHandle,
     /// The current time, in seconds since 1970.
     pub now: u64,
@@ -77,8 +91,6 @@ pub struct Round {
     pub interrupt: Interrupt,
     /// Receives late results of slow providers. Without it, the round waits for all providers.
     pub late_results: Option<LateResultSender>,
-    /// The permission to write. Without it, writing is always permitted.
-    pub write_permit: Option<Arc<dyn WritePermit>>,
     /// Asks the name servers whether the last updates at write-only providers are still in effect, and whether a zone
     /// delegates a new name. Without it, the former is assumed, and the latter is not.
     pub name_servers: Option<Confirmer>,
@@ -89,7 +101,7 @@ pub struct RoundOutcome {
     /// The outcome of each record, in the order of the input. Records whose outcome [`Round::late_results`]
     /// will receive are missing.
     pub records: Vec<RecordEvent>,
-    /// The results of the detections, IPv4 first.
+    /// The results of the detections: those of the pool first, and IPv4 before IPv6.
     pub detections: Vec<Arc<DetectionReport>>,
     /// Sources that have failed so often that they are now asked last for a while.
     pub open_breakers: Vec<OpenBreaker>,
@@ -126,26 +138,17 @@ impl RoundContext {
         self.round.accounts.get(key).expect("invariant: every record has an adapter")
     }
 
-    /// The data for selecting uplinks.
-    fn uplink_selector<'a>(&'a self, detections: &'a RunningDetections) -> UplinkSelector<'a> {
-        UplinkSelector {
-            detections,
-            setup: &self.round.detection,
-            history: &self.uplink_history,
-            now: self.round.now,
-        }
-    }
-
     /// Saves what the detections showed about uplinks and sources.
     fn note_detections(
         &self,
         running: &RunningDetections,
         detections: &[Arc<DetectionReport>],
     ) -> Vec<OpenBreaker> {
+        self.note_outages(detections);
         let mut opened = Vec::new();
         let mut state = self.state();
         for managed in &self.round.records {
-            self.uplink_selector(running).remember(managed, &mut state);
+            UplinkSelector { context: self, detections: running, managed }.remember(&mut state);
         }
         for report in detections {
             opened.extend(breakers::note(&mut state.tracks, report, self.round.now));
@@ -177,6 +180,7 @@ impl RoundContext {
         RecordEvent {
             zone: zone.map(|zone| zone.name.clone()).or_else(|| managed.zone.clone()),
             record_text: managed.text.clone(),
+            named_source: managed.named_source().map(|source| source.id.clone()),
             ..RecordEvent::new(managed.account.clone(), managed.template.key().clone(), outcome)
         }
     }
@@ -188,7 +192,7 @@ impl RoundContext {
     /// The outcome of records whose task panicked. It is unknown what was already written.
     fn aborted_events(&self, indices: &[usize], fault: &Fault) -> zone::IndexedRecordEvents {
         let outcome = || match self.round.mode {
-            RoundMode::Apply | RoundMode::Withdraw => RecordOutcome::Unconfirmed(fault.clone()),
+            RoundMode::Apply => RecordOutcome::Unconfirmed(fault.clone()),
             RoundMode::Plan => RecordOutcome::Failed(fault.clone(), ApplyProgress::Nothing),
         };
         indices.iter().map(|index| (*index, self.event(*index, None, outcome()))).collect()
@@ -216,8 +220,9 @@ impl Round {
     /// delete`. `None` if there are none.
     pub fn for_shutdown(mut self) -> Option<Self> {
         self.records.retain(|managed| managed.policy.on_stop == CleanupPolicy::Delete);
-        self.records.iter_mut().for_each(|managed| managed.up_to_date_rrset = None);
-        self.mode = RoundMode::Withdraw;
+        for managed in &mut self.records {
+            (managed.addresses, managed.up_to_date_rrset) = (AddressInput::Withdrawn, None);
+        }
         (!self.records.is_empty()).then_some(self)
     }
 
@@ -228,15 +233,8 @@ impl Round {
         self.detection.uplinks.values_mut().for_each(|uplink| uplink.hold_down = std::time::Duration::ZERO);
     }
 
-    /// The addresses that the records had after the last round.
-    fn published_addresses(&self, state: &SavedState) -> Vec<IpAddr> {
-        let values =
-            self.records.iter().flat_map(|managed| state.managed_values(&managed.account_rrset_key()));
-        values.filter_map(|value| value.parse().ok()).collect()
-    }
-
     /// Starts the detections, and a task for each group of records.
-    fn start(mut self) -> (Arc<RoundContext>, RecordGroupTasks, RunningDetections) {
+    fn start(self) -> (Arc<RoundContext>, RecordGroupTasks, RunningDetections) {
         let handle = self.state.clone();
         let mut state = handle.lock();
         if self.mode.writes() {
@@ -248,7 +246,7 @@ impl Round {
         }
         let mut groups: BTreeMap<RecordGroup, Vec<usize>> = BTreeMap::new();
         for (index, managed) in self.records.iter().enumerate() {
-            let ManagedRecord { mut zone, mut zone_id, .. } = managed.clone();
+            let (mut zone, mut zone_id) = (managed.zone.clone(), managed.zone_id.clone());
             let mut account = managed.adapter_key();
             if let Some(Adapter::Push(push)) = self.accounts.get(&account) {
                 // One call can contain names of several zones.
@@ -264,17 +262,9 @@ impl Round {
         let mut groups: Vec<(RecordGroup, Vec<usize>)> = groups.into_iter().collect();
         groups.sort_by_cached_key(|(_, indices)| zone_lookup::oldest_write(&self.records, indices, &state));
         let zone_permits = zone_lookup::zone_permits(&self.accounts);
-        let needs: Vec<_> = match self.mode {
-            RoundMode::Apply | RoundMode::Plan => {
-                self.records.iter().flat_map(evidence::required_address_parts).collect()
-            }
-            RoundMode::Withdraw => Vec::new(),
-        };
-        let published = self.published_addresses(&state);
-        let sources = self.detection.sources.iter().cloned();
-        self.detection.sources = sources.map(|source| source.with_published_addresses(&published)).collect();
-        let history = Arc::new(DetectionHistory::new(&self.records, &state));
-        let (detections, detection_tasks) = self.detection.prepare(&needs, &history, &self.interrupt);
+        let history = DetectionHistory::new(&self.records, &state);
+        let (detections, detection_tasks) =
+            self.detection.prepare(self.records.iter(), history, &self.interrupt);
         let earlier = state.uplinks.clone();
         drop(state);
         let context = Arc::new(RoundContext {
@@ -299,25 +289,15 @@ impl Round {
 
     /// Runs the round.
     pub async fn run(self) -> RoundOutcome {
-        let (context, mut tasks, detections) = self.start();
-        let mut records = late_results::collect_in_time(&context, &mut tasks, &detections).await;
-        let running = detections;
+        let (context, tasks, running) = self.start();
         let detections = running.wait_for_all().await;
-        let opened = match context.round.mode {
-            RoundMode::Apply => context.note_detections(&running, &detections),
-            RoundMode::Plan | RoundMode::Withdraw => Vec::new(),
+        let open_breakers = if context.round.mode.writes() {
+            context.note_detections(&running, &detections)
+        } else {
+            Vec::new()
         };
-        let offline = detections.iter().all(|report| report.is_absent());
-        for (index, event) in &mut records {
-            context.check_absence(*index, event, offline);
-        }
-        if !detections.is_empty() && detections.iter().all(|report| report.is_absent() || report.is_silent())
-        {
-            context.note_outage();
-        }
-        let remaining =
-            (0..context.round.records.len()).filter(|index| !records.contains_key(index)).collect();
-        late_results::follow(context, tasks, remaining, offline);
-        RoundOutcome { records: records.into_values().collect(), detections, open_breakers: opened }
+        let open = (0..context.round.records.len()).collect();
+        let results = RecordResults { context, tasks, detections: detections.clone(), open };
+        RoundOutcome { records: results.collect().await, detections, open_breakers }
     }
 }

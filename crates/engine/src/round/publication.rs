@@ -55,7 +55,7 @@ impl ZoneReconciler<'_> {
             }
             adapter.publish(&zone).await
         };
-        let work = while_permitted(self.context.round.write_permit.clone(), work);
+        let work = while_permitted(self.context.round.state.clone(), work);
         let result = isolated_tasks::run_one(work).await.and_then(identity).and_then(identity);
         result.map_err(|fault| Fault {
             what: format!("the record is saved, but publishing the zone failed: {}", fault.what),

@@ -193,7 +193,7 @@ impl ZoneReconciler<'_> {
             .collect();
         let adapter = Arc::clone(self.push());
         let work = async move { adapter.push(&steps).await };
-        let work = while_permitted(self.context.round.write_permit.clone(), work);
+        let work = while_permitted(self.context.round.state.clone(), work);
         let all = |error: PushUpdateError| pushes.iter().map(|_| Err(error.clone())).collect();
         let results = match isolated_tasks::run_one(work).await {
             Ok(Ok(results)) => results,
@@ -319,16 +319,5 @@ impl super::RoundContext {
         let by_provider = self.push_limits(&managed.adapter_key()).and_then(|limits| limits.refresh);
         let refresh_after = managed.policy.refresh_after.or(by_provider.map(|after| after.as_secs()));
         RecordPolicy { refresh_after, ..managed.policy }
-    }
-
-    /// Notes that this machine is offline. Another one may update its names meanwhile, and these providers do not show
-    /// that.
-    pub(super) fn note_outage(&self) {
-        if self.round.mode.writes() {
-            let mut state = self.state();
-            for managed in &self.round.records {
-                state.note_push_outdated(&managed.account_rrset_key());
-            }
-        }
     }
 }

@@ -9,7 +9,7 @@ use super::isolated_tasks;
 use super::new_names::new_names;
 use super::write_permit::while_permitted;
 use super::zone::IndexedRecordEvents;
-use super::{Round, RoundContext, RoundMode};
+use super::{AddressInput, Round, RoundContext, named_source};
 use crate::event::{ApplyProgress, RecordEvent, RecordOutcome, changed_attributes};
 use dynflare_core::address::Family;
 use dynflare_core::decision::{self, DecisionInput, RemovalCause, UpdateDecision};
@@ -440,7 +440,7 @@ impl ZoneReconciler<'_> {
         if let Some(refusal) = decision::refuse_shared_name(self.account, desired, &existing, &state) {
             return Ok(UpdateDecision::Refuse(refusal));
         }
-        let is_stopping = self.context.round.mode == RoundMode::Withdraw;
+        let is_stopping = matches!(self.context.round.records[*index].addresses, AddressInput::Withdrawn);
         let removal =
             if is_stopping { Some(RemovalCause::Stop) } else { absent.map(|_| RemovalCause::NoAddress) };
         let input = DecisionInput {
@@ -463,7 +463,7 @@ impl ZoneReconciler<'_> {
 
     /// Whether the values of a record are requested, for example by a client of `dynflare serve`, and not detected.
     fn is_requested(&self, index: usize) -> bool {
-        self.context.round.records[index].known_addresses.is_some()
+        matches!(self.context.round.records[index].addresses, AddressInput::Given(_))
     }
 
     /// The limits of the safety checks for one record.
@@ -476,7 +476,10 @@ impl ZoneReconciler<'_> {
         let is_first_return =
             !self.is_requested(index) && !safety::has_returned(desired.key.rtype, recent, limits.flap_window);
         let flap_window = if in_turn || is_first_return { 0 } else { limits.flap_window };
-        let limits = SafetyLimits { flap_window, ..limits.clone() };
+        let mut limits = SafetyLimits { flap_window, ..limits.clone() };
+        limits
+            .allow
+            .extend(records[index].named_source().into_iter().flat_map(named_source::accepted_blocks));
         if desired.values.is_empty() {
             limits.for_record_deletion(records[index].value_count())
         } else {
@@ -495,7 +498,7 @@ impl ZoneReconciler<'_> {
                 }
                 let (adapter, zone) = (Arc::clone(adapter), self.required_zone());
                 let work = async move { adapter.apply(&zone, &flat).await };
-                let work = while_permitted(self.context.round.write_permit.clone(), work);
+                let work = while_permitted(self.context.round.state.clone(), work);
                 let (reported, rest) = match isolated_tasks::run_one(work).await {
                     Ok(Ok(reported)) => (reported, missing_result()),
                     Ok(Err(fault)) => (Vec::new(), fault),
@@ -517,7 +520,7 @@ impl ZoneReconciler<'_> {
                             None => Ok(()),
                         }
                     };
-                    (position, while_permitted(self.context.round.write_permit.clone(), work))
+                    (position, while_permitted(self.context.round.state.clone(), work))
                 });
                 let mut results = isolated_tasks::run_all(pieces).await;
                 results.sort_by_key(|(position, _)| *position);
@@ -548,7 +551,7 @@ impl ZoneReconciler<'_> {
                 None => None,
             }
         };
-        let work = while_permitted(self.context.round.write_permit.clone(), work);
+        let work = while_permitted(self.context.round.state.clone(), work);
         let (reported, rest) = match isolated_tasks::run_one(work).await {
             Ok(Ok(reported)) => (reported?, missing_result()),
             Ok(Err(fault)) => (Vec::new(), fault),

@@ -1,9 +1,8 @@
 //! Reviews the result of a vote with what only this machine knows. All services can agree on an address that should not
 //! be published: that of a VPN or a transparent proxy, or a temporary IPv6 address.
 
-use super::evidence::required_detection_paths;
-use super::{DetectionPath, ManagedRecord};
-use crate::detection::{DetectionReport, DetourFinding, TemporaryAddress};
+use super::ManagedRecord;
+use crate::detection::{DetectionKey, DetectionReport, DetourFinding, TemporaryAddress};
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::detour::{Detour, DetourDecision, PublishedMatch, RouteHistory};
 use dynflare_core::quorum::AddressPart;
@@ -11,7 +10,7 @@ use dynflare_core::saved_state::SavedState;
 use dynflare_net::BoxFuture;
 use dynflare_source::AddressFilters;
 use dynflare_source::interface::local_network::LocalNetwork;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -33,55 +32,54 @@ pub struct ReviewSetup {
 #[derive(Clone, Debug, Default)]
 pub struct DetectionHistory {
     routes: RouteHistory,
-    /// The addresses of each record that has any, with the path on which they are detected.
-    published: Vec<(DetectionPath, Vec<IpAddr>)>,
-    /// The paths of records that have no other uplink.
-    sole_paths: BTreeSet<DetectionPath>,
+    /// For each detection, the addresses of each of its records that has any.
+    published: BTreeMap<DetectionKey, Vec<Vec<IpAddr>>>,
+    /// The detections of records that have no other uplink.
+    sole_detections: BTreeSet<DetectionKey>,
 }
 
 impl DetectionHistory {
     /// The history of these records.
     pub fn new(records: &[ManagedRecord], state: &SavedState) -> Self {
-        let mut published = Vec::new();
+        let mut history = Self { routes: state.routes().clone(), ..Self::default() };
         for managed in records {
             let values = state.managed_values(&managed.account_rrset_key());
-            for path in required_detection_paths(managed) {
+            for key in managed.detection_keys() {
                 let addresses = values.iter().filter_map(|value| value.parse().ok());
                 let addresses: Vec<IpAddr> =
-                    addresses.filter(|address| Family::of(*address) == path.family).collect();
-                published.extend((!addresses.is_empty()).then_some((path, addresses)));
+                    addresses.filter(|address| Family::of(*address) == key.path.family).collect();
+                if !addresses.is_empty() {
+                    history.published.entry(key.clone()).or_default().push(addresses);
+                }
+                history.sole_detections.extend((managed.uplink_selection.names().len() <= 1).then_some(key));
             }
         }
-        let without_alternative =
-            records.iter().filter(|managed| managed.uplink_selection.names().len() <= 1);
-        let sole_paths = without_alternative.flat_map(required_detection_paths).collect();
-        Self { routes: state.routes().clone(), published, sole_paths }
+        history
     }
 
-    /// The published addresses of each record on this path.
-    fn records(&self, path: &DetectionPath) -> impl Iterator<Item = &[IpAddr]> {
-        self.published
-            .iter()
-            .filter(move |(other, _)| other == path)
-            .map(|(_, addresses)| addresses.as_slice())
+    /// The published addresses of the records of a detection.
+    pub(super) fn addresses(&self, key: &DetectionKey) -> Vec<IpAddr> {
+        self.published.get(key).map(|records| records.concat()).unwrap_or_default()
     }
 
     /// Compares the result of a detection with the published addresses. For IPv6, the network is sufficient.
     fn compare(&self, report: &DetectionReport) -> PublishedMatch {
-        let path = report.path();
         let whole = report
             .address()
             .and_then(|address| Prefix::covering(address, if address.is_ipv6() { 64 } else { 32 }).ok());
         let networks: Vec<Prefix> =
             report.agreed_networks().into_iter().map(|(network, _)| network).chain(whole).collect();
         let is_detected = |address: &IpAddr| networks.iter().any(|network| network.contains(*address));
-        if self.records(&path).next().is_none() {
-            let has_others = self.published.iter().any(|(other, _)| other.uplink == path.uplink);
-            if has_others { PublishedMatch::OtherFamily } else { PublishedMatch::Nothing }
-        } else if self.records(&path).all(|addresses| addresses.iter().any(is_detected)) {
-            PublishedMatch::Same
-        } else {
-            PublishedMatch::Different
+        let is_related = |other: &DetectionKey| {
+            other.named_source == report.named_source && other.path.uplink == report.uplink
+        };
+        match self.published.get(&report.key()) {
+            None if self.published.keys().any(is_related) => PublishedMatch::OtherFamily,
+            None => PublishedMatch::Nothing,
+            Some(records) if records.iter().all(|record| record.iter().any(is_detected)) => {
+                PublishedMatch::Same
+            }
+            Some(_) => PublishedMatch::Different,
         }
     }
 }
@@ -108,7 +106,7 @@ impl ReviewSetup {
         let [before, after] = if report.uplink.is_none() { vpns(report.family()) } else { [None, None] };
         let (published, is_stable) = (history.compare(report), before == after);
         // A VPN can turn off a family on all interfaces. But if one of several uplinks is missing, the others take over.
-        if report.is_absent() && history.sole_paths.contains(&report.path()) {
+        if report.is_absent() && history.sole_detections.contains(&report.key()) {
             let mut vpns = Family::BOTH.into_iter().flat_map(vpns).flatten().cloned().map(Detour::Vpn);
             let detour =
                 vpns.find(|vpn| !self.allow_vpn && history.routes.may_block_family(vpn, published))?;
@@ -139,7 +137,7 @@ impl ReviewSetup {
             report.temporary = Some(TemporaryAddress::Chosen);
             return;
         }
-        let published = history.records(&report.path()).collect::<Vec<_>>().concat();
+        let published = history.addresses(&report.key());
         if let Some(permanent) = network.permanent_address(address, &published, filters) {
             report.detection.replace_address(address, permanent);
             report.temporary = Some(TemporaryAddress::Replaced(address));
@@ -185,9 +183,11 @@ fn is_in_local_network(server: IpAddr) -> bool {
     }
 }
 
-/// Saves on which way the address was detected.
+/// Saves on which way the public address was detected.
 pub(super) fn note_route(routes: &mut RouteHistory, report: &DetectionReport, now: u64) {
     match &report.detour {
+        // A named source need not use the route to the Internet.
+        _ if report.named_source.is_some() => {}
         None if report.has_result() => routes.note_direct(&report.path(), now),
         Some(DetourFinding { detour, decision, published, is_stable: true }) => {
             routes.note_detour(&report.path(), (detour, *published), *decision, now);

@@ -3,29 +3,22 @@
 //! The permission is checked each time a write continues, and not only at its start: one write can consist of several
 //! requests, and the machine may be suspended between them.
 
+use crate::state::StateHandle;
 use dynflare_core::fault::{Fault, FaultClass};
 use std::future::poll_fn;
 use std::pin::pin;
-use std::sync::Arc;
 use std::task::Poll;
 
-/// The permission for the writes of one round.
-pub trait WritePermit: Send + Sync {
-    /// Why nothing may be written now. `None` if writing is permitted.
-    fn refusal(&self) -> Option<Fault>;
-}
-
-/// Continues a write only while it is permitted. `None` stands for a permission without an end.
+/// Continues a write only while the store of the state permits it.
 pub(super) async fn while_permitted<T>(
-    permit: Option<Arc<dyn WritePermit>>,
+    state: StateHandle,
     write: impl Future<Output = T>,
 ) -> Result<T, Fault> {
-    let Some(permit) = permit else { return Ok(write.await) };
-    if let Some(fault) = permit.refusal() {
+    if let Some(fault) = state.write_refusal() {
         return Err(fault);
     }
     let mut write = pin!(write);
-    poll_fn(|context| match permit.refusal() {
+    poll_fn(|context| match state.write_refusal() {
         // The provider may have received a part of the write.
         Some(fault) => Poll::Ready(Err(Fault { class: FaultClass::Unconfirmed, ..fault })),
         None => write.as_mut().poll(context).map(Ok),
@@ -36,14 +29,22 @@ pub(super) async fn while_permitted<T>(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::state::StateStore;
+    use dynflare_core::saved_state::SavedState;
+    use dynflare_net::BoxFuture;
+    use std::sync::Arc;
     use std::sync::atomic::{AtomicUsize, Ordering};
     use tokio::task::yield_now;
 
     /// Permits this many checks.
     struct Limited(AtomicUsize);
 
-    impl WritePermit for Limited {
-        fn refusal(&self) -> Option<Fault> {
+    impl StateStore for Limited {
+        fn save(&self, _: SavedState) -> BoxFuture<'_, ()> {
+            Box::pin(async {})
+        }
+
+        fn write_refusal(&self) -> Option<Fault> {
             let left = self.0.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
             left.is_err().then(|| Fault::new(FaultClass::Unavailable, "it has ended"))
         }
@@ -52,7 +53,7 @@ mod tests {
     /// A write with three requests. Returns how many were sent.
     async fn sent(permitted: usize) -> (usize, Result<(), FaultClass>) {
         let count = Arc::new(AtomicUsize::new(0));
-        let permit: Arc<dyn WritePermit> = Arc::new(Limited(AtomicUsize::new(permitted)));
+        let state = StateHandle::default().with_store(Arc::new(Limited(AtomicUsize::new(permitted))));
         let requests = Arc::clone(&count);
         let write = async move {
             for _ in 0..3 {
@@ -60,7 +61,7 @@ mod tests {
                 yield_now().await;
             }
         };
-        let result = while_permitted(Some(permit), write).await.map_err(|fault| fault.class);
+        let result = while_permitted(state, write).await.map_err(|fault| fault.class);
         (count.load(Ordering::SeqCst), result)
     }
 

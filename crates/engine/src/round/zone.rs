@@ -1,14 +1,14 @@
 //! Processes one zone in a round: finds and lists the zone, waits for the required addresses, and updates the
 //! records.
 
-use super::detections::{DetectionPath, DetectionProgress, RunningDetections};
-use super::evidence::{self, KnownAddresses};
+use super::detections::{DetectionProgress, RunningDetections};
+use super::evidence::{KnownAddresses, UplinkSelector};
 use super::existing_records::ExistingRecords;
 use super::isolated_tasks;
 use super::reconcile::{RecordTarget, ZoneReconciler};
 use super::zone_lookup::ZoneOrigin;
-use super::{RecordGroup, RoundContext, RoundMode};
-use crate::detection::DetectionReport;
+use super::{RecordGroup, RoundContext};
+use crate::detection::{DetectionKey, DetectionReport};
 use crate::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
 use dynflare_core::address::Family;
 use dynflare_core::desired::{DesiredRrSet, DesiredRrSetOutcome};
@@ -234,15 +234,6 @@ async fn update_zone(
     if listing.is_zone_unknown() && origin == Some(ZoneOrigin::Earlier) {
         return None;
     }
-    if context.round.mode == RoundMode::Withdraw {
-        let without_values = |index: usize| RecordTarget {
-            index,
-            desired: context.round.records[index].template.empty_rrset(),
-            absent: None,
-        };
-        let targets = indices.into_iter().map(without_values).collect();
-        return Some(reconciler.reconcile(&listing, targets, &BTreeSet::new()).await);
-    }
     let mut waiting = WaitingRecords::new(&context, indices, &detections);
     let mut events = IndexedRecordEvents::new();
     if context.push_limits(&adapter).is_some_and(|limits| limits.per_call != PushFamilyScope::OneFamily) {
@@ -264,18 +255,16 @@ async fn update_zone(
 struct WaitingRecords<'a> {
     context: &'a RoundContext,
     detections: &'a RunningDetections,
-    paths: Vec<DetectionPath>,
-    finished: Vec<DetectionPath>,
+    /// Their detections that were still running at the last call.
+    pending: Vec<DetectionKey>,
     records: Vec<usize>,
 }
 
 impl<'a> WaitingRecords<'a> {
     fn new(context: &'a RoundContext, records: Vec<usize>, detections: &'a RunningDetections) -> Self {
-        let paths: BTreeSet<DetectionPath> = records
-            .iter()
-            .flat_map(|index| evidence::required_detection_paths(&context.round.records[*index]))
-            .collect();
-        Self { context, detections, paths: paths.into_iter().collect(), finished: Vec::new(), records }
+        let keys: BTreeSet<DetectionKey> =
+            records.iter().flat_map(|index| context.round.records[*index].detection_keys()).collect();
+        Self { context, detections, pending: keys.into_iter().collect(), records }
     }
 
     /// The next records whose addresses are known. `None` after the last one.
@@ -283,19 +272,17 @@ impl<'a> WaitingRecords<'a> {
         if self.records.is_empty() {
             return None;
         }
-        self.detections.next(&self.paths, &self.finished).await;
-        let is_finished =
-            |path: &&DetectionPath| !matches!(self.detections.progress(path), DetectionProgress::Pending);
-        self.finished = self.paths.iter().filter(is_finished).cloned().collect();
-        let selector = self.context.uplink_selector(self.detections);
+        let (context, detections) = (self.context, self.detections);
+        detections.next(&self.pending).await;
+        self.pending.retain(|key| matches!(detections.progress(key), DetectionProgress::Pending));
         let mut ready = Vec::new();
-        self.records.retain(|index| match selector.known_addresses(&self.context.round.records[*index]) {
-            Some(evidence) => {
-                ready.push((*index, evidence));
-                false
+        for index in std::mem::take(&mut self.records) {
+            let selector = UplinkSelector { context, detections, managed: &context.round.records[index] };
+            match selector.known_addresses() {
+                Some(evidence) => ready.push((index, evidence)),
+                None => self.records.push(index),
             }
-            None => true,
-        });
+        }
         Some(ready)
     }
 }
@@ -315,7 +302,7 @@ fn event_without_address(
             }
             left_values => RecordOutcome::LeftOver(family, left_values, GraceState::NotYet),
         },
-        FamilyRequirement::IfPresent if !context.can_detect(family) => RecordOutcome::Absent(family),
+        FamilyRequirement::IfPresent if !context.can_detect(index, family) => RecordOutcome::Absent(family),
         FamilyRequirement::IfPresent | FamilyRequirement::Required => RecordOutcome::NotAgreed(family),
     };
     let mut event = context.event(index, zone, outcome);
@@ -355,7 +342,7 @@ async fn reconcile(
             }
             DesiredRrSetOutcome::Unknown(family) | DesiredRrSetOutcome::Absent(family) => {
                 reconciler.context.note_present(index);
-                if !is_absent(&evidence.reports, family) && reconciler.context.can_detect(family) {
+                if !is_absent(&evidence.reports, family) && reconciler.context.can_detect(index, family) {
                     undecided.insert(managed.template.key().clone());
                 }
                 let remaining = || reconciler.remaining_values(listing, index, family);

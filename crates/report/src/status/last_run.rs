@@ -166,7 +166,7 @@ impl KnownRecord {
             "account": record.account, "name": record.name, "type": record.rtype,
             "values": self.values, "written": self.written, "left_over": self.left_over, "failing": failing,
             "last_news": self.last, "proxied": self.details.proxied, "warnings": self.details.warnings,
-            "paused": self.usage == RecordUsage::Paused,
+            "source": self.details.source, "paused": self.usage == RecordUsage::Paused,
         })
     }
 }

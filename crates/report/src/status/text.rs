@@ -46,7 +46,8 @@ pub fn last_run_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel, rea
     blocks.extend(record_problems(status, now, detail).into_iter().map(Block::Text));
     blocks.extend(record_list(status, now));
     for (rtype, text) in [("A", "no IPv4"), ("AAAA", "no IPv6")] {
-        let mut of_type = status.records.iter().filter(|record| record.record.rtype == rtype);
+        let mut of_type =
+            status.records.iter().filter(|record| record.record.rtype == rtype && record.source.is_none());
         if of_type.any(|record| record.condition() == RecordCondition::Skipped) {
             blocks.push(Block::Text(text.to_owned()));
         }
@@ -213,7 +214,9 @@ fn record_list(status: &DaemonStatus, now: u64) -> Option<Block> {
 /// The values that a record has in DNS, as far as they are known.
 fn values_text(record: &RecordStatus) -> String {
     let values = record.values.as_deref().unwrap_or_default().join(" ");
-    if record.proxied && !values.is_empty() { format!("{values} (proxied)") } else { values }
+    let proxied = if record.proxied { " (proxied)" } else { "" };
+    let source = record.source.as_ref().map(|source| format!(" (from {source})")).unwrap_or_default();
+    if values.is_empty() { values } else { format!("{values}{proxied}{source}") }
 }
 
 /// Adds the service that requests the name to the state of a record.
@@ -333,7 +336,8 @@ fn address_text(status: &DaemonStatus, address_status: &AddressStatus) -> String
 /// Whether a record fails because it needs an address of this family.
 fn is_needed(status: &DaemonStatus, address: &AddressStatus) -> bool {
     let other_type = if address.family == 6 { "A" } else { "AAAA" };
-    status.records.iter().any(|record| record.state == "not-agreed" && record.record.rtype != other_type)
+    let mut records = status.records.iter().filter(|record| record.source.is_none());
+    records.any(|record| record.state == "not-agreed" && record.record.rtype != other_type)
 }
 
 /// `IPv4`, or `IPv4 over fibre` if there are several uplinks.

@@ -94,6 +94,7 @@ pub(super) async fn run_server(
                 Some(Trigger::Stop) | None => break,
                 Some(
                     Trigger::Interfaces
+                    | Trigger::SourceFile
                     | Trigger::Router(_)
                     | Trigger::Resumed
                     | Trigger::ClockSet

@@ -12,7 +12,7 @@ use dynflare_core::record::{AccountRrSetKey, RecordAttributes, RrSetKey};
 use dynflare_core::record_policy::{CleanupPolicy, FamilyRequirement, RecordPolicy};
 use dynflare_core::saved_state::{SavedRrSetState, SavedState};
 use dynflare_core::uplink::UplinkSelection;
-use dynflare_engine::round::{Interrupt, ManagedRecord, Round, RoundMode};
+use dynflare_engine::round::{AddressInput, Interrupt, ManagedRecord, Round, RoundMode};
 use dynflare_engine::state::StateHandle;
 use dynflare_provider::Adapter;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
@@ -102,9 +102,8 @@ impl ZoneRound<'_> {
             state: state.clone(),
             now: self.now,
             mode,
-            interrupt: Interrupt::never(),
+            interrupt: Interrupt::default(),
             late_results: None,
-            write_permit: None,
             name_servers: None,
         }
     }
@@ -192,7 +191,7 @@ impl ZoneRound<'_> {
             family_requirement: FamilyRequirement::Required,
             uplink_selection: UplinkSelection::Default,
             provider_uplink: None,
-            known_addresses: Some(agreed),
+            addresses: AddressInput::Given(agreed),
             text: None,
             up_to_date_rrset: None,
             // A client that reports "offline" is reliable, so the record is deleted without a grace period.

@@ -113,13 +113,14 @@ async fn check_detection(
     let needs = detection_needs(settings);
     let paths: Vec<DetectionPath> = needs.keys().cloned().collect();
     let setup = round_setup::detection_setup(settings, network, &SavedState::default());
-    let ((reports, router), trust) = tokio::join!(
+    let ((reports, router), named, trust) = tokio::join!(
         async {
             tokio::join!(
                 spawn_check(FindingSubject::Sources, run_detections(settings, setup.clone(), paths)),
                 ask_router(settings, router, network)
             )
         },
+        round_setup::ask_named_sources(settings, &setup),
         check_trust(settings, network, cleaner),
     );
     let mut findings = vec![trust];
@@ -127,10 +128,11 @@ async fn check_detection(
         findings.push(finding);
         Vec::new()
     });
+    findings.extend(named.iter().map(|report| sources::judge_named_source(report, cleaner)));
     if needs.is_empty() {
-        let message = "skipped: no record needs an address";
-        findings
-            .push(Finding::new(FindingLevel::Note, FindingSubject::Sources, message).hint("add a record"));
+        let skipped =
+            Finding::new(FindingLevel::Note, FindingSubject::Sources, "skipped: no record needs an address");
+        findings.extend(named.is_empty().then(|| skipped.hint("add a record")));
         return (findings, false);
     }
     let need_of = |report: &DetectionReport| needs.get(&report.path()).copied();
@@ -179,25 +181,12 @@ async fn check_detection(
 /// The address families that records use on each uplink, and whether they need them.
 fn detection_needs(settings: &Settings) -> BTreeMap<DetectionPath, FamilyRequirement> {
     let mut needs = BTreeMap::new();
-    for record in &settings.records {
-        let uplinks = match &record.uplink_selection {
-            UplinkSelection::Default => vec![None],
-            UplinkSelection::InTurn(names) | UplinkSelection::All(names) => {
-                names.iter().cloned().map(Some).collect()
-            }
-        };
-        for (family, uplink) in record
-            .template
-            .families()
-            .into_iter()
-            .flat_map(|family| uplinks.iter().map(move |report| (family, report)))
-        {
+    for record in round_setup::managed_records(settings) {
+        for path in record.pool_paths() {
             // With several uplinks, one of them may be down.
-            let need = match record.family_requirement {
-                FamilyRequirement::Required if uplink.is_none() => FamilyRequirement::Required,
-                FamilyRequirement::Required | FamilyRequirement::IfPresent => FamilyRequirement::IfPresent,
-            };
-            let entry = needs.entry(DetectionPath { family, uplink: uplink.clone() }).or_insert(need);
+            let need =
+                if path.uplink.is_none() { record.family_requirement } else { FamilyRequirement::IfPresent };
+            let entry = needs.entry(path).or_insert(need);
             *entry = need.max(*entry);
         }
     }
@@ -231,6 +220,7 @@ async fn check_trust(settings: &Settings, network: &Network, cleaner: &Cleaner) 
 async fn check_ipv6_address(settings: &Settings, report: Option<&DetectionReport>) -> Option<Finding> {
     let is_published = |record: &RecordSettings| {
         record.uplink_selection == UplinkSelection::Default
+            && record.source.is_none()
             && record.template.needs().contains(&(Family::V6, AddressPart::Whole))
     };
     if !settings.records.iter().any(is_published) {

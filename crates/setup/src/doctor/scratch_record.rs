@@ -14,7 +14,7 @@ use dynflare_core::plan::KnownValues;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::record_policy::{CleanupPolicy, RecordPolicy};
 use dynflare_core::safety::SafetyLimits;
-use dynflare_engine::round::{ManagedRecord, Round, RoundMode};
+use dynflare_engine::round::{AddressInput, ManagedRecord, Round, RoundMode};
 use dynflare_engine::state::StateHandle;
 use dynflare_provider::{Adapter, ProviderZone};
 use dynflare_report::event::{ApplyProgress, RecordEvent, RecordOutcome};
@@ -137,8 +137,8 @@ impl<'a> ScratchRecord<'a> {
     async fn run_round(&self, mode: RoundMode, address: Option<Ipv4Addr>) -> RecordEvent {
         let address =
             address.map_or(DetectedAddress::NoAddress, |address| DetectedAddress::Address(address.into()));
-        let known_addresses = Some(AgreedAddresses::new(address, DetectedAddress::NoAddress));
-        let records = vec![ManagedRecord { known_addresses, ..self.record.clone() }];
+        let addresses = AddressInput::Given(AgreedAddresses::new(address, DetectedAddress::NoAddress));
+        let records = vec![ManagedRecord { addresses, ..self.record.clone() }];
         let allow = vec!["192.0.2.0/24".parse().expect("invariant: it is a prefix")];
         let round = Round {
             limits: SafetyLimits { allow, deletions: ADDRESSES.len(), ..SafetyLimits::default() },

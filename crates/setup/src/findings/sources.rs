@@ -2,9 +2,27 @@
 
 use super::{Finding, FindingLevel, FindingSubject};
 use dynflare_core::quorum::Opinion;
+use dynflare_report::cause::{detection_hint, why_not_agreed};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::detection::{DetectionReport, SourceOutcome};
 use dynflare_report::words::{fault_cause, join_some, pluralize};
+
+/// The finding about a source that records name. If one of them requires a missing address, it has its own finding.
+pub fn judge_named_source(report: &DetectionReport, cleaner: &Cleaner) -> Finding {
+    let finding = |level, text: String| {
+        Finding::new(level, FindingSubject::Sources, cleaner.clean(&format!("{}: {text}", report.label())))
+    };
+    match report.address().filter(|_| !report.is_held()) {
+        Some(address) => finding(FindingLevel::Ok, address.to_string()),
+        None if report.is_absent() => finding(FindingLevel::Note, why_not_agreed(report, cleaner))
+            .hint("no action needed if this is correct; otherwise, check the source"),
+        None => {
+            let hint =
+                detection_hint(report).unwrap_or_else(|| "check the source, or name another one".to_owned());
+            finding(FindingLevel::Error, why_not_agreed(report, cleaner)).hint(cleaner.clean(&hint))
+        }
+    }
+}
 
 /// The findings about the sources that were queried for one address family over one uplink. There are none if
 /// no record needs the family, or if this machine has no route for it, because the sources are not the cause.

@@ -1,7 +1,6 @@
 //! Watches folders with inotify(7).
 
-use super::super::{ReloadCause, Trigger};
-use super::WatcherReporter;
+use super::FileChanges;
 use super::folders::find_watch_folders;
 use dynflare_net::descriptor::Descriptor;
 use dynflare_net::error::os_error_text;
@@ -28,7 +27,7 @@ const EVENTS: WatchFlags = WatchFlags::ATTRIB
 /// and owners. `None` if the file does not exist.
 type FileFingerprint = Option<([u64; 3], [i64; 2], [u32; 3])>;
 
-pub(super) async fn watch_files(reporter: &WatcherReporter, files: &[PathBuf]) -> io::Result<Infallible> {
+pub(super) async fn watch_files(mut changes: FileChanges, files: &[PathBuf]) -> io::Result<Infallible> {
     let descriptor = init(CreateFlags::CLOEXEC | CreateFlags::NONBLOCK)?;
     // A second handle to the same instance, for adding folders.
     let handle = descriptor.try_clone()?;
@@ -36,8 +35,8 @@ pub(super) async fn watch_files(reporter: &WatcherReporter, files: &[PathBuf]) -
     let mut watched = BTreeMap::new();
     watch_folders(&handle, files, &mut watched)?;
     let mut last = fingerprints(files);
-    if reporter.report_watching() {
-        reporter.fire(Trigger::Reload(ReloadCause::File)).await;
+    if changes.reporter.report_watching() {
+        changes.report(files).await;
     }
     loop {
         descriptor.read(drain).await?;
@@ -47,7 +46,7 @@ pub(super) async fn watch_files(reporter: &WatcherReporter, files: &[PathBuf]) -
         let current = fingerprints(files);
         if current != last {
             last = current;
-            reporter.fire(Trigger::Reload(ReloadCause::File)).await;
+            changes.report(files).await;
         }
     }
 }

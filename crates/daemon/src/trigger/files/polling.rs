@@ -1,7 +1,6 @@
 //! Compares the files every few seconds, on systems without notifications.
 
-use super::super::{ReloadCause, Trigger};
-use super::WatcherReporter;
+use super::FileChanges;
 use std::convert::Infallible;
 use std::fs::Metadata;
 use std::io;
@@ -15,15 +14,15 @@ const INTERVAL: Duration = Duration::from_secs(5);
 /// does not exist.
 type FileFingerprint = Option<(u64, [Option<SystemTime>; 2])>;
 
-pub(super) async fn watch_files(reporter: &WatcherReporter, files: &[PathBuf]) -> io::Result<Infallible> {
+pub(super) async fn watch_files(mut changes: FileChanges, files: &[PathBuf]) -> io::Result<Infallible> {
     let mut last = fingerprints(files);
-    reporter.report_watching();
+    changes.reporter.report_watching();
     loop {
         tokio::time::sleep(INTERVAL).await;
         let current = fingerprints(files);
         if current != last {
             last = current;
-            reporter.fire(Trigger::Reload(ReloadCause::File)).await;
+            changes.report(files).await;
         }
     }
 }
@@ -36,8 +35,9 @@ fn fingerprints(files: &[PathBuf]) -> Vec<FileFingerprint> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::super::{TriggerKind, WatcherStates};
     use super::*;
+    use crate::trigger::watcher::WatcherReporter;
+    use crate::trigger::{ReloadCause, Trigger, TriggerKind, WatcherStates};
     use tokio::sync::{mpsc, watch};
 
     #[tokio::test(start_paused = true)]
@@ -50,7 +50,8 @@ mod tests {
         let mut ready = states.subscribe();
         let reporter = WatcherReporter::new(TriggerKind::Config, sender, states, watch::Sender::new(()));
         let watched = vec![file.clone()];
-        let task = tokio::spawn(async move { watch_files(&reporter, &watched).await.map(|_| ()) });
+        let changes = FileChanges { reporter, trigger: Trigger::Reload(ReloadCause::File), contents: None };
+        let task = tokio::spawn(async move { watch_files(changes, &watched).await.map(|_| ()) });
         ready
             .wait_for(|states| states.contains_key(&TriggerKind::Config))
             .await

@@ -1,0 +1,108 @@
+//! The option `source` of a record: an interface, or the name of a table `[sources.NAME]`.
+//!
+//! Records also come from the labels of containers and from forms. The option therefore cannot contain a program, a file
+//! or a URL. Only the tables of the configuration file define those.
+
+use super::diagnostic::Diagnostic;
+use super::layers::with_key_name;
+use super::privacy::AllowedOperators;
+use super::record::RecordSettings;
+use super::sources::{is_built_in, parse_spec};
+use super::value::LocatedValue;
+use dynflare_core::quorum::VotingRight;
+use dynflare_core::record_policy::FamilyRequirement;
+use dynflare_net::suggest;
+use dynflare_source::{Source, SourceSettings};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+/// Why records cannot name a source, as the end of a sentence, and a hint.
+type Refusal = (&'static str, &'static str);
+
+/// The tables `[sources.NAME]`, as records see them.
+#[derive(Clone, Debug, Default)]
+pub(super) struct RecordSources {
+    tables: BTreeMap<String, Result<Source, Refusal>>,
+    /// The files of the sources that records or labels may name.
+    pub(super) files: Vec<PathBuf>,
+}
+
+impl RecordSources {
+    /// Adds a table. `source` is `None` if it has errors.
+    pub(super) fn add(&mut self, name: &str, source: Option<Source>, allowed: Option<&AllowedOperators>) {
+        let source = match source {
+            None => Err(("is invalid", "correct its table")),
+            Some(_) if is_built_in(name) => Err((
+                "is a public service, which only votes in `pool`",
+                "remove the option to get the public address",
+            )),
+            Some(source) if source.vote == VotingRight::Witness => {
+                Err(("has no vote", "if you trust its answers, add `trust = \"vote\"` to its table"))
+            }
+            Some(source) if allowed.is_some_and(|allowed| !allowed.permits(&source)) => Err((
+                "would reveal this machine's address, but `privacy` is provider-only",
+                "set `operator = \"self\"` in its table if you run it yourself",
+            )),
+            Some(source) => Ok(source),
+        };
+        self.tables.insert(name.to_owned(), source);
+    }
+
+    /// Sets the source of each record that names one. Returns the errors.
+    pub(super) fn assign(&self, records: &mut [RecordSettings]) -> Vec<Diagnostic> {
+        let mut errors = Vec::new();
+        // The record of an ended service is deleted, whatever its source.
+        for record in records.iter_mut().filter(|record| !record.has_ended()) {
+            let Some(value) = &record.source_option else { continue };
+            match self.find(value).and_then(|source| check_families(source, record, value)) {
+                Ok(source) => record.source = Some(source),
+                Err(error) => errors.push(with_key_name("source", error)),
+            }
+        }
+        // Both records of a name have the same error.
+        errors.dedup();
+        errors
+    }
+
+    fn find(&self, value: &LocatedValue) -> Result<Source, Diagnostic> {
+        let name = value.text()?.trim();
+        let error =
+            |message: String, hint: String| Diagnostic::error(message, &value.location).with_hint(hint);
+        // The rest of another kind of source may contain a secret.
+        let kind = name.split([':', '?']).next().unwrap_or_default();
+        match self.tables.get(name) {
+            Some(Ok(source)) => Ok(source.clone()),
+            Some(Err((reason, hint))) => Err(error(format!("`{name}` {reason}"), (*hint).to_owned())),
+            None if kind == "interface" => parse_spec(value, &SourceSettings::default()),
+            None => {
+                let hint = suggest::nearest(name, self.tables.keys().map(String::as_str)).map_or_else(
+                    || "write `interface:eth0`, or define the source in a table `[sources.NAME]` and write NAME".to_owned(),
+                    |word| format!("did you mean `{word}`?"),
+                );
+                Err(error(
+                    format!("`{kind}` is neither an interface nor the name of a table `[sources.NAME]`"),
+                    hint,
+                ))
+            }
+        }
+    }
+}
+
+/// Checks that the record contains an address, and that the source supports the families that it requires.
+fn check_families(
+    source: Source,
+    record: &RecordSettings,
+    value: &LocatedValue,
+) -> Result<Source, Diagnostic> {
+    let (key, families) = (record.key(), record.template.families());
+    let is_required = record.family_requirement == FamilyRequirement::Required;
+    let message = match families.iter().find(|family| is_required && !source.supports_family(**family)) {
+        Some(family) => format!("`{}` does not support {family}, which {key} requires", source.id),
+        None if families.is_empty() => format!("it has no effect, because {key} contains no address"),
+        None => return Ok(source),
+    };
+    Err(Diagnostic::error(message, &value.location))
+}
+
+#[cfg(test)]
+mod tests;
