@@ -6,7 +6,7 @@ use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_command::progress;
 use dynflare_config::round_setup::{self, RoundSetup};
-use dynflare_config::{ConfigNotice, Settings};
+use dynflare_config::{ConfigNotice, RecordSettings, Settings};
 use dynflare_daemon::discovery;
 use dynflare_daemon::{self as daemon, SingleRunOutcome};
 use dynflare_engine::round::{RoundMode, RoundOutcome};
@@ -146,7 +146,7 @@ pub(super) async fn run(
     let paused: Vec<RecordIdentity> =
         settings.paused.iter().map(|record| RecordIdentity::from(&record.account_rrset_key())).collect();
     if output.format == OutputFormat::Json {
-        output.json(&value(&outcome, &paused, exit, output));
+        output.json(&value(&outcome, &settings.paused, exit, output));
         notes.iter().filter(|_| output.detail > DetailLevel::Quiet).for_each(|note| output.error(note));
     } else {
         let report = RoundResults {
@@ -190,10 +190,17 @@ fn append_to_history(settings: &Settings, events: &[HistoryEvent]) -> Option<his
     History::open(settings.state_dir.value.as_deref()?).extend(events)
 }
 
-fn value(outcome: &RoundOutcome, paused: &[RecordIdentity], exit: Exit, output: &Output) -> Value {
+fn value(outcome: &RoundOutcome, paused: &[RecordSettings], exit: Exit, output: &Output) -> Value {
     let records = outcome.records.iter().map(|event| json::record(event, &output.cleaner));
+    let paused = paused.iter().map(|record| {
+        let mut value = json::paused_record(&RecordIdentity::from(&record.account_rrset_key()));
+        if let Some(request) = &record.service {
+            value["service"] = json!(output.cleaner.excerpt(&request.service));
+        }
+        value
+    });
     json!({
-        "records": records.chain(paused.iter().map(json::paused_record)).collect::<Vec<_>>(),
+        "records": records.chain(paused).collect::<Vec<_>>(),
         "detections": outcome.detections.iter().map(|one| json::detection(one, &output.cleaner)).collect::<Vec<_>>(),
         "exit": exit.code(),
     })

@@ -1,10 +1,16 @@
 //! Names of containers and of the sites of reverse proxies, with real servers.
 
+mod fake_docker;
+mod moved;
+mod restarts;
+mod taken_names;
+
 use crate::cli::daemon::{Daemon, Start};
-use crate::cli::lab::Lab;
+use crate::cli::lab::{Lab, Ran, TOKEN, program};
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::container_host::ContainerHost;
 use dynflare_testkit::web_proxies::{WebProxy, WebProxyKind};
+use fake_docker::FakeDocker;
 use serde_json::Value;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
@@ -27,6 +33,45 @@ fn discovery(platform: &str) -> String {
 fn daemon(lab: Lab, name: &str, platform: &str) -> Daemon {
     let config = format!("{}\n{}", lab.config(""), discovery(platform));
     Daemon::start_in(lab, name, &Start { config: &config, ..Start::default() })
+}
+
+/// A single run on the machine with this name. `platform` continues the table `[discovery]`.
+async fn single_run(lab: &Lab, machine: &str, platform: &str, arguments: &[&str]) -> Ran {
+    let file = lab
+        .folder
+        .file("services.toml", &format!("{}\n{}", lab.config("confirm = false"), discovery(platform)));
+    let variables = [
+        ("CLOUDFLARE_API_TOKEN", TOKEN.to_owned()),
+        ("DYNFLARE_CONFIG", file.display().to_string()),
+        ("STATE_DIRECTORY", lab.folder.path().join(machine).display().to_string()),
+    ];
+    let arguments = arguments.iter().map(|argument| (*argument).to_owned()).collect();
+    program(arguments, variables.map(|(name, value)| (name.to_owned(), value)).into()).await
+}
+
+/// Repeats single runs for longer than the grace period. Returns their messages.
+async fn run_beyond_grace(lab: &Lab, machine: &str, platform: &str) -> String {
+    let mut messages = single_run(lab, machine, platform, &["update"]).await.stderr;
+    for _ in 0..=GRACE {
+        sleep(Duration::from_secs(1)).await;
+        messages += &single_run(lab, machine, platform, &["update"]).await.stderr;
+    }
+    messages
+}
+
+/// Repeats single runs until exactly these names have a record.
+async fn run_until(lab: &Lab, platform: &str, expected: &[&str]) {
+    let runs = async {
+        while names(lab) != expected {
+            single_run(lab, "home", platform, &["update"]).await;
+            sleep(Duration::from_millis(300)).await;
+        }
+    };
+    assert!(
+        timeout(Duration::from_secs(25), runs).await.is_ok(),
+        "expected {expected:?}, found {:?}",
+        names(lab)
+    );
 }
 
 /// The names of all address records.
@@ -114,11 +159,13 @@ async fn an_unreachable_platform_deletes_nothing_and_the_next_daemon_remembers_i
     daemon.again(&[]);
     daemon.says("203.0.113.20").await;
 
-    // Another container proves that the list is complete.
+    // After a restart, the container may still be starting.
     host.start_api();
     host.run("other", &[("dynflare.name", "other.example.org")]);
-    reaches(&daemon.lab, &["other.example.org"]).await;
-    daemon.stop().await;
+    reaches(&daemon.lab, &["other.example.org", "web.example.org"]).await;
+    keeps(&daemon.lab, &["other.example.org", "web.example.org"]).await;
+    let log = daemon.stop().await;
+    assert!(log.contains("no longer requests web.example.org; the record is deleted in 32 s"), "{log}");
 }
 
 #[tokio::test]
@@ -132,15 +179,8 @@ async fn labels_change_neither_foreign_nor_configured_records() {
         &[("dynflare.name", "home.example.org"), ("dynflare.ttl", "soon"), ("dynflare.port", "80")],
     );
     host.run("away", &[("dynflare.name", "away.example.net")]);
-    let platform = discovery(&format!("docker = \"{}\"", host.address()));
-    let config = |more: &str| format!("{}\n{platform}{more}", lab.config(""));
-    let file = lab.folder.file("services.toml", &config(""));
-    let run = async |command: &str| {
-        let state = lab.folder.path().join("state").display().to_string();
-        let arguments = ["--config", &file.display().to_string(), command].map(str::to_owned).to_vec();
-        let token = ("CLOUDFLARE_API_TOKEN".to_owned(), crate::cli::lab::TOKEN.to_owned());
-        crate::cli::lab::program(arguments, vec![token, ("STATE_DIRECTORY".to_owned(), state)]).await
-    };
+    let platform = format!("docker = \"{}\"\n", host.address());
+    let run = async |command: &str| single_run(&lab, "home", &platform, &[command]).await;
 
     let plan = run("plan").await.exits(1);
     let expected = "home.example.org A: create 203.0.113.7 with comment \"dynflare\" for container home\n";
@@ -158,9 +198,8 @@ async fn labels_change_neither_foreign_nor_configured_records() {
     run("update").await.exits(1);
     assert_eq!(lab.cloudflare.contents("example.org", "mail.example.org", "A"), ["198.51.100.4"]);
     assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
-    lab.folder.file("services.toml", &config("take_over = true\n"));
     // The sources of the lab have no IPv6, so the AAAA records fail.
-    run("update").await.exits(75);
+    single_run(&lab, "home", &format!("{platform}take_over = true"), &["update"]).await.exits(75);
     assert_eq!(lab.cloudflare.contents("example.org", "mail.example.org", "A"), ["203.0.113.7"]);
 }
 
@@ -174,12 +213,57 @@ async fn the_hosts_of_reverse_proxies_have_records() {
         reaches(&daemon.lab, &["a.example.org", "b.example.org"]).await;
         proxy.set_hosts(&["b.example.org", "c.example.org"]);
         reaches(&daemon.lab, &["b.example.org", "c.example.org"]).await;
+        // The platform stops right after the deletion.
         proxy.stop();
         keeps(&daemon.lab, &["b.example.org", "c.example.org"]).await;
-        proxy.launch();
-        proxy.set_hosts(&["c.example.org"]);
-        reaches(&daemon.lab, &["c.example.org"]).await;
+        proxy.restart(&["c.example.org", "d.example.org"]);
+        reaches(&daemon.lab, &["b.example.org", "c.example.org", "d.example.org"]).await;
+        keeps(&daemon.lab, &["b.example.org", "c.example.org", "d.example.org"]).await;
         let log = daemon.stop().await;
         assert!(log.contains(&format!("cannot ask {name} for services, so their records are kept")), "{log}");
     }
+}
+
+#[tokio::test]
+async fn a_slow_platform_decides_the_options_of_a_name_that_a_faster_one_also_has() {
+    let test = async |kind: WebProxyKind, name: &str| {
+        let (first, later) = ("first.example.org", "later.example.org");
+        let Some(proxy) = WebProxy::start(kind, &[first]) else { return };
+        let docker = FakeDocker::start().await;
+        let labels = |name| [("dynflare.name", name), ("dynflare.proxied", "true")];
+        docker.set_delay(Duration::from_secs(3));
+        docker.run("first", &labels(first));
+        let platforms = format!("{}{name} = \"{}\"", docker.setting(), proxy.api());
+        let daemon = daemon(lab().await, &format!("slow-{name}"), &platforms);
+        reaches(&daemon.lab, &[first]).await;
+        docker.run("later", &labels(later));
+        proxy.set_hosts(&[first, later]);
+        reaches(&daemon.lab, &[first, later]).await;
+        let writes = daemon.lab.cloudflare.writes();
+        assert!(
+            writes.len() == 2 && writes.iter().all(|write| write.body.contains("\"proxied\":true")),
+            "{writes:?}"
+        );
+        daemon.stop().await;
+    };
+    tokio::join!(test(WebProxyKind::Traefik, "traefik"), test(WebProxyKind::Caddy, "caddy"));
+}
+
+#[tokio::test]
+async fn a_disabled_router_keeps_its_record_but_gets_no_new_one() {
+    let Some(proxy) = WebProxy::start(WebProxyKind::Traefik, &["a.example.org"]) else { return };
+    let (lab, platform) =
+        (lab().await, format!("traefik = \"{}\"\nexclude = [\"admin.example.org\"]", proxy.api()));
+    run_until(&lab, &platform, &["a.example.org"]).await;
+    proxy.set_routers(&[
+        ("sites", "Host(`a.example.org`)", "missing"),
+        ("invalid", "Host(`b.example.org`) && Unknown(`x`)", "site"),
+        ("lower", "host(`c.example.org`) || Host(`admin.example.org`)", "site"),
+    ]);
+    run_until(&lab, &platform, &["a.example.org", "c.example.org"]).await;
+    let messages = run_beyond_grace(&lab, "home", &platform).await;
+    assert_eq!(names(&lab), ["a.example.org", "c.example.org"]);
+    let expected =
+        "invalid@file: `b.example.org` gets no new record, because Traefik has disabled the router";
+    assert!(messages.contains(expected), "{messages}");
 }

@@ -15,9 +15,8 @@ const DISCOVERY_MANIFEST: &str = include_str!("../../etc/kubernetes/base/discove
 /// The kinds of routes, each with a version that its clusters have. Older ones only have this one of `TLSRoute`.
 const ROUTE_KINDS: [(&str, &str); 3] = [("GRPCRoute", "v1"), ("HTTPRoute", "v1"), ("TLSRoute", "v1alpha3")];
 
-/// Installs a kind of routes, with the part of its published schema that is needed here
-/// (<https://gateway-api.sigs.k8s.io/reference/spec/>). `more` is added to its specification.
-fn install_routes(cluster: &TestCluster, (kind, versions): (&str, &[&str]), more: &str) {
+/// Installs a kind of the Gateway API, without a schema. `more` is added to its specification.
+fn install_kind(cluster: &TestCluster, (kind, versions): (&str, &[&str]), more: &str) {
     let singular = kind.to_lowercase();
     let version = |version: &&str| {
         let is_stored = *version == versions[0];
@@ -28,10 +27,7 @@ fn install_routes(cluster: &TestCluster, (kind, versions): (&str, &[&str]), more
       schema:
         openAPIV3Schema:
           type: object
-          properties:
-            spec:
-              type: object
-              properties: {{ hostnames: {{ type: array, items: {{ type: string }} }} }}
+          x-kubernetes-preserve-unknown-fields: true
 "
         )
     };
@@ -94,6 +90,33 @@ spec:
   ports: [{ port: 80 }]
 ";
 
+/// Routes without hosts, with the status that a controller gives them.
+const GATEWAYS: &str = r#"
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata: { name: public }
+spec:
+  listeners: [{ name: shop, port: 443, protocol: HTTPS, hostname: shop.example.org }]
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata:
+  name: tunnel
+  annotations: { external-dns.kubernetes.io/target: tunnel.example.net }
+spec:
+  listeners: [{ name: photos, port: 443, protocol: HTTPS, hostname: photos.example.org }]
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: both }
+spec:
+  parentRefs: [{ name: public }, { name: tunnel }]
+status:
+  parents:
+    - { parentRef: { name: public }, conditions: [{ type: Accepted, status: "True" }] }
+    - { parentRef: { name: tunnel }, conditions: [{ type: Accepted, status: "True" }] }
+"#;
+
 /// Applies the manifests as the guide describes it, with all optional lines.
 fn apply_generated_manifests(cluster: &TestCluster) {
     let folder = Folder::new();
@@ -142,7 +165,7 @@ async fn objects_get_records_and_lose_them_only_if_they_are_deleted() {
     prepare_namespace(&cluster, "dynflare");
     cluster.kubectl(&["apply", "--filename", "-"], DISCOVERY_MANIFEST);
     for ((kind, version), name) in ROUTE_KINDS.into_iter().zip(["rpc", "shop", "tls"]) {
-        install_routes(&cluster, (kind, &[version]), "");
+        install_kind(&cluster, (kind, &[version]), "");
         create_route(&cluster, (kind, version), name);
     }
     cluster.kubectl(&["apply", "--filename", "-"], OBJECTS);
@@ -178,7 +201,7 @@ async fn objects_get_records_and_lose_them_only_if_they_are_deleted() {
 }
 
 #[tokio::test]
-async fn a_kind_that_cannot_be_read_does_not_affect_the_others() {
+async fn routes_follow_their_gateways_although_another_kind_cannot_be_read() {
     let Some(cluster) = TestCluster::shared() else { return };
     apply_generated_manifests(&cluster);
     // The server cannot convert the stored objects, because nothing listens at this address.
@@ -188,11 +211,18 @@ async fn a_kind_that_cannot_be_read_does_not_affect_the_others() {
       conversionReviewVersions: [v1]
       clientConfig: { url: \"https://127.0.0.1:1/\" }
 ";
-    install_routes(&cluster, ("TLSRoute", &["v1alpha3", "v1"]), conversion);
+    install_kind(&cluster, ("TLSRoute", &["v1alpha3", "v1"]), conversion);
     create_route(&cluster, ("TLSRoute", "v1alpha3"), "tls");
     cluster.kubectl(&["apply", "--filename", "-"], OBJECTS);
+    for kind in ["Gateway", "HTTPRoute"] {
+        install_kind(&cluster, (kind, &["v1"]), "");
+    }
+    cluster.kubectl(&["apply", "--filename", "-"], GATEWAYS);
+    create_route(&cluster, ("HTTPRoute", "v1"), "unattached");
     let lab = world().await;
     let mut daemon = Replica::start(&lab, &cluster, ("dynflare", "pod-1"), TOKEN);
     daemon.says("cannot read tlsroutes").await;
-    published(&lab, &["blog", "mail"]).await;
+    published(&lab, &["blog", "mail", "shop"]).await;
+    cluster.kubectl(&["annotate", "gateway/tunnel", "external-dns.kubernetes.io/target-"], "");
+    published(&lab, &["blog", "mail", "photos", "shop"]).await;
 }

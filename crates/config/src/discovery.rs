@@ -53,6 +53,11 @@ declare_keys! {
         description: "domains in which services may have records, such as `example.org`; if you have several \
             accounts, write `ACCOUNT:example.org`; required",
     }
+    exclude: Vec<LocatedValue> {
+        parse: LocatedValue::items,
+        description: "names that get no record although a service has them, such as `admin.example.org`; \
+            `*.vpn.example.org` stands for all names below `vpn.example.org`",
+    }
     grace: Duration {
         parse: |value| value.duration(Duration::ZERO..=Duration::from_secs(7 * 24 * 60 * 60)),
         default: "10m",
@@ -68,7 +73,8 @@ declare_keys! {
     take_over: bool {
         parse: LocatedValue::boolean,
         default: "false",
-        description: "`true`: also update existing records that Dynflare did not create (default: `{default}`)",
+        description: "`true`: also update existing records that Dynflare did not create, and names that a wildcard \
+            answers (default: `{default}`)",
     }
     traefik: Vec<PlatformSettings> {
         parse: |value| parse_platform(value, PlatformSettings::Traefik),
@@ -83,7 +89,10 @@ pub struct DiscoverySettings {
     pub platforms: Vec<PlatformSettings>,
     /// The domains in which services may request names.
     pub(super) domains: Vec<DiscoveryDomain>,
-    pub(super) takeover: TakeoverPolicy,
+    /// The names that get no records. A wildcard stands for all names below its parent.
+    pub(super) excluded: Vec<DomainName>,
+    /// Whether services may take names that lead elsewhere.
+    pub takeover: TakeoverPolicy,
     /// How long a service must have stopped before its record is deleted, in seconds.
     pub grace: u64,
 }
@@ -136,6 +145,14 @@ impl DiscoverySettings {
         Ok(self.domain_of(&name).is_some().then_some(name))
     }
 
+    /// Whether `exclude` contains a name.
+    pub fn is_excluded(&self, name: &DomainName) -> bool {
+        self.excluded.iter().any(|excluded| match excluded.parent().filter(|_| excluded.is_wildcard()) {
+            Some(parent) => name.is_within(&parent) && *name != parent,
+            None => name == excluded,
+        })
+    }
+
     /// The domains, for messages.
     pub fn domain_names(&self) -> Vec<&str> {
         self.domains.iter().map(|domain| domain.name.as_str()).collect()
@@ -172,10 +189,11 @@ impl Settings {
         });
     }
 
-    /// Replaces the records of services. Returns a message for each invalid option, which is ignored. A name with an invalid
-    /// `source` gets no record.
+    /// Replaces the records of services. Those of stopped services are paused, because another machine may use their names
+    /// now. Returns a message for each invalid option, which is ignored. A name with an invalid `source` gets no record.
     pub fn set_services(&mut self, requests: &BTreeMap<DomainName, ServiceRequest>) -> Vec<String> {
         self.records.retain(|record| record.service.is_none());
+        self.paused.retain(|record| record.service.is_none());
         let Some(discovery) = &self.discovery else { return Vec::new() };
         let configured = self.configured_names();
         let (mut records, mut problems) = (Vec::new(), Vec::new());
@@ -197,10 +215,10 @@ impl Settings {
                 }
             }
         }
-        for record in &mut records {
-            record.template = record.template.clone().with_takeover(discovery.takeover);
+        for mut record in records {
+            record.template = record.template.with_takeover(discovery.takeover).for_service();
+            if record.is_paused { &mut self.paused } else { &mut self.records }.push(record);
         }
-        self.records.extend(records);
         problems.sort();
         problems.dedup();
         problems
@@ -247,7 +265,6 @@ impl DiscoveryDomain {
         let parsed = record::parse_record_settings(&text(&record), &options, example.template.owner())?;
         let mut need = request.need;
         if need == ServiceNeed::Ended && !self.can_delete {
-            // The record is kept, so it must stay correct.
             need = ServiceNeed::Stopped;
         }
         let mut records = Vec::new();
@@ -256,6 +273,7 @@ impl DiscoveryDomain {
             let Some(example) = self.examples.iter().find(of_type) else { continue };
             record.family_requirement = example.family_requirement;
             record.policy = example.policy;
+            record.is_paused = need == ServiceNeed::Stopped;
             if need == ServiceNeed::Ended {
                 // The grace period is over.
                 (record.policy.on_no_address, record.policy.grace) = (CleanupPolicy::Delete, 0);

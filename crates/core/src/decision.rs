@@ -34,6 +34,8 @@ mod tests;
 #[doc(hidden)]
 pub use options::decide_with_changed_options;
 pub use takeover::{ExistingAddress, refuse_shared_name};
+#[doc(hidden)]
+pub use takeover::{covering_keys, find_foreign_wildcard, may_change_for_service};
 
 /// How long name servers may need to publish an update, in seconds, in addition to the TTL.
 const PUBLICATION_TIME: u64 = 5 * 60;

@@ -122,6 +122,7 @@ pub struct RecordTemplate {
     attributes: RecordAttributes,
     on_drift: DriftPolicy,
     takeover: TakeoverPolicy,
+    is_for_service: bool,
 }
 
 /// Why the settings are invalid.
@@ -194,6 +195,7 @@ impl RecordTemplate {
             attributes: RecordAttributes::default(),
             on_drift: DriftPolicy::Leave,
             takeover: TakeoverPolicy::Allowed,
+            is_for_service: false,
         })
     }
 
@@ -228,6 +230,19 @@ impl RecordTemplate {
     #[must_use]
     pub fn with_takeover(self, takeover: TakeoverPolicy) -> Self {
         Self { takeover, ..self }
+    }
+
+    /// Marks the record as one that a service requests.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn for_service(self) -> Self {
+        Self { is_for_service: true, ..self }
+    }
+
+    /// Whether a service requests the record.
+    #[doc(hidden)]
+    pub fn is_for_service(&self) -> bool {
+        self.is_for_service
     }
 
     /// The name and type.

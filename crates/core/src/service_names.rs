@@ -6,7 +6,10 @@
 //! is deleted.
 //!
 //! A group without a list is unknown, and nothing happens to its records. Services may start and stop in the meantime, so
-//! a stopped one then has some time to start again ([`Absence::interrupted`]).
+//! a stopped one then has some time to start again ([`Absence::interrupted`]), and a running one is not confirmed.
+//!
+//! After a restart, a platform lists only the services that it has loaded so far. A name that it has not listed since then
+//! stays unknown while its group is empty. Otherwise, its grace period is longer by the time that a start may take.
 
 use crate::name::DomainName;
 use crate::record_policy::Absence;
@@ -19,6 +22,11 @@ use alloc::vec::Vec;
 
 #[cfg(test)]
 mod tests;
+
+/// How long a platform may need to start all its services: this many grace periods, within these limits in seconds.
+const START_PERIODS: u64 = 6;
+const SHORTEST_START: u64 = 30;
+const LONGEST_START: u64 = 60 * 60;
 
 /// A name that a service requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,6 +46,30 @@ pub struct ServiceNameList {
     pub part: String,
     /// The names.
     pub names: Vec<RequestedName>,
+}
+
+/// What an answer shows about the process of a platform.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PlatformProcess {
+    /// A text that changes when the platform restarts, such as the time of its start. `None` if there is none.
+    pub start: Option<String>,
+    /// Whether the platform may have restarted since its last answer, although `start` does not show it.
+    pub may_have_restarted: bool,
+}
+
+/// The answer of a platform. The default is that of a platform that does not answer.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default)]
+pub struct PlatformAnswer {
+    /// The names of the running services.
+    pub lists: Vec<ServiceNameList>,
+    /// Whether the groups without a list are empty. Otherwise, they are unknown.
+    pub has_all_groups: bool,
+    /// The names of services that exist but do not work, such as a router with an error. They count as unknown.
+    pub inactive: BTreeSet<DomainName>,
+    /// The process that has answered.
+    pub process: PlatformProcess,
 }
 
 /// The names that services request now or requested recently.
@@ -65,6 +97,15 @@ struct SavedServiceName {
     /// How long no service has requested the name.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     absence: Option<Absence>,
+    /// Whether the last answer of the platform leaves it open if the service runs.
+    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
+    unconfirmed: bool,
+    /// The last known [`PlatformProcess::start`].
+    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
+    start: Option<String>,
+    /// Whether the platform has restarted since it last listed the name.
+    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
+    restarted: bool,
 }
 
 /// What happens to the records of a name.
@@ -83,19 +124,58 @@ pub struct ServiceRequest {
 pub enum ServiceNeed {
     /// A service requests it.
     Running,
-    /// Its service has stopped. The record is kept until the end of the grace period, and while its platform does not answer.
+    /// Its service has stopped. The record stays as it is until the end of the grace period, and while its platform does not
+    /// answer.
     Stopped,
     /// Its service has been stopped for the grace period. The record is deleted if Dynflare created it.
     Ended,
 }
 
 impl SavedServiceName {
+    fn listed(request: &RequestedName, process: &PlatformProcess) -> Self {
+        Self {
+            service: request.service.clone(),
+            options: request.options.clone(),
+            absence: None,
+            unconfirmed: false,
+            start: process.start.clone(),
+            restarted: false,
+        }
+    }
+
+    /// How long the name must be missing before its record is deleted, in seconds.
+    fn period(&self, grace: u64) -> u64 {
+        let start = grace.saturating_mul(START_PERIODS).clamp(SHORTEST_START, LONGEST_START);
+        if self.restarted { grace.saturating_add(start) } else { grace }
+    }
+
     fn need(&self, grace: u64) -> ServiceNeed {
         match self.absence {
             None => ServiceNeed::Running,
-            Some(absence) if absence.left(grace) > 0 || absence.is_interrupted() => ServiceNeed::Stopped,
+            Some(absence) if absence.left(self.period(grace)) > 0 || absence.is_interrupted() => {
+                ServiceNeed::Stopped
+            }
             Some(_) => ServiceNeed::Ended,
         }
+    }
+
+    /// Notes whether the platform has restarted.
+    fn note_process(&mut self, process: &PlatformProcess, grace: u64) {
+        self.restarted |= process.may_have_restarted;
+        if process.start.is_some() && self.start != process.start {
+            (self.start, self.restarted) = (process.start.clone(), true);
+            self.note_unknown(grace);
+        }
+    }
+
+    fn note_unknown(&mut self, grace: u64) {
+        self.absence = self.absence.map(|known| known.interrupted(self.period(grace)));
+        self.unconfirmed = true;
+    }
+
+    fn note_missing(&mut self, now: u64, grace: u64) {
+        let period = self.period(grace);
+        self.absence = Some(self.absence.map_or(Absence::begin(now), |known| known.extended(now, period)));
     }
 }
 
@@ -113,8 +193,15 @@ impl ServiceNames {
     /// Notes the answer of a platform at `now`, in seconds since 1970-01-01 UTC. Its groups without a list are unknown; if
     /// it did not answer, these are all of them. `grace` is the grace period in seconds.
     pub fn note_lists(&mut self, platform: &str, lists: &[ServiceNameList], now: u64, grace: u64) {
+        let answer = PlatformAnswer { lists: lists.to_vec(), ..PlatformAnswer::default() };
+        self.note_answer(platform, &answer, now, grace);
+    }
+
+    /// Like [`Self::note_lists`], with everything that the answer shows. Noting it again with the same time has no effect.
+    #[doc(hidden)]
+    pub fn note_answer(&mut self, platform: &str, answer: &PlatformAnswer, now: u64, grace: u64) {
         let mut requested: BTreeMap<String, BTreeMap<&DomainName, &RequestedName>> = BTreeMap::new();
-        for list in lists {
+        for list in &answer.lists {
             let names = requested.entry(group_id(platform, &list.part)).or_default();
             for request in &list.names {
                 // Of several services with the same name, the first one with options counts.
@@ -125,19 +212,21 @@ impl ServiceNames {
             }
         }
         for (key, saved) in self.0.iter_mut().filter(|(key, _)| is_of_platform(&key.group, platform)) {
-            saved.absence = match requested.get(&key.group) {
-                Some(names) if names.contains_key(&key.name) => None,
-                Some(_) => {
-                    Some(saved.absence.map_or(Absence::begin(now), |known| known.extended(now, grace)))
-                }
-                None => saved.absence.map(|known| known.interrupted(grace)),
-            };
+            saved.note_process(&answer.process, grace);
+            let names = requested.get(&key.group);
+            let is_starting = saved.restarted && names.is_none_or(BTreeMap::is_empty);
+            let is_known = names.is_some() || answer.has_all_groups;
+            if is_known && !is_starting && !answer.inactive.contains(&key.name) {
+                saved.note_missing(now, grace);
+            } else {
+                saved.note_unknown(grace);
+            }
         }
+        // This replaces the entries of the names that are listed.
         for (group, names) in requested {
             for (name, request) in names {
                 let key = ServiceNameKey { name: name.clone(), group: group.clone() };
-                let (service, options) = (request.service.clone(), request.options.clone());
-                self.0.insert(key, SavedServiceName { service, options, absence: None });
+                self.0.insert(key, SavedServiceName::listed(request, &answer.process));
             }
         }
         self.forget_replaced(grace);
@@ -145,9 +234,25 @@ impl ServiceNames {
 
     /// Notes that all platforms are unknown, because another process has observed them until now.
     pub fn note_interruption(&mut self, grace: u64) {
-        for saved in self.0.values_mut() {
-            saved.absence = saved.absence.map(|known| known.interrupted(grace));
-        }
+        self.0.values_mut().for_each(|saved| saved.note_unknown(grace));
+    }
+
+    /// The entries of a name in all groups.
+    fn entries<'s>(&'s self, name: &'s DomainName) -> impl Iterator<Item = &'s SavedServiceName> {
+        let first = ServiceNameKey { name: name.clone(), group: String::new() };
+        self.0.range(first..).take_while(move |(key, _)| key.name == *name).map(|(_, saved)| saved)
+    }
+
+    /// Whether the last answer of a platform has a running service with this name.
+    #[doc(hidden)]
+    pub fn is_confirmed(&self, name: &DomainName) -> bool {
+        self.entries(name).any(|saved| saved.absence.is_none() && !saved.unconfirmed)
+    }
+
+    /// The grace period of a name in seconds. It is longer than `grace` after a restart of its platform.
+    #[doc(hidden)]
+    pub fn grace_period(&self, name: &DomainName, grace: u64) -> u64 {
+        self.entries(name).map(|saved| saved.period(grace)).max().unwrap_or(grace)
     }
 
     /// Removes the entries of ended services whose name another service uses.

@@ -60,6 +60,7 @@ fn paused_status(record: &RecordSettings, state: &SavedState, now: u64) -> Recor
         record: RecordIdentity::from(&record_key),
         values: state.published(&record_key).map(<[String]>::to_vec),
         state: PAUSED.to_owned(),
+        service: record.service.as_ref().map(service_status),
         right: true,
         since: now,
         proxied: state.details(&record_key).is_some_and(|details| details.proxied),

@@ -9,7 +9,7 @@ use crate::error::os_error_text;
 use crate::{ByteStream, ConnectionRoute, NetError, Network, dial};
 use hyper::body::{Bytes, Incoming};
 use hyper::client::conn::http1::SendRequest;
-use hyper::header::{HOST, HeaderName, HeaderValue, USER_AGENT};
+use hyper::header::{HOST, HeaderMap, HeaderName, HeaderValue, USER_AGENT};
 use hyper::{Request, Uri};
 use std::fmt;
 use std::path::PathBuf;
@@ -53,7 +53,11 @@ impl FromStr for ServerAddress {
 pub struct StreamedResponse {
     /// The HTTP status.
     pub status: u16,
+    /// The headers.
+    pub headers: HeaderMap,
     body: Incoming,
+    /// What has arrived after the last line that was read.
+    buffer: Vec<u8>,
     /// The name of the server in messages.
     server: String,
     _connection: SendRequest<Body>,
@@ -61,17 +65,34 @@ pub struct StreamedResponse {
 
 impl StreamedResponse {
     /// The next part of the body, or `None` at its end.
-    pub async fn next(&mut self) -> Result<Option<Bytes>, NetError> {
+    async fn next(&mut self) -> Result<Option<Bytes>, NetError> {
         read_part(&mut self.body, &self.server).await
     }
 
-    /// The complete body. `limit` is its maximum size in bytes.
+    /// The next line of the body, or `None` at its end. `limit` is the maximum size of a line in bytes.
+    pub async fn next_line(&mut self, limit: usize) -> Result<Option<Vec<u8>>, NetError> {
+        let mut searched = 0;
+        loop {
+            if let Some(end) = self.buffer[searched..].iter().position(|byte| *byte == b'\n') {
+                return Ok(Some(self.buffer.drain(..=searched + end).collect()));
+            }
+            searched = self.buffer.len();
+            if searched > limit {
+                return Err(NetError::TooLarge { to: self.server.clone(), limit });
+            }
+            let Some(part) = self.next().await? else { return Ok(None) };
+            self.buffer.extend_from_slice(&part);
+        }
+    }
+
+    /// The complete body, instead of its lines. `limit` is its maximum size in bytes.
     pub async fn read_all(self, limit: usize) -> Result<Vec<u8>, NetError> {
         read_body(self.body, &self.server, limit).await
     }
 }
 
 /// Sends a request and waits for the headers of the response. The caller sets a time limit. `path` begins with `/`.
+/// `headers` replace the default ones.
 pub async fn get(
     network: &Network,
     server: &ServerAddress,
@@ -97,11 +118,11 @@ pub async fn get(
     if let Ok(agent) = HeaderValue::from_str(&network.user_agent) {
         request.headers_mut().insert(USER_AGENT, agent);
     }
-    request.headers_mut().extend(headers.iter().cloned());
+    request.headers_mut().extend(headers.iter().cloned().collect::<HeaderMap>());
     network.request_counter().increment();
-    let response = sender.send_request(request).await.map_err(to_error)?;
-    let status = response.status().as_u16();
-    Ok(StreamedResponse { status, body: response.into_body(), server: name, _connection: sender })
+    let (head, body) = sender.send_request(request).await.map_err(to_error)?.into_parts();
+    let (status, headers) = (head.status.as_u16(), head.headers);
+    Ok(StreamedResponse { status, headers, body, buffer: Vec::new(), server: name, _connection: sender })
 }
 
 async fn connect(network: &Network, address: &ServerAddress) -> Result<Box<dyn ByteStream>, NetError> {
@@ -161,19 +182,20 @@ mod tests {
             let (mut stream, _) = listener.accept().await.expect("a connection");
             let mut request = [0; 1024];
             let length = stream.read(&mut request).await.expect("a request");
-            let head = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\none\r\n";
+            let head = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\none\nt\r\n";
             stream.write_all(head.as_bytes()).await.expect("the client reads");
             more.await.expect("the test continues");
-            stream.write_all(b"3\r\ntwo\r\n0\r\n\r\n").await.expect("the client reads");
+            stream.write_all(b"3\r\nwo\n\r\n0\r\n\r\n").await.expect("the client reads");
             String::from_utf8_lossy(&request[..length]).into_owned()
         });
         let network = Network::new(crate::NetworkSettings::default());
         let response = get(&network, &ServerAddress::Socket(path.clone()), "/events?a=b", &[]).await;
         std::fs::remove_file(path).expect("the socket exists");
         let mut response = response.expect("a response");
-        assert_eq!(response.next().await.expect("a part").as_deref(), Some(&b"one"[..]));
+        assert_eq!(response.next_line(9).await.expect("a line").as_deref(), Some(&b"one\n"[..]));
         sender.send(()).expect("the server waits");
-        assert_eq!(response.read_all(3).await.expect("the rest"), b"two");
+        assert_eq!(response.next_line(9).await.expect("a line").as_deref(), Some(&b"two\n"[..]));
+        assert_eq!(response.next_line(9).await.expect("the end"), None);
         let request = server.await.expect("the server ends");
         assert!(request.starts_with("GET /events?a=b HTTP/1.1\r\nhost: localhost\r\n"), "{request}");
     }

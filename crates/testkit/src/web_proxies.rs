@@ -72,11 +72,38 @@ impl WebProxy {
         }
     }
 
+    /// Replaces the routers of a running Traefik. Each has a name, a rule and a service; only the service `site` exists.
+    pub fn set_routers(&self, routers: &[(&str, &str, &str)]) {
+        let routers: Vec<String> = routers
+            .iter()
+            .map(|(name, rule, service)| format!("{name}: {{ rule: \"{rule}\", service: {service} }}"))
+            .collect();
+        let routers = if routers.is_empty() {
+            String::new()
+        } else {
+            format!("  routers: {{ {} }}\n", routers.join(", "))
+        };
+        let service =
+            format!("{{ loadBalancer: {{ servers: [{{ url: \"http://127.0.0.1:{}\" }}] }} }}", self.ports[1]);
+        // Traefik watches the file.
+        self.directory.file("new.yml", &format!("http:\n{routers}  services:\n    site: {service}\n"));
+        let (new, current) = (self.directory.0.join("new.yml"), self.directory.0.join("routers.yml"));
+        std::fs::rename(new, current).expect("the file can be renamed");
+    }
+
+    /// Starts a new process with these hosts, as quickly as possible.
+    pub fn restart(&mut self, hosts: &[&str]) {
+        self.stop();
+        self.write_hosts(hosts);
+        self.launch();
+    }
+
+    /// Without hosts, Caddy has a site for all of them.
     fn write_hosts(&self, hosts: &[&str]) {
         let [api, web] = self.ports;
         match self.kind {
             WebProxyKind::Caddy => {
-                let sites: Vec<String> = hosts
+                let sites: Vec<String> = if hosts.is_empty() { &[""] } else { hosts }
                     .iter()
                     .map(|host| format!("http://{host}:{web} {{\n    respond ok\n}}\n"))
                     .collect();
@@ -86,15 +113,8 @@ impl WebProxy {
             }
             WebProxyKind::Traefik => {
                 let rules: Vec<String> = hosts.iter().map(|host| format!("Host(`{host}`)")).collect();
-                let router = format!(
-                    "http:\n  routers:\n    sites: {{ rule: \"{}\", service: site }}\n  services:\n    site: \
-                     {{ loadBalancer: {{ servers: [{{ url: \"http://127.0.0.1:{web}\" }}] }} }}\n",
-                    rules.join(" || ")
-                );
-                // Traefik watches the file. An empty one has no routers.
-                self.directory.file("new.yml", if hosts.is_empty() { "" } else { &router });
-                let (new, current) = (self.directory.0.join("new.yml"), self.directory.0.join("routers.yml"));
-                std::fs::rename(new, current).expect("the file can be renamed");
+                let rule = rules.join(" || ");
+                self.set_routers((!hosts.is_empty()).then_some(("sites", rule.as_str(), "site")).as_slice());
             }
         }
     }

@@ -1,4 +1,4 @@
-# Lets Dynflare read the names of Ingresses, routes and Services.
+# Lets Dynflare read the names of Ingresses, routes, Gateways and Services.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -11,7 +11,7 @@ rules:
     resources: [ingresses]
     verbs: [list, watch]
   - apiGroups: [gateway.networking.k8s.io]
-    resources: [grpcroutes, httproutes, tlsroutes]
+    resources: [gateways, grpcroutes, httproutes, tlsroutes]
     verbs: [list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -33,7 +33,7 @@ fn records(
     request: ServiceRequest,
 ) -> (Vec<RecordSettings>, Vec<String>) {
     let problems = settings.set_services(&BTreeMap::from([(name(text), request)]));
-    let records = settings.records.iter().filter(|record| record.service.is_some()).cloned().collect();
+    let records = settings.all_records().filter(|record| record.service.is_some()).cloned().collect();
     (records, problems)
 }
 
@@ -97,7 +97,36 @@ fn the_record_of_an_ended_service_is_deleted_unless_deletions_are_forbidden() {
     assert_eq!((deleted[0].policy.on_no_address, deleted[0].policy.grace), (CleanupPolicy::Delete, 0));
     let mut settings = load(&format!("max_deletions = 0\n{DOCKER}"), &[]).expect("valid");
     let (kept, _) = records(&mut settings, "web.example.org", ended());
-    assert!(!kept.is_empty() && !kept.iter().any(RecordSettings::has_ended));
+    assert_eq!((kept.len(), settings.paused.len()), (2, 2));
+}
+
+#[test]
+fn the_record_of_an_ended_service_is_kept_if_the_provider_does_not_show_it() {
+    let discovery = DOCKER.replace("example.org", "duckdns:home.duckdns.org");
+    let account = "[providers.duckdns]\ntoken = \"00000000-0000-0000-0000-000000000000\"\n";
+    let mut settings = load(&format!("{discovery}take_over = true\n{account}"), &[]).expect("valid");
+    records(&mut settings, "home.duckdns.org", request(ServiceNeed::Ended, &[]));
+    assert_eq!((settings.records.len(), settings.paused.len()), (0, 2));
+}
+
+#[test]
+fn the_records_of_a_service_are_paused_while_it_is_stopped() {
+    let mut settings = load(DOCKER, &[]).expect("valid");
+    for (need, expected) in [(ServiceNeed::Stopped, (0, 2)), (ServiceNeed::Running, (2, 0))] {
+        records(&mut settings, "web.example.org", request(need, &[]));
+        assert_eq!((settings.records.len(), settings.paused.len()), expected);
+    }
+}
+
+#[test]
+fn exclude_has_names_and_wildcards_in_the_domains() {
+    let variable = ("DYNFLARE_DISCOVERY_EXCLUDE", "Admin.example.org, *.vpn.example.org");
+    let discovery = load(DOCKER, &[variable]).expect("valid").discovery.expect("a table");
+    let is_excluded = |host: &str| discovery.is_excluded(&name(&format!("{host}.example.org")));
+    assert_eq!(["admin", "a.vpn", "a.b.vpn", "*.vpn"].map(is_excluded), [true; 4]);
+    assert_eq!(["a.admin", "vpn", "a.myvpn", "*"].map(is_excluded), [false; 4]);
+    let errors = load(&format!("{DOCKER}exclude = [\"admin\"]"), &[]).expect_err("the name of a router");
+    assert_eq!(errors, ["`exclude`: `admin` is not in `domains`"]);
 }
 
 #[test]

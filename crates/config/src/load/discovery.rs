@@ -10,17 +10,20 @@ use crate::discovery::{
 use crate::environment::Environment;
 use crate::key::key_names;
 use crate::layers::with_key_name;
+use crate::names;
 use crate::provider_support::requires_zone;
 use crate::record::{self, RecordSettings};
 use crate::record_policy;
 use crate::value::LocatedValue;
 use dynflare_core::desired::{OwnerMark, TakeoverPolicy};
+use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_provider::registry::{self, AdapterKind};
 
 /// The table `[discovery]` before its records are complete.
 pub(super) struct DiscoveryTable {
     platforms: Vec<PlatformSettings>,
+    excluded: Vec<DomainName>,
     takeover: TakeoverPolicy,
     grace: u64,
     /// The records of an example name in each domain.
@@ -61,8 +64,16 @@ impl SettingsLoader {
         for domain in domains {
             examples.extend(self.examples(&domain, (owner, takeover), environment, secrets));
         }
+        let mut excluded = Vec::new();
+        // Without examples, the domains are invalid.
+        for item in values.exclude.iter().flatten().filter(|_| !examples.is_empty()) {
+            match parse_excluded(item, &examples) {
+                Ok(name) => excluded.push(name),
+                Err(error) => self.errors.push(with_key_name("exclude", error)),
+            }
+        }
         self.layers.discovery = Some(table);
-        Some(DiscoveryTable { platforms, takeover, grace: values.grace.value.as_secs(), examples })
+        Some(DiscoveryTable { platforms, excluded, takeover, grace: values.grace.value.as_secs(), examples })
     }
 
     /// Creates the records of an example name in a domain.
@@ -134,10 +145,25 @@ impl SettingsLoader {
                 continue;
             }
             let provider = accounts::provider_of(&example.account, &self.layers).unwrap_or_default();
-            let can_delete = max_deletions > 0 && record_policy::can_delete(&example, &self.layers);
+            // A write-only provider does not show whether another machine uses the name now.
+            let is_readable = registry::find(provider).is_none_or(|info| info.adapter != AdapterKind::Push);
+            let can_delete =
+                max_deletions > 0 && is_readable && record_policy::can_delete(&example, &self.layers);
             domains.push(DiscoveryDomain { name, provider, examples: vec![example], can_delete });
         }
-        let DiscoveryTable { platforms, takeover, grace, examples: _ } = table;
-        DiscoverySettings { platforms, domains, takeover, grace }
+        let DiscoveryTable { platforms, excluded, takeover, grace, examples: _ } = table;
+        DiscoverySettings { platforms, domains, excluded, takeover, grace }
     }
+}
+
+/// Parses a name in `exclude`. It must be in the domain of one of the examples.
+fn parse_excluded(item: &LocatedValue, examples: &[RecordSettings]) -> Result<DomainName, Diagnostic> {
+    let error = |message| Diagnostic::error(message, &item.location);
+    let name = names::parse_absolute(item.text()?.trim()).map_err(error)?;
+    let mut domains = examples.iter().filter_map(|example| example.key().name.parent());
+    if domains.any(|domain| name.is_within(&domain)) {
+        return Ok(name);
+    }
+    Err(error(format!("`{name}` is not in `domains`"))
+        .with_hint("write the complete host name of the router or site"))
 }

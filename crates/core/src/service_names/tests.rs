@@ -162,3 +162,82 @@ fn merging_applies_only_the_changes_of_the_other_process() {
     let left: Vec<DomainName> = some.requests(GRACE).into_keys().collect();
     assert_eq!(left, [name("blog.example.org"), name("web.example.org")]);
 }
+
+/// The answer of the process with this start, whose missing groups are empty.
+fn answer(start: &str, names: &[&str]) -> PlatformAnswer {
+    PlatformAnswer {
+        lists: (!names.is_empty()).then(|| list(names)).into_iter().collect(),
+        has_all_groups: true,
+        process: PlatformProcess { start: Some(start.to_string()), may_have_restarted: false },
+        ..PlatformAnswer::default()
+    }
+}
+
+/// Notes the same answer every minute, each twice.
+fn repeat_answer(names: &mut ServiceNames, answer: &PlatformAnswer, minutes: RangeInclusive<u64>) {
+    minutes
+        .flat_map(|minute| [minute; 2])
+        .for_each(|minute| names.note_answer("caddy", answer, minute * 60, GRACE));
+}
+
+const WEB: &str = "web.example.org";
+const DB: &str = "db.example.org";
+
+#[test]
+fn an_empty_list_only_ends_the_names_that_the_same_process_has_listed() {
+    let mut names = ServiceNames::default();
+    repeat_answer(&mut names, &answer("first", &[WEB, DB]), 0..=0);
+    repeat_answer(&mut names, &answer("second", &[DB]), 1..=1);
+    repeat_answer(&mut names, &answer("second", &[]), 2..=12);
+    assert_eq!(need(&names, DB), Some(ServiceNeed::Ended));
+    repeat_answer(&mut names, &answer("second", &[]), 13..=2_000);
+    assert_eq!(need(&names, WEB), Some(ServiceNeed::Stopped));
+}
+
+#[test]
+fn after_a_restart_a_missing_service_has_an_hour_longer() {
+    let mut unnoticed = answer("first", &[DB]);
+    unnoticed.process.may_have_restarted = true;
+    for first in [answer("second", &[DB]), unnoticed] {
+        let mut names = ServiceNames::default();
+        repeat_answer(&mut names, &answer("first", &[WEB, DB]), 0..=0);
+        repeat_answer(&mut names, &first, 1..=1);
+        let later = answer(first.process.start.as_deref().expect("a start"), &[DB]);
+        repeat_answer(&mut names, &later, 2..=70);
+        assert_eq!(need(&names, WEB), Some(ServiceNeed::Stopped));
+        assert_eq!([WEB, DB].map(|text| names.grace_period(&name(text), GRACE)), [4_200, GRACE]);
+        assert_eq!([0, u64::MAX].map(|grace| names.grace_period(&name(WEB), grace)), [30, u64::MAX]);
+        repeat_answer(&mut names, &later, 71..=71);
+        assert_eq!(need(&names, WEB), Some(ServiceNeed::Ended));
+    }
+}
+
+#[test]
+fn a_quick_restart_interrupts_a_grace_period_that_is_almost_over() {
+    let mut names = ServiceNames::default();
+    repeat_answer(&mut names, &answer("first", &[WEB, DB]), 0..=0);
+    repeat_answer(&mut names, &answer("first", &[DB]), 1..=10);
+    repeat_answer(&mut names, &answer("second", &[DB]), 11..=71);
+    assert_eq!(need(&names, WEB), Some(ServiceNeed::Stopped));
+    repeat_answer(&mut names, &answer("third", &[DB]), 72..=81);
+    assert_eq!(need(&names, WEB), Some(ServiceNeed::Stopped));
+    repeat_answer(&mut names, &answer("third", &[DB]), 82..=82);
+    assert_eq!(need(&names, WEB), Some(ServiceNeed::Ended));
+}
+
+#[test]
+fn a_name_stays_but_is_not_confirmed_while_its_service_is_unknown() {
+    let inactive = PlatformAnswer { inactive: [name(WEB), name(DB)].into(), ..answer("first", &[]) };
+    for unknown in [PlatformAnswer::default(), answer("second", &[]), inactive] {
+        let mut names = ServiceNames::default();
+        repeat_answer(&mut names, &answer("first", &[WEB]), 0..=0);
+        assert!(names.is_confirmed(&name(WEB)) && !names.is_confirmed(&name(DB)));
+        repeat_answer(&mut names, &unknown, 1..=200);
+        assert_eq!((need(&names, WEB), need(&names, DB)), (Some(ServiceNeed::Running), None));
+        assert!(!names.is_confirmed(&name(WEB)), "{unknown:?}");
+        repeat(&mut names, "docker", &[WEB], 201..=201);
+        assert!(names.is_confirmed(&name(WEB)), "another platform lists it");
+        names.note_interruption(GRACE);
+        assert!(!names.is_confirmed(&name(WEB)));
+    }
+}

@@ -1,73 +1,61 @@
 //! Caddy: the hosts of its sites, read from its admin API (<https://caddyserver.com/docs/api>). A Caddyfile results in
 //! the same configuration as JSON.
 
-use super::{POLL_INTERVAL, Service, ServiceGroup, ServicePlatform, read_json};
-use dynflare_net::streamed_response::ServerAddress;
-use dynflare_net::{BoxFuture, Network};
+use super::{PlatformApi, Service, ServiceGroup, ServiceListing, ServicePlatform};
+use dynflare_core::service_names::PlatformProcess;
+use dynflare_net::BoxFuture;
 use serde_json::Value;
-use std::time::Duration;
-use tokio::time::sleep;
+use std::collections::BTreeSet;
+
+/// The metric that contains when Caddy was started. Some versions and systems do not have it.
+const START_METRIC: &str = "process_start_time_seconds ";
 
 /// How deep the routes of a configuration may be nested. The JSON parser has a lower limit.
 const MAX_DEPTH: usize = 128;
 
 /// The connection to the API.
-pub(super) struct Caddy {
-    network: Network,
-    server: ServerAddress,
-    is_started: bool,
-}
+pub(super) struct Caddy(pub(super) PlatformApi);
 
-impl Caddy {
-    pub(super) fn new(network: Network, server: ServerAddress) -> Self {
-        Self { network, server, is_started: false }
-    }
-
-    async fn list(&self) -> Result<Vec<ServiceGroup>, String> {
-        let config = read_json(&self.network, &self.server, "/config/").await?;
-        if !config["apps"].is_object() {
-            // Without a configuration, Caddy waits for one.
-            return Ok(Vec::new());
-        }
-        let mut hosts = Vec::new();
-        let servers = config["apps"]["http"]["servers"].as_object();
-        for server in servers.into_iter().flat_map(|servers| servers.values()) {
-            add_hosts(&server["routes"], 0, &mut hosts);
-        }
-        let service = Service { title: "Caddy".to_owned(), names: hosts, ..Service::default() };
-        Ok(vec![ServiceGroup { part: String::new(), services: vec![service] }])
+impl ServicePlatform for Caddy {
+    fn list(&mut self) -> BoxFuture<'_, Result<ServiceListing, String>> {
+        Box::pin(async move {
+            // Read first, so that no site of an earlier process counts as loaded by this one.
+            let metrics = self.0.get("/metrics").await?.body;
+            let metrics = String::from_utf8_lossy(&metrics);
+            let start = metrics.lines().find_map(|line| line.strip_prefix(START_METRIC)).map(str::to_owned);
+            let config: Value = self.0.read("/config/").await?;
+            let mut hosts = BTreeSet::new();
+            let servers = config["apps"]["http"]["servers"].as_object();
+            for server in servers.into_iter().flat_map(|servers| servers.values()) {
+                add_hosts(&server["routes"], 0, &mut hosts);
+            }
+            let process = PlatformProcess { may_have_restarted: start.is_none() && hosts.is_empty(), start };
+            let names: Vec<String> = hosts.into_iter().map(str::to_owned).collect();
+            let service = (!names.is_empty()).then(|| Service {
+                title: "Caddy".to_owned(),
+                names,
+                ..Service::default()
+            });
+            let group = service.map(|service| ServiceGroup { part: String::new(), services: vec![service] });
+            Ok(ServiceListing::complete(group.into_iter().collect(), process))
+        })
     }
 }
 
 /// Adds the hosts of these routes, and of the routes inside them.
-fn add_hosts(routes: &Value, depth: usize, hosts: &mut Vec<String>) {
+fn add_hosts<'c>(routes: &'c Value, depth: usize, hosts: &mut BTreeSet<&'c str>) {
     if depth > MAX_DEPTH {
         return;
     }
-    let items = |value: &Value| value.as_array().cloned().unwrap_or_default();
+    let items = |value: &'c Value| value.as_array().into_iter().flatten();
     for route in items(routes) {
         // `not` contains matchers as well, but this only reads the direct ones.
-        let of_route = items(&route["match"]).into_iter().flat_map(|matcher| items(&matcher["host"]));
-        for host in of_route.filter_map(|host| host.as_str().map(str::to_owned)) {
-            // A placeholder such as `{env.HOST}` is only known to Caddy.
-            if !host.contains('{') && !hosts.contains(&host) {
-                hosts.push(host);
-            }
-        }
+        let of_route = items(&route["match"]).flat_map(|matcher| items(&matcher["host"]));
+        // A placeholder such as `{env.HOST}` is only known to Caddy.
+        hosts.extend(of_route.filter_map(Value::as_str).filter(|host| !host.contains('{')));
         for handler in items(&route["handle"]) {
             add_hosts(&handler["routes"], depth + 1, hosts);
         }
-    }
-}
-
-impl ServicePlatform for Caddy {
-    fn next(&mut self, longest_wait: Duration) -> BoxFuture<'_, Result<Vec<ServiceGroup>, String>> {
-        Box::pin(async move {
-            if std::mem::replace(&mut self.is_started, true) {
-                sleep(POLL_INTERVAL.min(longest_wait)).await;
-            }
-            self.list().await
-        })
     }
 }
 
@@ -86,8 +74,8 @@ mod tests {
             ] }],
         });
         let routes = json!([of_site, { "match": [{ "host": ["a.example.org"] }] }, { "handle": [] }]);
-        let mut hosts = Vec::new();
+        let mut hosts = BTreeSet::new();
         add_hosts(&routes, 0, &mut hosts);
-        assert_eq!(hosts, ["*.example.org", "a.example.org"]);
+        assert_eq!(hosts, BTreeSet::from(["*.example.org", "a.example.org"]));
     }
 }

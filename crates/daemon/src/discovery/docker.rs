@@ -1,24 +1,21 @@
 //! Docker and Podman: the labels of running containers, read from the Docker API
 //! (<https://docs.docker.com/reference/api/engine/>).
 //!
-//! Only two requests are used, `GET /containers/json` and `GET /events`, so that a proxy in front of the socket can
-//! forbid all others. Paths without a version work with every version of the server.
+//! Only three requests are used, `GET /_ping`, `GET /containers/json` and `GET /events`, so that a proxy in front of the
+//! socket can forbid all others. None of them shows when Docker was started. But a restart ends the stream of events, and
+//! usually replaces the socket.
 
 mod events;
 
-use super::{POLL_INTERVAL, Service, ServiceGroup, ServicePlatform, labels, read_json};
+use super::{POLL_INTERVAL, PlatformApi, Service, ServiceGroup, ServiceListing, ServicePlatform, labels};
+use dynflare_core::service_names::PlatformProcess;
+use dynflare_net::BoxFuture;
 use dynflare_net::streamed_response::ServerAddress;
-use dynflare_net::{BoxFuture, Network};
 use events::{ContainerEvents, EventNotice};
 use serde::Deserialize;
 use std::collections::BTreeMap;
-use std::time::Duration;
-use tokio::time::{sleep, timeout};
-
-/// Events in quick succession, as from `docker compose up`, need only one new list. This is how long they may be apart, and
-/// how long they are combined.
-const QUIET: Duration = Duration::from_millis(100);
-const LONGEST_BURST: Duration = Duration::from_secs(1);
+use std::time::{Duration, UNIX_EPOCH};
+use tokio::time::sleep;
 
 /// The wait before the events are requested again after the server has ended them.
 const RECONNECT: Duration = Duration::from_secs(1);
@@ -37,61 +34,70 @@ struct Container {
 
 /// The connection to the API.
 pub(super) struct Docker {
-    network: Network,
-    server: ServerAddress,
+    api: PlatformApi,
+    /// The beginning of all paths, once the server was asked for its version.
+    prefix: Option<String>,
     events: Option<ContainerEvents>,
     /// Whether the server allows events. Otherwise, it is asked for the containers regularly.
     has_events: bool,
-    /// Whether any container has been listed.
-    has_listed: bool,
-    is_started: bool,
+    /// Whether the stream of events has ended since the last list.
+    was_interrupted: bool,
 }
 
 impl Docker {
-    pub(super) fn new(network: Network, server: ServerAddress) -> Self {
-        Self { network, server, events: None, has_events: true, has_listed: false, is_started: false }
+    pub(super) fn new(api: PlatformApi) -> Self {
+        Self { api, prefix: None, events: None, has_events: true, was_interrupted: false }
     }
 
-    async fn wait_for_change(&mut self, longest_wait: Duration) {
-        let Some(events) = &mut self.events else { return sleep(POLL_INTERVAL.min(longest_wait)).await };
-        match timeout(longest_wait, events.next()).await {
-            Ok(EventNotice::Changed) => {
-                let burst =
-                    async { while let Ok(EventNotice::Changed) = timeout(QUIET, events.next()).await {} };
-                let _ended = timeout(LONGEST_BURST, burst).await;
-            }
-            Ok(EventNotice::Ended) => {
-                self.events = None;
-                sleep(RECONNECT.min(longest_wait)).await;
-            }
-            Ok(EventNotice::Refused) => (self.events, self.has_events) = (None, false),
-            Err(_) => {}
+    /// The server's own version as the beginning of paths. Paths without one are deprecated, and no fixed version works
+    /// with all servers. Empty if a proxy hides the version.
+    async fn prefix(&mut self) -> Result<String, String> {
+        if self.prefix.is_none() {
+            let headers = self.api.get("/_ping").await?.headers;
+            let version = headers.get("api-version").and_then(|version| version.to_str().ok());
+            self.prefix = Some(version.map(|version| format!("/v{version}")).unwrap_or_default());
         }
+        Ok(self.prefix.clone().unwrap_or_default())
     }
 
-    async fn list(&mut self) -> Result<Vec<ServiceGroup>, String> {
-        let containers = read_json(&self.network, &self.server, "/containers/json?all=true").await?;
-        let containers: Vec<Container> = serde_json::from_value(containers)
-            .map_err(|error| format!("{} sent an invalid list of containers: {error}", self.server))?;
-        self.has_listed |= !containers.is_empty();
-        let services =
-            containers.iter().filter(|container| container.is_running()).filter_map(Container::service);
-        let group = ServiceGroup { part: String::new(), services: services.collect() };
-        Ok(self.has_listed.then_some(group).into_iter().collect())
+    /// When the socket was created.
+    fn start(&self) -> Option<String> {
+        let ServerAddress::Socket(path) = &self.api.server else { return None };
+        let created = path.metadata().ok()?.modified().ok()?.duration_since(UNIX_EPOCH).ok()?;
+        Some(created.as_millis().to_string())
     }
 }
 
 impl ServicePlatform for Docker {
-    fn next(&mut self, longest_wait: Duration) -> BoxFuture<'_, Result<Vec<ServiceGroup>, String>> {
+    fn list(&mut self) -> BoxFuture<'_, Result<ServiceListing, String>> {
         Box::pin(async move {
-            if std::mem::replace(&mut self.is_started, true) {
-                self.wait_for_change(longest_wait).await;
-            }
+            let prefix = self.prefix().await?;
             if self.events.is_none() && self.has_events {
                 // Before the list, so that no later change is missed.
-                self.events = Some(ContainerEvents::subscribe(self.network.clone(), self.server.clone()));
+                self.events = Some(ContainerEvents::subscribe(&self.api, &prefix));
             }
-            self.list().await
+            let containers: Vec<Container> =
+                self.api.read(&format!("{prefix}/containers/json?all=true")).await?;
+            let services =
+                containers.iter().filter(|container| container.is_running()).filter_map(Container::service);
+            let group = ServiceGroup { part: String::new(), services: services.collect() };
+            let groups = if containers.is_empty() { Vec::new() } else { vec![group] };
+            let may_have_restarted = std::mem::take(&mut self.was_interrupted);
+            Ok(ServiceListing::complete(groups, PlatformProcess { start: self.start(), may_have_restarted }))
+        })
+    }
+
+    fn changed(&mut self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let Some(events) = &mut self.events else { return sleep(POLL_INTERVAL).await };
+            match events.next().await {
+                EventNotice::Changed => {}
+                EventNotice::Ended => {
+                    (self.events, self.was_interrupted) = (None, true);
+                    sleep(RECONNECT).await;
+                }
+                EventNotice::Refused => (self.events, self.has_events) = (None, false),
+            }
         })
     }
 }

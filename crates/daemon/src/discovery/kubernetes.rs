@@ -2,15 +2,17 @@
 //!
 //! Each kind of objects is watched in its own task: first its list is read, and then the changes after it. If the server
 //! no longer has the changes (status 410), the list is read again. A kind that the cluster does not have, or that cannot be
-//! read, is missing in the answer, so that nothing happens to its records. The other kinds continue.
+//! read, is missing in the answer, so that nothing happens to its records. The other kinds continue, except that
+//! routes need the Gateways.
 
+mod gateways;
 mod objects;
 
-use super::{Service, ServiceGroup, ServicePlatform};
+use super::{Service, ServiceGroup, ServiceListing, ServicePlatform};
 use crate::kubernetes::{ApiError, ApiServer};
 use dynflare_config::ClusterSettings;
 use dynflare_net::{BoxFuture, Network};
-use objects::{KINDS, ObjectKind};
+use objects::{ClusterObject, GATEWAYS, KINDS, ObjectKind};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -39,17 +41,16 @@ const MISSING_INTERVAL: Duration = Duration::from_secs(60);
 /// The wait after any other error.
 const ERROR_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Changes in quick succession, as from a new deployment, are combined.
-const QUIET: Duration = Duration::from_millis(100);
-const LONGEST_BURST: Duration = Duration::from_secs(1);
+/// The objects of one kind that matter for names, by namespace and name.
+type ClusterObjects = BTreeMap<String, ClusterObject>;
 
 /// What is known about the objects of one kind.
 #[derive(Debug)]
 enum KindState {
     /// They have not been read yet.
     New,
-    /// All objects that request names, by namespace and name.
-    Known(BTreeMap<String, Vec<Service>>),
+    /// They have been read.
+    Known(ClusterObjects),
     /// The cluster does not have this kind.
     Missing,
     /// They cannot be read, for example without the permission or if the server does not answer.
@@ -58,48 +59,52 @@ enum KindState {
 
 /// The watched kinds.
 pub(super) struct Kubernetes {
-    /// Why the API server cannot be used.
-    error: Option<String>,
-    kinds: Vec<(&'static str, watch::Receiver<KindState>)>,
+    kinds: Vec<(&'static ObjectKind, watch::Receiver<KindState>)>,
+    gateways: watch::Receiver<KindState>,
     /// Changes with the state of any kind.
     changes: watch::Receiver<()>,
-    has_answered: bool,
     _tasks: JoinSet<()>,
 }
 
 impl Kubernetes {
-    pub(super) fn new(network: &Network, cluster: &Result<ClusterSettings, String>) -> Self {
-        let (changed, changes) = watch::channel(());
-        let (mut kinds, mut tasks, mut error) = (Vec::new(), JoinSet::new(), None);
-        match cluster.as_ref().map_err(Clone::clone).and_then(|cluster| ApiServer::new(cluster, network)) {
-            Ok(server) => {
-                let server = Arc::new(server);
-                for kind in KINDS {
-                    let (state, receiver) = watch::channel(KindState::New);
-                    kinds.push((kind.plural, receiver));
-                    let follower =
-                        KindFollower { server: Arc::clone(&server), kind, state, changed: changed.clone() };
-                    tasks.spawn(follower.run());
-                }
-            }
-            Err(reason) => error = Some(reason),
-        }
-        Self { error, kinds, changes, has_answered: false, _tasks: tasks }
+    pub(super) fn new(network: &Network, cluster: &Result<ClusterSettings, String>) -> Result<Self, String> {
+        let server = Arc::new(ApiServer::new(&cluster.clone()?, network)?);
+        let ((changed, changes), mut tasks) = (watch::channel(()), JoinSet::new());
+        let mut follow = |kind| {
+            let (state, receiver) = watch::channel(KindState::New);
+            tasks.spawn(
+                KindFollower { server: Arc::clone(&server), kind, state, changed: changed.clone() }.run(),
+            );
+            receiver
+        };
+        let kinds = KINDS.iter().map(|kind| (kind, follow(kind))).collect();
+        Ok(Self { kinds, gateways: follow(&GATEWAYS), changes, _tasks: tasks })
     }
 
     /// The groups of all kinds that are known. `None` if a kind was not read yet.
     fn groups(&self) -> Option<Result<Vec<ServiceGroup>, String>> {
         let (mut groups, mut problems) = (Vec::new(), Vec::new());
-        for (part, state) in &self.kinds {
-            match &*state.borrow() {
-                KindState::New => return None,
-                KindState::Known(objects) => {
-                    let services = objects.values().flatten().cloned().collect();
-                    groups.push(ServiceGroup { part: (*part).to_owned(), services });
+        let gateways = self.gateways.borrow();
+        for (kind, state) in &self.kinds {
+            let (part, state) = (kind.plural, state.borrow());
+            let (objects, gateways) = match (&*state, &*gateways) {
+                (KindState::New, _) | (_, KindState::New) => return None,
+                (KindState::Missing, _) => continue,
+                (KindState::Unreadable(reason), _) => {
+                    problems.push(format!("cannot read {part}: {reason}"));
+                    continue;
                 }
-                KindState::Missing => {}
-                KindState::Unreadable(reason) => problems.push(format!("cannot read {part}: {reason}")),
-            }
+                (KindState::Known(routes), KindState::Unreadable(reason))
+                    if kind.is_route() && !routes.is_empty() =>
+                {
+                    problems.push(format!("cannot read the gateways of {part}: {reason}"));
+                    continue;
+                }
+                (KindState::Known(objects), KindState::Known(gateways)) => (objects, Some(gateways)),
+                (KindState::Known(objects), KindState::Missing | KindState::Unreadable(_)) => (objects, None),
+            };
+            let services = objects.values().flat_map(|object| gateways::services(kind, object, gateways));
+            groups.push(ServiceGroup { part: part.to_owned(), services: services.collect() });
         }
         if groups.is_empty() && !problems.is_empty() {
             return Some(Err(problems.swap_remove(0)));
@@ -109,30 +114,25 @@ impl Kubernetes {
         groups.push(ServiceGroup { part: "problems".to_owned(), services: vec![service] });
         Some(Ok(groups))
     }
-
-    async fn wait_for_change(&mut self) {
-        if self.changes.changed().await.is_err() {
-            std::future::pending::<()>().await;
-        }
-    }
 }
 
 impl ServicePlatform for Kubernetes {
-    fn next(&mut self, longest_wait: Duration) -> BoxFuture<'_, Result<Vec<ServiceGroup>, String>> {
+    fn list(&mut self) -> BoxFuture<'_, Result<ServiceListing, String>> {
         Box::pin(async move {
-            if let Some(reason) = &self.error {
-                return Err(reason.clone());
-            }
-            if self.has_answered && timeout(longest_wait, self.wait_for_change()).await.is_ok() {
-                let burst = async { while timeout(QUIET, self.wait_for_change()).await.is_ok() {} };
-                let _ended = timeout(LONGEST_BURST, burst).await;
-            }
-            self.has_answered = true;
             loop {
+                self.changes.mark_unchanged();
                 if let Some(groups) = self.groups() {
-                    return groups;
+                    return Ok(ServiceListing { groups: groups?, ..ServiceListing::default() });
                 }
-                self.wait_for_change().await;
+                self.changed().await;
+            }
+        })
+    }
+
+    fn changed(&mut self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            if self.changes.changed().await.is_err() {
+                std::future::pending::<()>().await;
             }
         })
     }
@@ -178,14 +178,13 @@ impl KindFollower {
         self.changed.send_replace(());
     }
 
-    /// Changes the services of an object. None remain if it was deleted.
-    fn note_services(&self, key: String, services: Vec<Service>) {
+    /// Replaces an object. `None` if it was deleted, or does not matter any more.
+    fn note_object(&self, key: String, object: Option<ClusterObject>) {
         let is_changed = self.state.send_if_modified(|state| {
             let KindState::Known(objects) = state else { return false };
-            if services.is_empty() {
-                objects.remove(&key).is_some()
-            } else {
-                objects.insert(key, services.clone()) != Some(services)
+            match object {
+                None => objects.remove(&key).is_some(),
+                Some(object) => objects.insert(key, object.clone()) != Some(object),
             }
         });
         if is_changed {
@@ -226,8 +225,8 @@ impl KindFollower {
                     version = version_of(object)?;
                     match change["type"].as_str() {
                         Some("BOOKMARK") => {}
-                        Some("DELETED") => self.note_services(objects::key(object), Vec::new()),
-                        _ => self.note_services(objects::key(object), self.kind.services(object)),
+                        Some("DELETED") => self.note_object(objects::key(object), None),
+                        _ => self.note_object(objects::key(object), self.kind.read(object)),
                     }
                 }
                 Ok(())
@@ -243,7 +242,7 @@ impl KindFollower {
     }
 
     /// Reads all objects, and the version of the list.
-    async fn list(&self, path: &str) -> Result<(BTreeMap<String, Vec<Service>>, String), ApiError> {
+    async fn list(&self, path: &str) -> Result<(ClusterObjects, String), ApiError> {
         let (mut objects, mut next) = (BTreeMap::new(), String::new());
         loop {
             let page = self.server.get(&format!("{path}?limit={PAGE_SIZE}{next}"), TIMEOUT).await?;
@@ -251,12 +250,7 @@ impl KindFollower {
             let items = items.ok_or_else(|| {
                 ApiError::Response(format!("the list of {} has no items", self.kind.plural))
             })?;
-            for object in items {
-                let services = self.kind.services(object);
-                if !services.is_empty() {
-                    objects.insert(objects::key(object), services);
-                }
-            }
+            objects.extend(items.iter().filter_map(|item| Some((objects::key(item), self.kind.read(item)?))));
             match page["metadata"]["continue"].as_str().filter(|token| !token.is_empty()) {
                 Some(token) => next = format!("&continue={}", dynflare_net::encoding::percent(token)),
                 None => return Ok((objects, version_of(&page)?)),

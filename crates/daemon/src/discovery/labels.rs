@@ -1,7 +1,7 @@
 //! The labels of containers, and the annotations of Kubernetes objects: `dynflare.name` with options, or those of
 //! external-dns (<https://kubernetes-sigs.github.io/external-dns/latest/docs/annotations/annotations/>).
 
-use super::Service;
+use super::{Service, ServiceObstacle};
 use dynflare_net::suggest;
 use std::collections::BTreeMap;
 
@@ -14,11 +14,16 @@ const OWN: &str = "dynflare.";
 /// The record options that have a label.
 const OPTIONS: [&str; 4] = ["enforce", "proxied", "source", "ttl"];
 
-/// The prefix of the annotations of external-dns.
-const EXTERNAL_DNS: &str = "external-dns.alpha.kubernetes.io/";
+/// The prefixes of the annotations of external-dns: the default since its version 0.22, which has priority, and the one before.
+const EXTERNAL_DNS: [&str; 2] = ["external-dns.kubernetes.io/", "external-dns.alpha.kubernetes.io/"];
 
 /// The controllers for which an annotation of external-dns counts.
 const CONTROLLERS: [&str; 2] = ["dns-controller", "dynflare"];
+
+/// Whether a label is one of Dynflare or of external-dns.
+pub fn is_relevant(key: &str) -> bool {
+    key.starts_with(OWN) || EXTERNAL_DNS.iter().any(|prefix| key.starts_with(prefix))
+}
 
 /// Reads the labels of a service. `None` if it requests no name and has no invalid label.
 pub fn read<'l>(title: String, labels: impl IntoIterator<Item = (&'l str, &'l str)>) -> Option<Service> {
@@ -34,8 +39,7 @@ pub fn read_object<'l>(
     hosts: Vec<String>,
 ) -> Vec<Service> {
     let (service, hosts) = read_with_hosts(title.to_owned(), annotations, hosts);
-    let (title, options) = (service.title.clone(), service.options.clone());
-    let of_hosts = Service { title, names: hosts, options, ..Service::default() };
+    let of_hosts = Service { names: hosts, is_explicit: false, problems: Vec::new(), ..service.clone() };
     [service, of_hosts].into_iter().filter(requests_any).collect()
 }
 
@@ -75,7 +79,9 @@ fn read_with_hosts<'l>(
 }
 
 fn read_external_dns(labels: &BTreeMap<&str, &str>, hosts: &mut Vec<String>, service: &mut Service) {
-    let value = |key: &str| labels.get(format!("{EXTERNAL_DNS}{key}").as_str()).copied();
+    let value = |key: &str| {
+        EXTERNAL_DNS.iter().find_map(|prefix| labels.get(format!("{prefix}{key}").as_str()).copied())
+    };
     if value("controller").is_some_and(|controller| !CONTROLLERS.contains(&controller)) {
         hosts.clear();
         return;
@@ -86,17 +92,9 @@ fn read_external_dns(labels: &BTreeMap<&str, &str>, hosts: &mut Vec<String>, ser
         Some("defined-hosts-only") => names.clear(),
         Some(_) | None => {}
     }
-    if let Some(target) = value("target") {
-        names.append(hosts);
-        if !names.is_empty() {
-            service.problems.push(format!(
-                "`{}` gets no record, because `{EXTERNAL_DNS}target` requests `{target}` instead of this machine's \
-                 address",
-                names.join(", ")
-            ));
-        }
-        return;
-    }
+    // With an empty target, a route does not use that of its Gateway.
+    let target = value("target").filter(|target| !target.is_empty());
+    service.obstacle = target.map(|target| ServiceObstacle::Target(shorten(target)));
     service.names = names;
     if let Some(ttl) = value("ttl") {
         let seconds = seconds(ttl).map_or_else(|| ttl.to_owned(), |seconds| seconds.to_string());
@@ -174,13 +172,24 @@ mod tests {
         };
         assert_eq!(["dns-controller", "dynflare", "other"].map(controller), [true, true, false]);
         let elsewhere = service(&[hostname, ("external-dns.alpha.kubernetes.io/target", "192.0.2.1")]);
-        assert!(elsewhere.names.is_empty() && elsewhere.problems[0].contains("192.0.2.1"), "{elsewhere:?}");
+        assert_eq!(elsewhere.obstacle, Some(ServiceObstacle::Target("192.0.2.1".to_owned())));
     }
 
     #[test]
-    fn annotations_apply_to_the_hosts_of_an_object() {
+    fn annotations_with_both_prefixes_apply_to_the_hosts_of_an_object() {
+        check_annotations("external-dns.kubernetes.io/");
+        check_annotations("external-dns.alpha.kubernetes.io/");
+        let both = service(&[
+            ("external-dns.alpha.kubernetes.io/hostname", "old.example.org"),
+            ("external-dns.alpha.kubernetes.io/ttl", "300"),
+            ("external-dns.kubernetes.io/hostname", "new.example.org"),
+        ]);
+        assert_eq!((both.names.join(" "), option(&both, "ttl")), ("new.example.org".to_owned(), Some("300")));
+    }
+
+    fn check_annotations(prefix: &str) {
         let read = |annotations: &[(&str, &str)]| {
-            let keys = annotations.iter().map(|(key, value)| (format!("{EXTERNAL_DNS}{key}"), *value));
+            let keys = annotations.iter().map(|(key, value)| (format!("{prefix}{key}"), *value));
             let annotations: Vec<(String, &str)> = keys.collect();
             let pairs = annotations.iter().map(|(key, value)| (key.as_str(), *value));
             read_object("Ingress web/blog", pairs, vec!["host.example.org".to_owned()])
@@ -201,8 +210,8 @@ mod tests {
         assert_eq!(names(&read(&defined)), ["host.example.org"]);
         assert_eq!(read(&[hostname, ("controller", "other")]), []);
         let elsewhere = read(&[("target", "tunnel.example.net")]);
-        assert!(names(&elsewhere).is_empty(), "{elsewhere:?}");
-        assert!(elsewhere[0].problems[0].starts_with("`host.example.org` gets no record"), "{elsewhere:?}");
+        assert_eq!(elsewhere[0].obstacle, Some(ServiceObstacle::Target("tunnel.example.net".to_owned())));
+        assert_eq!(read(&[("target", "")])[0].obstacle, None);
     }
 
     #[test]

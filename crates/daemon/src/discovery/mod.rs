@@ -1,6 +1,6 @@
 //! Asks platforms such as Docker which names their services request.
 //!
-//! A [`ServicePlatform`] translates between its API and [`ServiceGroup`]. It decides nothing:
+//! A [`ServicePlatform`] translates between its API and [`ServiceListing`]. It decides nothing:
 //! [`dynflare_core::service_names`] decides which records exist, and [`Settings::set_services`] creates them like
 //! configured records. The daemon watches the platforms in `daemon::trigger::services`, and a single run asks them once
 //! ([`find_services`]).
@@ -9,6 +9,7 @@
 //!
 //! [`Settings::set_services`]: dynflare_config::Settings::set_services
 
+mod api;
 mod caddy;
 mod docker;
 mod kubernetes;
@@ -16,23 +17,20 @@ pub mod labels;
 mod single_run;
 mod traefik;
 
+use api::PlatformApi;
 use dynflare_config::{DiscoverySettings, PlatformSettings, Settings};
+use dynflare_core::desired::TakeoverPolicy;
 use dynflare_core::name::DomainName;
+use dynflare_core::quantity::format_wait;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::service_names::{RequestedName, ServiceNameList};
-use dynflare_net::streamed_response::{self, ServerAddress};
+use dynflare_core::service_names::{
+    PlatformAnswer, PlatformProcess, RequestedName, ServiceNameList, ServiceNeed,
+};
 use dynflare_net::{BoxFuture, Network};
 use dynflare_report::clean::Cleaner;
-use serde_json::Value;
 pub use single_run::{find_services, forget_deleted_names};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
-
-/// How long a request to a platform may take.
-const TIMEOUT: Duration = Duration::from_secs(10);
-
-/// The maximum size of a list of services in bytes, enough for thousands of them.
-const MAX_SIZE: usize = 64 * 1024 * 1024;
 
 /// How often a platform without events is asked.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
@@ -51,101 +49,188 @@ pub struct Service {
     pub is_explicit: bool,
     /// Messages about invalid labels.
     pub problems: Vec<String>,
+    /// Why the names get no new records.
+    pub obstacle: Option<ServiceObstacle>,
 }
 
-/// All running services of a platform, or of one part of it. One that is missing has certainly stopped.
+/// Why the names of a service get no new records.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ServiceObstacle {
+    /// The service does not work, for this reason. The error may soon be corrected, so existing records are kept.
+    Inactive(&'static str),
+    /// The names should lead to this target instead of this machine, also if other services have them.
+    Target(String),
+}
+
+/// All services of a platform, or of one part of it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ServiceGroup {
     /// The part that the list covers, such as a kind of objects. Empty for the whole platform.
     pub part: String,
-    /// The running services.
+    /// The services.
     pub services: Vec<Service>,
+}
+
+/// The answer of a platform.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ServiceListing {
+    /// The services.
+    pub groups: Vec<ServiceGroup>,
+    /// Whether the missing groups are empty. Otherwise, they are unknown, so nothing happens to their records.
+    pub has_all_groups: bool,
+    /// Shows whether the platform has restarted.
+    pub process: PlatformProcess,
+    /// Whether the platform has failed since this answer, or has never answered.
+    pub is_outdated: bool,
+}
+
+impl ServiceListing {
+    /// A listing with all groups.
+    fn complete(groups: Vec<ServiceGroup>, process: PlatformProcess) -> Self {
+        Self { groups, has_all_groups: true, process, is_outdated: false }
+    }
+
+    /// Whether a restart of the platform before this connection would have gone unnoticed.
+    pub(crate) fn can_hide_restart(&self, platform: &PlatformSettings) -> bool {
+        match platform {
+            PlatformSettings::Caddy(_) | PlatformSettings::Traefik(_) => self.process.start.is_none(),
+            // systemd keeps the socket while Docker restarts.
+            PlatformSettings::Docker(_) => true,
+            // The API server lists the objects in its database, which also contains this program's pod.
+            PlatformSettings::Kubernetes(_) => false,
+        }
+    }
+
+    /// The names that should lead to another target.
+    pub(crate) fn redirected_names(&self) -> impl Iterator<Item = &String> {
+        let services = self.groups.iter().flat_map(|group| &group.services);
+        let services =
+            services.filter(|service| matches!(service.obstacle, Some(ServiceObstacle::Target(_))));
+        services.flat_map(|service| &service.names)
+    }
 }
 
 /// The connection to a platform. It is dropped after an error, and opened again later.
 pub trait ServicePlatform: Send {
-    /// Returns all services: at once in the first call, and later after a change, or after `longest_wait` without one. A
-    /// group that is missing is unknown, so nothing happens to its records. If there are no services at all right after
-    /// connecting, their group is unknown, because the platform may still be starting.
-    fn next(&mut self, longest_wait: Duration) -> BoxFuture<'_, Result<Vec<ServiceGroup>, String>>;
+    /// Returns all services.
+    fn list(&mut self) -> BoxFuture<'_, Result<ServiceListing, String>>;
+
+    /// Waits until the services may differ from the last list. The caller sets a time limit.
+    fn changed(&mut self) -> BoxFuture<'_, ()> {
+        Box::pin(tokio::time::sleep(POLL_INTERVAL))
+    }
 }
 
 /// Prepares the connection to a platform.
-pub(crate) fn open(settings: &PlatformSettings, network: &Network) -> Box<dyn ServicePlatform> {
-    let network = network.clone();
-    match settings {
-        PlatformSettings::Caddy(server) => Box::new(caddy::Caddy::new(network, server.clone())),
-        PlatformSettings::Docker(server) => Box::new(docker::Docker::new(network, server.clone())),
-        PlatformSettings::Kubernetes(cluster) => Box::new(kubernetes::Kubernetes::new(&network, cluster)),
-        PlatformSettings::Traefik(server) => Box::new(traefik::Traefik::new(network, server.clone())),
-    }
+pub(crate) fn open(
+    settings: &PlatformSettings,
+    network: &Network,
+) -> Result<Box<dyn ServicePlatform>, String> {
+    let api = |server| PlatformApi::new(network, server);
+    Ok(match settings {
+        PlatformSettings::Caddy(server) => Box::new(caddy::Caddy(api(server))),
+        PlatformSettings::Docker(server) => Box::new(docker::Docker::new(api(server))),
+        PlatformSettings::Kubernetes(cluster) => Box::new(kubernetes::Kubernetes::new(network, cluster)?),
+        PlatformSettings::Traefik(server) => Box::new(traefik::Traefik(api(server))),
+    })
 }
 
-/// Notes the answer of a platform in the saved state, without any groups if it does not answer. Returns a message for each
-/// problem. `platform` is its identifier, and `now` the time of the answer in seconds since 1970-01-01 UTC.
-pub(crate) fn note_groups(
+/// Notes the last answers of all platforms in the saved state, and returns a message for each problem and each service
+/// that has stopped. Each answer has the identifier of its platform, and its time in seconds since 1970-01-01 UTC.
+pub(crate) fn note_listings(
     settings: &Settings,
     state: &mut SavedState,
-    (platform, groups): (&str, &[ServiceGroup]),
-    now: u64,
-) -> Vec<String> {
-    let Some(discovery) = &settings.discovery else { return Vec::new() };
-    let (mut lists, mut problems) = (Vec::new(), Vec::new());
-    for group in groups {
-        let (names, of_group) = requested_names(discovery, &group.services);
-        lists.push(ServiceNameList { part: group.part.clone(), names });
-        problems.extend(of_group);
+    listings: &[(&str, &ServiceListing, u64)],
+) -> BTreeSet<String> {
+    let Some(discovery) = &settings.discovery else { return BTreeSet::new() };
+    let redirected = listings.iter().flat_map(|(_, listing, _)| listing.redirected_names());
+    let redirected = redirected.filter(|_| discovery.takeover == TakeoverPolicy::Forbidden);
+    let redirected: BTreeSet<DomainName> =
+        redirected.filter_map(|text| discovery.parse_name(text).ok()?).collect();
+    let (before, mut problems) = (state.services.requests(discovery.grace), BTreeSet::new());
+    for (platform, listing, time) in listings {
+        let mut answer = PlatformAnswer { process: listing.process.clone(), ..PlatformAnswer::default() };
+        for ServiceGroup { part, services } in &listing.groups {
+            let mut names = requested_names(discovery, services, &mut answer.inactive, &mut problems);
+            names.retain(|request| !redirected.contains(&request.name));
+            answer
+                .lists
+                .extend((!listing.is_outdated).then(|| ServiceNameList { part: part.clone(), names }));
+        }
+        answer.has_all_groups = listing.has_all_groups && !listing.is_outdated;
+        answer.process.may_have_restarted |= listing.is_outdated && listing.process.start.is_none();
+        state.services.note_answer(platform, &answer, *time, discovery.grace);
     }
-    state.services.note_lists(platform, &lists, now, discovery.grace);
     settings.retain_service_names(&mut state.services);
     state.forget_ended_services(discovery.grace);
     let requested = state.services.requests(discovery.grace);
     let configured: BTreeSet<&DomainName> = settings.all_records().map(|record| &record.key().name).collect();
-    state.forget_deleted_records(now, |name| configured.contains(name) || requested.contains_key(name));
+    if let Some(now) = listings.iter().map(|(.., time)| *time).max() {
+        state.forget_deleted_records(now, |name| configured.contains(name) || requested.contains_key(name));
+    }
+    for (name, request) in requested.iter().filter(|(_, request)| request.need == ServiceNeed::Stopped) {
+        if before.get(name).is_some_and(|before| before.need == ServiceNeed::Running) {
+            let wait = format_wait(state.services.grace_period(name, discovery.grace));
+            let end = if discovery.can_delete(name) {
+                format!("deleted in {wait} unless it does so again")
+            } else {
+                "kept, but no longer updated".to_owned()
+            };
+            problems.insert(format!("{} no longer requests {name}; the record is {end}", request.service));
+        }
+    }
     problems
 }
 
-/// The names that services request, and a message for each problem.
-fn requested_names(settings: &DiscoverySettings, services: &[Service]) -> (Vec<RequestedName>, Vec<String>) {
-    let (mut names, mut problems) = (Vec::new(), Vec::new());
+/// The names that services request. Adds those of inactive services, and a message for each problem.
+fn requested_names(
+    settings: &DiscoverySettings,
+    services: &[Service],
+    inactive: &mut BTreeSet<DomainName>,
+    problems: &mut BTreeSet<String>,
+) -> Vec<RequestedName> {
+    let mut names = Vec::new();
     for service in services {
         let title = Cleaner::default().excerpt(&service.title);
         problems.extend(service.problems.iter().map(|problem| format!("{title}: {problem}")));
         for text in &service.names {
-            match settings.parse_name(text) {
-                Ok(Some(name)) => names.push(RequestedName {
-                    name,
-                    service: title.clone(),
-                    options: service.options.clone(),
-                }),
-                Ok(None) if service.is_explicit => problems.push(format!(
-                    "{title}: `{text}` gets no record, because `[discovery]` only allows names in {}",
-                    settings.domain_names().join(", ")
-                )),
-                Err(reason) if service.is_explicit => {
-                    problems.push(format!("{title}: `{text}` is not a valid name: {reason}"));
+            let problem = match (allowed_name(settings, text), &service.obstacle) {
+                (Ok(name), None) => {
+                    names.push(RequestedName {
+                        name,
+                        service: title.clone(),
+                        options: service.options.clone(),
+                    });
+                    continue;
                 }
-                Ok(None) | Err(_) => {}
-            }
+                (Ok(name), Some(ServiceObstacle::Inactive(reason))) => {
+                    inactive.insert(name);
+                    format!("gets no new record, because {reason}")
+                }
+                (Ok(_), Some(ServiceObstacle::Target(target))) => {
+                    format!(
+                        "gets no record, because `target` requests `{target}` instead of this machine's address"
+                    )
+                }
+                (Err(problem), _) if service.is_explicit => problem,
+                (Err(_), _) => continue,
+            };
+            problems.insert(format!("{title}: `{text}` {problem}"));
         }
     }
-    (names, problems)
+    names
 }
 
-/// Reads a JSON document from the API of a platform.
-async fn read_json(network: &Network, server: &ServerAddress, path: &str) -> Result<Value, String> {
-    let read = async {
-        let response = streamed_response::get(network, server, path, &[]).await?;
-        let status = response.status;
-        response.read_all(MAX_SIZE).await.map(|body| (status, body))
-    };
-    let (status, body) = match tokio::time::timeout(TIMEOUT, read).await {
-        Ok(result) => result.map_err(|error| error.to_string())?,
-        Err(_) => return Err(format!("{server} did not answer within {} s", TIMEOUT.as_secs())),
-    };
-    if status != 200 {
-        let text = Cleaner::default().excerpt(&String::from_utf8_lossy(&body));
-        return Err(format!("{server} refused the request (HTTP {status}): {text}"));
+/// Parses a name that services may have. The error continues a sentence that begins with the name.
+fn allowed_name(settings: &DiscoverySettings, text: &str) -> Result<DomainName, String> {
+    match settings.parse_name(text).map_err(|reason| format!("is not a valid name: {reason}"))? {
+        Some(name) if settings.is_excluded(&name) => {
+            Err("gets no record, because it is in `exclude` of `[discovery]`".to_owned())
+        }
+        Some(name) => Ok(name),
+        None => Err(format!(
+            "gets no record, because `[discovery]` only allows names in {}",
+            settings.domain_names().join(", ")
+        )),
     }
-    serde_json::from_slice(&body).map_err(|error| format!("{server} sent an invalid answer: {error}"))
 }

@@ -1,12 +1,11 @@
 //! Services in a single run, such as `dynflare plan`.
 
-use super::{note_groups, open};
+use super::{ServiceListing, note_listings, open};
 use dynflare_config::{DiscoverySettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::SavedState;
 use dynflare_net::Network;
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 /// Asks all platforms at the same time, notes their services in the saved state, and adds the records to the settings.
 /// Returns a message for each problem.
@@ -17,20 +16,25 @@ pub async fn find_services(
     now: u64,
 ) -> Vec<String> {
     let Some(discovery) = settings.discovery.clone() else { return Vec::new() };
-    let platforms = discovery.platforms.iter().map(|platform| {
-        let (mut connection, id) = (open(platform, network), platform.id());
-        tokio::spawn(async move { (id, connection.next(Duration::ZERO).await) })
+    let answers = discovery.platforms.iter().map(|platform| {
+        let connection = open(platform, network);
+        (platform, tokio::spawn(async move { connection?.list().await }))
     });
-    let mut problems = Vec::new();
-    for platform in platforms.collect::<Vec<_>>() {
-        let Ok((id, answer)) = platform.await else { continue };
-        let groups = answer.unwrap_or_else(|reason| {
+    let (mut listings, mut problems) = (Vec::new(), Vec::new());
+    for (platform, answer) in answers.collect::<Vec<_>>() {
+        let id = platform.id();
+        let answer = answer.await.unwrap_or_else(|_| Err("an internal error interrupted it".to_owned()));
+        let mut listing = answer.unwrap_or_else(|reason| {
             let platform = id.split(' ').next().unwrap_or_default();
             problems.push(format!("cannot ask {platform} for services, so their records are kept: {reason}"));
-            Vec::new()
+            ServiceListing { is_outdated: true, ..ServiceListing::default() }
         });
-        problems.extend(note_groups(settings, state, (&id, &groups), now));
+        // Every run has a new connection, so only an empty answer points to a restart.
+        listing.process.may_have_restarted = listing.groups.is_empty() && listing.can_hide_restart(platform);
+        listings.push((id, listing));
     }
+    let listings: Vec<_> = listings.iter().map(|(id, listing)| (id.as_str(), listing, now)).collect();
+    problems.extend(note_listings(settings, state, &listings));
     problems.extend(settings.set_services(&state.services.requests(discovery.grace)));
     problems
 }

@@ -1,129 +1,81 @@
 //! Traefik: the hosts of its routers, read from its API (<https://doc.traefik.io/traefik/operations/api/>).
 //!
 //! Traefik has its routers from several providers, such as a file and Docker. After a start, it may have those of one
-//! provider long before those of another, which may also fail. Therefore, the routers of each provider are a group, which is
-//! unknown until Traefik has listed the first of them.
+//! provider long before those of another, which may also fail. Therefore, the routers of each provider are a group.
 
 mod rule;
 
-use super::{POLL_INTERVAL, Service, ServiceGroup, ServicePlatform, read_json};
-use dynflare_net::streamed_response::ServerAddress;
-use dynflare_net::{BoxFuture, Network};
+use super::{PlatformApi, Service, ServiceGroup, ServiceListing, ServiceObstacle, ServicePlatform};
+use dynflare_core::service_names::PlatformProcess;
+use dynflare_net::BoxFuture;
 use serde::Deserialize;
-use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
-use tokio::time::sleep;
+use serde_json::Value;
+use std::collections::BTreeMap;
 
 /// The maximum number of routers of each kind. Traefik returns only 100 without a limit.
 const MAX_ROUTERS: usize = 10_000;
 
 /// A router in the answer.
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
+#[serde(default)]
 struct Router {
-    #[serde(default)]
     name: String,
-    #[serde(default)]
     provider: String,
-    #[serde(default)]
     rule: String,
+    /// `enabled`, `warning`, or `disabled` if the router has an error.
+    status: String,
 }
 
 /// The connection to the API.
-pub(super) struct Traefik {
-    network: Network,
-    server: ServerAddress,
-    /// When Traefik was started, as it reports it.
-    started: Option<String>,
-    /// The providers that have listed any router since then.
-    providers: BTreeSet<String>,
-}
-
-impl Traefik {
-    pub(super) fn new(network: Network, server: ServerAddress) -> Self {
-        Self { network, server, started: None, providers: BTreeSet::new() }
-    }
-
-    async fn list(&mut self) -> Result<Vec<ServiceGroup>, String> {
-        let mut routers = Vec::new();
-        for kind in ["http", "tcp"] {
-            let path = format!("/api/{kind}/routers?per_page={MAX_ROUTERS}");
-            let of_kind = read_json(&self.network, &self.server, &path).await?;
-            let of_kind: Vec<Router> = serde_json::from_value(of_kind)
-                .map_err(|error| format!("{} sent an invalid list of routers: {error}", self.server))?;
-            if of_kind.len() >= MAX_ROUTERS {
-                return Err(format!(
-                    "{} has {MAX_ROUTERS} routers or more, which is not supported",
-                    self.server
-                ));
-            }
-            routers.extend(of_kind);
-        }
-        // Read last: if it is still the same, Traefik was not restarted while it listed the routers.
-        let version = read_json(&self.network, &self.server, "/api/version").await?;
-        let started = version["startDate"].as_str().unwrap_or_default().to_owned();
-        if self.started.replace(started.clone()).is_some_and(|before| before != started) {
-            return Err("Traefik was restarted, and is loading its routers".to_owned());
-        }
-        Ok(self.group(routers))
-    }
-
-    /// Groups the routers by their provider.
-    fn group(&mut self, mut routers: Vec<Router>) -> Vec<ServiceGroup> {
-        // Traefik's own routers exist before it has loaded any others.
-        routers.retain(|router| router.provider != "internal");
-        self.providers.extend(routers.iter().map(|router| router.provider.clone()));
-        let mut groups: BTreeMap<String, Vec<Service>> =
-            self.providers.iter().map(|provider| (provider.clone(), Vec::new())).collect();
-        for router in routers {
-            groups.entry(router.provider.clone()).or_default().push(router.into());
-        }
-        groups.into_iter().map(|(part, services)| ServiceGroup { part, services }).collect()
-    }
-}
-
-impl From<Router> for Service {
-    fn from(router: Router) -> Self {
-        Self {
-            title: format!("Traefik router {}", router.name),
-            names: rule::hosts(&router.rule),
-            ..Self::default()
-        }
-    }
-}
+pub(super) struct Traefik(pub(super) PlatformApi);
 
 impl ServicePlatform for Traefik {
-    fn next(&mut self, longest_wait: Duration) -> BoxFuture<'_, Result<Vec<ServiceGroup>, String>> {
+    fn list(&mut self) -> BoxFuture<'_, Result<ServiceListing, String>> {
         Box::pin(async move {
-            if self.started.is_some() {
-                sleep(POLL_INTERVAL.min(longest_wait)).await;
+            // Read first, so that no router of an earlier process counts as loaded by this one.
+            let version: Value = self.0.read("/api/version").await?;
+            let start = version["startDate"].as_str().map(str::to_owned);
+            let mut routers = Vec::new();
+            for kind in ["http", "tcp"] {
+                let of_kind: Vec<Router> =
+                    self.0.read(&format!("/api/{kind}/routers?per_page={MAX_ROUTERS}")).await?;
+                if of_kind.len() >= MAX_ROUTERS {
+                    return Err(format!(
+                        "{} has {MAX_ROUTERS} routers or more, which is not supported",
+                        self.0.server
+                    ));
+                }
+                routers.extend(of_kind);
             }
-            self.list().await
+            Ok(ServiceListing::complete(group(routers), PlatformProcess { start, may_have_restarted: false }))
         })
     }
+}
+
+/// Groups the routers by their provider. Traefik's own routers are left out.
+fn group(routers: Vec<Router>) -> Vec<ServiceGroup> {
+    let mut groups: BTreeMap<String, Vec<Service>> = BTreeMap::new();
+    for router in routers.into_iter().filter(|router| router.provider != "internal") {
+        let is_disabled = router.status == "disabled";
+        groups.entry(router.provider).or_default().push(Service {
+            title: format!("Traefik router {}", router.name),
+            names: rule::hosts(&router.rule),
+            obstacle: is_disabled.then_some(ServiceObstacle::Inactive("Traefik has disabled the router")),
+            ..Service::default()
+        });
+    }
+    groups.into_iter().map(|(part, services)| ServiceGroup { part, services }).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use dynflare_net::NetworkSettings;
 
     #[test]
-    fn a_provider_is_unknown_until_it_has_listed_a_router() {
-        let server = "http://192.0.2.1".parse().expect("a URL");
-        let mut traefik = Traefik::new(Network::new(NetworkSettings::default()), server);
-        let mut parts = |providers: &[&str]| -> Vec<(String, usize)> {
-            let router = |provider: &&str| Router {
-                name: "web".to_owned(),
-                provider: (*provider).to_owned(),
-                rule: "Host(`web.example.org`)".to_owned(),
-            };
-            let groups = traefik.group(providers.iter().map(router).collect());
-            groups.into_iter().map(|group| (group.part, group.services.len())).collect()
-        };
-        let part = |provider: &str, count| (provider.to_owned(), count);
-        assert_eq!(parts(&["internal"]), []);
-        assert_eq!(parts(&["internal", "file"]), [part("file", 1)]);
-        assert_eq!(parts(&["docker", "file", "docker"]), [part("docker", 2), part("file", 1)]);
-        assert_eq!(parts(&["file"]), [part("docker", 0), part("file", 1)], "the containers have stopped");
+    fn each_provider_is_a_group() {
+        let router = |provider: &str| Router { provider: provider.to_owned(), ..Router::default() };
+        let groups = group(["docker", "internal", "file", "docker"].map(router).into());
+        let sizes: Vec<_> = groups.iter().map(|group| (group.part.as_str(), group.services.len())).collect();
+        assert_eq!(sizes, [("docker", 2), ("file", 1)]);
     }
 }

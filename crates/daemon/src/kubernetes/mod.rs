@@ -72,32 +72,19 @@ impl ApiError {
 
 /// The changes of a list, as they happen (<https://kubernetes.io/docs/reference/using-api/api-concepts/>, "Efficient
 /// detection of changes"). Each is a JSON object in its own line.
-pub(crate) struct ChangeStream {
-    response: StreamedResponse,
-    /// The beginning of the next line.
-    buffer: Vec<u8>,
-}
+pub(crate) struct ChangeStream(StreamedResponse);
 
 impl ChangeStream {
     /// The next change. `None` after the server has ended the stream.
     pub(crate) async fn next(&mut self) -> Result<Option<Value>, ApiError> {
-        let mut searched = 0;
-        loop {
-            if let Some(end) = self.buffer[searched..].iter().position(|byte| *byte == b'\n') {
-                let line: Vec<u8> = self.buffer.drain(..=searched + end).collect();
-                return serde_json::from_slice(&line)
-                    .map(Some)
-                    .map_err(|error| ApiError::Response(error.to_string()));
-            }
-            searched = self.buffer.len();
-            if searched > MAX_CHANGE {
+        let line = match self.0.next_line(MAX_CHANGE).await {
+            Err(NetError::TooLarge { .. }) => {
                 return Err(ApiError::Response("an object is too large".to_owned()));
             }
-            match self.response.next().await? {
-                Some(part) => self.buffer.extend_from_slice(&part),
-                None => return Ok(None),
-            }
-        }
+            line => line?,
+        };
+        let change = line.map(|line| serde_json::from_slice(&line)).transpose();
+        change.map_err(|error| ApiError::Response(error.to_string()))
     }
 }
 
@@ -174,7 +161,7 @@ impl ApiServer {
         let response = response?;
         let status = response.status;
         if status == 200 {
-            return Ok(ChangeStream { response, buffer: Vec::new() });
+            return Ok(ChangeStream(response));
         }
         let body = tokio::time::timeout(timeout, response.read_all(MAX_CHANGE)).await;
         let body = body.ok().and_then(Result::ok).unwrap_or_default();

@@ -7,31 +7,25 @@ use crate::trigger::{ServiceReport, TriggerKind};
 use dynflare_config::round_setup::RoundSetup;
 use dynflare_config::{PlatformSettings, Settings};
 use dynflare_core::name::DomainName;
-use dynflare_core::quantity::format_wait;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{AttemptOutcome, RoundReport};
-use dynflare_core::service_names::{ServiceNeed, ServiceRequest};
+use dynflare_core::service_names::ServiceRequest;
 use dynflare_report::event::LogEvent;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// The problems that have been reported, by platform. The last entry, without a platform, contains those of options.
+/// The problems that have been reported.
 #[derive(Debug, Default)]
-pub(super) struct ServiceProblems(BTreeMap<String, BTreeSet<String>>);
-
-impl ServiceProblems {
-    /// Replaces the problems of a platform, and returns the new ones.
-    fn replace(&mut self, platform: &str, problems: Vec<String>) -> Vec<String> {
-        let problems: BTreeSet<String> = problems.into_iter().collect();
-        let known = self.0.insert(platform.to_owned(), problems.clone()).unwrap_or_default();
-        problems.difference(&known).cloned().collect()
-    }
+pub(super) struct ServiceProblems {
+    of_services: BTreeSet<String>,
+    of_options: BTreeSet<String>,
 }
 
 /// The last answer of each platform, with its time in seconds since 1970-01-01 UTC.
 pub(super) type ServiceReports = BTreeMap<TriggerKind, (u64, Arc<ServiceReport>)>;
 
-/// Adds the records of the services that an earlier process has noted. They stay up to date until the platforms answer.
+/// Adds the records of the services that an earlier process has noted. Their addresses stay up to date until the platforms
+/// answer.
 pub(super) fn restore(settings: &mut Settings, state: &mut SavedState) {
     settings.retain_service_names(&mut state.services);
     let grace = settings.discovery.as_ref().map_or(0, |discovery| discovery.grace);
@@ -41,24 +35,30 @@ pub(super) fn restore(settings: &mut Settings, state: &mut SavedState) {
     let _reported_later = settings.set_services(&state.services.requests(grace));
 }
 
+/// Notes the last answers of the configured platforms, and forgets those of others. Returns a message for each problem.
+fn note_reports(
+    reports: &mut ServiceReports,
+    settings: &Settings,
+    state: &mut SavedState,
+) -> BTreeSet<String> {
+    let platforms = settings.discovery.iter().flat_map(|discovery| &discovery.platforms);
+    let platforms: BTreeSet<String> = platforms.map(PlatformSettings::id).collect();
+    reports.retain(|_, (_, report)| platforms.contains(&report.platform));
+    let listings = reports.values().map(|(time, report)| (report.platform.as_str(), &report.listing, *time));
+    discovery::note_listings(settings, state, &listings.collect::<Vec<_>>())
+}
+
 impl Daemon {
     /// Notes the services of a platform. Returns whether they request other names or options.
     pub(super) fn note_services(&mut self, report: &Arc<ServiceReport>) -> bool {
-        let Some(grace) = self.settings.discovery.as_ref().map(|discovery| discovery.grace) else {
-            return false;
-        };
         let now = self.clock.now();
-        let before = self.service_requests();
+        let (before, confirmed) = (self.service_requests(), self.confirmed_failures());
         self.service_reports.insert(report.kind, (now.wall, Arc::clone(report)));
-        let groups = (report.platform.as_str(), &report.groups[..]);
-        let problems = discovery::note_groups(&self.settings, &mut self.state.get(), groups, now.wall);
-        if !report.groups.is_empty() {
-            self.report_service_problems(&report.platform, problems);
-        }
-        let after = self.service_requests();
-        let has_changed = before != after;
-        if has_changed {
-            self.report_stopped_services(&before, &after, grace);
+        let problems = note_reports(&mut self.service_reports, &self.settings, &mut self.state.get());
+        self.report_service_problems(&problems, |known| &mut known.of_services);
+        let has_changed = before != self.service_requests();
+        // A record may have failed because its service was not known to run.
+        if has_changed || self.confirmed_failures() > confirmed {
             self.scheduler.note_services_changed(now);
         }
         self.warn(self.state.save_if_changed());
@@ -67,14 +67,16 @@ impl Daemon {
 
     /// Notes the last answers of the platforms again, because the configuration or the saved state has changed.
     pub(super) fn repeat_service_reports(&mut self, settings: &Settings) {
-        let platforms = settings.discovery.iter().flat_map(|discovery| &discovery.platforms);
-        let platforms: BTreeSet<String> = platforms.map(PlatformSettings::id).collect();
-        self.service_reports.retain(|_, (_, report)| platforms.contains(&report.platform));
-        for (time, report) in self.service_reports.clone().into_values() {
-            let groups = (report.platform.as_str(), &report.groups[..]);
-            let problems = discovery::note_groups(settings, &mut self.state.get(), groups, time);
-            self.report_service_problems(&report.platform, problems);
-        }
+        let problems = note_reports(&mut self.service_reports, settings, &mut self.state.get());
+        self.report_service_problems(&problems, |known| &mut known.of_services);
+    }
+
+    /// The number of failing records whose service is known to run.
+    fn confirmed_failures(&self) -> usize {
+        let state = self.state.get();
+        let records = self.settings.records.iter().enumerate();
+        let failing = records.filter(|(index, _)| self.scheduler.failures(*index) > 0);
+        failing.filter(|(_, record)| state.services.is_confirmed(&record.key().name)).count()
     }
 
     /// Reports that a platform does not answer, once, and that it answers again.
@@ -94,36 +96,15 @@ impl Daemon {
         self.state.get().services.requests(discovery.grace)
     }
 
-    fn report_service_problems(&mut self, platform: &str, problems: Vec<String>) {
-        for problem in self.service_problems.replace(platform, problems) {
-            self.report(&LogEvent::Notice(self.cleaner.clean(&problem)));
-        }
-    }
-
-    fn report_stopped_services(
-        &self,
-        before: &BTreeMap<DomainName, ServiceRequest>,
-        after: &BTreeMap<DomainName, ServiceRequest>,
-        grace: u64,
+    /// Replaces the known problems of one kind, and reports the new ones.
+    fn report_service_problems(
+        &mut self,
+        problems: &BTreeSet<String>,
+        kind: fn(&mut ServiceProblems) -> &mut BTreeSet<String>,
     ) {
-        let is_managed = |name: &DomainName| {
-            let mut records = self.settings.records.iter();
-            records.any(|record| record.service.is_some() && record.key().name == *name)
-        };
-        for (name, request) in after.iter().filter(|(_, request)| request.need == ServiceNeed::Stopped) {
-            let was_running = before.get(name).is_some_and(|before| before.need == ServiceNeed::Running);
-            if was_running && is_managed(name) {
-                let (service, wait) = (&request.service, format_wait(grace));
-                let can_delete = self.settings.discovery.as_ref().is_some_and(|table| table.can_delete(name));
-                let end = if can_delete {
-                    format!("deleted in {wait} unless it does so again")
-                } else {
-                    "kept".to_owned()
-                };
-                self.report(&LogEvent::Notice(format!(
-                    "{service} no longer requests {name}; the record is {end}"
-                )));
-            }
+        let known = std::mem::replace(kind(&mut self.service_problems), problems.clone());
+        for problem in problems.difference(&known) {
+            self.report(&LogEvent::Notice(self.cleaner.clean(problem)));
         }
     }
 
@@ -136,7 +117,7 @@ impl Daemon {
             grace.map(|grace| services.requests(grace)).unwrap_or_default()
         };
         let problems = settings.set_services(&requests);
-        self.report_service_problems("", problems);
+        self.report_service_problems(&problems.into_iter().collect(), |known| &mut known.of_options);
     }
 
     /// Replaces the records of the services without loading the configuration.
@@ -168,9 +149,10 @@ impl Daemon {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::discovery::{Service, ServiceGroup};
+    use crate::discovery::{Service, ServiceGroup, ServiceListing};
     use dynflare_config::{ConfigArguments, Environment, SecretsToRead, load_text};
     use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
+    use dynflare_core::service_names::ServiceNeed;
     use std::path::Path;
 
     const CONFIG: &str =
@@ -191,9 +173,14 @@ mod tests {
         let note = |state: &mut SavedState, services: &[Service], minutes: std::ops::Range<u64>| {
             for minute in minutes {
                 let group = ServiceGroup { part: String::new(), services: services.to_vec() };
-                let groups = ("docker http://192.0.2.1", &[group][..]);
-                let problems = discovery::note_groups(&settings, state, groups, minute * 60);
-                assert!(problems.is_empty(), "{problems:?}");
+                let listing = ServiceListing { groups: vec![group], ..ServiceListing::default() };
+                let listings = [("docker http://192.0.2.1", &listing, minute * 60)];
+                let problems = discovery::note_listings(&settings, state, &listings);
+                assert_eq!(
+                    problems.len(),
+                    usize::from(minute == 1),
+                    "the stop is reported once: {problems:?}"
+                );
             }
         };
         note(&mut state, &[web], 0..1);
@@ -203,8 +190,20 @@ mod tests {
         let requests = |state: &SavedState| state.services.requests(600);
         assert_eq!(requests(&state).values().next().map(|request| request.need), Some(ServiceNeed::Ended));
         restore(&mut settings, &mut state);
-        assert_eq!(settings.records.len(), 2);
-        assert!(!settings.records.iter().any(dynflare_config::RecordSettings::has_ended));
+        assert_eq!((settings.records.len(), settings.paused.len()), (0, 2), "nothing is deleted or created");
+    }
+
+    #[test]
+    fn names_that_an_earlier_version_has_saved_keep_their_state() {
+        let saved = r#"{ "places": [], "services": [
+            { "name": "a.example.org", "group": "traefik http://192.0.2.1 file", "service": "a", "options": { "ttl": "60" } },
+            { "name": "b.example.org", "group": "traefik http://192.0.2.1 file", "service": "b",
+              "absence": { "seen": 900, "lasted": 600 } }
+        ] }"#;
+        let state: SavedState = serde_json::from_str(saved).expect("a state");
+        let requests = state.services.requests(600).into_values();
+        let found: Vec<_> = requests.map(|request| (request.need, request.options.len())).collect();
+        assert_eq!(found, [(ServiceNeed::Running, 1), (ServiceNeed::Ended, 0)]);
     }
 
     fn address_record(name: &str) -> AccountRrSetKey {

@@ -156,6 +156,7 @@ pub struct TriggerWatchers {
     targets: WatchTargets,
     /// The platforms whose services are watched, with the interval between their reports.
     platforms: BTreeMap<TriggerKind, (PlatformSettings, Duration)>,
+    service_reports: Arc<services::ReportQueue>,
 }
 
 /// The time limit for unsubscribing from the router at the end.
@@ -194,6 +195,7 @@ impl TriggerWatchers {
             router_stop: watch::Sender::new(false),
             targets,
             platforms: BTreeMap::new(),
+            service_reports: Arc::default(),
         };
         // This must happen first: a signal without a handler ends the process.
         let signals = Mutex::new(signals::ProcessSignals::register().ok());

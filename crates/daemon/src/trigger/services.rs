@@ -1,19 +1,27 @@
 //! Watches a platform such as Docker for services that request names.
+//!
+//! Several platforms can have the same name, such as a container with options and its router without any. So no answer is
+//! reported while another platform is being asked. Otherwise, the faster one would decide how the record is created.
 
 use super::watcher::{WatcherOutcome, WatcherReporter};
 use super::{Trigger, TriggerKind, TriggerWatchers};
-use crate::discovery::{self, ServiceGroup};
+use crate::discovery::{self, ServiceListing};
 use dynflare_config::{DiscoverySettings, PlatformSettings};
 use dynflare_net::Network;
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::{Instant, sleep};
+use tokio::sync::{Mutex, RwLock};
+use tokio::time::{Instant, sleep, timeout};
 
 /// The wait before a platform that does not answer is asked again for the first time, and the longest wait. A platform
 /// that is restarted is soon available again.
 const FIRST_RETRY: Duration = Duration::from_secs(1);
 const LONGEST_RETRY: Duration = Duration::from_secs(15);
+
+/// The wait between a change and the next list, so that it includes more of them, as from `docker compose up`.
+const QUIET: Duration = Duration::from_millis(100);
 
 /// The services of a platform.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,9 +30,12 @@ pub struct ServiceReport {
     pub kind: TriggerKind,
     /// The identifier of the platform in the saved state.
     pub platform: String,
-    /// Its services. Empty if the platform does not answer.
-    pub groups: Vec<ServiceGroup>,
+    /// Its last answer.
+    pub listing: ServiceListing,
 }
+
+/// The answers that wait for other platforms. A watcher holds the read lock while it asks its platform.
+pub(super) type ReportQueue = RwLock<Mutex<Vec<ServiceReport>>>;
 
 /// The shortest and the longest time between two reports without a change.
 const SHORTEST_INTERVAL: Duration = Duration::from_millis(500);
@@ -57,47 +68,83 @@ impl TriggerWatchers {
         }
         for (kind, target) in targets.into_iter().filter(|(kind, target)| previous.get(kind) != Some(target))
         {
-            let network = self.targets.network.clone();
-            self.run(kind, move |reporter| watch(reporter, target.0.clone(), network.clone(), target.1));
+            let (network, queue) = (self.targets.network.clone(), Arc::clone(&self.service_reports));
+            self.run(kind, move |reporter| {
+                let ((settings, interval), network, queue) =
+                    (target.clone(), network.clone(), Arc::clone(&queue));
+                PlatformWatcher { reporter, settings, network, interval, queue, last: None }.run()
+            });
         }
     }
 }
 
 /// Reports the services after each change, and after `interval` without one, because the end of a grace period needs
 /// several reports. Also reports when the platform does not answer any more.
-async fn watch(
+struct PlatformWatcher {
     reporter: WatcherReporter,
     settings: PlatformSettings,
     network: Network,
     interval: Duration,
-) -> WatcherOutcome {
-    let report = |groups: Vec<ServiceGroup>| {
-        let report = ServiceReport { kind: kind(&settings), platform: settings.id(), groups };
-        reporter.fire(Trigger::Services(Arc::new(report)))
-    };
-    let mut wait = FIRST_RETRY;
-    loop {
-        let mut platform = discovery::open(&settings, &network);
-        let mut last: Option<(Vec<ServiceGroup>, Instant)> = None;
-        let reason = loop {
-            let groups = match platform.next(interval).await {
-                Ok(groups) => groups,
-                Err(reason) => break reason,
-            };
-            reporter.report_watching();
-            wait = FIRST_RETRY;
-            let is_known =
-                last.as_ref().is_some_and(|(known, at)| *known == groups && at.elapsed() < interval);
-            if !is_known {
-                last = Some((groups.clone(), Instant::now()));
-                report(groups).await;
+    queue: Arc<ReportQueue>,
+    /// The last answer of this connection that was reported, and when.
+    last: Option<(ServiceListing, Instant)>,
+}
+
+impl PlatformWatcher {
+    async fn run(mut self) -> WatcherOutcome {
+        let (mut wait, mut has_failed) = (FIRST_RETRY, false);
+        loop {
+            let Err(reason) = self.follow(has_failed).await;
+            has_failed = true;
+            self.reporter.report_not_watching(reason);
+            if let Some((listing, _)) = self.last.take() {
+                wait = FIRST_RETRY;
+                let report = self.report(ServiceListing { is_outdated: true, ..listing });
+                self.reporter.fire(Trigger::Services(Arc::new(report))).await;
             }
-        };
-        reporter.report_not_watching(reason);
-        if last.is_some() {
-            report(Vec::new()).await;
+            sleep(wait).await;
+            wait = LONGEST_RETRY.min(wait * 2);
         }
-        sleep(wait).await;
-        wait = LONGEST_RETRY.min(wait * 2);
+    }
+
+    /// Connects to the platform and reports its services until it fails. The others do not wait for one that `has_failed`.
+    async fn follow(&mut self, has_failed: bool) -> Result<Infallible, String> {
+        let mut platform = discovery::open(&self.settings, &self.network)?;
+        let mut asking = if has_failed { None } else { Some(self.queue.read().await) };
+        loop {
+            let mut listing = platform.list().await?;
+            self.reporter.report_watching();
+            listing.process.may_have_restarted |=
+                self.last.is_none() && listing.can_hide_restart(&self.settings);
+            let is_known = |(known, at): &(_, Instant)| *known == listing && at.elapsed() < self.interval;
+            if !self.last.as_ref().is_some_and(is_known) {
+                self.last = Some((listing.clone(), Instant::now()));
+                let queue = match asking.take() {
+                    Some(queue) => queue,
+                    None => self.queue.read().await,
+                };
+                queue.lock().await.push(self.report(listing));
+                drop(queue);
+                self.send_queued().await;
+            }
+            drop(asking);
+            let _unchanged = timeout(self.interval, platform.changed()).await;
+            asking = Some(self.queue.read().await);
+            sleep(QUIET).await;
+        }
+    }
+
+    fn report(&self, listing: ServiceListing) -> ServiceReport {
+        ServiceReport { kind: kind(&self.settings), platform: self.settings.id(), listing }
+    }
+
+    /// Waits until no platform is being asked, and sends the answers of all.
+    async fn send_queued(&self) {
+        let mut queue = self.queue.write().await;
+        // A target also applies to the names in the other answers.
+        queue.get_mut().sort_by_key(|report| report.listing.redirected_names().next().is_none());
+        for report in std::mem::take(queue.get_mut()) {
+            self.reporter.fire(Trigger::Services(Arc::new(report))).await;
+        }
     }
 }

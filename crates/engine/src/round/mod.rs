@@ -21,6 +21,7 @@ mod push;
 mod reconcile;
 mod results;
 mod review;
+mod service_checks;
 mod write_permit;
 mod zone;
 mod zone_lookup;

@@ -129,7 +129,7 @@ impl ZoneReconciler<'_> {
         listing
     }
 
-    async fn read(&self, keys: Vec<RrSetKey>) -> ExistingRecords {
+    pub(super) async fn read(&self, keys: Vec<RrSetKey>) -> ExistingRecords {
         match self.context.adapter(self.adapter) {
             Adapter::Records(adapter) => {
                 let (adapter, zone) = (Arc::clone(adapter), self.required_zone());
@@ -201,7 +201,9 @@ impl ZoneReconciler<'_> {
             let decision = self.decide(listing, &pending.target, pending.last_change());
             (pending, decision)
         };
-        let decided: Vec<_> = todo.into_iter().map(decide).collect();
+        let mut decided: Vec<_> = todo.into_iter().map(decide).collect();
+        let decisions = decided.iter_mut().map(|(pending, decision)| (&pending.target, decision)).collect();
+        self.check_services(listing, decisions).await;
         let new_names = new_names(decided.iter().filter_map(|(_, decision)| decision.as_ref().ok()));
         let new_names = self.examine(new_names).await;
         for (pending, decision) in decided {

@@ -54,7 +54,7 @@ rules:
     resources: [ingresses]
     verbs: [list, watch]
   - apiGroups: [gateway.networking.k8s.io]
-    resources: [grpcroutes, httproutes, tlsroutes]
+    resources: [gateways, grpcroutes, httproutes, tlsroutes]
     verbs: [list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,5 +1,6 @@
 //! The events of containers, which arrive as one JSON object per line.
 
+use crate::discovery::PlatformApi;
 use dynflare_net::streamed_response::{self, ServerAddress};
 use dynflare_net::{NetError, Network};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -40,12 +41,15 @@ pub(super) struct ContainerEvents {
 }
 
 impl ContainerEvents {
-    pub(super) fn subscribe(network: Network, server: ServerAddress) -> Self {
+    /// `prefix` is the beginning of the path.
+    pub(super) fn subscribe(api: &PlatformApi, prefix: &str) -> Self {
+        let (network, server) = (api.network.clone(), api.server.clone());
+        let path = format!("{prefix}/events?filters={}", utf8_percent_encode(FILTERS, NON_ALPHANUMERIC));
         // Events in quick succession need a single notice.
         let (sender, notices) = mpsc::channel(1);
         let mut task = JoinSet::new();
         task.spawn(async move {
-            if read(&network, &server, &sender).await == Ok(EventNotice::Refused) {
+            if read(&network, &server, &path, &sender).await == Ok(EventNotice::Refused) {
                 let _ended = sender.send(EventNotice::Refused).await;
             }
         });
@@ -61,25 +65,17 @@ impl ContainerEvents {
 async fn read(
     network: &Network,
     server: &ServerAddress,
+    path: &str,
     sender: &mpsc::Sender<EventNotice>,
 ) -> Result<EventNotice, NetError> {
-    let path = format!("/events?filters={}", utf8_percent_encode(FILTERS, NON_ALPHANUMERIC));
-    let mut response = streamed_response::get(network, server, &path, &[]).await?;
+    let mut response = streamed_response::get(network, server, path, &[]).await?;
     if response.status != 200 {
         return Ok(EventNotice::Refused);
     }
-    let mut buffer = Vec::new();
-    while let Some(part) = response.next().await? {
-        buffer.extend_from_slice(&part);
-        while let Some(end) = buffer.iter().position(|byte| *byte == b'\n') {
-            let line: Vec<u8> = buffer.drain(..=end).collect();
-            if is_relevant(&line) {
-                // If the channel is full, a notice is pending anyway.
-                let _pending = sender.try_send(EventNotice::Changed);
-            }
-        }
-        if buffer.len() > MAX_LINE {
-            break;
+    while let Some(line) = response.next_line(MAX_LINE).await? {
+        if is_relevant(&line) {
+            // If the channel is full, a notice is pending anyway.
+            let _pending = sender.try_send(EventNotice::Changed);
         }
     }
     Ok(EventNotice::Ended)

@@ -1,21 +1,21 @@
 //! Reads the names that Kubernetes objects request.
 
-use crate::discovery::{Service, labels};
+use crate::discovery::labels;
 use serde_json::Value;
 
 /// A kind of objects.
 #[derive(Debug)]
 pub(super) struct ObjectKind {
     /// The kind in messages.
-    title: &'static str,
+    pub(super) title: &'static str,
     /// The name of the list.
     pub(super) plural: &'static str,
     /// The path of the list for all namespaces, in each version of the API. The first one that exists is used.
     pub(super) paths: &'static [&'static str],
     /// The types of objects that can be reached from outside. Empty if the kind has no types.
     types: &'static [&'static str],
-    /// The hosts in the specification of an object.
-    hosts: fn(&Value) -> Vec<String>,
+    /// The protocols of the listeners that can accept a route. Empty for other kinds.
+    pub(super) protocols: &'static [&'static str],
 }
 
 /// The kinds of objects that get records.
@@ -25,33 +25,28 @@ pub(super) const KINDS: &[ObjectKind] = &[
         plural: "grpcroutes",
         paths: &["/apis/gateway.networking.k8s.io/v1/grpcroutes"],
         types: &[],
-        hosts: route_hosts,
+        protocols: &["HTTP", "HTTPS"],
     },
     ObjectKind {
         title: "HTTPRoute",
         plural: "httproutes",
         paths: &["/apis/gateway.networking.k8s.io/v1/httproutes"],
         types: &[],
-        hosts: route_hosts,
+        protocols: &["HTTP", "HTTPS"],
     },
     ObjectKind {
         title: "Ingress",
         plural: "ingresses",
         paths: &["/apis/networking.k8s.io/v1/ingresses"],
         types: &[],
-        hosts: |object| {
-            let spec = &object["spec"];
-            let rules = items(&spec["rules"]).map(|rule| &rule["host"]);
-            let certificates = items(&spec["tls"]).flat_map(|tls| items(&tls["hosts"]));
-            texts(rules.chain(certificates))
-        },
+        protocols: &[],
     },
     ObjectKind {
         title: "Service",
         plural: "services",
         paths: &["/api/v1/services"],
         types: &["LoadBalancer", "NodePort"],
-        hosts: |_| Vec::new(),
+        protocols: &[],
     },
     ObjectKind {
         title: "TLSRoute",
@@ -62,27 +57,37 @@ pub(super) const KINDS: &[ObjectKind] = &[
             "/apis/gateway.networking.k8s.io/v1alpha2/tlsroutes",
         ],
         types: &[],
-        hosts: route_hosts,
+        protocols: &["TLS"],
     },
 ];
 
-fn route_hosts(object: &Value) -> Vec<String> {
-    texts(items(&object["spec"]["hostnames"]))
+/// The Gateways, which only get records through their routes.
+pub(super) const GATEWAYS: ObjectKind = ObjectKind {
+    title: "Gateway",
+    plural: "gateways",
+    paths: &["/apis/gateway.networking.k8s.io/v1/gateways"],
+    types: &[],
+    protocols: &[],
+};
+
+/// The parts of an object that matter for names.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct ClusterObject {
+    /// The object in messages.
+    pub(super) title: String,
+    pub(super) namespace: String,
+    /// The annotations of Dynflare and external-dns.
+    pub(super) annotations: Vec<(String, String)>,
+    /// The hosts of an Ingress or a route.
+    pub(super) hosts: Vec<String>,
+    /// The references to the parents that have accepted a route. `None` if the object has no parents.
+    pub(super) parents: Option<Vec<Value>>,
+    /// The listeners of a Gateway.
+    pub(super) listeners: Vec<Value>,
 }
 
 fn items(value: &Value) -> impl Iterator<Item = &Value> {
     value.as_array().into_iter().flatten()
-}
-
-/// The texts without empty ones and duplicates.
-fn texts<'v>(values: impl Iterator<Item = &'v Value>) -> Vec<String> {
-    let mut texts: Vec<String> = Vec::new();
-    for text in values.filter_map(Value::as_str).filter(|text| !text.is_empty()) {
-        if !texts.iter().any(|known| known == text) {
-            texts.push(text.to_owned());
-        }
-    }
-    texts
 }
 
 /// The namespace and the name of an object.
@@ -92,53 +97,38 @@ pub(super) fn key(object: &Value) -> String {
 }
 
 impl ObjectKind {
-    /// The names that an object requests, with its annotations and its hosts.
-    pub(super) fn services(&self, object: &Value) -> Vec<Service> {
-        let object_type = object["spec"]["type"].as_str().unwrap_or_default();
-        if !self.types.is_empty() && !self.types.contains(&object_type) {
-            return Vec::new();
+    pub(super) fn is_route(&self) -> bool {
+        !self.protocols.is_empty()
+    }
+
+    /// Reads an object. `None` if no name depends on it.
+    pub(super) fn read(&self, object: &Value) -> Option<ClusterObject> {
+        let (metadata, spec) = (&object["metadata"], &object["spec"]);
+        if !self.types.is_empty() && !self.types.iter().any(|object_type| spec["type"] == *object_type) {
+            return None;
         }
-        let annotations = object["metadata"]["annotations"].as_object().into_iter().flatten();
-        let annotations = annotations.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)));
-        labels::read_object(&format!("{} {}", self.title, key(object)), annotations, (self.hosts)(object))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use serde_json::json;
-
-    /// The names that an object of this kind requests.
-    fn names(title: &str, spec: &Value, annotations: &Value) -> Vec<String> {
-        let metadata = json!({ "namespace": "web", "name": "blog", "annotations": annotations });
-        let kind = KINDS.iter().find(|kind| kind.title == title).expect("a kind");
-        let services = kind.services(&json!({ "metadata": metadata, "spec": spec }));
-        assert!(services.iter().all(|service| service.title == format!("{title} web/blog")), "{services:?}");
-        services.into_iter().flat_map(|service| service.names).collect()
-    }
-
-    #[test]
-    fn reads_the_hosts_of_each_kind_once() {
-        let none = json!(null);
-        let spec = json!({
-            "rules": [{ "host": "a.example.org" }, { "http": {} }],
-            "tls": [{ "hosts": ["a.example.org", "b.example.org"] }],
-        });
-        assert_eq!(names("Ingress", &spec, &none), ["a.example.org", "b.example.org"]);
-        let spec = json!({ "hostnames": ["*.example.org"] });
-        for kind in ["GRPCRoute", "HTTPRoute", "TLSRoute"] {
-            assert_eq!(names(kind, &spec, &none), ["*.example.org"], "{kind}");
-        }
-        assert!(names("HTTPRoute", &json!({}), &none).is_empty());
-    }
-
-    #[test]
-    fn only_services_that_can_be_reached_from_outside_get_records() {
-        let annotations = json!({ "external-dns.alpha.kubernetes.io/hostname": "a.example.org" });
-        let names = |kind: &str| names("Service", &json!({ "type": kind }), &annotations);
-        assert_eq!(names("LoadBalancer"), ["a.example.org"]);
-        assert_eq!(names("NodePort"), ["a.example.org"]);
-        assert!(names("ClusterIP").is_empty() && names("ExternalName").is_empty());
+        let annotations = metadata["annotations"].as_object().into_iter().flatten();
+        let annotations = annotations.filter(|(key, _)| labels::is_relevant(key));
+        let rules = items(&spec["rules"]).map(|rule| &rule["host"]);
+        let certificates = items(&spec["tls"]).flat_map(|tls| items(&tls["hosts"]));
+        let hosts = items(&spec["hostnames"]).chain(rules).chain(certificates).filter_map(Value::as_str);
+        let is_accepted =
+            |condition: &Value| condition["type"] == "Accepted" && condition["status"] == "True";
+        let accepted = items(&object["status"]["parents"])
+            .filter(|parent| items(&parent["conditions"]).any(is_accepted));
+        let object = ClusterObject {
+            title: format!("{} {}", self.title, key(object)),
+            namespace: metadata["namespace"].as_str().unwrap_or_default().to_owned(),
+            annotations: annotations
+                .filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned())))
+                .collect(),
+            hosts: hosts.filter(|host| !host.is_empty()).map(str::to_owned).collect(),
+            parents: spec
+                .get("parentRefs")
+                .map(|_| accepted.map(|parent| parent["parentRef"].clone()).collect()),
+            listeners: items(&spec["listeners"]).cloned().collect(),
+        };
+        let has_names = !object.annotations.is_empty() || !object.hosts.is_empty();
+        (has_names || self.is_route() || !object.listeners.is_empty()).then_some(object)
     }
 }

@@ -1,8 +1,8 @@
 //! Finds the hosts in a router's rule
 //! (<https://doc.traefik.io/traefik/reference/routing-configuration/http/routing/rules-and-priority/>).
 
-/// The functions whose arguments are host names.
-const HOST_FUNCTIONS: [&str; 3] = ["Host", "HostHeader", "HostSNI"];
+/// The functions whose arguments are host names. Traefik also accepts them in upper and mixed case.
+const HOST_FUNCTIONS: [&str; 3] = ["host", "hostheader", "hostsni"];
 
 /// The hosts that a rule matches. Regular expressions and negated parts are left out.
 pub(super) fn hosts(rule: &str) -> Vec<String> {
@@ -30,7 +30,7 @@ pub(super) fn hosts(rule: &str) -> Vec<String> {
             }
             ')' => drop(brackets.pop()),
             '!' => is_negated = !is_negated,
-            _ if character.is_ascii_alphanumeric() => word.push(character),
+            _ if character.is_ascii_alphanumeric() => word.push(character.to_ascii_lowercase()),
             _ if character.is_whitespace() => {}
             _ => word.clear(),
         }
@@ -68,6 +68,8 @@ mod tests {
             ("(Host(\"a.example.org\") && Path(`/x`)) || Host(`a.example.org`)", &["a.example.org"]),
             ("HostSNI(`db.example.org`)", &["db.example.org"]),
             ("HostSNI(`*`)", &[]),
+            ("host(`a.example.org`) || HOST(`b.example.org`)", &["a.example.org", "b.example.org"]),
+            ("Hostsni(`db.example.org`) || hostregexp(`x.example.org`)", &["db.example.org"]),
             ("HostRegexp(`^.+\\.example\\.org$`) || Host(`c.example.org`)", &["c.example.org"]),
             ("!Host(`a.example.org`) && Host(`b.example.org`)", &["b.example.org"]),
             (

@@ -1,0 +1,90 @@
+//! Docker's API behind a proxy, for what a real one cannot be made to do: answer slowly, restart at once, or refuse paths
+//! without a version (<https://docs.docker.com/reference/api/engine/>).
+
+use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
+use serde_json::{Map, Value, json};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+
+#[derive(Clone, Default)]
+struct State {
+    containers: Vec<Value>,
+    delay: Duration,
+    is_down: bool,
+}
+
+/// The server.
+pub(super) struct FakeDocker {
+    server: TestHttpServer,
+    state: watch::Sender<State>,
+    /// Ends the stream of events with this text.
+    events: Arc<watch::Sender<&'static str>>,
+}
+
+impl FakeDocker {
+    pub(super) async fn start() -> Self {
+        let (state, current) = watch::channel(State::default());
+        let events = Arc::new(watch::Sender::new(""));
+        let sender = Arc::clone(&events);
+        let server = TestHttpServer::http(handler(move |request| {
+            let (state, mut events) = (current.borrow().clone(), sender.subscribe());
+            async move {
+                let mut response = match request.uri().path() {
+                    _ if state.is_down => return reply(503, "no server is available"),
+                    "/_ping" => reply(200, "OK"),
+                    "/v1.52/containers/json" => {
+                        tokio::time::sleep(state.delay).await;
+                        reply(200, json!(state.containers).to_string())
+                    }
+                    "/v1.52/events" => {
+                        let _ended = events.changed().await;
+                        reply(200, *events.borrow())
+                    }
+                    _ => reply(404, "page not found"),
+                };
+                response.headers_mut().insert("Api-Version", "1.52".parse().expect("a header"));
+                response
+            }
+        }))
+        .await;
+        Self { server, state, events }
+    }
+
+    /// The line for `[discovery]`.
+    pub(super) fn setting(&self) -> String {
+        format!("docker = \"{}\"\n", self.server.base())
+    }
+
+    /// Sets how long the list of containers takes.
+    pub(super) fn set_delay(&self, delay: Duration) {
+        self.state.send_modify(|state| state.delay = delay);
+    }
+
+    pub(super) fn set_down(&self, is_down: bool) {
+        self.state.send_modify(|state| state.is_down = is_down);
+    }
+
+    /// Starts a container.
+    pub(super) fn run(&self, name: &str, labels: &[(&str, &str)]) {
+        let labels: Map<_, _> = labels.iter().map(|(key, value)| ((*key).to_owned(), json!(value))).collect();
+        let container =
+            json!({ "Id": name, "Names": [format!("/{name}")], "State": "running", "Labels": labels });
+        self.state.send_modify(|state| state.containers.push(container));
+        self.events.send_replace("{\"Type\":\"container\",\"Action\":\"start\"}\n");
+    }
+
+    /// Stops a container without an event.
+    pub(super) fn stop(&self, name: &str) {
+        self.state.send_modify(|state| {
+            let containers = state.containers.iter_mut().filter(|container| container["Id"] == name);
+            containers.for_each(|container| container["State"] = json!("exited"));
+        });
+    }
+
+    /// Restarts so quickly that only the stream of events ends. This container is missing afterwards.
+    pub(super) fn restart_without(&self, name: &str) {
+        self.state.send_modify(|state| state.containers.retain(|container| container["Id"] != name));
+        self.events.send_replace("");
+    }
+}

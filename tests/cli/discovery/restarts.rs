@@ -1,0 +1,64 @@
+//! Platforms that restart between two lists, and then have fewer services or none.
+
+use super::{FakeDocker, daemon, keeps, lab, names, reaches, run_beyond_grace, run_until};
+use dynflare_testkit::container_host::ContainerHost;
+use dynflare_testkit::web_proxies::{WebProxy, WebProxyKind};
+
+const BOTH: [&str; 2] = ["a.example.org", "b.example.org"];
+
+async fn single_runs_only_delete_what_the_same_process_has_listed(kind: WebProxyKind, name: &str) {
+    let Some(mut proxy) = WebProxy::start(kind, &BOTH) else { return };
+    let (lab, platform) = (lab().await, format!("{name} = \"{}\"", proxy.api()));
+    run_until(&lab, &platform, &BOTH).await;
+    proxy.restart(&[]);
+    let messages = run_beyond_grace(&lab, "home", &platform).await;
+    assert!(names(&lab) == BOTH && !messages.contains("no longer requests"), "{:?}\n{messages}", names(&lab));
+    proxy.restart(&[BOTH[0], "c.example.org"]);
+    run_until(&lab, &platform, &[BOTH[0], BOTH[1], "c.example.org"]).await;
+    run_beyond_grace(&lab, "home", &platform).await;
+    // The last names are removed without a restart.
+    proxy.set_hosts(&[]);
+    run_until(&lab, &platform, &BOTH[1..]).await;
+}
+
+#[tokio::test]
+async fn single_runs_notice_a_restart_of_traefik() {
+    single_runs_only_delete_what_the_same_process_has_listed(WebProxyKind::Traefik, "traefik").await;
+}
+
+#[tokio::test]
+async fn single_runs_notice_a_restart_of_caddy() {
+    single_runs_only_delete_what_the_same_process_has_listed(WebProxyKind::Caddy, "caddy").await;
+}
+
+#[tokio::test]
+async fn single_runs_notice_a_restart_of_podman() {
+    let Some(mut host) = ContainerHost::start() else { return };
+    let (lab, platform) = (lab().await, format!("docker = \"{}\"", host.address()));
+    host.run("a", &[("dynflare.name", BOTH[0])]);
+    host.run("b", &[("dynflare.name", BOTH[1])]);
+    run_until(&lab, &platform, &BOTH).await;
+    host.stop_api();
+    host.stop("b");
+    host.start_api();
+    run_beyond_grace(&lab, "home", &platform).await;
+    host.stop("a");
+    run_until(&lab, &platform, &BOTH[1..]).await;
+}
+
+#[tokio::test]
+async fn the_daemon_notices_a_restart_of_docker_without_a_failed_request() {
+    let docker = FakeDocker::start().await;
+    docker.run("a", &[("dynflare.name", BOTH[0])]);
+    docker.run("b", &[("dynflare.name", BOTH[1])]);
+    let daemon = daemon(lab().await, "docker-restart", &docker.setting());
+    reaches(&daemon.lab, &BOTH).await;
+    docker.restart_without("b");
+    keeps(&daemon.lab, &BOTH).await;
+    let status = daemon.asked(&["status"]).await;
+    assert!(status.stdout.contains("no longer requested by container b"), "{}", status.stdout);
+    docker.stop("a");
+    reaches(&daemon.lab, &BOTH[1..]).await;
+    let log = daemon.stop().await;
+    assert!(!log.contains("cannot ask"), "{log}");
+}
