@@ -1,16 +1,16 @@
 //! Files that editors have saved in other encodings have the same result as in UTF-8.
 
 use super::{further, names, samples};
-use dynflare::config::provider_catalogue;
 use dynflare_import::{ImportFile, ImportOptions, SecretPlacement, import};
 use std::fs;
 
 /// The configuration and the report for a file.
 fn read(name: &str, bytes: Vec<u8>) -> (String, String) {
-    let file = ImportFile { name: name.to_owned(), bytes };
+    let file = ImportFile { path: name.into(), bytes };
     let zones = further(name).iter().filter(|argument| **argument != "--zone");
-    let options = ImportOptions { from: None, zones: zones.map(|zone| (*zone).to_owned()).collect() };
-    let imported = import(&[file], &options, &provider_catalogue());
+    let options =
+        ImportOptions { zones: zones.map(|zone| (*zone).to_owned()).collect(), ..ImportOptions::default() };
+    let imported = import(&[file], &options);
     let imported = imported.unwrap_or_else(|(_, error)| panic!("{name}: {error:?}"));
     (imported.configuration(&SecretPlacement::Inline), imported.report())
 }

@@ -69,12 +69,17 @@ fn every_command_on_the_migration_page_works_for_every_client() {
             .first()
             .map_or_else(|| usual[0].replace("ddclient.conf", file), |line| (*line).to_owned());
         let printed = run(client, &folder, &import);
+        assert!(printed.starts_with("wrote dynflare.toml\n"), "{client}: {printed}");
         for line in further.into_iter().chain([usual[1]]) {
             run(client, &folder, line);
         }
         // Other systems have a different `install` command and no systemd.
         if cfg!(target_os = "linux") {
-            is_installed(client, &folder, &printed);
+            is_installed(
+                client,
+                &folder,
+                &run(client, &folder, &format!("{import} --generate systemd --force")),
+            );
         }
     }
 }
@@ -90,6 +95,17 @@ fn a_file_that_only_root_can_read_is_imported_from_standard_input() {
     let printed = run("ddclient", &folder, &command);
     assert!(printed.starts_with("wrote dynflare.toml\n"), "{printed}");
     run("ddclient", &folder, "dynflare check --config dynflare.toml");
+}
+
+#[cfg(unix)]
+#[test]
+fn the_import_names_the_command_of_the_page_that_starts_the_service() {
+    let command = "dynflare service install --config dynflare.toml";
+    assert!(commands(&page()).contains(&format!("sudo {command}").as_str()));
+    let folder = folder("guide-service");
+    fs::copy(samples().join("oznu.yml"), folder.join("oznu.yml")).expect("a copy");
+    let output = super::run(&folder, &["import", "oznu.yml", "--output", "dynflare.toml"]);
+    assert!(text(&output.stderr).ends_with(&format!("{command}`\n")), "{output:?}");
 }
 
 /// Runs a command line in a directory, and returns its output.

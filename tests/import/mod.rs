@@ -3,12 +3,14 @@
 //! Each file in `samples` has two expected results next to it: `NAME.toml` is the configuration, `NAME.report` the
 //! report. `DYNFLARE_WRITE_SAMPLES=1` writes both again, so that the difference can be reviewed.
 
+mod containers;
 mod encodings;
 mod guides;
 mod mistakes;
 mod peers;
 
-use dynflare::config::provider_catalogue;
+use dynflare_import::account_fields;
+use dynflare_provider::registry::{self, FieldRequirement};
 use std::ffi::OsStr;
 use std::fs;
 use std::io::Write;
@@ -164,14 +166,17 @@ fn private(_: &Path) {}
 
 #[test]
 fn every_mapping_refers_to_an_existing_provider_and_its_fields() {
-    let catalogue = provider_catalogue();
     let mappings = dynflare_import::mappings();
     assert!(mappings.len() > 200, "{}", mappings.len());
     for mapping in mappings {
-        let provider = catalogue.find(mapping.provider);
+        let provider = registry::find(mapping.provider);
         let provider = provider.unwrap_or_else(|| panic!("{mapping:?}: unknown provider"));
         for key in &mapping.keys {
-            assert!(provider.field(key).is_some(), "{mapping:?}: {} has no field `{key}`", mapping.provider);
+            assert!(
+                account_fields(provider).iter().any(|field| field.key == *key),
+                "{mapping:?}: {} has no field `{key}`",
+                mapping.provider
+            );
         }
         let words = mapping.foreign_name.to_lowercase();
         assert_eq!(words, mapping.foreign_name, "{mapping:?}: words are looked up in lower case");
@@ -180,15 +185,14 @@ fn every_mapping_refers_to_an_existing_provider_and_its_fields() {
 
 #[test]
 fn a_mapping_omits_a_required_field_only_if_the_other_client_has_none() {
-    use dynflare_import::FieldRequirement;
     // For these providers, the other client uses a different protocol or record numbers.
     const HAND: &[&str] = &["dnsmadeeasy-dynamic", "sitelutions"];
-    let catalogue = provider_catalogue();
     for mapping in dynflare_import::mappings() {
-        let provider = catalogue.find(mapping.provider).expect("tested above");
-        let required = provider.fields.iter().filter(|field| field.requirement == FieldRequirement::Required);
+        let provider = registry::find(mapping.provider).expect("tested above");
+        let required =
+            account_fields(provider).iter().filter(|field| field.requirement == FieldRequirement::Required);
         for field in required {
-            let given = mapping.keys.contains(&field.key.as_str());
+            let given = mapping.keys.contains(&field.key);
             assert!(given || HAND.contains(&mapping.provider), "{mapping:?} lacks `{}`", field.key);
         }
     }

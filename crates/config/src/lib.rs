@@ -29,8 +29,6 @@ mod exec;
 mod fields;
 mod file;
 mod general;
-#[cfg(feature = "setup")]
-mod import_catalogue;
 mod inherited;
 mod key;
 mod layers;
@@ -78,8 +76,6 @@ pub use environment::{Environment, SETUP_LISTEN};
 pub use file::belongs_to_other_client;
 pub use file::default_config_paths;
 pub use general::{GeneralSettings, KEYS};
-#[cfg(feature = "setup")]
-pub use import_catalogue::provider_catalogue;
 pub use inherited::{InheritedSocket, inherited};
 pub use key::ConfigKey;
 pub use layers::ConfigArguments;

@@ -1,52 +1,17 @@
 //! The intermediate result of an import, before it is written as a configuration: records, accounts, sources,
 //! targets, settings and findings.
 
-use crate::catalogue::Catalogue;
-use crate::finding::{ImportFinding, ImportFindingKind};
+use crate::error::ImportError;
+use crate::files::{InputFiles, locate};
+use crate::finding::{ImportFinding, ImportFindingKind, ImportRemark};
+use crate::ledger::{KnownSettings, Ledger};
 use crate::tool::Tool;
-use crate::tree::{NamedScalar, TableReader};
+use crate::tree::NamedScalar;
+pub(crate) use crate::value::DraftValue;
 use dynflare_core::account_field::FieldVisibility;
 use dynflare_core::desired::OwnerMark;
+use dynflare_provider::registry::ProviderInfo;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
-
-/// More than the number of lines of any file.
-const LINES_PER_FILE: usize = crate::LIMIT + 2;
-
-/// The line number of a file that is read together with another one. It identifies the file as well, so that it is
-/// unique among the lines of both files.
-pub(crate) fn line_of_file(file: usize, line: usize) -> usize {
-    (file + 1) * LINES_PER_FILE + line
-}
-
-/// The index of the file, and the line in it, for a line number found while reading `file`.
-pub(crate) fn locate(file: usize, line: usize) -> (usize, usize) {
-    match line / LINES_PER_FILE {
-        0 => (file, line),
-        other => (other - 1, line % LINES_PER_FILE),
-    }
-}
-
-/// A value of an account or of a notification target.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum DraftValue {
-    /// The value itself.
-    Literal(String),
-    /// A reference to the value: `file:…`, `env:…`, `cmd:…`.
-    Reference(String),
-    /// The file does not contain the value. This describes what is missing.
-    Absent(String),
-}
-
-impl fmt::Debug for DraftValue {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Literal(_) => "Given(***)",
-            Self::Reference(_) => "Reference(***)",
-            Self::Absent(_) => "Absent",
-        })
-    }
-}
 
 /// A key of an account or of a notification target.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,11 +26,19 @@ pub(crate) struct DraftEntry {
     pub(crate) line: usize,
 }
 
+impl DraftEntry {
+    /// An entry with a secret value.
+    pub(crate) fn secret(key: &str, text: &str, line: usize) -> Self {
+        let value = DraftValue::Literal(text.to_owned());
+        Self { key: key.to_owned(), value, visibility: FieldVisibility::Secret, line }
+    }
+}
+
 /// An account at one of Dynflare's providers.
 #[derive(Clone, Debug)]
 pub(crate) struct DraftAccount {
-    /// The identifier of the provider.
-    pub(crate) provider: String,
+    /// The provider.
+    pub(crate) provider: &'static ProviderInfo,
     /// Its keys.
     pub(crate) entries: Vec<DraftEntry>,
     /// More lines of the table, written unchanged.
@@ -127,6 +100,9 @@ impl From<bool> for Switch {
     }
 }
 
+/// The key of a record option whose value is the whole option, in Dynflare's own syntax.
+pub(crate) const VERBATIM_OPTION: &str = "";
+
 /// A record for the new configuration.
 #[derive(Clone, Debug)]
 pub(crate) struct DraftRecord {
@@ -142,12 +118,10 @@ pub(crate) struct DraftRecord {
     pub(crate) options: Vec<(&'static str, String)>,
     /// The sections that determine the sources of its IPv4 and its IPv6 address.
     pub(crate) sections: [usize; 2],
-    /// The line from which it was read.
-    pub(crate) line: usize,
+    /// The name and line of the setting from which it was read.
+    pub(crate) label: NamedScalar,
     /// The index of its file.
     pub(crate) file: usize,
-    /// The name of the setting from which it was read.
-    pub(crate) setting: String,
 }
 
 impl DraftRecord {
@@ -213,28 +187,10 @@ pub(crate) struct DraftSetting {
     pub(crate) key: &'static str,
     /// The value, as TOML.
     pub(crate) value: String,
-    /// The name of the setting from which it was read.
-    pub(crate) setting: String,
-    /// Its line.
-    pub(crate) line: usize,
+    /// The name and line of the setting from which it was read.
+    pub(crate) label: NamedScalar,
     /// The index of its file.
     pub(crate) file: usize,
-}
-
-/// An environment variable.
-#[derive(Clone, Debug)]
-pub(crate) struct EnvVariable {
-    /// Its name, line and text.
-    pub(crate) scalar: NamedScalar,
-    /// The value: the text itself, or a reference to another variable.
-    pub(crate) value: DraftValue,
-}
-
-/// A file with variables that containers use.
-#[derive(Debug)]
-pub(crate) struct VariableFile {
-    pub(crate) name: String,
-    pub(crate) variables: Vec<EnvVariable>,
 }
 
 /// Account, zone, name and options of a record.
@@ -255,12 +211,11 @@ pub(crate) struct RecordIndex {
 pub(crate) struct ImportDraft<'c> {
     /// The program that uses the current file.
     pub(crate) tool: Tool,
-    /// Dynflare's providers.
-    pub(crate) catalogue: &'c Catalogue,
     /// Zones that the user specified.
     pub(crate) zones: &'c [String],
-    /// The names of the files.
-    pub(crate) names: &'c [String],
+    pub(crate) files: InputFiles,
+    /// The settings of the current file or container.
+    pub(crate) ledger: Ledger,
     /// The programs of each file, by its index.
     pub(crate) tools: Vec<Vec<Tool>>,
     /// The mark in the comments of all records.
@@ -276,8 +231,6 @@ pub(crate) struct ImportDraft<'c> {
     pub(crate) placeholders: BTreeMap<String, usize>,
     pub(crate) targets: Vec<DraftNotificationTarget>,
     pub(crate) findings: Vec<ImportFinding>,
-    /// The files with variables for the containers of other files.
-    pub(crate) variable_files: Vec<VariableFile>,
     /// The index of the current file.
     pub(crate) file: usize,
     /// The current section of the file. Address sources only apply to the records of their section.
@@ -289,21 +242,16 @@ pub(crate) struct ImportDraft<'c> {
 }
 
 /// Provider, verbatim lines and entries of an account.
-type AccountKey = (String, Vec<String>, Vec<(String, DraftValue)>);
+type AccountKey = (&'static str, Vec<String>, Vec<(String, DraftValue)>);
 
 impl<'c> ImportDraft<'c> {
     /// Creates an empty draft.
-    pub(crate) fn new(
-        tool: Tool,
-        catalogue: &'c Catalogue,
-        zones: &'c [String],
-        names: &'c [String],
-    ) -> Self {
+    pub(crate) fn new(tool: Tool, zones: &'c [String], files: InputFiles) -> Self {
         Self {
             tool,
-            catalogue,
             zones,
-            names,
+            files,
+            ledger: Ledger::default(),
             tools: Vec::new(),
             owner: OwnerMark::unnamed(),
             settings: Vec::new(),
@@ -314,7 +262,6 @@ impl<'c> ImportDraft<'c> {
             placeholders: BTreeMap::new(),
             targets: Vec::new(),
             findings: Vec::new(),
-            variable_files: Vec::new(),
             file: 0,
             section: 0,
             index: RecordIndex::default(),
@@ -331,87 +278,61 @@ impl<'c> ImportDraft<'c> {
     }
 
     /// Reports that the settings of a container are in another file, unless that is imported as well.
-    pub(crate) fn report_settings_file(&mut self, setting: &str, line: usize) {
+    pub(crate) fn report_settings_file(&mut self, label: &NamedScalar) {
         let is_other = |(file, tools): (usize, &Vec<Tool>)| file != self.file && tools.contains(&self.tool);
         let is_imported = self.tools.iter().enumerate().any(is_other);
         if let Some(file) = self.tool.settings_file().filter(|_| !is_imported) {
-            let reason =
-                format!("the settings of {} are in `{file}`: import that file as well", self.tool.name());
-            self.add_finding(ImportFindingKind::Lost, setting, line, reason);
+            let name = self.tool.name();
+            self.report_lost(
+                label,
+                format!("the settings of {name} are in `{file}`: import that file as well"),
+            );
         }
     }
 
-    /// Adds a finding.
-    pub(crate) fn add_finding(
-        &mut self,
-        kind: ImportFindingKind,
-        setting: &str,
-        line: usize,
-        reason: impl Into<String>,
-    ) {
-        let (file, line) = locate(self.file, line);
-        let reason = reason.into();
+    /// Reports all settings in the ledger that no reader has asked for. `owner` is the program that defines them.
+    pub(crate) fn close_ledger(&mut self, known: &[KnownSettings], owner: &str) -> Result<(), ImportError> {
+        for finding in self.ledger.close(known, owner)? {
+            self.add_finding(finding);
+        }
+        Ok(())
+    }
+
+    fn add_finding(&mut self, mut finding: ImportFinding) {
+        (finding.file, finding.line) = locate(self.file, finding.line);
         // A value that several accounts inherit is reported once.
-        let key = setting.rsplit('.').next().unwrap_or_default().to_owned();
-        if self.reported.insert((file, line, kind, key, reason.clone())) {
-            let affects_records = kind < ImportFindingKind::Changed;
-            let setting = setting.to_owned();
-            self.findings.push(ImportFinding { file, line, setting, kind, reason, affects_records });
+        let key =
+            (finding.file, finding.line, finding.kind, finding.key().to_owned(), finding.reason.clone());
+        if self.reported.insert(key) {
+            self.findings.push(finding);
+        }
+    }
+
+    /// Adds a remark about a setting.
+    pub(crate) fn report(&mut self, remark: ImportRemark, scalar: &NamedScalar, reason: impl Into<String>) {
+        if let Some(finding) = remark.finding(&scalar.key, scalar.line, &reason.into()) {
+            self.add_finding(finding);
         }
     }
 
     /// Reports a setting that Dynflare does not support.
     pub(crate) fn report_lost(&mut self, scalar: &NamedScalar, reason: impl Into<String>) {
-        self.add_finding(ImportFindingKind::Lost, &scalar.key, scalar.line, reason);
+        self.report(ImportRemark::Lost, scalar, reason);
     }
 
     /// Reports a setting that Dynflare does not support, and that affects neither records nor addresses.
     pub(crate) fn report_ignored(&mut self, scalar: &NamedScalar, reason: impl Into<String>) {
-        let count = self.findings.len();
-        self.report_lost(scalar, reason);
-        self.findings[count..].iter_mut().for_each(|finding| finding.affects_records = false);
+        self.report(ImportRemark::Ignored, scalar, reason);
     }
 
     /// Reports a setting that was imported but behaves differently.
     pub(crate) fn report_changed(&mut self, scalar: &NamedScalar, reason: impl Into<String>) {
-        self.add_finding(ImportFindingKind::Changed, &scalar.key, scalar.line, reason);
+        self.report(ImportRemark::Changed, scalar, reason);
     }
 
     /// Reports a setting that Dynflare does not need.
     pub(crate) fn report_needless(&mut self, scalar: &NamedScalar, reason: impl Into<String>) {
-        self.add_finding(ImportFindingKind::Needless, &scalar.key, scalar.line, reason);
-    }
-
-    /// Reports a value that has no effect, because its setting is set again further down.
-    pub(crate) fn report_replaced(&mut self, setting: &str, line: usize) {
-        let scalar = NamedScalar { key: setting.to_owned(), line, text: String::new() };
-        self.report_ignored(&scalar, "it is set more than once, and only the last value is used");
-    }
-
-    /// Removes settings that are set again further down, and reports them.
-    pub(crate) fn keep_last(&mut self, settings: Vec<NamedScalar>) -> Vec<NamedScalar> {
-        let mut names = BTreeSet::new();
-        let mut last = Vec::new();
-        for scalar in settings.into_iter().rev() {
-            if names.insert(scalar.key.clone()) {
-                last.push(scalar);
-            } else {
-                self.report_replaced(&scalar.key, scalar.line);
-            }
-        }
-        last.reverse();
-        last
-    }
-
-    /// Reports all settings that no reader has taken.
-    pub(crate) fn report_unknown(&mut self, mut keys: TableReader) {
-        for (key, line) in keys.replaced() {
-            self.report_replaced(&key, line);
-        }
-        for (key, line) in keys.rest() {
-            let reason = format!("not a known setting of {}", self.tool.name());
-            self.add_finding(ImportFindingKind::Unknown, &key, line, reason);
-        }
+        self.report(ImportRemark::Needless, scalar, reason);
     }
 
     /// Sets a global setting. The first value is kept.
@@ -424,33 +345,41 @@ impl<'c> ImportDraft<'c> {
                 self.report_ignored(scalar, reason);
             }
             None => {
-                let (setting, line, file) = (scalar.key.clone(), scalar.line, self.file);
-                self.settings.push(DraftSetting { key, value, setting, line, file });
+                self.settings.push(DraftSetting { key, value, label: scalar.with_text(""), file: self.file });
             }
         }
     }
 
     /// Where a global setting was read: "line 3: daemon".
     pub(crate) fn origin_of_setting(&self, setting: &DraftSetting) -> String {
-        format!("{}: {}", self.position_text(setting.file, setting.line), setting.setting)
+        format!("{}: {}", self.position_text(setting.file, setting.label.line), setting.label.key)
     }
 
     /// The position in a file: the line, and the file name if there are several files.
     pub(crate) fn position_text(&self, file: usize, line: usize) -> String {
         let (file, line) = locate(file, line);
-        match self.names {
+        match self.files.list.as_slice() {
             [_] | [] => format!("line {line}"),
-            several => format!("{}:{line}", several.get(file).map_or("", String::as_str)),
+            several => format!("{}:{line}", several[file].name),
         }
     }
 
     /// Returns the index of an account. Accounts with the same values are stored once.
-    pub(crate) fn add_account(&mut self, account: DraftAccount) -> usize {
-        let account = DraftAccount { file: self.file, ..account };
+    pub(crate) fn add_account(
+        &mut self,
+        (provider, line): (&'static ProviderInfo, usize),
+        verbatim: Vec<String>,
+        entries: Vec<DraftEntry>,
+    ) -> usize {
+        let account = DraftAccount { provider, entries, verbatim, line, file: self.file };
         let entries = account.entries.iter().map(|entry| (entry.key.clone(), entry.value.clone()));
-        let key = (account.provider.clone(), account.verbatim.clone(), entries.collect());
+        let key = (provider.id, account.verbatim.clone(), entries.collect());
         if let Some(index) = self.account_indexes.get(&key) {
             return *index;
+        }
+        let values = account.entries.iter().filter_map(|entry| entry.value.literal());
+        if !self.ledger.count_copy(line, values.map(str::len).sum()) && !self.accounts.is_empty() {
+            return 0;
         }
         self.accounts.push(account);
         self.account_indexes.insert(key, self.accounts.len() - 1);

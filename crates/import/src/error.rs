@@ -6,6 +6,8 @@ use std::fmt;
 /// Why a file cannot be imported.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ImportError {
+    /// The file with the line, if it is not the one that the user has named, but one that this refers to.
+    pub other_file: Option<std::path::PathBuf>,
     /// The line, from 1. `None` if the error concerns the whole file.
     pub line: Option<usize>,
     /// The problem, as a sentence without the final period.
@@ -18,13 +20,13 @@ pub struct ImportError {
 
 impl ImportError {
     /// An error at a line.
-    pub(crate) fn at_line(line: usize, message: String) -> Self {
-        Self { line: Some(line), message, hint: None, is_unknown_client: false }
+    pub(crate) fn at_line(line: usize, message: impl Into<String>) -> Self {
+        Self { line: Some(line), ..Self::about_file(message) }
     }
 
     /// An error that concerns the whole file.
     pub(crate) fn about_file(message: impl Into<String>) -> Self {
-        Self { line: None, message: message.into(), hint: None, is_unknown_client: false }
+        Self { other_file: None, line: None, message: message.into(), hint: None, is_unknown_client: false }
     }
 
     /// Adds a hint.
@@ -44,6 +46,6 @@ pub(crate) fn check_readable(text: &str, line: usize) -> Result<(), ImportError>
     if !text.contains(UNREADABLE) {
         return Ok(());
     }
-    let error = ImportError::at_line(line, "this line contains characters that are not UTF-8".to_owned());
+    let error = ImportError::at_line(line, "this line contains characters that are not UTF-8");
     Err(error.with_hint("save the file as UTF-8"))
 }

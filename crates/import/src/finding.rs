@@ -27,6 +27,50 @@ impl ImportFinding {
     }
 }
 
+/// A text without control characters, for a terminal or a comment.
+pub(crate) fn single_line(text: &str) -> String {
+    text.replace(char::is_control, " ")
+}
+
+/// What the user must know about a setting.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ImportRemark {
+    /// Nothing, because it has no effect.
+    None,
+    /// Dynflare does not need it.
+    Needless,
+    /// It was imported, but behaves slightly differently.
+    Changed,
+    /// It was imported, but the records or their addresses may not be those of the other program.
+    Uncertain,
+    /// It was not imported, and affects neither records nor addresses.
+    Ignored,
+    /// It was not imported.
+    Lost,
+    /// The user must add a value.
+    Missing,
+    /// Its meaning is not known.
+    Unknown,
+}
+
+impl ImportRemark {
+    /// The finding for a setting in the current file.
+    pub(crate) fn finding(self, setting: &str, line: usize, reason: &str) -> Option<ImportFinding> {
+        let (kind, affects_records) = match self {
+            Self::None => return None,
+            Self::Needless => (ImportFindingKind::Needless, false),
+            Self::Changed => (ImportFindingKind::Changed, false),
+            Self::Uncertain => (ImportFindingKind::Changed, true),
+            Self::Ignored => (ImportFindingKind::Lost, false),
+            Self::Lost => (ImportFindingKind::Lost, true),
+            Self::Missing => (ImportFindingKind::Missing, true),
+            Self::Unknown => (ImportFindingKind::Unknown, true),
+        };
+        let (setting, reason) = (single_line(setting), single_line(reason));
+        Some(ImportFinding { file: 0, line, setting, kind, reason, affects_records })
+    }
+}
+
 /// The same finding about the same setting in several lines, for example of every record.
 pub(crate) struct FindingGroup<'f> {
     pub(crate) first: &'f ImportFinding,
@@ -42,9 +86,7 @@ impl FindingGroup<'_> {
         let ImportFinding { file, setting, reason, .. } = self.first;
         let file = files.get(*file).map_or("", String::as_str);
         let setting = if self.lines.len() == 1 { setting } else { self.first.key() };
-        let setting: String = setting.chars().filter(|character| !character.is_control()).collect();
-        let reason = reason.replace(['\n', '\r'], " ");
-        format!("{file}:{} `{setting}`: {reason}", self.line_numbers())
+        single_line(&format!("{file}:{} `{setting}`: {reason}", self.line_numbers()))
     }
 
     fn line_numbers(&self) -> String {

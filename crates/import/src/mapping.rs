@@ -9,13 +9,13 @@ mod inadyn;
 mod json;
 mod openwrt;
 
-use crate::catalogue::CatalogueProvider;
-use crate::draft::{DraftAccount, DraftEntry, DraftValue, ImportDraft};
-use crate::finding::ImportFindingKind;
+use crate::draft::{DraftEntry, DraftValue, ImportDraft};
+use crate::finding::ImportRemark;
+use crate::ledger::{ImportedCredential, ImportedCredentials};
+use crate::provider::account_fields;
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
-use dynflare_core::account_field::{FieldRequirement, FieldVisibility};
-use std::collections::BTreeMap;
+use dynflare_provider::registry::{self, AccountField, FieldRequirement, ProviderInfo};
 
 pub(crate) use ddclient::find_server_row;
 
@@ -101,22 +101,17 @@ pub fn mappings() -> Vec<ProviderMapping> {
         .collect()
 }
 
-/// A credential from the other program.
-#[derive(Clone, Debug)]
-pub(crate) struct ImportedCredential {
-    /// The value, or a reference to it.
-    pub(crate) value: DraftValue,
-    /// Its name and line. The text is not used.
-    pub(crate) scalar: NamedScalar,
-}
-
-/// Credentials by their names in lower case.
-pub(crate) type ImportedCredentials = BTreeMap<String, ImportedCredential>;
-
 /// Adds a value under its name.
 pub(crate) fn insert_credential(credentials: &mut ImportedCredentials, key: &str, scalar: &NamedScalar) {
     let value = DraftValue::Literal(scalar.text.clone());
     credentials.insert(key.to_lowercase(), ImportedCredential { value, scalar: scalar.clone() });
+}
+
+/// Renames a credential, if it exists.
+pub(crate) fn rename_credential(credentials: &mut ImportedCredentials, (from, to): (&str, &str)) {
+    if let Some(credential) = credentials.remove(from) {
+        credentials.insert(to.to_owned(), credential);
+    }
 }
 
 /// Adds the host of a record, which some accounts contain. A host that is a number is the number of a record.
@@ -127,20 +122,16 @@ pub(crate) fn insert_host(credentials: &mut ImportedCredentials, host: &NamedSca
     }
 }
 
-/// Whether the program supports this provider, even if Dynflare does not.
-pub(crate) fn is_known_to_tool(tool: Tool, foreign: &str) -> bool {
-    rows(tool).iter().any(|row| row.foreign_name == foreign)
+/// The names of all providers of a program, even if Dynflare does not support them.
+pub(crate) fn foreign_names(tool: Tool) -> impl Iterator<Item = &'static str> {
+    rows(tool).iter().map(|row| row.foreign_name)
 }
 
 /// All keys that a program uses for this provider.
 pub(crate) fn keys(tool: Tool, foreign: &str) -> Vec<&'static str> {
     let matching = rows(tool).iter().filter(|row| row.foreign_name == foreign);
-    let servers = if foreign == "dyndns2" || foreign == "custom" { ddclient::SERVERS } else { &[] };
-    let mut keys: Vec<&str> = matching
-        .chain(servers)
-        .flat_map(|row| row.credentials)
-        .flat_map(|(_, template)| placeholders(template))
-        .collect();
+    let mut keys: Vec<&str> =
+        matching.flat_map(|row| row.credentials).flat_map(|(_, template)| placeholders(template)).collect();
     keys.sort_unstable();
     keys.dedup();
     keys
@@ -159,8 +150,8 @@ pub(crate) fn account(
     if candidates.is_empty() {
         let is_printable =
             word.len() <= 40 && word.chars().all(|c| c.is_ascii_alphanumeric() || ".-_@".contains(c));
-        let subject = if is_printable { format!("`{word}`") } else { "this".to_owned() };
-        draft.report_lost(scalar, format!("{subject} is not a known provider of {}", tool.name()));
+        let subject = if is_printable { format!("`{word}`") } else { "this provider".to_owned() };
+        draft.report_lost(scalar, format!("{subject} cannot be imported; look for the provider in `dynflare providers`, and add its records yourself"));
         return None;
     }
     account_from_rows(draft, scalar, &candidates, credentials)
@@ -189,45 +180,9 @@ pub(crate) fn account_from_rows(
         draft.report_lost(scalar, row.note);
         return None;
     }
-    let Some(provider) = draft.catalogue.find(row.provider) else {
-        draft.report_lost(
-            scalar,
-            format!("this build of Dynflare does not include the provider `{}`", row.provider),
-        );
-        return None;
-    };
+    let provider = registry::find(row.provider).expect("a test finds the provider of every row");
     if !row.note.is_empty() {
         draft.report_changed(scalar, row.note);
-    }
-    let mut entries = Vec::new();
-    let some_required = provider.fields.iter().any(|field| field.requirement == FieldRequirement::Required);
-    for field in &provider.fields {
-        let template =
-            row.credentials.iter().find(|(key, _)| *key == field.key).map(|(_, template)| *template);
-        let filled_template = template.and_then(|template| fill(template, credentials));
-        let (value, line) = match filled_template {
-            Some((DraftValue::Absent(missing), line)) => {
-                let reason = format!(
-                    "{missing} is not known: set it yourself, or import the file that sets it as well, such as `.env`"
-                );
-                draft.add_finding(ImportFindingKind::Missing, &scalar.key, line, reason);
-                (DraftValue::Absent(missing), line)
-            }
-            Some(filled_template) => filled_template,
-            // If the provider requires no field, it has alternative sets of credentials. All fields of the
-            // selected row are then needed.
-            None if field.requirement == FieldRequirement::Optional
-                && (some_required || template.is_none()) =>
-            {
-                continue;
-            }
-            None => {
-                let reason = format!("{} needs `{}`: {}", provider.name, field.key, field.description);
-                draft.add_finding(ImportFindingKind::Missing, &scalar.key, scalar.line, reason);
-                (DraftValue::Absent(field.description.clone()), scalar.line)
-            }
-        };
-        entries.push(DraftEntry { key: field.key.clone(), value, visibility: field.visibility, line });
     }
     let used: Vec<&str> = row.credentials.iter().flat_map(|(_, template)| placeholders(template)).collect();
     for (key, credential) in credentials {
@@ -235,60 +190,52 @@ pub(crate) fn account_from_rows(
             draft.report_needless(&credential.scalar, "the other credentials are enough");
         }
     }
-    let account = DraftAccount {
-        provider: provider.id.clone(),
-        entries,
-        verbatim: Vec::new(),
-        line: scalar.line,
-        file: 0,
-    };
-    Some(draft.add_account(account))
+    // If the provider requires no field, it has alternative sets of credentials. All fields of the row are then needed.
+    let has_alternatives =
+        account_fields(provider).iter().all(|field| field.requirement == FieldRequirement::Optional);
+    Some(add_account(draft, provider, scalar, |field| {
+        let (_, template) = row.credentials.iter().find(|(key, _)| *key == field.key)?;
+        fill(template, credentials).or_else(|| has_alternatives.then(|| missing(field, scalar)))
+    }))
 }
 
-/// Creates the account for a provider from credentials with Dynflare's own keys. Missing ones are reported.
+/// Creates the account for a provider from credentials with Dynflare's own keys.
 pub(crate) fn own_account(
     draft: &mut ImportDraft<'_>,
-    provider: &CatalogueProvider,
+    provider: &'static ProviderInfo,
     scalar: &NamedScalar,
     credentials: &ImportedCredentials,
 ) -> usize {
-    let mut entries = Vec::new();
-    for field in &provider.fields {
-        if let Some(credential) = credentials.get(&field.key) {
-            entries.push(credential_entry(&field.key, credential, field.visibility));
-        } else if field.requirement == FieldRequirement::Required {
-            let reason = format!("{} needs `{}`: {}", provider.name, field.key, field.description);
-            draft.add_finding(ImportFindingKind::Missing, &scalar.key, scalar.line, reason);
-            let value = DraftValue::Absent(field.description.clone());
-            entries.push(DraftEntry {
-                key: field.key.clone(),
-                value,
-                visibility: field.visibility,
-                line: scalar.line,
-            });
-        }
-    }
-    draft.add_account(DraftAccount {
-        provider: provider.id.clone(),
-        entries,
-        verbatim: Vec::new(),
-        line: scalar.line,
-        file: 0,
-    })
+    add_account(draft, provider, scalar, |field| fill(&format!("{{{}}}", field.key), credentials))
 }
 
-/// An entry of an account that has no row.
-pub(crate) fn credential_entry(
-    key: &str,
-    credential: &ImportedCredential,
-    visibility: FieldVisibility,
-) -> DraftEntry {
-    DraftEntry {
-        key: key.to_owned(),
-        value: credential.value.clone(),
-        visibility,
-        line: credential.scalar.line,
+/// Creates an account with the value and line of each field. Missing values are reported.
+fn add_account(
+    draft: &mut ImportDraft<'_>,
+    provider: &'static ProviderInfo,
+    scalar: &NamedScalar,
+    value_of: impl Fn(&AccountField) -> Option<(DraftValue, usize)>,
+) -> usize {
+    let mut entries = Vec::new();
+    for field in account_fields(provider) {
+        let required = || (field.requirement == FieldRequirement::Required).then(|| missing(field, scalar));
+        let Some((value, line)) = value_of(field).or_else(required) else { continue };
+        if let DraftValue::Absent(description) = &value {
+            let reason = if description == field.description {
+                format!("{} needs `{}`: {description}", provider.name, field.key)
+            } else {
+                value.unknown_reason()
+            };
+            draft.report(ImportRemark::Missing, &NamedScalar::new(&scalar.key, line, ""), reason);
+        }
+        entries.push(DraftEntry { key: field.key.to_owned(), value, visibility: field.visibility, line });
     }
+    draft.add_account((provider, scalar.line), Vec::new(), entries)
+}
+
+/// The value and line of a field that the user must fill in.
+fn missing(field: &AccountField, scalar: &NamedScalar) -> (DraftValue, usize) {
+    (DraftValue::Absent(field.description.to_owned()), scalar.line)
 }
 
 fn mentions(row: &MappingRow, key: &str) -> bool {

@@ -1,7 +1,7 @@
 //! Converts notification URLs that are not part of a file, such as the value of an environment variable.
 
-use crate::catalogue::Catalogue;
 use crate::draft::{DraftEntry, DraftNotificationTarget, DraftValue, ImportDraft};
+use crate::files::InputFiles;
 use crate::render::{is_reference, quoted};
 use crate::shoutrrr;
 use crate::tool::Tool;
@@ -24,8 +24,7 @@ impl fmt::Debug for NotificationTable {
 
 /// Converts URLs that are separated by spaces, line breaks or commas. The error contains no secrets.
 pub fn notification_tables(urls: &str) -> Result<Vec<NotificationTable>, String> {
-    let catalogue = Catalogue::default();
-    let mut draft = ImportDraft::new(Tool::Dynflare, &catalogue, &[], &[]);
+    let mut draft = ImportDraft::new(Tool::Dynflare, &[], InputFiles::default());
     for text in separate(urls) {
         shoutrrr::add(&mut draft, &NamedScalar { key: String::new(), line: 1, text });
     }

@@ -6,7 +6,6 @@
 //! records are left out and reported, so that no record gets the address of another.
 
 use crate::draft::{AddressSource, DraftRecord, Families, ImportDraft, ImportedSource, Switch};
-use crate::finding::ImportFindingKind;
 use crate::render::quoted;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -103,9 +102,10 @@ impl Pool {
         self.names.push(name);
     }
 
-    fn lines(self, rule: String, uplinks: Vec<String>) -> Vec<String> {
+    fn lines(self, rule: &[&str], uplinks: Vec<String>) -> Vec<String> {
         let list: Vec<String> = self.names.iter().map(|name| quoted(name)).collect();
-        let mut lines = vec![format!("pool = [{}]", list.join(", ")), rule];
+        let mut lines = vec![format!("pool = [{}]", list.join(", "))];
+        lines.extend(rule.iter().map(|line| (*line).to_owned()));
         lines.extend(self.tables);
         lines.extend(uplinks);
         lines
@@ -147,7 +147,7 @@ impl ImportDraft<'_> {
             "{sources} is used, as before; to ask several independent services instead, remove `pool` and `quorum`"
         );
         self.report_family(families, &reason);
-        pool.lines("quorum = 1".to_owned(), uplinks)
+        pool.lines(&["quorum = 1"], uplinks)
     }
 
     /// Returns the lines of a pool in which the two families have different sources.
@@ -183,11 +183,8 @@ impl ImportDraft<'_> {
             };
             self.report_family(family, &reason);
         }
-        let rule = if has_panel {
-            format!("panel = {}\nrule = \"plurality\"", pool.names.len())
-        } else {
-            "quorum = 1".to_owned()
-        };
+        let panel = format!("panel = {}", pool.names.len());
+        let rule: &[&str] = if has_panel { &[&panel, "rule = \"plurality\""] } else { &["quorum = 1"] };
         pool.lines(rule, uplinks)
     }
 
@@ -259,7 +256,7 @@ impl ImportDraft<'_> {
             ),
         };
         self.file = record.file;
-        self.add_finding(ImportFindingKind::Lost, &record.setting, record.line, reason);
+        self.report_lost(&record.label, reason);
     }
 
     /// If the records use several interfaces, assigns these as uplinks and returns true.
@@ -331,7 +328,7 @@ impl ImportDraft<'_> {
         let source = source.first().cloned().or_else(|| self.of_records(Families::Both).first().cloned());
         if let Some(source) = source {
             self.file = source.file;
-            self.add_finding(ImportFindingKind::Changed, &source.scalar.key, source.scalar.line, reason);
+            self.report_changed(&source.scalar, reason);
         }
     }
 
@@ -345,7 +342,7 @@ impl ImportDraft<'_> {
                 _ => "instead of this web service and the public one next to it, Dynflare asks several independent services".to_owned(),
             };
             self.file = source.file;
-            self.add_finding(ImportFindingKind::Changed, &source.scalar.key, source.scalar.line, reason);
+            self.report_changed(&source.scalar, reason);
         }
     }
 }

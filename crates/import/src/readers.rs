@@ -1,4 +1,5 @@
-//! Readers for the files of each program, with the names and meanings of its settings.
+//! Readers for the files of each program, with the names and meanings of its settings. Each has a list `KNOWN` with the
+//! remarks for the settings that it does not use.
 
 mod cloudflare;
 mod curl;
@@ -14,33 +15,148 @@ mod godns;
 mod inadyn;
 mod openwrt;
 mod oznu;
+mod reasons;
 mod recognition;
 mod timothymiller;
 mod update_url;
 
-use crate::draft::ImportDraft;
-use crate::env;
+use crate::container::{self, ClientContainer};
+use crate::draft::{DraftSetting, ImportDraft};
+use crate::env::{self, EnvFileSyntax};
 use crate::error::ImportError;
+use crate::finding::ImportRemark;
+use crate::ledger::{KnownSettings, SettingTable};
+use crate::substitution::KnownVariables;
 use crate::tool::Tool;
-use crate::tree::Syntax;
+use crate::tree::NamedScalar;
+use recognition::ImportFileKind;
+use std::rc::Rc;
 
-pub(crate) use recognition::recognise;
+/// The variables of containers and shells that affect no client.
+const COMMON_VARIABLES: KnownSettings = &[
+    ("TZ", ImportRemark::Needless, "times are shown in the system's time zone"),
+    ("PUID PGID UID GID", ImportRemark::Needless, "Dynflare runs as the container's user"),
+    ("UMASK UMASK_SET", ImportRemark::Needless, "only their owner can read Dynflare's files"),
+    ("COMPOSE_* HOME LANG LANGUAGE LC_ALL MAILTO NO_COLOR PATH SHELL TERM", ImportRemark::None, ""),
+];
 
-/// Reads a file of the program that the draft names.
-pub(crate) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<(), ImportError> {
-    if !draft.tool.reads_variables()
-        && let Some(tools) = env::container_tools(text, &draft.variable_files)?
-        && let Some((_, line)) = tools.into_iter().find(|(tool, _)| *tool == draft.tool)
-    {
-        draft.report_settings_file("image", line);
-        return Ok(());
+/// Reads all files of the user. If this fails, the draft names the current file.
+pub(crate) fn read_files(draft: &mut ImportDraft<'_>, from: Option<Tool>) -> Result<(), ImportError> {
+    let kinds = recognition::kinds(draft, from)?;
+    let texts: Vec<Rc<str>> = draft.files.list.iter().map(|file| Rc::clone(&file.text)).collect();
+    let mut known = KnownVariables::default();
+    for (file, _) in kinds.iter().enumerate().filter(|(_, kind)| **kind == ImportFileKind::SharedVariables) {
+        container::add_variables(draft, (file, &texts[file]), &mut known)?;
     }
-    match draft.tool {
-        // Its settings and its variables are in two files that belong together.
-        Tool::DdnsUpdater => draft.section = 0,
-        _ => draft.begin_input_section(),
+    // All programs must be known before a container can report that its file with settings is missing.
+    let mut containers = Vec::new();
+    for (file, kind) in kinds.iter().enumerate() {
+        draft.file = file;
+        let (mut tools, mut clients) = (Vec::new(), Vec::new());
+        match *kind {
+            ImportFileKind::Containers(_) if draft.files.list[file].is_used => {}
+            ImportFileKind::Containers(kind) => clients = container::clients(draft, kind, from, &known)?,
+            ImportFileKind::Settings(tool) | ImportFileKind::Variables(tool) => tools.push(tool),
+            ImportFileKind::SharedVariables | ImportFileKind::ContainerVariables => {}
+        }
+        for client in &clients {
+            tools.extend((!tools.contains(&client.tool)).then_some(client.tool));
+        }
+        draft.tools.push(tools);
+        containers.push(clients);
     }
-    match draft.tool {
+    for (file, (kind, clients)) in kinds.into_iter().zip(containers).enumerate() {
+        draft.file = file;
+        match kind {
+            ImportFileKind::Containers(_) => read_containers(draft, clients)?,
+            ImportFileKind::Settings(tool) => read_settings(draft, tool, &texts[file])?,
+            ImportFileKind::Variables(tool) => {
+                let contents =
+                    env::parse((&texts[file], 0), EnvFileSyntax::Unknown, &mut KnownVariables::of_shell())?;
+                for line in contents.invalid_lines {
+                    draft.report(
+                        ImportRemark::Unknown,
+                        &NamedScalar::new("variable", line, ""),
+                        "expected NAME=value",
+                    );
+                }
+                read_variables(draft, tool, &draft.ledger.variables(1, contents.variables))?;
+            }
+            ImportFileKind::ContainerVariables if !draft.files.list[file].is_used => {
+                draft
+                    .report_ignored(&NamedScalar::new("file", 1, ""), "no imported container uses this file");
+            }
+            ImportFileKind::SharedVariables | ImportFileKind::ContainerVariables => {}
+        }
+    }
+    Ok(())
+}
+
+/// Reads the containers of a file. A global setting is only kept if all of them have it.
+fn read_containers(draft: &mut ImportDraft<'_>, clients: Vec<ClientContainer>) -> Result<(), ImportError> {
+    let earlier = std::mem::take(&mut draft.settings);
+    let mut of_containers: Vec<Vec<DraftSetting>> = Vec::new();
+    for ClientContainer { tool, label, variables, is_incomplete } in clients {
+        let Some(variables) = variables else { continue };
+        let mut variables = draft.ledger.variables(label.line, variables);
+        variables.is_incomplete = is_incomplete;
+        read_variables(draft, tool, &variables)?;
+        of_containers.extend(tool.reads_variables().then(|| std::mem::take(&mut draft.settings)));
+    }
+    draft.settings = earlier;
+    let mut counts = std::collections::BTreeMap::<_, usize>::new();
+    for setting in of_containers.iter().flatten() {
+        *counts.entry((setting.key, &setting.value)).or_default() += 1;
+    }
+    for DraftSetting { key, value, label, .. } in of_containers.iter().flatten() {
+        if counts[&(*key, value)] < of_containers.len() {
+            let remark =
+                if matches!(*key, "owner" | "proxy") { ImportRemark::Lost } else { ImportRemark::Ignored };
+            let reason =
+                format!("`{key}` would apply to the records of the other containers too, so it is not set");
+            draft.report(remark, label, reason);
+        } else if matches!(*key, "interval" | "schedule") {
+            crate::time::set_check_times(draft, key, value.clone(), label);
+        } else {
+            draft.set(key, value.clone(), label);
+        }
+    }
+    Ok(())
+}
+
+/// Reads the variables of a program.
+fn read_variables(
+    draft: &mut ImportDraft<'_>,
+    tool: Tool,
+    variables: &SettingTable,
+) -> Result<(), ImportError> {
+    draft.tool = tool;
+    draft.begin_input_section();
+    let known = match tool {
+        Tool::Ddns => ddns::read_variables(draft, variables),
+        Tool::DdnsUpdater => ddns_updater::read_variables(draft, variables)?,
+        Tool::Dynflare => dynflare::read_variables(draft, variables),
+        Tool::Favonia | Tool::Timothymiller => cloudflare::read_variables(draft, variables),
+        Tool::Oznu => oznu::read_variables(draft, variables),
+        Tool::Curl
+        | Tool::Ddclient
+        | Tool::DdnsGo
+        | Tool::Dness
+        | Tool::Godns
+        | Tool::Inadyn
+        | Tool::Openwrt => {
+            draft.report_settings_file(&variables.label("image"));
+            &[]
+        }
+    };
+    draft.close_ledger(&[known, COMMON_VARIABLES], tool.name())
+}
+
+/// Reads a file in the format of a program.
+fn read_settings(draft: &mut ImportDraft<'_>, tool: Tool, text: &str) -> Result<(), ImportError> {
+    draft.tool = tool;
+    draft.begin_input_section();
+    let known = match tool {
         Tool::Curl => curl::read(draft, text),
         Tool::Ddclient => ddclient::read(draft, text),
         Tool::Ddns => ddns::read(draft, text),
@@ -51,8 +167,11 @@ pub(crate) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<(), Import
         Tool::Godns => godns::read(draft, text),
         Tool::Inadyn => inadyn::read(draft, text),
         Tool::Openwrt => openwrt::read(draft, text),
-        Tool::Oznu => oznu::read(draft, text),
-        Tool::Timothymiller if Syntax::of(text) == Syntax::Json => timothymiller::read(draft, text),
-        Tool::Favonia | Tool::Timothymiller => cloudflare::read(draft, text),
-    }
+        Tool::Timothymiller => timothymiller::read(draft, text),
+        Tool::Favonia | Tool::Oznu => {
+            Err(ImportError::about_file(format!("{} only has variables", tool.name())))
+        }
+    }?;
+    let common = if tool == Tool::Dynflare { COMMON_VARIABLES } else { &[] };
+    draft.close_ledger(&[known, common], tool.name())
 }

@@ -1,12 +1,14 @@
 //! Adds records to the draft, with everything that their provider supports.
 
-use crate::catalogue::{Ability, AccountReach, CatalogueProvider, ZoneRequirement};
 use crate::draft::{DraftRecord, DraftValue, Families, ImportDraft};
-use crate::finding::ImportFindingKind;
+use crate::finding::ImportRemark;
+use crate::provider::{account_fields, address_types, finds_zones};
 use crate::tree::NamedScalar;
 use crate::zone;
 use dynflare_core::account_field::FieldVisibility;
 use dynflare_core::address::HostId;
+use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
+use dynflare_provider::update_url::{CredentialReach, credential_reach};
 
 /// The longest TTL in seconds (RFC 2181 §8).
 const MAX_TTL: u64 = 0x7fff_ffff;
@@ -14,18 +16,24 @@ const MAX_TTL: u64 = 0x7fff_ffff;
 /// A record as the other program defines it.
 #[derive(Clone, Debug)]
 pub(crate) struct ImportedRecord {
-    /// The name.
-    pub(crate) name: String,
+    /// The name, with the setting and the line from which it was read.
+    pub(crate) name: NamedScalar,
     /// The zone of the name.
     pub(crate) zone: ImportedZone,
     /// Its families.
     pub(crate) families: Families,
     /// Options for the record string. Those that the provider does not support are removed later.
     pub(crate) options: Vec<(&'static str, NamedScalar)>,
-    /// Its line.
-    pub(crate) line: usize,
-    /// The name of the setting from which it was read.
-    pub(crate) setting: String,
+}
+
+impl ImportedRecord {
+    /// The record for the names below this one.
+    pub(crate) fn wildcard(&self) -> Self {
+        Self {
+            name: NamedScalar::new("wildcard", self.name.line, &format!("*.{}", self.name.text)),
+            ..self.clone()
+        }
+    }
 }
 
 /// What a file says about the zone of a name.
@@ -60,25 +68,25 @@ impl ImportDraft<'_> {
     /// the account: the label of a network, or a number.
     pub(crate) fn add_host(&mut self, account: usize, record: ImportedRecord) {
         let has = |key: &str| self.accounts[account].entries.iter().any(|entry| entry.key == key);
-        let is_number = record.name.bytes().all(|b| b.is_ascii_digit());
+        let is_number = record.name.text.bytes().all(|b| b.is_ascii_digit());
         if let Some(kind) = ["network", "tunnel"].into_iter().find(|key| has(key)) {
             let label: String =
-                record.name.to_lowercase().chars().filter(char::is_ascii_alphanumeric).collect();
+                record.name.text.to_lowercase().chars().filter(char::is_ascii_alphanumeric).collect();
             let label = match label.as_str() {
                 "" => kind.to_owned(),
                 label if is_number => format!("{kind}-{label}"),
                 label => label.to_owned(),
             };
             let zone = ImportedZone::None(label);
-            self.add_record(account, ImportedRecord { name: "@".to_owned(), zone, ..record });
+            self.add_record(account, ImportedRecord { name: record.name.with_text("@"), zone, ..record });
         } else if has("record") && is_number {
-            let provider = &self.accounts[account].provider;
+            let provider = self.accounts[account].provider.id;
             let reason = format!(
                 "`{}` is the number of the record, but Dynflare also needs its name: add a record `{provider}:ZONE:A:NAME`, \
                  and a table `[providers.{provider}]` with `record = \"{}\"`",
-                record.name, record.name
+                record.name.text, record.name.text
             );
-            self.add_finding(ImportFindingKind::Lost, &record.setting, record.line, reason);
+            self.report_lost(&record.name, reason);
         } else {
             self.add_record(account, record);
         }
@@ -86,17 +94,17 @@ impl ImportDraft<'_> {
 
     /// Adds a record with everything that the provider supports.
     pub(crate) fn add_record(&mut self, account: usize, imported_record: ImportedRecord) {
-        let provider = self.accounts[account].provider.clone();
-        let Some(provider) = self.catalogue.find(&provider) else { return };
-        let label = NamedScalar {
-            key: imported_record.setting.clone(),
-            line: imported_record.line,
-            text: String::new(),
-        };
+        let provider = self.accounts[account].provider;
+        let label = imported_record.name.clone();
+        let option_bytes = imported_record.options.iter().map(|(_, scalar)| scalar.text.len()).sum();
+        if !self.ledger.count_copy(label.line, option_bytes) {
+            return;
+        }
         let Some(families) = self.families(provider, &imported_record, &label) else { return };
         let Some((zone, name)) = self.split_name(provider, &imported_record, &label) else { return };
-        if name.starts_with('*') && !provider.can(Ability::Wildcard) {
-            let reason = format!("{} does not support wildcards (`{}`)", provider.name, imported_record.name);
+        if name.starts_with('*') && !provider.capabilities.wildcard {
+            let reason =
+                format!("{} does not support wildcards (`{}`)", provider.name, zone::shown(&label.text));
             self.report_lost(&label, reason);
             return;
         }
@@ -107,7 +115,7 @@ impl ImportDraft<'_> {
             let reason = format!(
                 "expected the host part of an IPv6 address, and a prefix length from 1 to 127; the AAAA record of `{}` is \
                  not imported",
-                imported_record.name
+                zone::shown(&label.text)
             );
             self.report_lost(scalar, reason);
             return;
@@ -119,10 +127,9 @@ impl ImportDraft<'_> {
             }
         }
         let (sections, file) = ([self.section; 2], self.file);
-        let ImportedRecord { line, setting, .. } = imported_record;
-        let record = DraftRecord { account, zone, name, families, options, sections, line, file, setting };
-        let parts = match (provider.reach, families) {
-            (AccountReach::Record, Families::Both) => vec![Families::V4, Families::V6],
+        let record = DraftRecord { account, zone, name, families, options, sections, label, file };
+        let parts = match families {
+            Families::Both if provider.needs_account_per_record() => vec![Families::V4, Families::V6],
             _ => vec![families],
         };
         for families in parts {
@@ -151,15 +158,17 @@ impl ImportDraft<'_> {
 
     /// The account for a record. If the credentials of its account already belong to another record, this is a copy
     /// without them, and the user must fill in those of the record.
-    fn account_for(&mut self, provider: &CatalogueProvider, record: &DraftRecord) -> usize {
+    fn account_for(&mut self, provider: &ProviderInfo, record: &DraftRecord) -> usize {
         let account = record.account;
-        let (noun, subject) = match provider.reach {
-            AccountReach::All => return account,
-            AccountReach::Zone if record.zone == "auto" => return account,
-            AccountReach::Zone => ("zone", record.zone.clone()),
-            AccountReach::Name => ("name", record.full_name()),
-            AccountReach::Record if record.families.v4() => ("record", format!("{} A", record.full_name())),
-            AccountReach::Record => ("record", format!("{} AAAA", record.full_name())),
+        let (noun, subject) = match credential_reach(provider.id) {
+            CredentialReach::Account => return account,
+            CredentialReach::Zone if record.zone == "auto" => return account,
+            CredentialReach::Zone => ("zone", record.zone.clone()),
+            CredentialReach::Name => ("name", record.full_name()),
+            CredentialReach::Record if record.families.v4() => {
+                ("record", format!("{} A", record.full_name()))
+            }
+            CredentialReach::Record => ("record", format!("{} AAAA", record.full_name())),
         };
         if *self.index.subjects.entry(account).or_insert_with(|| subject.clone()) == subject {
             return account;
@@ -168,12 +177,11 @@ impl ImportDraft<'_> {
             return *known;
         }
         let mut copy = self.accounts[account].clone();
-        (copy.line, copy.file) = (record.line, record.file);
+        (copy.line, copy.file) = (record.label.line, record.file);
         let mut keys = Vec::new();
         for entry in copy.entries.iter_mut().filter(|entry| entry.visibility == FieldVisibility::Secret) {
-            let field = provider.field(&entry.key);
-            entry.value =
-                DraftValue::Absent(field.map_or_else(String::new, |field| field.description.clone()));
+            let field = account_fields(provider).iter().find(|field| field.key == entry.key);
+            entry.value = DraftValue::Absent(field.map_or("", |field| field.description).to_owned());
             keys.push(format!("`{}`", entry.key));
         }
         let reason = format!(
@@ -181,7 +189,7 @@ impl ImportDraft<'_> {
             provider.name,
             keys.join(" and ")
         );
-        self.add_finding(ImportFindingKind::Missing, &record.setting, record.line, reason);
+        self.report(ImportRemark::Missing, &record.label, reason);
         self.accounts.push(copy);
         let index = self.accounts.len() - 1;
         self.index.further_accounts.insert((account, subject), index);
@@ -191,23 +199,25 @@ impl ImportDraft<'_> {
     /// The families that the record needs and the provider supports.
     fn families(
         &mut self,
-        provider: &CatalogueProvider,
+        provider: &ProviderInfo,
         record: &ImportedRecord,
         label: &NamedScalar,
     ) -> Option<Families> {
-        let v4 = record.families.v4() && provider.can(Ability::Ipv4);
-        let v6 = record.families.v6() && provider.can(Ability::Ipv6);
+        let [has_v4, has_v6] = address_types(provider);
+        let (v4, v6) = (record.families.v4() && has_v4, record.families.v6() && has_v6);
         let families = Families::from_switches(v4.into(), v6.into());
         if families != Some(record.families) {
             let less = if v4 { "IPv6" } else { "IPv4" };
             let reason = match families {
                 Some(_) => format!(
                     "Dynflare does not support {less} at {}, so `{}` is imported without it",
-                    provider.name, record.name
+                    provider.name,
+                    zone::shown(&label.text)
                 ),
                 None => format!(
                     "Dynflare does not support this address family at {} (`{}`)",
-                    provider.name, record.name
+                    provider.name,
+                    zone::shown(&label.text)
                 ),
             };
             self.report_lost(label, reason);
@@ -218,11 +228,11 @@ impl ImportDraft<'_> {
     /// The zone, and the name relative to it.
     fn split_name(
         &mut self,
-        provider: &CatalogueProvider,
+        provider: &ProviderInfo,
         record: &ImportedRecord,
         label: &NamedScalar,
     ) -> Option<(String, String)> {
-        let full_name = normalized(&record.name);
+        let full_name = normalized(&label.text);
         let (zone, name) = match &record.zone {
             ImportedZone::None(label) => return Some((label.clone(), "@".to_owned())),
             ImportedZone::Unknown => return self.guess_zone(provider, full_name, label),
@@ -255,7 +265,7 @@ impl ImportDraft<'_> {
     /// Finds the zone of an absolute name.
     fn guess_zone(
         &mut self,
-        provider: &CatalogueProvider,
+        provider: &ProviderInfo,
         full_name: String,
         label: &NamedScalar,
     ) -> Option<(String, String)> {
@@ -270,31 +280,24 @@ impl ImportDraft<'_> {
         if zone_and_name.is_some() {
             return zone_and_name;
         }
-        match provider.zone {
-            ZoneRequirement::Auto => Some(("auto".to_owned(), full_name)),
-            ZoneRequirement::Explicit => {
-                let zone = zone::guess(&full_name);
-                let name = zone::strip_zone(&full_name, &zone)?;
-                let reason = format!(
-                    "the zone `{zone}` was guessed from `{full_name}`; if it is wrong, import again with `--zone`"
-                );
-                self.add_finding(ImportFindingKind::Changed, &label.key, label.line, reason);
-                Some((zone, name))
-            }
+        if finds_zones(provider) {
+            return Some(("auto".to_owned(), full_name));
         }
+        let zone = zone::guess(&full_name);
+        let name = zone::strip_zone(&full_name, &zone)?;
+        let reason = format!(
+            "the zone `{zone}` was guessed from `{full_name}`; if it is wrong, import again with `--zone`"
+        );
+        self.report_changed(label, reason);
+        Some((zone, name))
     }
 
     /// Converts an option to what the provider supports.
-    fn option(
-        &mut self,
-        provider: &CatalogueProvider,
-        key: &'static str,
-        scalar: &NamedScalar,
-    ) -> Option<String> {
-        let name = &provider.name;
+    fn option(&mut self, provider: &ProviderInfo, key: &'static str, scalar: &NamedScalar) -> Option<String> {
+        let name = provider.name;
         match key {
-            "proxied" if !provider.can(Ability::Proxied) => {
-                if scalar.as_bool() == Some(true) {
+            "proxied" if !provider.supports(AttributeKind::Proxied) => {
+                if scalar.as_bool() != Some(false) {
                     self.report_lost(scalar, format!("{name} does not support `proxied`"));
                 }
                 None
@@ -306,12 +309,12 @@ impl ImportDraft<'_> {
                 }
                 flag.map(|flag| flag.to_string())
             }
-            "comment" if !provider.can(Ability::Comment) => {
+            "comment" if !provider.supports(AttributeKind::Comment) => {
                 self.report_lost(scalar, format!("Dynflare cannot set comments at {name}"));
                 None
             }
             "comment" => self.marked_comment(scalar),
-            "ttl" if !provider.can(Ability::Ttl) => {
+            "ttl" if !provider.supports(AttributeKind::Ttl) => {
                 self.report_lost(
                     scalar,
                     format!("Dynflare cannot set the TTL at {name}; the provider's default applies"),
@@ -319,22 +322,23 @@ impl ImportDraft<'_> {
                 None
             }
             "ttl" => self.ttl(provider, scalar),
-            "refresh_after" if !provider.can(Ability::Refresh) => None,
+            "refresh_after" if provider.adapter == AdapterKind::Records => None,
             _ => Some(scalar.text.clone()),
         }
     }
 
-    fn ttl(&mut self, provider: &CatalogueProvider, scalar: &NamedScalar) -> Option<String> {
+    fn ttl(&mut self, provider: &ProviderInfo, scalar: &NamedScalar) -> Option<String> {
         let Some(seconds) = crate::time::parse_seconds(&scalar.text) else {
             self.report_lost(scalar, "the TTL is not a number of seconds, so the provider's default applies");
             return None;
         };
         // At Cloudflare, which is the only provider with a proxy, 1 means "automatic".
-        if seconds == 0 || (seconds == 1 && !provider.can(Ability::Proxied)) {
+        if seconds == 0 || (seconds == 1 && !provider.supports(AttributeKind::Proxied)) {
             self.report_needless(scalar, "the provider's default TTL applies");
             return None;
         }
-        let min_ttl = u64::from(provider.min_ttl);
+        // Values that were valid for the other client stay valid.
+        let min_ttl = if provider.has_variable_min_ttl() { 1 } else { u64::from(provider.min_ttl) };
         if seconds != 1 && seconds < min_ttl {
             self.report_changed(scalar, format!("the minimum TTL at {} is {min_ttl} seconds", provider.name));
             return Some(min_ttl.to_string());

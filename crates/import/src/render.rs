@@ -1,13 +1,18 @@
 //! Writes the configuration and the report. Secrets are kept separate from the configuration.
 
-use crate::catalogue::{Ability, AccountReach, CatalogueProvider, ZoneRequirement};
-use crate::draft::{self, DraftAccount, DraftEntry, DraftRecord, DraftValue, Families, ImportDraft};
-use crate::finding::{ImportFinding, ImportFindingKind, group_findings};
+use crate::draft::{
+    DraftAccount, DraftEntry, DraftRecord, DraftValue, Families, ImportDraft, VERBATIM_OPTION,
+};
+use crate::files::locate;
+use crate::finding::{ImportFinding, ImportFindingKind, ImportRemark, group_findings, single_line};
+use crate::provider::{address_types, finds_zones};
 use crate::tool::Tool;
+use crate::tree::NamedScalar;
 use dynflare_core::account_field::FieldVisibility;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Write};
+use toml_writer::{ToTomlValue, TomlStringBuilder};
 
 /// The result of an import.
 #[derive(Clone, Debug)]
@@ -20,10 +25,12 @@ pub struct ImportedConfig {
     pub findings: Vec<ImportFinding>,
     /// The number of records in the configuration.
     pub records: usize,
-    /// For each line of the configuration, the line of the file from which it was created.
-    pub origin_lines: Vec<usize>,
-    files: Vec<String>,
-    pieces: Vec<Piece>,
+    /// For each line of the configuration, the index of the file and the line from which it was created.
+    pub origin_lines: Vec<(usize, usize)>,
+    /// The names of the files. Those of the user are followed by those that they refer to.
+    pub files: Vec<String>,
+    /// The lines of the configuration, each with the index of the secret that it ends with.
+    lines: Vec<(String, Option<usize>)>,
 }
 
 /// A secret that the configuration refers to.
@@ -65,53 +72,39 @@ pub enum SecretPlacement {
     Inline,
 }
 
-#[derive(Clone)]
-enum Piece {
-    Text(String),
-    Secret(usize),
-}
-
-impl fmt::Debug for Piece {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Text(text) => f.debug_tuple("Text").field(text).finish(),
-            Self::Secret(index) => f.debug_tuple("Secret").field(index).finish(),
-        }
-    }
-}
-
 impl ImportedConfig {
     /// The configuration as text.
     pub fn configuration(&self, placement: &SecretPlacement) -> String {
         let mut text = String::new();
-        for piece in &self.pieces {
-            match piece {
-                Piece::Text(piece) => text.push_str(piece),
-                Piece::Secret(index) => {
-                    let secret = &self.secrets[*index];
-                    // A secret that looks like a reference would be interpreted as one, so it needs a file.
-                    let inline = secret.expose().filter(|text| !is_reference(text));
-                    match (placement, inline) {
-                        (SecretPlacement::Inline, Some(inline)) => text.push_str(&quoted(inline)),
-                        (SecretPlacement::Inline, None) => {
-                            text.push_str(&quoted(&format!("file:/etc/dynflare/{}", secret.file)));
-                        }
-                        (SecretPlacement::Files(folder), _) => {
-                            text.push_str(&quoted(&format!("file:{folder}{}", secret.file)));
-                        }
-                        (SecretPlacement::Credentials, _) => {
-                            text.push_str(&quoted(&format!("credential:{}", secret.file)));
-                        }
-                    }
-                }
-            }
+        for (line, secret) in &self.lines {
+            let value = secret.map(|index| {
+                let secret = &self.secrets[index];
+                // A secret that looks like a reference would be interpreted as one, so it needs a file.
+                quoted(&match (placement, secret.expose().filter(|text| !is_reference(text))) {
+                    (SecretPlacement::Inline, Some(inline)) => inline.to_owned(),
+                    (SecretPlacement::Inline, None) => format!("file:/etc/dynflare/{}", secret.file),
+                    (SecretPlacement::Files(folder), _) => format!("file:{folder}{}", secret.file),
+                    (SecretPlacement::Credentials, _) => format!("credential:{}", secret.file),
+                })
+            });
+            let _ = writeln!(text, "{line}{}", value.unwrap_or_default());
         }
         text
     }
 
-    /// The programs of a file, by its index: ` (ddclient)`.
+    /// Adds a finding for an error that Dynflare finds in a line of the configuration.
+    pub fn note_error(&mut self, line: usize, message: &str) {
+        let (file, line) = self.origin_lines.get(line.saturating_sub(1)).copied().unwrap_or((0, 1));
+        let reason = format!("correct this in the new configuration: {message}");
+        let finding = ImportRemark::Missing.finding("value", line, &reason);
+        self.findings.extend(finding.map(|finding| ImportFinding { file, ..finding }));
+        self.findings.sort_by_key(|finding| (finding.kind, finding.file, finding.line));
+    }
+
+    /// The programs of a file, by its index: ` (ddclient)`. Empty for a file that only contains variables for others.
     pub fn tool_names(&self, file: usize) -> String {
-        tool_names(self.tools.get(file).map_or(&[], Vec::as_slice))
+        let names: Vec<&str> = self.tools.get(file).into_iter().flatten().map(|tool| tool.name()).collect();
+        if names.is_empty() { String::new() } else { format!(" ({})", names.join(" and ")) }
     }
 
     /// The findings as text, grouped under a heading for each kind.
@@ -131,22 +124,7 @@ impl ImportedConfig {
 
 /// Quotes a text as a TOML 1.0 basic string.
 pub(crate) fn quoted(text: &str) -> String {
-    let mut out = String::from("\"");
-    for c in text.chars() {
-        match c {
-            '"' => out.push_str("\\\""),
-            '\\' => out.push_str("\\\\"),
-            '\n' => out.push_str("\\n"),
-            '\t' => out.push_str("\\t"),
-            '\r' => out.push_str("\\r"),
-            c if c.is_control() => {
-                let _ = write!(out, "\\u{:04X}", u32::from(c));
-            }
-            c => out.push(c),
-        }
-    }
-    out.push('"');
-    out
+    TomlStringBuilder::new(text).as_basic().to_toml_value()
 }
 
 /// Whether a text is a reference to a value instead of the value itself.
@@ -157,34 +135,35 @@ pub(crate) fn is_reference(text: &str) -> bool {
 /// Converts a draft to the final result.
 pub(crate) fn render_draft(mut draft: ImportDraft<'_>) -> ImportedConfig {
     let pool = draft.render_pool();
-    let files = draft.names;
-    let has_reason = |finding: &ImportFinding| finding.kind < ImportFindingKind::Changed;
-    if draft.records.is_empty() && !draft.findings.iter().any(has_reason) {
-        let name = files.first().map_or("", String::as_str);
+    let files: Vec<String> = draft.files.list.iter().map(|file| file.name.clone()).collect();
+    if draft.records.is_empty() && !draft.findings.iter().any(|finding| finding.affects_records) {
         draft.file = 0;
-        draft.add_finding(ImportFindingKind::Lost, name, 1, "it contains no names to update");
+        let label = NamedScalar::new(files.first().map_or("", String::as_str), 1, "");
+        draft.report_lost(&label, "it contains no names to update");
     }
-    let mut writer = Writer {
-        draft: &draft,
-        pieces: Vec::new(),
-        text: String::new(),
+    let mut findings = std::mem::take(&mut draft.findings);
+    findings.sort_by_key(|finding| (finding.kind, finding.file, finding.line));
+    let (tools, records) = (draft.tools.clone(), draft.records.len());
+    let config = ImportedConfig {
+        tools,
         secrets: Vec::new(),
-        taken: BTreeMap::new(),
-        origin: 1,
+        findings,
+        records,
         origin_lines: Vec::new(),
+        files,
+        lines: Vec::new(),
     };
-    let mut from: Vec<String> = Vec::new();
-    for (tools, file) in draft.tools.iter().zip(files) {
-        from.push(format!("{file}{}", tool_names(tools)));
-    }
-    writer.line(&format!("# Created by `dynflare import` from {}.", from.join(", ")));
+    let mut writer = Writer { draft: &draft, config, taken: BTreeMap::new(), origin: (0, 1) };
+    let files = writer.config.files.iter().enumerate();
+    let from: Vec<String> =
+        files.map(|(index, file)| file.clone() + &writer.config.tool_names(index)).collect();
+    writer.commented("", &format!("Created by `dynflare import` from {}.", from.join(", ")));
     writer.line("# Run `dynflare check` to check this file, then `dynflare plan` to see pending changes.");
     writer.line("version = 1");
     writer.line("");
     for setting in &draft.settings {
-        let origin = draft.origin_of_setting(setting);
-        writer.begin(setting.file, setting.line);
-        writer.line(&format!("{} = {} # {origin}", setting.key, setting.value));
+        writer.begin(setting.file, setting.label.line);
+        writer.commented(&format!("{} = {} ", setting.key, setting.value), &draft.origin_of_setting(setting));
     }
     let (source_file, source_line) =
         draft.sources.first().map_or((0, 1), |source| (source.file, source.scalar.line));
@@ -210,10 +189,7 @@ pub(crate) fn render_draft(mut draft: ImportDraft<'_>) -> ImportedConfig {
         let count = kinds.entry(target.kind).or_default();
         *count += 1;
         let name = if *count == 1 { target.kind.to_owned() } else { format!("{}-{count}", target.kind) };
-        writer.begin(target.file, target.line);
-        writer.line("");
-        let origin = draft.position_text(target.file, target.line);
-        writer.line(&format!("[notify.{name}] # {origin}"));
+        writer.table(&format!("notify.{name}"), target.file, target.line);
         writer.line(&format!("type = {}", quoted(target.kind)));
         for (key, value) in &target.toml_values {
             writer.line(&format!("{key} = {value}"));
@@ -222,20 +198,8 @@ pub(crate) fn render_draft(mut draft: ImportDraft<'_>) -> ImportedConfig {
             writer.part(entry, &format!("notify.{name}"), target.file);
         }
     }
-    let mut findings = draft.findings.clone();
-    findings.sort_by_key(|finding| (finding.kind, finding.file, finding.line));
-    writer.left_out(&findings, files);
-    let records = draft.records.len();
-    writer.flush();
-    ImportedConfig {
-        tools: draft.tools.clone(),
-        secrets: writer.secrets,
-        findings,
-        records,
-        origin_lines: writer.origin_lines,
-        files: files.to_vec(),
-        pieces: writer.pieces,
-    }
+    writer.left_out();
+    writer.config
 }
 
 /// Names the accounts after their providers, with a number if there are several.
@@ -243,48 +207,47 @@ fn names(accounts: &[DraftAccount], used: &BTreeSet<usize>) -> BTreeMap<usize, S
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     let mut names = BTreeMap::new();
     for index in used {
-        let provider = accounts[*index].provider.as_str();
-        let count = counts.entry(provider).or_default();
-        *count += 1;
+        let provider = accounts[*index].provider.id;
         // These identifiers denote custom requests, and are not suitable as names.
         let base = if matches!(provider, "get" | "http") { "custom" } else { provider };
+        let count = counts.entry(base).or_default();
+        *count += 1;
         names.insert(*index, if *count == 1 { base.to_owned() } else { format!("{base}-{count}") });
     }
     names
 }
 
-/// The names of the programs of one file, in parentheses. Empty for a file that only contains variables for others.
-fn tool_names(tools: &[Tool]) -> String {
-    let names: Vec<&str> = tools.iter().map(|tool| tool.name()).collect();
-    if names.is_empty() { String::new() } else { format!(" ({})", names.join(" and ")) }
-}
-
 struct Writer<'d> {
     draft: &'d ImportDraft<'d>,
-    pieces: Vec<Piece>,
-    text: String,
-    secrets: Vec<ExtractedSecret>,
+    config: ImportedConfig,
+    /// The number of secrets with each file name.
     taken: BTreeMap<String, usize>,
-    /// The line of the file from which the next lines are created.
-    origin: usize,
-    origin_lines: Vec<usize>,
+    /// The file and line from which the next lines are created.
+    origin: (usize, usize),
 }
 
 impl Writer<'_> {
     /// Notes where the values of the next lines were read.
     fn begin(&mut self, file: usize, line: usize) {
-        self.origin = draft::locate(file, line).1;
+        self.origin = locate(file, line);
     }
 
+    /// Writes a line whose strings are quoted, so that it contains no line break.
     fn line(&mut self, line: &str) {
-        self.text.push_str(line);
-        self.text.push('\n');
-        self.origin_lines.extend(std::iter::repeat_n(self.origin, line.matches('\n').count() + 1));
+        self.config.lines.push((line.to_owned(), None));
+        self.config.origin_lines.push(self.origin);
     }
 
-    fn flush(&mut self) {
-        let text = std::mem::take(&mut self.text);
-        self.pieces.push(Piece::Text(text));
+    /// Writes a line that ends with a comment of any text.
+    fn commented(&mut self, line: &str, comment: &str) {
+        self.line(&format!("{line}# {}", single_line(comment)));
+    }
+
+    /// Begins a table.
+    fn table(&mut self, name: &str, file: usize, line: usize) {
+        self.begin(file, line);
+        self.line("");
+        self.commented(&format!("[{name}] "), &self.draft.position_text(file, line));
     }
 
     fn records(&mut self, records: &[DraftRecord], names: &BTreeMap<usize, String>) {
@@ -295,12 +258,12 @@ impl Writer<'_> {
         self.line("records = [");
         for record in records {
             let options: Vec<String> =
-                record.options.iter().map(|(key, value)| format!("{key}={}", encoded(value))).collect();
+                record.options.iter().map(|(key, value)| option_text(key, value)).collect();
             let options = if options.is_empty() { String::new() } else { format!("?{}", options.join("&")) };
             let text = format!("{}{options}", self.record_text(record, names));
-            let origin = self.draft.position_text(record.file, record.line);
-            self.begin(record.file, record.line);
-            self.line(&format!("    {}, # {origin}", quoted(&text)));
+            self.begin(record.file, record.label.line);
+            let origin = self.draft.position_text(record.file, record.label.line);
+            self.commented(&format!("    {}, ", quoted(&text)), &origin);
         }
         self.line("]");
     }
@@ -309,20 +272,18 @@ impl Writer<'_> {
     /// the provider finds its zone.
     fn record_text(&self, record: &DraftRecord, accounts: &BTreeMap<usize, String>) -> String {
         let account = accounts.get(&record.account).map_or("", String::as_str);
-        let provider = self.draft.catalogue.find(&self.draft.accounts[record.account].provider);
-        let is_zone_found = |provider: &CatalogueProvider| {
-            // A zone between the name and its zone would be found instead.
-            let is_in_zone = record.zone == "auto"
-                || !record.name.contains('.') && record.options.iter().all(|(key, _)| *key != "zone_id");
-            provider.zone == ZoneRequirement::Auto && provider.reach != AccountReach::Record && is_in_zone
-        };
-        let has_all_types = |provider: &CatalogueProvider| {
-            let is_complete = |ability, has_family| provider.can(ability) == has_family;
-            is_complete(Ability::Ipv4, record.families.v4())
-                && is_complete(Ability::Ipv6, record.families.v6())
-        };
+        let provider = self.draft.accounts[record.account].provider;
+        // A zone between the name and its zone would be found instead.
+        let is_in_zone = record.zone == "auto"
+            || !record.name.contains('.') && record.options.iter().all(|(key, _)| *key != "zone_id");
+        let has_all_types = address_types(provider) == [record.families.v4(), record.families.v6()];
         let name = record.full_name();
-        if name.contains('.') && provider.is_some_and(|info| has_all_types(info) && is_zone_found(info)) {
+        if name.contains('.')
+            && has_all_types
+            && is_in_zone
+            && finds_zones(provider)
+            && !provider.needs_account_per_record()
+        {
             return if accounts.len() == 1 { name } else { format!("{account}:{name}") };
         }
         let types = match record.families {
@@ -334,12 +295,9 @@ impl Writer<'_> {
     }
 
     fn account(&mut self, account: &DraftAccount, name: &str) {
-        self.begin(account.file, account.line);
-        self.line("");
-        let origin = self.draft.position_text(account.file, account.line);
-        self.line(&format!("[providers.{name}] # {origin}"));
-        if name != account.provider {
-            self.line(&format!("type = {}", quoted(&account.provider)));
+        self.table(&format!("providers.{name}"), account.file, account.line);
+        if name != account.provider.id {
+            self.line(&format!("type = {}", quoted(account.provider.id)));
         }
         for line in &account.verbatim {
             self.line(line);
@@ -351,35 +309,23 @@ impl Writer<'_> {
 
     fn part(&mut self, entry: &DraftEntry, table: &str, file: usize) {
         self.begin(file, entry.line);
-        let config_key = format!("{table}.{}", entry.key);
-        let (file, line) = draft::locate(file, entry.line);
-        let origin = format!("{}:{line}", self.draft.names.get(file).map_or("", String::as_str));
-        match (&entry.value, entry.visibility) {
-            (DraftValue::Reference(reference), _) => {
-                self.line(&format!("{} = {}", entry.key, quoted(reference)));
+        let (text, origin) = match (&entry.value, entry.visibility) {
+            (DraftValue::Reference(text), _) => {
+                return self.line(&format!("{} = {}", entry.key, quoted(text)));
             }
             (DraftValue::Literal(text), FieldVisibility::Plain) if !is_reference(text) => {
-                self.line(&format!("{} = {}", entry.key, quoted(text)));
+                return self.line(&format!("{} = {}", entry.key, quoted(text)));
             }
-            (DraftValue::Literal(text), FieldVisibility::Plain | FieldVisibility::Secret) => {
-                self.secret(
-                    &entry.key,
-                    ExtractedSecret { file: String::new(), config_key, origin, text: Some(text.clone()) },
-                );
+            (DraftValue::Literal(text), _) => {
+                (Some(text.clone()), format!("{}:{}", self.config.files[self.origin.0], self.origin.1))
             }
             (DraftValue::Absent(description), _) => {
-                self.line(&format!("# Fill in: {description}."));
-                self.secret(
-                    &entry.key,
-                    ExtractedSecret {
-                        file: String::new(),
-                        config_key,
-                        origin: description.clone(),
-                        text: None,
-                    },
-                );
+                self.commented("", &format!("Fill in: {description}."));
+                (None, description.clone())
             }
-        }
+        };
+        let config_key = format!("{table}.{}", entry.key);
+        self.secret(&entry.key, ExtractedSecret { file: String::new(), config_key, origin, text });
     }
 
     /// Writes a key whose value is a secret. The file of the secret is named after the key.
@@ -396,26 +342,25 @@ impl Writer<'_> {
         let count = self.taken.entry(base.clone()).or_default();
         *count += 1;
         secret.file = if *count == 1 { base } else { format!("{base}-{count}") };
-        let _ = write!(self.text, "{key} = ");
-        self.flush();
-        self.pieces.push(Piece::Secret(self.secrets.len()));
-        self.secrets.push(secret);
-        self.line("");
+        self.config.lines.push((format!("{key} = "), Some(self.config.secrets.len())));
+        self.config.origin_lines.push(self.origin);
+        self.config.secrets.push(secret);
     }
 
     /// Lists the settings that were not imported as comments at the end of the configuration.
-    fn left_out(&mut self, findings: &[ImportFinding], files: &[String]) {
+    fn left_out(&mut self) {
+        let findings = self.config.findings.clone();
         let mut last = None;
-        for group in group_findings(findings) {
+        for group in group_findings(&findings) {
             let kind = group.first.kind;
-            if kind >= ImportFindingKind::Changed {
+            if kind >= ImportFindingKind::Changed && !group.first.affects_records {
                 continue;
             }
             if last.replace(kind) != Some(kind) {
                 self.line("");
                 self.line(&format!("# {}:", kind.heading()));
             }
-            self.line(&format!("#   {}", group.text(files)));
+            self.commented("", &format!("  {}", group.text(&self.config.files)));
         }
     }
 }
@@ -431,7 +376,10 @@ const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'(')
     .remove(b')');
 
-/// A value after the `?` of a record (<https://url.spec.whatwg.org/#application/x-www-form-urlencoded>).
-fn encoded(text: &str) -> String {
-    utf8_percent_encode(text, ENCODED).to_string().replace(' ', "+")
+/// An option after the `?` of a record (<https://url.spec.whatwg.org/#application/x-www-form-urlencoded>).
+fn option_text(key: &str, value: &str) -> String {
+    if key == VERBATIM_OPTION {
+        return value.to_owned();
+    }
+    format!("{key}={}", utf8_percent_encode(value, ENCODED)).replace(' ', "+")
 }

@@ -6,8 +6,10 @@
 //! into one setting for all records.
 
 use crate::draft::{AddressSource, Families, ImportDraft, ImportedSource};
-use crate::finding::ImportFindingKind;
+use crate::finding::ImportRemark;
+use crate::ledger::SettingTable;
 use crate::redaction::{self, PlaceholderStyle};
+use crate::shell::base_name;
 use crate::tree::NamedScalar;
 use crate::url::host;
 
@@ -29,6 +31,7 @@ const PUBLIC: &[&str] = &[
     "cloudflare-dns.com",
     "cloudflare.com",
     "ddnsip.cn",
+    "dynamicdns.park-your-domain.com",
     "dynupdate.no-ip.com",
     "dynupdate.noip.com",
     "dynupdate6.no-ip.com",
@@ -61,6 +64,7 @@ const PUBLIC: &[&str] = &[
     "myip.dk",
     "myip.dnsomatic.com",
     "myip.la",
+    "myip.wtf",
     "myonlineportal.net",
     "nsupdate.info",
     "oray.com",
@@ -123,17 +127,55 @@ pub(crate) fn address_pattern(prefix: Option<&str>, families: Families) -> Strin
     format!("{}{pattern}.*?({address}).*", if pattern.is_empty() { "" } else { ".*?" })
 }
 
-/// A command. It is kept as it is if it needs no shell.
-pub(crate) fn classify_command(text: &str) -> AddressSource {
-    let shell = text.contains(['|', '&', ';', '<', '>', '(', ')', '$', '`', '"', '\'', '\\', '*', '?', '~']);
-    if shell {
-        AddressSource::Script(text.to_owned())
-    } else {
-        AddressSource::Custom(format!("command:{text}"))
+/// The source for a web page, on which the other program uses the first address, optionally after a given text.
+pub(crate) fn classify_page(url: &str, prefix: Option<&str>, families: Families) -> AddressSource {
+    match classify_url(url) {
+        AddressSource::Custom(spec) => {
+            AddressSource::Page(spec.trim_start_matches("url:").to_owned(), address_pattern(prefix, families))
+        }
+        source => source,
     }
 }
 
+/// A command. It is kept as it is if it needs no shell, unless it only shows the addresses of an interface.
+pub(crate) fn classify_command(text: &str) -> AddressSource {
+    if text.contains(['|', '&', ';', '<', '>', '(', ')', '$', '`', '"', '\'', '\\', '*', '?', '~']) {
+        return AddressSource::Script(text.to_owned());
+    }
+    let is_optional =
+        |word: &str| word.starts_with('-') || matches!(word, "show" | "dev" | "scope" | "global");
+    let words: Vec<&str> = text.split_whitespace().filter(|word| !is_optional(word)).map(base_name).collect();
+    AddressSource::Custom(match words.as_slice() {
+        ["ip", "a" | "addr" | "address", name] | ["ifconfig", name] => format!("interface:{name}"),
+        _ => format!("command:{text}"),
+    })
+}
+
 impl ImportDraft<'_> {
+    /// A setting that selects the source of the current section. If its value is unknown, the records get no source.
+    pub(crate) fn source_setting(
+        &mut self,
+        families: Families,
+        keys: &SettingTable,
+        key: &str,
+    ) -> Option<NamedScalar> {
+        if keys.is_unknown(key) {
+            self.add_source(families, AddressSource::Unsupported, &keys.label(key));
+        }
+        keys.scalar(key)
+    }
+
+    /// Reports a source that Dynflare does not support. The records of the current section are left out.
+    pub(crate) fn reject_source(&mut self, families: Families, scalar: &NamedScalar, reason: &str) {
+        self.report_lost(scalar, reason);
+        self.add_source(families, AddressSource::Unsupported, scalar);
+    }
+
+    /// Adds a network interface as the source.
+    pub(crate) fn add_interface(&mut self, families: Families, name: &NamedScalar) {
+        self.add_source(families, AddressSource::Custom(format!("interface:{}", name.text)), name);
+    }
+
     /// Adds a source for the records of the current section.
     pub(crate) fn add_source(&mut self, families: Families, source: AddressSource, scalar: &NamedScalar) {
         let source = match source {
@@ -143,8 +185,14 @@ impl ImportDraft<'_> {
                     "Dynflare runs commands without a shell, but this one needs a shell: save it as `{path}`, a \
                      script that prints only the address"
                 );
-                self.add_finding(ImportFindingKind::Missing, &scalar.key, scalar.line, reason);
+                self.report(ImportRemark::Missing, scalar, reason);
                 AddressSource::Custom(format!("command:{path}"))
+            }
+            AddressSource::Custom(spec) if spec.starts_with("command:") => {
+                let reason =
+                    "the command must print only the address; `dynflare detect` shows whether it does";
+                self.report_changed(scalar, reason);
+                AddressSource::Custom(spec)
             }
             AddressSource::Custom(spec) => match spec.strip_prefix("url:") {
                 Some(url) => AddressSource::Custom(format!("url:{}", self.shown(url, scalar))),
@@ -154,7 +202,7 @@ impl ImportDraft<'_> {
             other @ (AddressSource::Public(_) | AddressSource::Unsupported) => other,
         };
         let (file, section) = (self.file, self.section);
-        self.sources.push(ImportedSource { families, source, scalar: scalar.clone(), file, section });
+        self.sources.push(ImportedSource { families, source, scalar: scalar.with_text(""), file, section });
     }
 
     /// Returns the URL if it contains no secret. Otherwise the user must fill in the secret part.
@@ -168,7 +216,7 @@ impl ImportDraft<'_> {
         let reason = format!(
             "this URL contains a secret, so it is not copied: replace `{placeholder}` with the rest of the URL"
         );
-        self.add_finding(ImportFindingKind::Missing, &scalar.key, scalar.line, reason);
+        self.report(ImportRemark::Missing, scalar, reason);
         let scheme = if url.starts_with("http:") { "http" } else { "https" };
         format!("{scheme}://{}/{placeholder}", host(url))
     }

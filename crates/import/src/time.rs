@@ -1,6 +1,7 @@
 //! Converts durations and schedules of other programs.
 
 use crate::draft::ImportDraft;
+use crate::shell::ShellWord;
 use crate::tree::NamedScalar;
 
 /// The shortest interval that Dynflare accepts, in seconds.
@@ -83,7 +84,12 @@ pub(crate) fn has_check_times(draft: &ImportDraft<'_>) -> bool {
 }
 
 /// Sets `interval` or `schedule`. Only one of them can be set, and the first value is kept.
-fn set(draft: &mut ImportDraft<'_>, key: &'static str, value: String, scalar: &NamedScalar) {
+pub(crate) fn set_check_times(
+    draft: &mut ImportDraft<'_>,
+    key: &'static str,
+    value: String,
+    scalar: &NamedScalar,
+) {
     let other =
         draft.settings.iter().find(|setting| TIME_SETTINGS.contains(&setting.key) && setting.key != key);
     let before = other.map(|setting| draft.origin_of_setting(setting));
@@ -117,9 +123,29 @@ pub(crate) fn set_interval(draft: &mut ImportDraft<'_>, seconds: Option<u64>, sc
                 );
                 draft.report_changed(scalar, reason);
             }
-            set(draft, "interval", format!("\"{}\"", format_duration(fitting)), scalar);
+            set_check_times(draft, "interval", format!("\"{}\"", format_duration(fitting)), scalar);
         }
     }
+}
+
+/// The option `refresh_after` of a record. 0 seconds disable it.
+pub(crate) fn refresh_option(
+    draft: &mut ImportDraft<'_>,
+    scalar: &NamedScalar,
+) -> Option<(&'static str, NamedScalar)> {
+    let Some(seconds) = parse_seconds(&scalar.text) else {
+        draft.report_lost(scalar, "not a valid duration");
+        return None;
+    };
+    let fitting = (seconds > 0).then(|| seconds.clamp(3_600, 365 * 86_400))?;
+    let text = format_duration(fitting);
+    if fitting != seconds {
+        draft.report_changed(
+            scalar,
+            format!("the interval must be between 1 hour and 365 days, so it is now {text}"),
+        );
+    }
+    Some(("refresh_after", scalar.with_text(&text)))
 }
 
 /// Sets `schedule` or `interval` from a cron expression, or from `@every 5m`, `@hourly` and similar.
@@ -143,11 +169,13 @@ pub(crate) fn set_schedule(draft: &mut ImportDraft<'_>, scalar: &NamedScalar) {
 }
 
 /// Sets the times in front of a command in a crontab. Other commands have none.
-pub(crate) fn set_crontab_times(draft: &mut ImportDraft<'_>, words: &[&str], line: usize) {
+pub(crate) fn set_crontab_times(draft: &mut ImportDraft<'_>, words: &[ShellWord]) {
+    let line = words.first().map_or(1, |word| word.line);
+    let words: Vec<&str> = words.iter().take(5).map(|word| word.text.as_str()).collect();
     let count = match words.first() {
         None | Some(&"@reboot") => return,
         Some(first) if first.starts_with('@') => 1,
-        Some(first) if first.starts_with(|c: char| c.is_ascii_digit() || c == '*') => words.len().min(5),
+        Some(first) if first.starts_with(|c: char| c.is_ascii_digit() || c == '*') => words.len(),
         Some(_) => return,
     };
     let times = NamedScalar { key: "crontab".to_owned(), line, text: words[..count].join(" ") };
@@ -168,7 +196,7 @@ fn expression(draft: &mut ImportDraft<'_>, text: &str, scalar: &NamedScalar) {
             return;
         }
         "@disabled" | "@nevermore" => {
-            set(draft, "schedule", "\"on events only\"".to_owned(), scalar);
+            set_check_times(draft, "schedule", "\"on events only\"".to_owned(), scalar);
             return;
         }
         "@hourly" => "0 * * * *",
@@ -194,7 +222,7 @@ fn expression(draft: &mut ImportDraft<'_>, text: &str, scalar: &NamedScalar) {
     {
         Some(minutes) if minutes > 0 => set_interval(draft, Some(minutes * 60), scalar),
         Some(_) | None => {
-            set(draft, "schedule", format!("\"{}\"", fields.join(" ").replace('?', "*")), scalar);
+            set_check_times(draft, "schedule", format!("\"{}\"", fields.join(" ").replace('?', "*")), scalar);
         }
     }
 }

@@ -1,5 +1,18 @@
 //! The programs whose files can be imported.
 
+use crate::tree::NodeEntry;
+
+/// Parts of the names of dynamic DNS clients and services, and of their requests.
+const DYNAMIC_DNS_WORDS: &str = "cloudflare-dns ddclient ddns dns-update dns_records dnsexit dnsomatic duckdns \
+    dyn-dns dynamic-dns dynamicdns dyndns dynip dynu dynv6 freedns godns inadyn ip-update myip= nic/update no-ip noip \
+    update-dns update-ip update_dns update_ip";
+
+/// Whether a name or a word suggests that it belongs to a dynamic DNS client.
+pub(crate) fn mentions_dynamic_dns(text: &str) -> bool {
+    let text = text.to_lowercase();
+    DYNAMIC_DNS_WORDS.split_whitespace().any(|word| text.contains(word))
+}
+
 /// A program whose files can be imported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Tool {
@@ -111,6 +124,39 @@ impl Tool {
                 | Self::Oznu
                 | Self::Timothymiller
         )
+    }
+
+    /// The program to which these variables belong.
+    pub(crate) fn of_variables(variables: &[NodeEntry]) -> Option<Self> {
+        let has = |names: &str| {
+            let is_one =
+                |key: &str| names.split_whitespace().any(|name| name == key.trim_end_matches("_FILE"));
+            variables.iter().any(|variable| is_one(&variable.key))
+        };
+        // Both programs named cloudflare-ddns have the same variables, except for these.
+        let is_of_timothymiller = |variable: &NodeEntry| {
+            let text = variable.node.scalar().unwrap_or_default();
+            match variable.key.as_str() {
+                "IP4_PROVIDER" | "IP6_PROVIDER" => text.starts_with("literal:") || text == "ipify",
+                "UPDATE_CRON" => text.starts_with("@every"),
+                key => key == "REJECT_CLOUDFLARE_IPS",
+            }
+        };
+        if has("API_KEY") && has("ZONE") || has("CUSTOM_LOOKUP_CMD") {
+            Some(Self::Oznu)
+        } else if has("RECORDS DYNFLARE_RECORDS") {
+            Some(Self::Dynflare)
+        } else if has("SHOUTRRR_ADDRESSES PUBLICIP_FETCHERS PUBLICIP_HTTP_PROVIDERS UPDATE_COOLDOWN_PERIOD")
+            || has("HEALTH_HEALTHCHECKSIO_UUID")
+        {
+            Some(Self::DdnsUpdater)
+        } else if has("DDNS_IPV4 DDNS_IPV6 DDNS_TOKEN") {
+            Some(Self::Ddns)
+        } else if has("DOMAINS IP4_DOMAINS IP6_DOMAINS CLOUDFLARE_API_TOKEN CF_API_TOKEN") {
+            Some(if variables.iter().any(is_of_timothymiller) { Self::Timothymiller } else { Self::Favonia })
+        } else {
+            None
+        }
     }
 
     /// The program with this identifier.

@@ -1,14 +1,12 @@
 //! Parses JSON, TOML and YAML into a common tree in which every value has its line number.
-//!
-//! Readers use [`TableReader`], which removes each entry that they ask for. The remaining entries are unknown
-//! settings and can be reported.
 
 mod json;
 mod toml;
 mod yaml;
 
 use crate::error::{ImportError, check_readable};
-use std::collections::BTreeSet;
+use crate::value::DraftValue;
+pub(crate) use yaml::RESET;
 
 /// The deepest permitted nesting.
 const MAX_DEPTH: usize = 64;
@@ -33,6 +31,8 @@ pub(crate) enum NodeValue {
     Number(String),
     /// A string.
     Text(String),
+    /// A value that is not in the file, such as that of an unknown variable.
+    Indirect(DraftValue),
     /// A list.
     List(Vec<Node>),
     /// A table, in the order of the document.
@@ -48,6 +48,28 @@ pub(crate) struct NodeEntry {
     pub(crate) line: usize,
     /// The value.
     pub(crate) node: Node,
+}
+
+impl NodeEntry {
+    /// An entry with a single value.
+    pub(crate) fn new(key: &str, line: usize, value: DraftValue) -> Self {
+        Self { key: key.to_owned(), line, node: Node { line, value: value.into() } }
+    }
+}
+
+impl From<NamedScalar> for NodeEntry {
+    fn from(scalar: NamedScalar) -> Self {
+        Self::new(&scalar.key, scalar.line, DraftValue::Literal(scalar.text))
+    }
+}
+
+impl From<DraftValue> for NodeValue {
+    fn from(value: DraftValue) -> Self {
+        match value {
+            DraftValue::Literal(text) => Self::Text(text),
+            DraftValue::Reference(_) | DraftValue::Absent(_) => Self::Indirect(value),
+        }
+    }
 }
 
 /// The syntax of a document.
@@ -89,22 +111,40 @@ impl Node {
                 check_readable(&entry.key, entry.line)?;
                 entry.node.check_readable()
             }),
-            NodeValue::Null | NodeValue::Flag(_) | NodeValue::Number(_) => Ok(()),
+            NodeValue::Null | NodeValue::Flag(_) | NodeValue::Number(_) | NodeValue::Indirect(_) => Ok(()),
+        }
+    }
+
+    /// Increases all line numbers, and replaces each string by its value in the syntax of a program.
+    pub(crate) fn convert(&mut self, lines: usize, value_of: &impl Fn(&str) -> DraftValue) {
+        self.line += lines;
+        match &mut self.value {
+            NodeValue::List(items) => items.iter_mut().for_each(|item| item.convert(lines, value_of)),
+            NodeValue::Map(entries) => {
+                for entry in entries {
+                    entry.line += lines;
+                    entry.node.convert(lines, value_of);
+                }
+            }
+            NodeValue::Text(text) => self.value = value_of(text).into(),
+            NodeValue::Null | NodeValue::Flag(_) | NodeValue::Number(_) | NodeValue::Indirect(_) => {}
         }
     }
 
     /// Increases all line numbers.
-    pub(crate) fn move_lines(&mut self, by: usize) {
-        self.line += by;
-        match &mut self.value {
-            NodeValue::List(items) => items.iter_mut().for_each(|item| item.move_lines(by)),
+    pub(crate) fn move_lines(&mut self, lines: usize) {
+        self.convert(lines, &|text| DraftValue::Literal(text.to_owned()));
+    }
+
+    /// About the number of bytes that the value has as text.
+    pub(crate) fn text_size(&self) -> usize {
+        1 + match &self.value {
+            NodeValue::List(items) => items.iter().map(Self::text_size).sum(),
             NodeValue::Map(entries) => {
-                for entry in entries {
-                    entry.line += by;
-                    entry.node.move_lines(by);
-                }
+                entries.iter().map(|entry| entry.key.len() + entry.node.text_size()).sum()
             }
-            NodeValue::Null | NodeValue::Flag(_) | NodeValue::Number(_) | NodeValue::Text(_) => {}
+            NodeValue::Number(text) | NodeValue::Text(text) => text.len(),
+            NodeValue::Null | NodeValue::Flag(_) | NodeValue::Indirect(_) => 0,
         }
     }
 
@@ -113,7 +153,7 @@ impl Node {
         match &self.value {
             NodeValue::Flag(flag) => Some(flag.to_string()),
             NodeValue::Number(text) | NodeValue::Text(text) => Some(text.clone()),
-            NodeValue::Null | NodeValue::List(_) | NodeValue::Map(_) => None,
+            NodeValue::Null | NodeValue::Indirect(_) | NodeValue::List(_) | NodeValue::Map(_) => None,
         }
     }
 
@@ -124,14 +164,14 @@ impl Node {
             NodeValue::Text(text) => text.trim().is_empty(),
             NodeValue::List(items) => items.is_empty(),
             NodeValue::Map(entries) => entries.is_empty(),
-            NodeValue::Flag(_) | NodeValue::Number(_) => false,
+            NodeValue::Flag(_) | NodeValue::Number(_) | NodeValue::Indirect(_) => false,
         }
     }
 
     /// The document as JSON.
-    fn to_json(&self) -> serde_json::Value {
+    pub(crate) fn to_json(&self) -> serde_json::Value {
         match &self.value {
-            NodeValue::Null => serde_json::Value::Null,
+            NodeValue::Null | NodeValue::Indirect(_) => serde_json::Value::Null,
             NodeValue::Flag(flag) => (*flag).into(),
             NodeValue::Number(text) => serde_json::from_str(text).unwrap_or_else(|_| text.clone().into()),
             NodeValue::Text(text) => text.clone().into(),
@@ -150,7 +190,7 @@ impl Node {
             NodeValue::Null => "an empty value",
             NodeValue::Flag(_) => "true or false",
             NodeValue::Number(_) => "a number",
-            NodeValue::Text(_) => "text",
+            NodeValue::Text(_) | NodeValue::Indirect(_) => "text",
             NodeValue::List(_) => "a list",
             NodeValue::Map(_) => "a table",
         }
@@ -163,8 +203,12 @@ impl Node {
 
     /// The value of this key in a table, regardless of case.
     pub(crate) fn find(&self, key: &str) -> Option<&Self> {
-        let NodeValue::Map(entries) = &self.value else { return None };
-        entries.iter().rfind(|entry| entry.key.eq_ignore_ascii_case(key)).map(|entry| &entry.node)
+        self.entries().iter().rfind(|entry| entry.key.eq_ignore_ascii_case(key)).map(|entry| &entry.node)
+    }
+
+    /// The entries of a table. Other values have none.
+    pub(crate) fn entries(&self) -> &[NodeEntry] {
+        if let NodeValue::Map(entries) = &self.value { entries } else { &[] }
     }
 
     /// The items of a list. Any other value counts as a list of one item.
@@ -172,13 +216,13 @@ impl Node {
         match &self.value {
             NodeValue::List(items) => items.iter().collect(),
             NodeValue::Null => Vec::new(),
-            NodeValue::Flag(_) | NodeValue::Number(_) | NodeValue::Text(_) | NodeValue::Map(_) => vec![self],
+            _ => vec![self],
         }
     }
 }
 
 /// A scalar with its name and line.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct NamedScalar {
     /// The name, as written.
     pub(crate) key: String,
@@ -189,6 +233,21 @@ pub(crate) struct NamedScalar {
 }
 
 impl NamedScalar {
+    pub(crate) fn new(key: &str, line: usize, text: &str) -> Self {
+        Self { key: key.to_owned(), line, text: text.to_owned() }
+    }
+
+    /// Another value with the same name and line.
+    pub(crate) fn with_text(&self, text: &str) -> Self {
+        Self::new(&self.key, self.line, text)
+    }
+
+    /// The parts of the value between these separators, without empty ones.
+    pub(crate) fn split(&self, separators: &[char]) -> Vec<Self> {
+        let parts = self.text.split(separators).map(str::trim).filter(|part| !part.is_empty());
+        parts.map(|part| self.with_text(part)).collect()
+    }
+
     /// Interprets `true`, `yes`, `on`, `1` and their opposites; `None` for other texts.
     pub(crate) fn as_bool(&self) -> Option<bool> {
         match self.text.trim().to_ascii_lowercase().as_str() {
@@ -196,155 +255,6 @@ impl NamedScalar {
             "false" | "no" | "off" | "0" | "f" | "n" | "" => Some(false),
             _ => None,
         }
-    }
-}
-
-/// Reads the entries of a table. Entries that were read are removed.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct TableReader {
-    /// The prefix of the names in findings: `dnsconf[0].`.
-    path: String,
-    entries: Vec<NodeEntry>,
-    /// The names and lines of entries that a later one with the same name replaces.
-    replaced: Vec<(String, usize)>,
-}
-
-impl TableReader {
-    /// Reads a table. Fails if the node is not a table.
-    pub(crate) fn of(node: &Node, path: &str) -> Result<Self, ImportError> {
-        match &node.value {
-            NodeValue::Map(all) => {
-                let (mut names, mut entries, mut replaced) = (BTreeSet::new(), Vec::new(), Vec::new());
-                for entry in all.iter().rev() {
-                    if names.insert(entry.key.to_ascii_lowercase()) {
-                        entries.push(entry.clone());
-                    } else {
-                        replaced.push((format!("{path}{}", entry.key), entry.line));
-                    }
-                }
-                entries.reverse();
-                Ok(Self { path: path.to_owned(), entries, replaced })
-            }
-            NodeValue::Null
-            | NodeValue::Flag(_)
-            | NodeValue::Number(_)
-            | NodeValue::Text(_)
-            | NodeValue::List(_) => {
-                let subject = if path.is_empty() {
-                    "the document".to_owned()
-                } else {
-                    format!("`{}`", path.trim_end_matches('.'))
-                };
-                Err(ImportError::at_line(
-                    node.line,
-                    format!("{subject} must be a table, not {}", node.noun()),
-                ))
-            }
-        }
-    }
-
-    /// The full name of an entry, as used in findings.
-    pub(crate) fn full_name(&self, key: &str) -> String {
-        format!("{}{key}", self.path)
-    }
-
-    /// Adds an entry.
-    pub(crate) fn insert_entry(&mut self, entry: NodeEntry) {
-        self.entries.push(entry);
-    }
-
-    /// Removes and returns an entry, regardless of the case of its name.
-    pub(crate) fn take(&mut self, key: &str) -> Option<NodeEntry> {
-        let index = self.entries.iter().position(|entry| entry.key.eq_ignore_ascii_case(key))?;
-        Some(self.entries.remove(index))
-    }
-
-    /// Takes a scalar. Empty values count as missing, and other kinds of values are errors.
-    pub(crate) fn take_scalar(&mut self, key: &str) -> Result<Option<NamedScalar>, ImportError> {
-        let Some(entry) = self.take(key) else { return Ok(None) };
-        if entry.node.is_empty() {
-            return Ok(None);
-        }
-        let name = self.full_name(&entry.key);
-        match entry.node.scalar() {
-            Some(text) => Ok(Some(NamedScalar { key: name, line: entry.line, text: text.trim().to_owned() })),
-            None => Err(ImportError::at_line(
-                entry.node.line,
-                format!("`{name}` must be a single value, not {}", entry.node.noun()),
-            )),
-        }
-    }
-
-    /// Takes a scalar, or a table as JSON.
-    pub(crate) fn take_json(&mut self, key: &str) -> Result<Option<NamedScalar>, ImportError> {
-        match self.take(key) {
-            Some(NodeEntry { key, line, node }) if matches!(node.value, NodeValue::Map(_)) => {
-                Ok(Some(NamedScalar { key: self.full_name(&key), line, text: node.to_json().to_string() }))
-            }
-            Some(entry) => {
-                self.insert_entry(entry);
-                self.take_scalar(key)
-            }
-            None => Ok(None),
-        }
-    }
-
-    /// Takes a list of scalars. A single scalar counts as a list.
-    pub(crate) fn list(&mut self, key: &str) -> Result<Vec<NamedScalar>, ImportError> {
-        let Some(entry) = self.take(key) else { return Ok(Vec::new()) };
-        let name = self.full_name(&entry.key);
-        let mut list = Vec::new();
-        for item in entry.node.items() {
-            let text = item.scalar().ok_or_else(|| {
-                ImportError::at_line(
-                    item.line,
-                    format!("`{name}` must contain single values, not {}", item.noun()),
-                )
-            })?;
-            list.push(NamedScalar { key: name.clone(), line: item.line, text: text.trim().to_owned() });
-        }
-        list.retain(|scalar| !scalar.text.is_empty());
-        Ok(list)
-    }
-
-    /// Takes a nested table.
-    pub(crate) fn table(&mut self, key: &str) -> Result<Self, ImportError> {
-        match self.take(key) {
-            Some(entry) if !entry.node.is_empty() => {
-                Self::of(&entry.node, &format!("{}.", self.full_name(&entry.key)))
-            }
-            Some(_) | None => Ok(Self::default()),
-        }
-    }
-
-    /// Takes a list of tables. Their names contain their index.
-    pub(crate) fn tables(&mut self, key: &str) -> Result<Vec<Self>, ImportError> {
-        let Some(entry) = self.take(key) else { return Ok(Vec::new()) };
-        let name = self.full_name(&entry.key);
-        let read = |(index, item): (usize, &Node)| Self::of(item, &format!("{name}[{index}]."));
-        entry.node.items().into_iter().enumerate().map(read).collect()
-    }
-
-    /// The line of the first remaining entry.
-    pub(crate) fn line(&self) -> usize {
-        self.entries.first().map_or(1, |entry| entry.line)
-    }
-
-    /// The names and lines of the remaining entries that have a value.
-    pub(crate) fn rest(&mut self) -> Vec<(String, usize)> {
-        let entries = std::mem::take(&mut self.entries);
-        let non_empty = entries.into_iter().filter(|entry| !entry.node.is_empty());
-        non_empty.map(|entry| (self.full_name(&entry.key), entry.line)).collect()
-    }
-
-    /// The names and lines of entries that have no effect, because a later one has the same name.
-    pub(crate) fn replaced(&mut self) -> Vec<(String, usize)> {
-        std::mem::take(&mut self.replaced)
-    }
-
-    /// The names of the remaining entries.
-    pub(crate) fn remaining_keys(&self) -> Vec<String> {
-        self.entries.iter().map(|entry| entry.key.clone()).collect()
     }
 }
 

@@ -1,70 +1,17 @@
 //! Accounts: each credential of the other program must be imported completely, and under the correct key.
 
 use dynflare_import::{
-    Ability, AccountReach, Catalogue, CatalogueField, CatalogueProvider, FieldRequirement, FieldVisibility,
-    ImportFile, ImportFindingKind, ImportOptions, ImportedConfig, SecretPlacement, ZoneRequirement, import,
+    ImportFile, ImportFindingKind, ImportOptions, ImportedConfig, SecretPlacement, import,
 };
-
-const LOGIN: &[(&str, FieldVisibility)] =
-    &[("username", FieldVisibility::Plain), ("password", FieldVisibility::Secret)];
-
-/// Providers with the fields of their accounts.
-const PROVIDERS: &[(&str, &[(&str, FieldVisibility)])] = &[
-    (
-        "cloudflare",
-        &[
-            ("email", FieldVisibility::Plain),
-            ("key", FieldVisibility::Secret),
-            ("token", FieldVisibility::Secret),
-        ],
-    ),
-    ("ddnss", &[("key", FieldVisibility::Secret)]),
-    (
-        "dnsmadeeasy-dynamic",
-        &[
-            ("username", FieldVisibility::Plain),
-            ("password", FieldVisibility::Secret),
-            ("record", FieldVisibility::Plain),
-        ],
-    ),
-    ("domeneshop-dyndns", &[("token", FieldVisibility::Plain), ("secret", FieldVisibility::Secret)]),
-    ("duckdns", &[("token", FieldVisibility::Secret)]),
-    ("dyn", &[("username", FieldVisibility::Plain), ("client_key", FieldVisibility::Secret)]),
-    ("dynadot", &[("password", FieldVisibility::Secret)]),
-    ("dynu-dyndns", LOGIN),
-    ("keysystems", &[("password", FieldVisibility::Secret)]),
-    ("noip", LOGIN),
-    ("simply-dyndns", &[("account", FieldVisibility::Plain), ("key", FieldVisibility::Secret)]),
-];
-
-fn catalogue() -> Catalogue {
-    let provider = |(id, fields): &(&str, &[(&str, FieldVisibility)])| {
-        let requirement =
-            if *id == "cloudflare" { FieldRequirement::Optional } else { FieldRequirement::Required };
-        let field = |(key, sight): &(&str, FieldVisibility)| CatalogueField {
-            key: (*key).to_owned(),
-            description: format!("the {key}"),
-            visibility: *sight,
-            requirement,
-        };
-        CatalogueProvider {
-            id: (*id).to_owned(),
-            name: (*id).to_owned(),
-            fields: fields.iter().map(field).collect(),
-            abilities: vec![Ability::Ipv4, Ability::Ipv6, Ability::Ttl],
-            zone: ZoneRequirement::Auto,
-            reach: AccountReach::All,
-            min_ttl: 60,
-        }
-    };
-    Catalogue { providers: PROVIDERS.iter().map(provider).collect() }
-}
 
 /// Imports a file whose program is detected automatically.
 fn read(text: &str, zones: &[&str]) -> ImportedConfig {
-    let file = ImportFile { name: "file".to_owned(), bytes: text.as_bytes().to_vec() };
-    let hints = ImportOptions { from: None, zones: zones.iter().map(|zone| (*zone).to_owned()).collect() };
-    let imported = import(&[file], &hints, &catalogue());
+    let file = ImportFile { path: "file".into(), bytes: text.as_bytes().to_vec() };
+    let hints = ImportOptions {
+        zones: zones.iter().map(|zone| (*zone).to_owned()).collect(),
+        ..ImportOptions::default()
+    };
+    let imported = import(&[file], &hints);
     imported.map_err(|(_, error)| error.message).expect("the file is valid")
 }
 
@@ -137,7 +84,8 @@ fn imports_tokens_and_options_of_current_crontab_lines() {
 
 #[test]
 fn variables_apply_to_the_crontab_commands_below_them() {
-    let crontab = "MAILTO=me\nCF_API_TOKEN = \"abc\"\n@hourly dynflare -r cloudflare:example.com:A:x\n";
+    let crontab =
+        "MAILTO=me\nCOLOUR=blue\nCF_API_TOKEN = \"abc\"\n@hourly dynflare -r cloudflare:example.com:A:x\n";
     let imported = read(crontab, &[]);
     assert!(configuration(&imported).contains("\ntoken = \"abc\"\n"), "{imported:?}");
     assert_eq!(found(&imported, ImportFindingKind::Unknown).len(), 1);
@@ -162,9 +110,10 @@ fn keeps_variables_for_credentials_and_reports_the_others() {
                     [providers.cloudflare] # line 2\ntoken = \"env:CF_DDNS_API_TOKEN\"\n";
     assert!(written.starts_with(expected), "{written}");
     let missing = found(&imported, ImportFindingKind::Missing);
-    assert_eq!(missing.len(), 2, "{missing:?}");
+    assert_eq!(missing.len(), 1, "{missing:?}");
     assert!(missing.iter().any(|why| why.contains("`CF_DDNS_ZONE_ID`")), "{missing:?}");
-    assert!(missing.iter().any(|why| why.contains("`CF_DDNS_NAME`")), "{missing:?}");
+    let lost = found(&imported, ImportFindingKind::Lost);
+    assert!(lost.len() == 1 && lost[0].contains("`CF_DDNS_NAME`"), "{lost:?}");
     let nameless = read(text, &[]);
     assert_eq!(nameless.records, 0);
     let lost = found(&nameless, ImportFindingKind::Lost);
@@ -187,20 +136,17 @@ fn recognizes_the_provider_names_of_the_other_program() {
     for (line, table) in [
         ("dynadot, zone=example.org, password=p", "dynadot] # line 1\npassword = \"p\"\n"),
         ("ddnss, password=p", "ddnss] # line 1\nkey = \"p\"\n"),
-        ("dynu, login=u, password=p", "dynu-dyndns] # line 1\nusername = \"u\"\npassword = \"p\"\n"),
+        ("dynu, login=u, password=p", "dynu-dyndns] # line 1\npassword = \"p\"\nusername = \"u\"\n"),
         ("simply.com, login=u, password=p", "simply-dyndns] # line 1\naccount = \"u\"\nkey = \"p\"\n"),
     ] {
         let text = configuration(&read(&format!("protocol={line} home.example.org\n"), &[]));
         assert!(text.ends_with(&format!("[providers.{table}")), "{line}: {text}");
     }
     for (name, table) in [
-        ("domene.shop", "domeneshop-dyndns] # line 1\ntoken = \"u\"\nsecret = \"p\"\n"),
+        ("domene.shop", "domeneshop-dyndns] # line 1\nsecret = \"p\"\ntoken = \"u\"\n"),
         ("moniker.com", "keysystems] # line 1\npassword = \"p\"\n"),
-        ("dyn", "dyn] # line 1\nusername = \"u\"\nclient_key = \"p\"\n"),
-        (
-            "dnsmadeeasy.com",
-            "dnsmadeeasy-dynamic] # line 1\nusername = \"u\"\npassword = \"p\"\n# Fill in: the record.\n",
-        ),
+        ("dyn", "dyn] # line 1\nclient_key = \"p\"\nusername = \"u\"\n"),
+        ("dnsmadeeasy.com", "dnsmadeeasy-dynamic] # line 1\npassword = \"p\"\n# Fill in: "),
     ] {
         for bracket in [" {", "{", " # mine\n{"] {
             let section = format!(

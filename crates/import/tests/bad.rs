@@ -1,77 +1,12 @@
 //! Malformed input must never cause a panic: truncated, mistyped, empty, binary, huge and hostile files, and
 //! random text.
 
-use dynflare_import::{
-    Ability, AccountReach, Catalogue, CatalogueField, CatalogueProvider, FieldRequirement, FieldVisibility,
-    ImportFile, ImportOptions, ImportedConfig, LIMIT, SecretPlacement, Tool, ZoneRequirement, import,
-};
+use dynflare_import::{ImportFile, ImportOptions, ImportedConfig, LIMIT, SecretPlacement, Tool, import};
 use proptest::prelude::*;
 
-/// A provider that supports all features.
-fn provider(id: &str, keys: &[(&str, FieldVisibility)], zone: ZoneRequirement) -> CatalogueProvider {
-    let field = |(key, sight): &(&str, FieldVisibility)| CatalogueField {
-        key: (*key).to_owned(),
-        description: format!("the {key}"),
-        visibility: *sight,
-        requirement: if id == "cloudflare" { FieldRequirement::Optional } else { FieldRequirement::Required },
-    };
-    CatalogueProvider {
-        id: id.to_owned(),
-        name: id.to_owned(),
-        fields: keys.iter().map(field).collect(),
-        abilities: vec![
-            Ability::Ipv4,
-            Ability::Ipv6,
-            Ability::Wildcard,
-            Ability::Comment,
-            Ability::Proxied,
-            Ability::Ttl,
-        ],
-        zone,
-        reach: AccountReach::All,
-        min_ttl: 60,
-    }
-}
-
-fn catalogue() -> Catalogue {
-    let login: &[(&str, FieldVisibility)] =
-        &[("username", FieldVisibility::Plain), ("password", FieldVisibility::Secret)];
-    let providers = vec![
-        provider(
-            "alidns",
-            &[("access_key_id", FieldVisibility::Plain), ("access_key_secret", FieldVisibility::Secret)],
-            ZoneRequirement::Auto,
-        ),
-        provider(
-            "cloudflare",
-            &[
-                ("email", FieldVisibility::Plain),
-                ("key", FieldVisibility::Secret),
-                ("token", FieldVisibility::Secret),
-            ],
-            ZoneRequirement::Auto,
-        ),
-        provider("duckdns", &[("token", FieldVisibility::Secret)], ZoneRequirement::Auto),
-        provider(
-            "dyndns2",
-            &[
-                ("server", FieldVisibility::Plain),
-                ("username", FieldVisibility::Plain),
-                ("password", FieldVisibility::Secret),
-            ],
-            ZoneRequirement::Auto,
-        ),
-        provider("get", &[], ZoneRequirement::Explicit),
-        provider("http", &[], ZoneRequirement::Auto),
-        provider("namecheap-dynamic", &[("password", FieldVisibility::Secret)], ZoneRequirement::Explicit),
-        provider("noip", login, ZoneRequirement::Auto),
-    ];
-    Catalogue { providers }
-}
-
 fn read(text: impl Into<Vec<u8>>, from: Option<Tool>) -> Result<ImportedConfig, (Option<usize>, String)> {
-    let file = ImportFile { name: "file".to_owned(), bytes: text.into() };
-    import(&[file], &ImportOptions { from, zones: Vec::new() }, &catalogue())
+    let file = ImportFile { path: "file".into(), bytes: text.into() };
+    import(&[file], &ImportOptions { from, ..ImportOptions::default() })
         .map_err(|(_, error)| (error.line, error.message))
 }
 
@@ -115,7 +50,7 @@ fn syntax_and_type_errors_name_the_line() {
         at(3, "`settings[0].provider` must be a single value, not a list")
     );
     assert_eq!(mistake("{\"settings\": [3]}"), at(1, "`settings[0]` must be a table, not a number"));
-    assert_eq!(mistake("{\"settings\": [\n{}]}"), at(1, "`settings[0].provider` is missing"));
+    assert_eq!(mistake("{\"settings\": [\n{}]}"), at(2, "`settings[0].provider` is missing"));
     assert_eq!(
         mistake("protocol=noip\npassword='never closed\nhost.example.org"),
         at(2, "the quote after `password=` is not closed")
@@ -144,12 +79,13 @@ fn syntax_and_type_errors_name_the_line() {
         mistake("[[domains]]\ntype = \"cloudflare\nzone = 1"),
         at(2, "invalid TOML: invalid basic string, expected `\"`")
     );
-    assert_eq!(mistake("[[domains]]\nzone = \"a\""), at(2, "`domains[0].type` is missing"));
+    assert_eq!(mistake("[[domains]]\nzone = \"a\""), at(1, "`domains[0].type` is missing"));
     assert_eq!(
         mistake("RECORDS=a\nnonsense"),
         (None, "it is unclear which client this file belongs to".to_owned())
     );
-    assert_eq!(forced(Tool::Dynflare, "RECORDS=a\nnonsense"), at(2, "expected NAME=value"));
+    assert_eq!(forced(Tool::Oznu, "[Container]\nnonsense"), at(2, "expected NAME=value or a section"));
+    assert_eq!(mistake("services: {}\n---\nservices: {}\n"), at(3, "a second YAML document begins here"));
     assert_eq!(forced(Tool::Favonia, "DOMAINS=\"a"), at(1, "a closing quote is missing"));
     assert_eq!(
         mistake("services:\n  a:\n    image: favonia/cloudflare-ddns\n    environment: 3\n"),
@@ -173,7 +109,7 @@ fn limits_nesting_and_yaml_aliases() {
     }
     laughs.push_str("dnsconf: []\n");
     let error = read(laughs, Some(Tool::DdnsGo)).map(|_| ()).expect_err("the file is refused");
-    assert_eq!(error.1, "the YAML expands to more than 100000 values");
+    assert_eq!(error.1, "the aliases of the YAML expand to more than 16 MiB");
     let brackets = format!("DOMAINS=a.example.org\nCLOUDFLARE_API_TOKEN=x\nPROXIED={}", "(".repeat(50_000));
     assert!(read(brackets, None).is_ok());
 }
@@ -187,7 +123,7 @@ fn treats_credentials_that_look_like_references_as_text() {
         assert!(!configuration.contains("cmd:") && !configuration.contains("env:"), "{configuration}");
     }
     let secrets: Vec<Option<&str>> = imported.secrets.iter().map(|secret| secret.expose()).collect();
-    assert_eq!(secrets, [Some("cmd:reboot"), Some("env:HOME")]);
+    assert_eq!(secrets, [Some("env:HOME"), Some("cmd:reboot")]);
 }
 
 #[test]

@@ -2,7 +2,8 @@
 
 mod common;
 
-use common::{configuration, files, one, problems, records};
+use common::{configuration, files, one, problems, records, try_files};
+use dynflare_import::{ImportFile, ImportOptions, Tool, import};
 
 fn compose(environment: &str) -> String {
     format!(
@@ -72,7 +73,7 @@ fn reads_all_docker_run_commands_of_a_script() {
          -e CF_API_TOKEN='a$KEY' favonia/cloudflare-ddns && docker run -e ZONE=example.net -e API_KEY=t oznu/cloudflare-ddns\n",
     );
     let expected =
-        ["cloudflare:example.com:A:home 4", "cloudflare:example.net:A:@ 7", "cloudflare-2:a.example.org 6"];
+        ["cloudflare:example.com:A:home 4", "cloudflare-2:a.example.org 6", "cloudflare:example.net:A:@ 7"];
     assert_eq!(records(&imported), expected);
     let secrets: Vec<Option<&str>> = imported.secrets.iter().map(|secret| secret.expose()).collect();
     assert_eq!(secrets, [Some("t"), Some("a$KEY")]);
@@ -98,4 +99,206 @@ fn a_quoted_value_can_contain_escaped_quotes() {
          \\\"domain\\\": \\\"a.duckdns.org\\\", \\\"token\\\": \\\"t\\\"}]}\"\n",
     );
     assert_eq!(records(&imported), ["a.duckdns.org 3"]);
+}
+
+/// A service of oznu's image with a subdomain of example.com, and further keys.
+fn oznu(name: &str, variables: &str, keys: &str) -> String {
+    format!(
+        "  {name}: {{image: oznu/cloudflare-ddns, environment: {{API_KEY: t, ZONE: example.com, {variables}}}, {keys}}}\n"
+    )
+}
+
+#[test]
+fn the_settings_of_one_service_do_not_apply_to_another() {
+    let home = oznu("home", "SUBDOMAIN: home", "");
+    let guest = oznu("guest", "SUBDOMAIN: guest, DELETE_ON_STOP: 'true', CRON: '@daily'", "");
+    let imported = one(&format!("services:\n{home}{guest}"));
+    assert_eq!(
+        records(&imported),
+        ["cloudflare:example.com:A:home 2", "cloudflare:example.com:A:guest?on_stop=delete 3"]
+    );
+    let written = configuration(&imported);
+    assert!(!written.contains("\non_stop") && !written.contains("\nschedule"), "{written}");
+    assert!(problems(&imported)[0].starts_with("3 CRON: `schedule` would apply to the records of the other"));
+    let both = one(&format!("services:\n{}{guest}", oznu("home", "CRON: '@daily'", "")));
+    assert!(configuration(&both).contains("\nschedule = \"0 0 * * *\""));
+}
+
+#[test]
+fn files_with_variables_are_found_by_their_paths() {
+    let service = |name: &str| format!("  {name}: {{image: oznu/cloudflare-ddns, env_file: {name}/.env}}\n");
+    let compose = format!("services:\n{}{}", service("home"), service("shop"));
+    let home = ("stack/home/.env", "API_KEY=t\nZONE=example.com\nSUBDOMAIN=home\n");
+    let shop = ("stack/shop/.env", "API_KEY=t\nZONE=example.net\nSUBDOMAIN=shop\nPROXIED=true\n");
+    let expected = [
+        "cloudflare:example.com:A:home stack/home/.env:3",
+        "cloudflare:example.net:A:shop?proxied=true stack/shop/.env:3",
+    ];
+    assert_eq!(records(&files(&[("stack/compose.yml", &compose), home, shop])), expected);
+    let imported = files(&[("stack/compose.yml", &compose), home]);
+    assert_eq!(records(&imported), ["cloudflare:example.com:A:home .env:3"]);
+    assert!(
+        problems(&imported)[0].starts_with("3 env_file: cannot read `shop/.env`"),
+        "{:?}",
+        problems(&imported)
+    );
+    // A copy of a file from another machine.
+    let compose = "services:\n  a: {image: oznu/cloudflare-ddns, env_file: /srv/ddns.env}\n";
+    assert_eq!(files(&[("compose.yml", compose), ("ddns.env", home.1)]).records, 1);
+}
+
+#[test]
+fn an_unknown_subdomain_is_not_the_zone_itself() {
+    for service in [
+        oznu("a", "SUBDOMAIN: '${NAME}'", ""),
+        oznu("a", "SUBDOMAIN: null", ""),
+        oznu("a", "SUBDOMAIN_FILE: /run/secrets/name", ""),
+        oznu("a", "", "env_file: missing.env"),
+    ] {
+        let imported = one(&format!("services:\n{service}"));
+        assert_eq!(imported.records, 0, "{service}");
+        assert!(
+            problems(&imported).iter().any(|reason| reason.ends_with("so no record is imported")),
+            "{service}"
+        );
+    }
+    let optional = oznu("a", "", "env_file: [{path: missing.env, required: false}]");
+    assert_eq!(records(&one(&format!("services:\n{optional}"))), ["cloudflare:example.com:A:@ 2"]);
+}
+
+#[test]
+fn leaves_out_containers_in_the_network_of_another() {
+    let compose = format!(
+        "services:\n  tunnel: {{image: example/vpn}}\n{}{}",
+        oznu("a", "SUBDOMAIN: home", "network_mode: host"),
+        oznu("b", "SUBDOMAIN: seed", "network_mode: 'service:tunnel'")
+    );
+    let run = "docker run --net=container:vpn -e API_KEY=t -e ZONE=example.com oznu/cloudflare-ddns";
+    let unit = "[Container]\nImage=oznu/cloudflare-ddns\nEnvironment=API_KEY=t ZONE=example.com\nNetwork=vpn.container\n";
+    for (text, expected) in
+        [(compose.as_str(), &["cloudflare:example.com:A:home 3"][..]), (run, &[]), (unit, &[])]
+    {
+        let imported = one(text);
+        assert_eq!(records(&imported), expected);
+        assert!(problems(&imported)[0].contains("may use the network of another one"), "{text}");
+    }
+}
+
+#[test]
+fn every_service_is_imported_or_named() {
+    let duckdns = "  duck: {image: lscr.io/linuxserver/duckdns, environment: [SUBDOMAINS=a, TOKEN=t]}\n";
+    let (_, error) =
+        try_files(&[("file", format!("services:\n{duckdns}").as_bytes())], &[]).expect_err("no client");
+    assert_eq!(
+        (error.line, error.message.as_str()),
+        (Some(2), "Dynflare cannot read the settings of `lscr.io/linuxserver/duckdns`")
+    );
+    let imported = one(&format!(
+        "services:\n{}{duckdns}  web: {{image: nginx}}\n  app: {{build: .}}\n",
+        oznu("a", "", "")
+    ));
+    assert!(problems(&imported)[0].starts_with("3 image: Dynflare cannot read the settings of `lscr.io/"));
+    assert!(imported.report().ends_with("they are not known clients: web, app\n"), "{}", imported.report());
+}
+
+#[test]
+fn the_user_can_name_the_client_in_an_unknown_image() {
+    let variables = "environment: {CF_API_TOKEN: t, DOMAINS: home.example.com}";
+    for text in [
+        format!("services:\n  a: {{image: registry.example.com/mirror/cloudflare-ddns:1, {variables}}}\n"),
+        format!("services:\n  a: {{build: ., {variables}}}\n  web: {{image: nginx}}\n"),
+        "\ndocker run -e CF_API_TOKEN=t -e DOMAINS=home.example.com mine".to_owned(),
+    ] {
+        let file = ImportFile { path: "file".into(), bytes: text.into_bytes() };
+        let options = ImportOptions { from: Some(Tool::Favonia), ..ImportOptions::default() };
+        assert_eq!(records(&import(&[file], &options).expect("the file is valid")), ["home.example.com 2"]);
+    }
+}
+
+#[test]
+fn lines_for_other_services_do_not_prevent_reading_env() {
+    let compose =
+        format!("services:\n{}", oznu("a", "SUBDOMAIN: '${NAME}', PROXIED: '${ORANGE:-false}'", ""));
+    let env = "NAME=home\ndiscovery.type=single-node\nHTTP_PROXY\nORANGE: true\n";
+    let imported = files(&[("compose.yml", &compose), (".env", env)]);
+    assert_eq!(records(&imported), ["cloudflare:example.com:A:home?proxied=true compose.yml:2"]);
+    assert_eq!(problems(&imported), [""; 0]);
+    let imported = files(&[("compose.yml", &compose), (".env", "NAME=home\nORANGE true\n")]);
+    assert_eq!(problems(&imported), ["2 variable: expected NAME=value"]);
+}
+
+#[test]
+fn each_program_has_its_own_rules_for_files_with_variables() {
+    let compose = "services:\n  a: {image: oznu/cloudflare-ddns, env_file: a.env}\n";
+    let raw = compose.replace("a.env", "[{path: a.env, format: raw}]");
+    let run = "docker run --env-file a.env oznu/cloudflare-ddns";
+    let service =
+        "[Service]\nEnvironment=API_KEY=other\nEnvironmentFile=a.env\nExecStart=/opt/cloudflare.sh\n";
+    for (text, line, expected) in [
+        (compose, "API_KEY=a#b # c", "a#b"),
+        (compose, "export API_KEY = \"a\\\"$ZONE\\$$$\" # c", "a\"example.com$$"),
+        (compose, "API_KEY='it\\'s $ZONE'", "it's $ZONE"),
+        (compose, "API_KEY=a\"b\"", "a\"b\""),
+        (&raw, "API_KEY=\"$ZONE\" # c", "\"$ZONE\" # c"),
+        (run, "API_KEY=\"$ZONE\" # c", "\"$ZONE\" # c"),
+        (service, "API_KEY=$ZONE #\\\nc", "$ZONE #c"),
+        (service, "API_KEY=\"a\\\"b\"", "a\"b"),
+    ] {
+        let imported = files(&[("file", text), ("a.env", &format!("ZONE=example.com\n{line}\n"))]);
+        assert_eq!(imported.secrets[0].expose(), Some(expected), "{text}\n{line}");
+    }
+}
+
+#[test]
+fn combines_services_with_overrides_extensions_and_included_files() {
+    let compose = "include: [shop/compose.yml]\nservices:\n  home:\n    extends: {file: common/base.yml, service: ddns}\n    \
+                   environment: {SUBDOMAIN: home, PROXIED: 'true'}\n  old:\n    extends: home\n    \
+                   environment: !override {SUBDOMAIN: old}\n";
+    let imported = files(&[
+        ("compose.yml", compose),
+        ("compose.override.yml", "services:\n  home:\n    environment: [RRTYPE=AAAA]\n"),
+        ("common/base.yml", "services:\n  ddns: {image: oznu/cloudflare-ddns, env_file: base.env}\n"),
+        ("common/base.env", "API_KEY=t\nZONE=example.com\n"),
+        ("shop/compose.yml", &format!("services:\n{}", oznu("shop", "SUBDOMAIN: $NAME", ""))),
+        ("shop/.env", "NAME=shop\n"),
+    ]);
+    let expected = [
+        "cloudflare:example.com:A:shop shop/compose.yml:2",
+        "cloudflare:example.com:AAAA:home?proxied=true compose.yml:5",
+        "cloudflare:example.com:A:old compose.yml:8",
+    ];
+    assert_eq!(records(&imported), expected);
+    assert_eq!(problems(&imported), [""; 0]);
+    let endless = one(&format!("include: [file]\nservices:\n{}", oznu("a", "", "extends: a")));
+    assert!(problems(&endless).iter().any(|reason| reason.contains("`docker compose config`")));
+}
+
+#[test]
+fn reads_units_like_systemd() {
+    let unit = "[Container]\nImage=docker.io/oznu/cloudflare-ddns\nEnvironment=RRTYPE=AAAA\nEnvironment=\n\
+                Environment=API_KEY=a$b%%c|d \\\n# a comment\n  \"ZONE=${DOMAIN}\" \\\n  PROXIED=true\nEnvironmentFile=%N.env\n\
+                [Service]\nEnvironment=DOMAIN=example.com SUBDOMAIN=outside\n";
+    let imported = files(&[("ddns.container", unit), ("ddns.env", "SUBDOMAIN=home\nPROXIED=false\n")]);
+    assert_eq!(records(&imported), ["cloudflare:example.com:A:home?proxied=true ddns.env:1"]);
+    assert_eq!((imported.secrets[0].expose(), problems(&imported)), (Some("a$b%c|d"), Vec::new()));
+    assert!(
+        problems(&one(unit))
+            .iter()
+            .any(|reason| reason.starts_with("9 EnvironmentFile: cannot read `file.env`"))
+    );
+    let service = "[Service]\nEnvironment=NAME=home\nExecStart=/usr/bin/docker run --rm -e API_KEY=t \\\n  \
+                   -e ZONE=example.com -e SUBDOMAIN=${NAME} oznu/cloudflare-ddns\n";
+    assert_eq!(records(&one(service)), ["cloudflare:example.com:A:home 3"]);
+}
+
+#[test]
+fn names_a_word_after_a_stray_space_unless_it_could_be_a_secret() {
+    for text in [
+        "docker run -e CF_API_TOKEN=t hush -e DOMAINS=a.example.org, c.example.org favonia/cloudflare-ddns",
+        "[Container]\nImage=favonia/cloudflare-ddns\nEnvironment=CF_API_TOKEN=t hush DOMAINS=a.example.org, c.example.org",
+    ] {
+        let report = one(text).report();
+        assert!(report.contains("`c.example.org` belongs to no variable"), "{report}");
+        assert!(report.contains("a word belongs to no variable") && !report.contains("hush"), "{report}");
+    }
 }

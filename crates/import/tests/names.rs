@@ -40,8 +40,7 @@ fn inadyn_updates_a_wildcard_instead_of_the_host_at_cloudflare() {
         ))
     };
     assert_eq!(records(&section("cloudflare.com")), ["cloudflare:example.com:A:* 4"]);
-    let both = ["loopia:auto:A:*.example.com 4", "loopia:auto:A:example.com 4"];
-    assert_eq!(records(&section("loopia.com")), both);
+    assert_eq!(records(&section("easydns.com")), ["*.example.com 4", "example.com 4"]);
     let imported = section("ovh.com");
     assert_eq!(records(&imported), ["ovh-dynhost:auto:A:example.com 4"]);
     assert!(problems(&imported)[0].starts_with("5 wildcard: inadyn ignores it at this provider"));
@@ -55,8 +54,8 @@ fn ddclient_sends_wildcard_only_with_some_protocols() {
     );
     let expected = [
         "cloudflare:example.com:A:git 3",
-        "easydns-dyndns:auto:A:*.home.example.net 4",
-        "easydns-dyndns:auto:A:home.example.net 4",
+        "easydns-dyndns:*.home.example.net 4",
+        "easydns-dyndns:home.example.net 4",
     ];
     assert_eq!(records(&imported), expected);
 }
@@ -121,7 +120,7 @@ fn a_token_for_one_record_is_not_used_for_others() {
     // ddclient logs in to the account, which is not possible with these tokens.
     let imported = one("usev4=webv4, usev6=webv6\nprotocol=freedns, login=me, password=p\na.mooo.com\n");
     assert_eq!(records(&imported), ["freedns:auto:A:a.mooo.com 3", "freedns-2:auto:AAAA:a.mooo.com 3"]);
-    let missing = "3 host: each record has its own credentials at freedns: fill in `token` for a.mooo.com AAAA, or \
+    let missing = "3 host: each record has its own credentials at FreeDNS (afraid.org): fill in `token` for a.mooo.com AAAA, or \
                    remove this record";
     assert!(problems(&imported).contains(&missing.to_owned()), "{:?}", problems(&imported));
     let files: Vec<&str> = imported.secrets.iter().map(|secret| secret.file.as_str()).collect();

@@ -4,7 +4,7 @@
 mod common;
 
 use common::{one, problems, records, try_files};
-use dynflare_import::{Catalogue, ImportFile, ImportOptions, LIMIT, Tool, import};
+use dynflare_import::{ImportFile, ImportOptions, LIMIT, Tool, import};
 use std::time::{Duration, Instant};
 
 #[test]
@@ -76,9 +76,10 @@ fn an_import_without_records_always_has_a_reason() {
 
 #[test]
 fn names_settings_of_ddclient_that_no_host_uses() {
-    let imported = one("protocol=noip, login=me, password=p me.ddns.net\ndaemon=300\nuse=if, if=wwan0\n");
-    let reason = "it only applies to hosts below it, and there are none";
-    assert_eq!(problems(&imported), [format!("3 if: {reason}"), format!("3 use: {reason}")]);
+    let imported =
+        one("use=web, protocol=noip, login=me, password=p me.ddns.net\ndaemon=300\nuse=if, if=wwan0\n");
+    let reason = "no host uses it: it only applies to hosts below it, and only with some protocols and address sources";
+    assert_eq!(problems(&imported), [format!("3 use: {reason}"), format!("3 if: {reason}")]);
 }
 
 #[test]
@@ -193,9 +194,9 @@ fn the_time_grows_only_linearly_with_the_size_of_the_file() {
 #[test]
 fn a_file_above_the_limit_is_refused_by_all_readers() {
     for from in Tool::ALL {
-        let file = ImportFile { name: "file".to_owned(), bytes: vec![b'\n'; LIMIT + 1] };
-        let options = ImportOptions { from: Some(from), zones: Vec::new() };
-        let (_, error) = import(&[file], &options, &Catalogue::default()).expect_err("the file is too large");
+        let file = ImportFile { path: "file".into(), bytes: vec![b'\n'; LIMIT + 1] };
+        let options = ImportOptions { from: Some(from), ..ImportOptions::default() };
+        let (_, error) = import(&[file], &options).expect_err("the file is too large");
         assert_eq!(error.message, "it is larger than 4 MiB");
     }
 }

@@ -1,36 +1,13 @@
 //! Address sources: a record must never get an address that the other program would not have published. What
 //! a single configuration cannot express is reported with its line.
 
-use dynflare_import::{
-    Ability, AccountReach, Catalogue, CatalogueField, CatalogueProvider, FieldRequirement, FieldVisibility,
-    ImportFile, ImportFindingKind, ImportOptions, SecretPlacement, Tool, ZoneRequirement, import,
-};
-
-fn catalogue() -> Catalogue {
-    let provider = |id: &str, key: &str| CatalogueProvider {
-        id: id.to_owned(),
-        name: id.to_owned(),
-        fields: vec![CatalogueField {
-            key: key.to_owned(),
-            description: format!("the {key}"),
-            visibility: FieldVisibility::Secret,
-            requirement: FieldRequirement::Required,
-        }],
-        abilities: vec![Ability::Ipv4, Ability::Ipv6, Ability::Wildcard, Ability::Ttl],
-        zone: ZoneRequirement::Auto,
-        reach: AccountReach::All,
-        min_ttl: 60,
-    };
-    let all = [("alidns", "access_key_secret"), ("cloudflare", "token"), ("duckdns", "token")];
-    let more = [("freemyip", "token"), ("namecheap-dynamic", "password"), ("noip", "password")];
-    Catalogue { providers: all.into_iter().chain(more).map(|(id, key)| provider(id, key)).collect() }
-}
+use dynflare_import::{ImportFile, ImportFindingKind, ImportOptions, SecretPlacement, Tool, import};
 
 /// The configuration without its accounts, and the findings about settings that were lost or must be filled
 /// in.
 fn read(tool: Tool, text: &str) -> (String, Vec<String>) {
-    let file = ImportFile { name: "file".to_owned(), bytes: text.as_bytes().to_vec() };
-    let imported = import(&[file], &ImportOptions { from: Some(tool), zones: Vec::new() }, &catalogue())
+    let file = ImportFile { path: "file".into(), bytes: text.as_bytes().to_vec() };
+    let imported = import(&[file], &ImportOptions { from: Some(tool), ..ImportOptions::default() })
         .map_err(|(_, error)| error.message)
         .expect("the file is valid");
     let configuration = imported.configuration(&SecretPlacement::Files("x/".to_owned()));
@@ -143,7 +120,7 @@ fn never_replaces_an_unsupported_source() {
     assert!(configuration.starts_with("records = []") && lost.len() == 2, "{configuration}, {lost:?}");
     for (index, reason) in [("\"regex:2003:.*\"", "select an address"), ("1", "identified by name")] {
         let text = format!(
-            "{{\"dns\": \"alidns\", \"token\": \"t\", \"ipv6\": \"a.example.com\", \"index6\": {index}}}"
+            "{{\"dns\": \"cloudflare\", \"token\": \"t\", \"ipv6\": \"a.example.com\", \"index6\": {index}}}"
         );
         let (configuration, lost) = read(Tool::Ddns, &text);
         assert!(configuration.starts_with("records = []"), "{configuration}");
@@ -164,7 +141,7 @@ fn keeps_the_address_family_of_the_other_program() {
         ("use=web, web=nsupdate.info-ipv4", "A"),
         ("use=ip, ip=2001:db8::1", "AAAA"),
         ("use=no, usev6=webv6, webv6=ip6only.me", "AAAA"),
-        ("use=web, usev6=webv6", "AAAA"),
+        ("use=web, usev4=disabled, usev6=webv6", "AAAA"),
     ] {
         let (configuration, _) = ddclient(&format!("{path}\n{host}"));
         assert!(
@@ -214,8 +191,8 @@ fn never_drops_the_host_part_of_an_ipv6_address() {
 #[test]
 fn accepts_login_and_password_after_the_hosts() {
     let text = "use=web\nprotocol=noip\na.example.com, b.example.com me hushhush\n";
-    let file = ImportFile { name: "file".to_owned(), bytes: text.as_bytes().to_vec() };
-    let imported = import(&[file], &ImportOptions::default(), &catalogue()).expect("the file is valid");
+    let file = ImportFile { path: "file".into(), bytes: text.as_bytes().to_vec() };
+    let imported = import(&[file], &ImportOptions::default()).expect("the file is valid");
     assert_eq!((imported.records, imported.secrets[0].expose()), (2, Some("hushhush")));
     assert!(
         !imported.report().contains("hushhush") && !imported.report().contains("me`"),
@@ -227,9 +204,9 @@ fn accepts_login_and_password_after_the_hosts() {
 #[test]
 fn the_interface_for_requests_becomes_an_uplink() {
     let text = "dnsconf:\n  - ipv4:\n      enable: true\n      gettype: url\n      url: https://api.ipify.org\n      \
-                domains:\n        - a.example.com\n    dns:\n      name: alidns\n      secret: t\n    httpinterface: wan1\n";
+                domains:\n        - a.example.com\n    dns:\n      name: cloudflare\n      secret: t\n    httpinterface: wan1\n";
     let (configuration, lost) = read(Tool::DdnsGo, text);
-    let expected = "records = [\n    \"alidns:auto:A:a.example.com?uplink=wan1\", # line 7\n]\n\
+    let expected = "records = [\n    \"cloudflare:auto:A:a.example.com?uplink=wan1\", # line 7\n]\n\
                     [uplink.wan1]\ninterface = \"wan1\"\nprovider_calls = true";
     assert_eq!((configuration.as_str(), lost), (expected, Vec::new()));
 }
@@ -243,4 +220,95 @@ fn namecheap_hosts_of_inadyn_are_in_the_zone_given_as_username() {
     );
     assert!(configuration.contains("\"namecheap-dynamic:example.org:A:@\""), "{configuration}");
     assert!(configuration.contains("\"namecheap-dynamic:example.org:A:www\"") && lost.is_empty(), "{lost:?}");
+}
+
+/// The report for a file.
+fn report(text: &str) -> String {
+    let file = ImportFile { path: "file".into(), bytes: text.as_bytes().to_vec() };
+    import(&[file], &ImportOptions::default()).expect("the file is valid").report()
+}
+
+#[test]
+fn ddclient_commands_get_a_source_that_works_or_a_remark() {
+    let host = "protocol=noip, login=a, password=t home.example.com\n";
+    for (source, pool, rtype, remark) in [
+        (
+            "use=cmd, cmd=/opt/address, ipv6=yes",
+            "command:/opt/address",
+            "AAAA",
+            "`ipv6`: ddclient updates either",
+        ),
+        ("use=cmd, cmd=/opt/address", "command:/opt/address", "A", "the command must print only the address"),
+        ("use=cmd, cmd='ip -4 addr show dev eth0'", "interface:eth0", "A", "A was guessed"),
+        ("use=cmd, cmd='/sbin/ip -6 a show scope global eth0'", "interface:eth0", "AAAA", "AAAA was guessed"),
+        (
+            "use=cmd, cmd=/opt/status, cmd-skip='WAN:'",
+            "command:/etc/dynflare/address",
+            "A",
+            "`cmd-skip`: Dynflare does not search",
+        ),
+    ] {
+        let text = format!("{source}\n{host}");
+        let (configuration, _) = ddclient(&text);
+        assert!(configuration.starts_with(&format!("pool = [\"{pool}\"]")), "{source}: {configuration}");
+        assert!(configuration.contains(&format!("noip:auto:{rtype}:home")), "{source}: {configuration}");
+        assert!(report(&text).contains(remark), "{source}: {}", report(&text));
+    }
+}
+
+#[test]
+fn ddclient_keeps_the_a_record_of_use_beside_usev6() {
+    let text = "use=web\nusev6=ifv6, ifv6=eno1\nprotocol=namecheap, login=example.com, password=p *\n";
+    assert_eq!(ddclient(text).0, "records = [\n    \"namecheap-dynamic:example.com:A:*\", # line 3\n]");
+    assert!(
+        ddclient(&text.replace("namecheap", "noip").replace(" *", " a.example.com"))
+            .0
+            .contains("\"a.example.com\"")
+    );
+    assert!(report(text).contains("`use`: since version 3.11, ddclient ignores this"), "{}", report(text));
+}
+
+#[test]
+fn ddclient_hosts_without_a_source_get_the_one_below_them() {
+    let (configuration, lost) =
+        ddclient("protocol=noip, login=me, password=p me.example.org\nuse=if, if=wwan0\n");
+    assert!(configuration.starts_with("pool = [\"interface:wwan0\"]") && lost.is_empty(), "{configuration}");
+}
+
+#[test]
+fn openwrt_names_on_different_networks_do_not_get_the_same_address() {
+    let service = |name: &str, options: &str| {
+        format!(
+            "config service\noption enabled 1\noption service_name duckdns.org\noption domain {name}\noption password t\n{options}\n"
+        )
+    };
+    let (fibre, lte) = (service("fibre", "option ip_network wan"), service("lte", "option ip_network wanb"));
+    let (configuration, lost) = read(Tool::Openwrt, &format!("{lte}{fibre}"));
+    assert_eq!(configuration, "records = [\n    \"duckdns:auto:A:fibre.duckdns.org\", # line 10\n]");
+    assert!(
+        lost.iter().any(|reason| reason.starts_with("6: the network `wanb` may have another address")),
+        "{lost:?}"
+    );
+    assert!(
+        read(Tool::Openwrt, &lte).0.contains("lte.duckdns.org")
+            && report(&lte).contains("the network `wanb`")
+    );
+    let ipv6 = service("fibre", "option ip_network wan6\noption use_ipv6 1");
+    let (configuration, lost) = read(Tool::Openwrt, &format!("{fibre}{ipv6}"));
+    assert!(configuration.contains("\"fibre.duckdns.org\"") && lost.is_empty(), "{configuration}");
+}
+
+#[test]
+fn the_address_service_of_a_provider_is_replaced_by_the_panel() {
+    let text = "use=web, web=dynamicdns.park-your-domain.com/getip\nprotocol=namecheap\n\
+                server=dynamicdns.park-your-domain.com\nlogin=example.org\npassword=p\n@\n";
+    assert!(ddclient(text).0.starts_with("records = ["), "{:?}", ddclient(text));
+    assert!(!report(text).contains("`server`"), "{}", report(text));
+}
+
+#[test]
+fn each_line_of_a_pool_has_its_origin() {
+    let text = "usev4=webv4, usev6=ifv6\nprotocol=noip, login=a, password=t home.example.com\n";
+    dynflare_import::fuzzing::read(text.as_bytes(), &[Tool::Ddclient]);
+    assert!(ddclient(text).0.contains("\npanel = 4\nrule = \"plurality\"\n"));
 }

@@ -12,7 +12,7 @@ use dynflare_command::exit::Exit;
 use dynflare_command::file_mode::FileMode;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
-use dynflare_config::{Diagnostic, provider_catalogue};
+use dynflare_config::{ConfigArguments, Diagnostic, Environment, SecretsToRead, load_text};
 use dynflare_import::{ImportError, ImportFile, ImportOptions, ImportedConfig, LIMIT, SecretPlacement, Tool};
 use serde_json::{Value, json};
 use std::fs;
@@ -74,10 +74,11 @@ fn error(message: String) -> Error {
 
 fn import_files(arguments: &ImportArgs, output: &Output) -> Result<Exit, Error> {
     let files = arguments.files.iter().map(|path| read(path)).collect::<Result<Vec<ImportFile>, _>>()?;
-    let options =
-        ImportOptions { from: arguments.from.as_deref().and_then(Tool::of), zones: arguments.zone.clone() };
-    let imported = dynflare_import::import(&files, &options, &provider_catalogue())
+    let from = arguments.from.as_deref().and_then(Tool::of);
+    let options = ImportOptions { from, zones: arguments.zone.clone(), opens_files: true };
+    let mut imported = dynflare_import::import(&files, &options)
         .map_err(|(index, error)| import_error(&arguments.files[index], &error))?;
+    note_errors(&mut imported);
     let placement = match (&arguments.output, arguments.include_secrets) {
         (_, true) => SecretPlacement::Inline,
         (Some(path), false) => SecretPlacement::Files(format!("{}/", file_name(&secrets_folder(path)))),
@@ -99,8 +100,19 @@ fn import_files(arguments: &ImportArgs, output: &Output) -> Result<Exit, Error> 
     Ok(if imported.records == 0 { Exit::Failed } else { Exit::Success })
 }
 
+/// Reports the values that the other client accepts, but Dynflare does not.
+fn note_errors(imported: &mut ImportedConfig) {
+    let text = imported.configuration(&SecretPlacement::Credentials);
+    let file = (Path::new("dynflare.toml"), text.as_str());
+    let result = load_text(&Environment::default(), &ConfigArguments::default(), file, SecretsToRead::None);
+    for error in result.err().into_iter().flatten() {
+        if let Some(location) = &error.location {
+            imported.note_error(location.line(), &error.sentence());
+        }
+    }
+}
+
 fn read(path: &Path) -> Result<ImportFile, Error> {
-    let name = if path == Path::new("-") { "standard input".to_owned() } else { file_name(path) };
     let to_error = |cause: io::Error| read_error(path, &cause);
     let mut bytes = Vec::new();
     let limit = LIMIT as u64 + 1;
@@ -113,7 +125,10 @@ fn read(path: &Path) -> Result<ImportFile, Error> {
         }
         file.take(limit).read_to_end(&mut bytes).map_err(to_error)?;
     }
-    Ok(ImportFile { name, bytes })
+    Ok(ImportFile {
+        path: if path == Path::new("-") { display_path(path).into() } else { path.to_owned() },
+        bytes,
+    })
 }
 
 #[expect(clippy::unnecessary_box_returns, reason = "all errors here are boxed, so that results stay small")]
@@ -143,12 +158,9 @@ fn error_text(error: &io::Error) -> String {
 #[expect(clippy::unnecessary_box_returns, reason = "all errors here are boxed, so that results stay small")]
 fn import_error(path: &Path, error: &ImportError) -> Error {
     let line = error.line.map_or_else(String::new, |line| format!(", line {line}"));
-    let message = format!("cannot import `{}`{line}: {}", display_path(path), error.message);
-    let diagnostic = Diagnostic::without_location(message);
-    Box::new(match &error.hint {
-        Some(hint) => diagnostic.with_hint(hint.clone()),
-        None => diagnostic,
-    })
+    let path = display_path(error.other_file.as_deref().unwrap_or(path));
+    let diagnostic = Diagnostic::without_location(format!("cannot import `{path}`{line}: {error}"));
+    Box::new(diagnostic.with_optional_hint(error.hint.clone()))
 }
 
 fn file_name(path: &Path) -> String {
@@ -276,10 +288,11 @@ fn print_result(imported: &ImportedConfig, configuration: &str, arguments: &Impo
     }
     if let Some(next) = next(imported, arguments) {
         output.line(&format!("\n{next}"));
-    } else if is_written && !arguments.include_secrets {
-        output.error(
-"hint: the systemd service cannot read these files; to create files for it, import again with --generate systemd --force",
-);
+    } else if let Some(path) = arguments.output.as_deref().filter(|_| cfg!(unix) && imported.records > 0) {
+        let path = dynflare_report::shell::quote_path(path);
+        output.error(&format!(
+            "hint: to start the service, run `sudo dynflare service install --config {path}`"
+        ));
     }
 }
 
@@ -293,7 +306,7 @@ fn json_result(imported: &ImportedConfig, configuration: &str, arguments: &Impor
     let finding_json = |finding: &dynflare_import::ImportFinding| {
         json!({
         "kind": finding.kind.as_str(),
-        "file": display_path(&arguments.files[finding.file]),
+        "file": arguments.files.get(finding.file).map_or_else(|| imported.files[finding.file].clone(), |path| display_path(path)),
         "line": finding.line,
         "setting": finding.setting,
         "why": finding.reason,

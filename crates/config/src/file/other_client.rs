@@ -5,7 +5,6 @@
 
 use super::document::{DocumentSource, parse, parse_document};
 use crate::diagnostic::{ConfigNotice, Diagnostic};
-use crate::import_catalogue::provider_catalogue;
 use crate::layers::Layers;
 use crate::origin::ConfigLocation;
 use dynflare_import::{
@@ -95,10 +94,9 @@ fn line_ranges(text: &str) -> Vec<Range<usize>> {
 }
 
 fn import(name: &str, text: &str) -> Result<ImportedConfig, ImportError> {
-    let file_name = Path::new(name).file_name().unwrap_or_default().to_string_lossy().into_owned();
-    let file = ImportFile { name: file_name, bytes: text.as_bytes().to_vec() };
-    dynflare_import::import(&[file], &ImportOptions::default(), &provider_catalogue())
-        .map_err(|(_, error)| error)
+    let file = ImportFile { path: name.into(), bytes: text.as_bytes().to_vec() };
+    let options = ImportOptions { opens_files: true, ..ImportOptions::default() };
+    dynflare_import::import(&[file], &options).map_err(|(_, error)| error)
 }
 
 /// A file of another client.
@@ -130,9 +128,13 @@ impl OtherFile<'_> {
         } else {
             error.hint.clone()
         };
-        let diagnostic = match error.line {
-            Some(line) => Diagnostic::error(error.message.as_str(), &self.location(line)),
-            None => Diagnostic::without_location(format!(
+        let diagnostic = match (error.line, &error.other_file) {
+            (Some(line), Some(path)) => Diagnostic::without_location(format!(
+                "cannot read `{}`, line {line}: {error}",
+                path.display()
+            )),
+            (Some(line), None) => Diagnostic::error(error.message.as_str(), &self.location(line)),
+            (None, _) => Diagnostic::without_location(format!(
                 "cannot read the configuration file `{}`: {}",
                 self.name, error.message
             )),
@@ -144,11 +146,13 @@ impl OtherFile<'_> {
     fn errors(&self, imported: &ImportedConfig) -> Vec<Diagnostic> {
         let mut findings: Vec<&ImportFinding> =
             imported.findings.iter().filter(|finding| finding.affects_records).collect();
-        findings.sort_by_key(|finding| finding.line);
-        let error = |finding: &&ImportFinding| {
-            let setting = without_control_characters(&finding.setting);
-            let message = format!("cannot use `{setting}`: {}", finding.reason);
-            Diagnostic::error(message, &self.location(finding.line))
+        findings.sort_by_key(|finding| (finding.file, finding.line));
+        let error = |&&ImportFinding { file, line, ref setting, ref reason, .. }| match file {
+            0 => Diagnostic::error(format!("cannot use `{setting}`: {reason}"), &self.location(line)),
+            _ => Diagnostic::without_location(format!(
+                "cannot use `{setting}` in `{}`, line {line}: {reason}",
+                imported.files[file]
+            )),
         };
         let mut errors: Vec<Diagnostic> = findings.iter().map(error).collect();
         if let Some(last) = errors.last_mut() {
@@ -165,7 +169,7 @@ impl OtherFile<'_> {
         let clients: Vec<&str> = imported.tools.iter().flatten().map(|tool| tool.name()).collect();
         let mut ignored: Vec<String> = Vec::new();
         for finding in imported.findings.iter().filter(|finding| finding.kind < ImportFindingKind::Changed) {
-            let name = format!("`{}`", without_control_characters(finding.key()));
+            let name = format!("`{}`", finding.key());
             if !ignored.contains(&name) {
                 ignored.push(name);
             }
@@ -194,14 +198,13 @@ impl OtherFile<'_> {
         let document = imported.configuration(&SecretPlacement::Inline);
         let mut start = 0;
         for (line, origin) in document.split_inclusive('\n').zip(&imported.origin_lines) {
-            let range = self.line(*origin);
+            // Only the lines of this file can be shown, not those of a file that it refers to.
+            let range = self.line(if origin.0 == 0 { origin.1 } else { 1 });
             self.source.converted_lines.push((start, range));
             start += line.len();
         }
-        parse_document(&document, &self.source, layers, errors)
+        let prefix = format!("{}:", imported.files[0]);
+        let has_secret = imported.secrets.iter().any(|secret| secret.origin.starts_with(&prefix));
+        parse_document(&document, &self.source, layers, errors).filter(|_| has_secret)
     }
-}
-
-fn without_control_characters(text: &str) -> String {
-    text.chars().filter(|character| !character.is_control()).collect()
 }

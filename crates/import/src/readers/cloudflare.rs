@@ -1,168 +1,135 @@
 //! Reads the variables of favonia's cloudflare-ddns, and those of timothymiller's, which are mostly the same.
 
 use super::expression::{self, SubdomainMatchMode};
-use crate::draft::{
-    AddressSource, DraftEntry, DraftNotificationTarget, DraftValue, Families, ImportDraft, Switch,
-};
-use crate::env::{self, EnvVariables};
-use crate::error::ImportError;
-use crate::finding::ImportFindingKind;
-use crate::mapping::{self, ImportedCredentials};
+use super::reasons::LOG;
+use crate::draft::{AddressSource, DraftEntry, DraftNotificationTarget, Families, ImportDraft, Switch};
+use crate::finding::ImportRemark::{Changed, Ignored, Lost, Needless};
+use crate::ledger::{KnownSettings, SettingTable};
+use crate::mapping;
 use crate::record::{ImportedRecord, ImportedZone};
 use crate::shoutrrr;
 use crate::source;
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
-use dynflare_core::account_field::FieldVisibility;
 
-/// Settings that Dynflare does not need, with the reason.
-const UNNEEDED: &[(&str, &str)] = &[
-    ("CACHE_EXPIRATION", "Dynflare reads records every `audit_interval` and after every change"),
-    ("EMOJI", "messages contain no emoji"),
-    ("IP4_DEFAULT_PREFIX_LEN", "a record contains a single address, not a prefix"),
-    ("PGID", "Dynflare runs as the container's user"),
-    ("PUID", "Dynflare runs as the container's user"),
-    ("QUIET", "use `-q` for less output"),
-    ("REJECT_CLOUDFLARE_IPS", "Dynflare never publishes Cloudflare's own addresses"),
-    ("UPDATE_ON_START", "`dynflare run` always checks when it starts"),
-    ("UPDATE_TIMEOUT", "every request has a timeout"),
-    ("MANAGED_WAF_LIST_ITEMS_COMMENT_REGEX", "Dynflare recognizes its list items by their comment"),
+const KNOWN: KnownSettings = &[
+    ("CACHE_EXPIRATION", Needless, "Dynflare reads records every `audit_interval` and after every change"),
+    ("CF_ACCOUNT_ID CLOUDFLARE_ACCOUNT_ID", Needless, "Dynflare finds the zones by their names"),
+    ("CF_DDNS_*", Changed, "if `config.json` uses this variable, set it for Dynflare as well"),
+    ("EMOJI", Needless, "messages contain no emoji"),
+    (
+        "IP4_DEFAULT_PREFIX_LEN IP6_DEFAULT_PREFIX_LEN",
+        Needless,
+        "a record contains a single address, not a prefix",
+    ),
+    ("QUIET", Needless, LOG),
+    ("REJECT_CLOUDFLARE_IPS", Needless, "Dynflare never publishes Cloudflare's own addresses"),
+    ("UPDATE_ON_START", Needless, "`dynflare run` always checks when it starts"),
+    ("UPDATE_TIMEOUT", Needless, "every request has a timeout"),
+    ("MANAGED_WAF_LIST_ITEMS_COMMENT_REGEX", Needless, "Dynflare recognizes its list items by their comment"),
+    (
+        "MANAGED_RECORDS_COMMENT_REGEX",
+        Lost,
+        "Dynflare recognizes its records by the mark in their comment; if several instances update the same name, set `owner`",
+    ),
+    (
+        "SHOUTRRR_FILE",
+        Ignored,
+        "the URLs are in another file; set them in SHOUTRRR and import again, or add `[notify.NAME]` tables",
+    ),
+    (
+        "WAF_LISTS",
+        Lost,
+        "for each list, add a record `cloudflare-list:NAME:A+AAAA:@`, and a table `[providers.cloudflare-list]` with `account_id` and a `token` that has Account Filter Lists:Edit",
+    ),
+    (
+        "WAF_LIST_DESCRIPTION WAF_LIST_ITEM_COMMENT",
+        Ignored,
+        "only the comment of list items can be set: use `comment` in `[providers.cloudflare-list]`",
+    ),
 ];
 
-/// Reads the variables.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<(), ImportError> {
-    for mut variables in env::read(draft, text)? {
-        service(draft, &mut variables);
-    }
-    Ok(())
-}
-
-fn service(draft: &mut ImportDraft<'_>, variables: &mut EnvVariables) {
-    draft.begin_input_section();
-    let mut credentials = ImportedCredentials::new();
-    for name in ["CF_API_TOKEN", "CLOUDFLARE_API_TOKEN"] {
-        variables.credential(&mut credentials, ("token", name));
-    }
-    let domains: Vec<(&str, Option<NamedScalar>)> =
-        ["DOMAINS", "IP4_DOMAINS", "IP6_DOMAINS"].map(|name| (name, variables.take_text(draft, name))).into();
-    let first_names = domains.iter().find_map(|(_, scalar)| scalar.as_ref());
-    let line = first_names.map_or(1, |scalar| scalar.line);
-    let other = NamedScalar { key: "CLOUDFLARE_API_TOKEN".to_owned(), line, text: "cloudflare".to_owned() };
-    let account = first_names.and_then(|_| mapping::account(draft, &other, &credentials));
-    // Older versions of favonia's program have the names with `POLICY`.
-    let variables_by_family =
-        [(["IP4_POLICY", "IP4_PROVIDER"], Families::V4), (["IP6_POLICY", "IP6_PROVIDER"], Families::V6)];
-    let mut switches = [Switch::On, Switch::On];
-    for (index, (names, families)) in variables_by_family.into_iter().enumerate() {
-        let mut sources = names.map(|name| variables.take_address_source(draft, families, name)).into_iter();
-        if let Some(scalar) = sources.rfind(Option::is_some).flatten() {
-            switches[index] = add_address_source(draft, families, &scalar);
-            if first_names.is_none() {
-                draft.report_lost(
-                    &scalar,
-                    "the record names are not in this file; put all variables into one file and import it again",
-                );
-            }
-        }
-    }
-    let ttl = variables.take_text(draft, "TTL");
-    let comment = variables.take_text(draft, "RECORD_COMMENT");
-    let proxied = variables.take_text(draft, "PROXIED");
-    let prefix = variables.take_text(draft, "IP6_DEFAULT_PREFIX_LEN");
-    if let Some(account) = account {
-        for (name, scalar) in &domains {
-            let Some(scalar) = scalar else { continue };
-            let families = match *name {
-                "IP4_DOMAINS" => Families::from_switches(switches[0], Switch::Off),
-                "IP6_DOMAINS" => Families::from_switches(Switch::Off, switches[1]),
-                _ => Families::from_switches(switches[0], switches[1]),
-            };
-            let Some(families) = families else {
-                draft.report_lost(scalar, "this address family is disabled, so these names are not imported");
-                continue;
-            };
-            for entry in split(&scalar.text) {
-                let (domain, host_ids) = match entry.split_once('{') {
-                    Some((domain, attributes)) => (domain.trim(), host_ids(draft, scalar, attributes)),
-                    None => (entry.trim(), Some(Vec::new())),
-                };
-                let mut options = Vec::new();
-                options.extend(ttl.clone().map(|scalar| ("ttl", scalar)));
-                options.extend(comment.clone().map(|scalar| ("comment", scalar)));
-                if let Some(condition) = &proxied {
-                    match condition_of(draft.tool, condition, domain) {
-                        Some(text) => options.push(("proxied", NamedScalar { text, ..condition.clone() })),
-                        None => {
-                            draft.report_lost(
-                                condition,
-                                "expected true, false or a condition such as `is(www.example.org)`",
-                            );
-                        }
-                    }
-                }
-                let imported_record = |families, options| ImportedRecord {
-                    name: domain.to_owned(),
-                    zone: ImportedZone::Unknown,
-                    families,
-                    options,
-                    line: scalar.line,
-                    setting: scalar.key.clone(),
-                };
-                if host_ids.as_ref().is_some_and(Vec::is_empty) || !families.v6() {
-                    draft.add_record(account, imported_record(families, options));
-                    continue;
-                }
-                if families.v4() {
-                    draft.add_record(account, imported_record(Families::V4, options.clone()));
-                }
-                let Some(host_ids) = host_ids else { continue };
-                options.extend(
-                    host_ids.into_iter().map(|text| ("host_id", NamedScalar { text, ..scalar.clone() })),
-                );
-                options.extend(
-                    prefix.clone().filter(|scalar| scalar.text != "64").map(|scalar| ("prefix_len", scalar)),
-                );
-                draft.add_record(account, imported_record(Families::V6, options));
-            }
-        }
-    }
-    if first_names.is_none() {
-        if draft.tool == Tool::Timothymiller {
-            // Its first version has no variables for names.
-            draft.report_settings_file("DOMAINS", line);
-        } else {
-            let reason = "no names are set, so no record is imported";
-            draft.add_finding(ImportFindingKind::Lost, "DOMAINS", line, reason);
-        }
-    }
-    if prefix.is_some()
-        && draft.records.iter().all(|record| record.options.iter().all(|(key, _)| *key != "host_id"))
-    {
-        let scalar = prefix.clone().unwrap_or(other.clone());
-        draft.report_needless(&scalar, "a record contains a single address, not a prefix");
-    }
-    times(draft, variables);
+/// Reads the variables of one container.
+pub(super) fn read_variables(draft: &mut ImportDraft<'_>, variables: &SettingTable) -> KnownSettings {
+    read_times(draft, variables);
     read_notifications(draft, variables);
-    lists(draft, variables);
-    for scalar in variables.rest() {
-        if let Some((_, reason)) = UNNEEDED.iter().find(|(name, _)| *name == scalar.key) {
-            draft.report_needless(&scalar, *reason);
+    let names = [("DOMAINS", Families::Both), ("IP4_DOMAINS", Families::V4), ("IP6_DOMAINS", Families::V6)];
+    let lists: Vec<(NamedScalar, Families)> =
+        names.into_iter().filter_map(|(name, families)| Some((variables.scalar(name)?, families))).collect();
+    let Some((first, _)) = lists.first() else {
+        if draft.tool == Tool::Timothymiller && names.iter().all(|(name, _)| !variables.has(name)) {
+            // Its first version has no variables for names.
+            draft.report_settings_file(&variables.label("DOMAINS"));
         } else {
-            let reason = format!("not a known setting of {}", draft.tool.name());
-            draft.add_finding(ImportFindingKind::Unknown, &scalar.key, scalar.line, reason);
+            draft.report_lost(&variables.label("DOMAINS"), "no names are known, so no record is imported");
+            variables.explain_rest(Ignored, "it has no effect without names");
+        }
+        return KNOWN;
+    };
+    let [older, newer] =
+        ["CF_API_TOKEN", "CLOUDFLARE_API_TOKEN"].map(|name| variables.credential_or_file(name));
+    let credentials = newer.or(older).map(|token| ("token".to_owned(), token)).into_iter().collect();
+    let provider = NamedScalar::new("CLOUDFLARE_API_TOKEN", first.line, "cloudflare");
+    let Some(account) = mapping::account(draft, &provider, &credentials) else { return KNOWN };
+    let [v4, v6] = [("IP4", Families::V4), ("IP6", Families::V6)].map(|(prefix, family)| {
+        // Older versions of favonia's program have the names with `POLICY`.
+        let [older, newer] = ["POLICY", "PROVIDER"]
+            .map(|end| draft.source_setting(family, variables, &format!("{prefix}_{end}")));
+        newer.or(older).is_none_or(|scalar| add_address_source(draft, family, &scalar) == Switch::On)
+    });
+    let proxied = variables.scalar("PROXIED");
+    let options = [
+        ("ttl", variables.scalar("TTL")),
+        ("comment", variables.scalar("RECORD_COMMENT")),
+        ("on_stop", variables.enabled("DELETE_ON_STOP").map(|label| label.with_text("delete"))),
+    ];
+    for (list, families) in &lists {
+        let Some(families) =
+            Families::from_switches((v4 && families.v4()).into(), (v6 && families.v6()).into())
+        else {
+            draft.report_lost(list, "this address family is disabled, so these names are not imported");
+            continue;
+        };
+        for entry in split(&list.text) {
+            let (name, host_ids) = match entry.split_once('{') {
+                Some((name, attributes)) => (name.trim(), host_ids(draft, list, attributes)),
+                None => (entry.trim(), Some(Vec::new())),
+            };
+            let proxied =
+                ("proxied", proxied.as_ref().and_then(|condition| condition_of(draft, condition, name)));
+            let options =
+                options.iter().chain([&proxied]).filter_map(|(key, scalar)| Some((*key, scalar.clone()?)));
+            let (name, options) = (list.with_text(name), options.collect());
+            let mut record = ImportedRecord { name, zone: ImportedZone::Unknown, families, options };
+            if host_ids.as_ref().is_some_and(Vec::is_empty) || !families.v6() {
+                draft.add_record(account, record);
+                continue;
+            }
+            if families.v4() {
+                draft.add_record(account, ImportedRecord { families: Families::V4, ..record.clone() });
+            }
+            let Some(host_ids) = host_ids else { continue };
+            record.options.extend(host_ids.iter().map(|id| ("host_id", list.with_text(id))));
+            let prefix = variables.scalar("IP6_DEFAULT_PREFIX_LEN").filter(|scalar| scalar.text != "64");
+            record.options.extend(prefix.map(|scalar| ("prefix_len", scalar)));
+            draft.add_record(account, ImportedRecord { families: Families::V6, ..record });
         }
     }
+    KNOWN
 }
 
 /// Evaluates a condition for this name; the result is `true` or `false` as text.
-fn condition_of(tool: Tool, condition: &NamedScalar, domain: &str) -> Option<String> {
-    let sub = if tool == Tool::Timothymiller {
+fn condition_of(draft: &mut ImportDraft<'_>, condition: &NamedScalar, name: &str) -> Option<NamedScalar> {
+    let sub = if draft.tool == Tool::Timothymiller {
         SubdomainMatchMode::BelowOrEqual
     } else {
         SubdomainMatchMode::Below
     };
-    let condition_value = expression::is_true(&condition.text, domain, sub).or_else(|| condition.as_bool());
-    condition_value.map(|is_true| is_true.to_string())
+    let is_true = expression::is_true(&condition.text, name, sub).or_else(|| condition.as_bool());
+    if is_true.is_none() {
+        draft.report_lost(condition, "expected true, false or a condition such as `is(www.example.org)`");
+    }
+    is_true.map(|is_true| condition.with_text(&is_true.to_string()))
 }
 
 /// Splits a list of names at commas, except inside `{…}`.
@@ -250,104 +217,50 @@ pub(super) fn add_address_source(
     Switch::On
 }
 
-fn times(draft: &mut ImportDraft<'_>, variables: &mut EnvVariables) {
-    let zone = variables.take_text(draft, "TZ");
-    if let Some(scalar) = variables.take_text(draft, "UPDATE_CRON") {
+fn read_times(draft: &mut ImportDraft<'_>, variables: &SettingTable) {
+    if let Some(scalar) = variables.harmless("UPDATE_CRON") {
         crate::time::set_schedule(draft, &scalar);
     }
-    if let Some(zone) = zone {
-        // `schedule_timezone` is only valid together with `schedule`.
-        let scheduled = draft.settings.iter().any(|setting| setting.key == "schedule");
-        if scheduled {
-            draft.set("schedule_timezone", crate::render::quoted(&zone.text), &zone);
-        } else {
-            draft.report_needless(&zone, "times are shown in the system's time zone");
-        }
+    // `schedule_timezone` is only valid together with `schedule`.
+    if draft.settings.iter().any(|setting| setting.key == "schedule")
+        && let Some(zone) = variables.harmless("TZ")
+    {
+        draft.set("schedule_timezone", crate::render::quoted(&zone.text), &zone);
     }
-    if let Some(scalar) = variables.take_text(draft, "DETECTION_TIMEOUT") {
+    if let Some(scalar) = variables.harmless("DETECTION_TIMEOUT") {
         match crate::time::parse_seconds(&scalar.text).filter(|seconds| (1..=300).contains(seconds)) {
             Some(seconds) => {
                 draft.set("deadline", format!("\"{}\"", crate::time::format_duration(seconds)), &scalar);
             }
-            None => draft.report_lost(&scalar, "`deadline` must be between 1 second and 5 minutes"),
+            None => draft.report_ignored(&scalar, "`deadline` must be between 1 second and 5 minutes"),
         }
-    }
-    if let Some(scalar) = variables.take_text(draft, "DELETE_ON_STOP") {
-        match scalar.as_bool() {
-            Some(true) => draft.set("on_stop", "\"delete\"".to_owned(), &scalar),
-            Some(false) => {}
-            None => draft.report_lost(&scalar, "expected true or false"),
-        }
-    }
-    if let Some(scalar) = variables.take_text(draft, "MANAGED_RECORDS_COMMENT_REGEX") {
-        draft.report_lost(
-            &scalar,
-            "Dynflare recognizes its records by the mark in their comment; if several instances update the same name, set `owner`",
-        );
     }
 }
 
 /// Reads monitoring pings and notification targets.
-pub(super) fn read_notifications(draft: &mut ImportDraft<'_>, variables: &mut EnvVariables) {
+fn read_notifications(draft: &mut ImportDraft<'_>, variables: &SettingTable) {
     for (name, kind) in [("HEALTHCHECKS", "healthchecks"), ("UPTIMEKUMA", "kuma")] {
-        let Some(variable) = variables.take(name) else { continue };
-        add_ping_target(draft, kind, &variable.scalar, variable.value);
-    }
-    if let Some(scalar) = variables.take_text(draft, "SHOUTRRR") {
-        for (index, line) in scalar.text.lines().enumerate() {
-            let urls = line.split_whitespace().map(|url| url.trim_matches(','));
-            for url in urls.take_while(|url| !url.starts_with('#')).filter(|url| !url.is_empty()) {
-                shoutrrr::add(
-                    draft,
-                    &NamedScalar { line: scalar.line + index, text: url.to_owned(), ..scalar.clone() },
-                );
-            }
+        if let Some(url) = variables.harmless(name) {
+            add_ping_target(draft, kind, &url);
         }
     }
-    if let Some(variable) = variables.take("SHOUTRRR_FILE") {
-        draft.report_ignored(
-            &variable.scalar,
-            "the URLs are in another file; set them in SHOUTRRR and import again, or add `[notify.NAME]` tables",
-        );
+    let Some(scalar) = variables.harmless("SHOUTRRR") else { return };
+    for (text, line) in scalar.text.lines().zip(scalar.line..) {
+        let urls = text.split_whitespace().map(|url| url.trim_matches(','));
+        for url in urls.take_while(|url| !url.starts_with('#')).filter(|url| !url.is_empty()) {
+            shoutrrr::add(draft, &NamedScalar::new(&scalar.key, line, url));
+        }
     }
 }
 
 /// Adds a target that is pinged.
-pub(super) fn add_ping_target(
-    draft: &mut ImportDraft<'_>,
-    kind: &'static str,
-    scalar: &NamedScalar,
-    value: DraftValue,
-) {
-    let entry = DraftEntry {
-        key: "ping_url".to_owned(),
-        value,
-        visibility: FieldVisibility::Secret,
-        line: scalar.line,
-    };
+pub(super) fn add_ping_target(draft: &mut ImportDraft<'_>, kind: &'static str, url: &NamedScalar) {
+    let (entries, line) = (vec![DraftEntry::secret("ping_url", &url.text, url.line)], url.line);
     draft.add_notification_target(DraftNotificationTarget {
         kind,
-        entries: vec![entry],
+        entries,
         toml_values: Vec::new(),
-        line: scalar.line,
+        line,
         file: 0,
     });
-}
-
-/// Reports settings for Cloudflare lists, which have their own provider in Dynflare.
-fn lists(draft: &mut ImportDraft<'_>, variables: &mut EnvVariables) {
-    if let Some(scalar) = variables.take_text(draft, "WAF_LISTS") {
-        draft.report_lost(
-            &scalar,
-            "for each list, add a record `cloudflare-list:NAME:A+AAAA:@`, and a table `[providers.cloudflare-list]` with `account_id` and a `token` that has Account Filter Lists:Edit",
-        );
-    }
-    for name in ["WAF_LIST_DESCRIPTION", "WAF_LIST_ITEM_COMMENT"] {
-        if let Some(scalar) = variables.take_text(draft, name) {
-            draft.report_lost(
-                &scalar,
-                "only the comment of list items can be set: use `comment` in `[providers.cloudflare-list]`",
-            );
-        }
-    }
 }

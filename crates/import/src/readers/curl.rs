@@ -1,193 +1,260 @@
 //! Reads scripts and crontabs that update an address with `curl` or `wget`.
 
+use super::reasons::CERTIFICATES;
 use super::update_url::{self, UpdateUrl};
-use crate::draft::{Families, ImportDraft};
-use crate::env::{self, ShellWord};
+use crate::draft::{AddressSource, DraftValue, Families, ImportDraft};
 use crate::error::{ImportError, check_readable};
-use crate::finding::ImportFindingKind;
-use crate::mapping::{self, ImportedCredential, ImportedCredentials};
+use crate::finding::ImportRemark::{self, Ignored};
+use crate::ledger::{ImportedCredential, ImportedCredentials, KnownSettings};
 use crate::record::{ImportedRecord, ImportedZone};
-use crate::tree::{NamedScalar, Syntax, TableReader};
+use crate::script::expanded_lines;
+use crate::shell::{self, ShellWord, base_name};
+use crate::substitution::{KnownVariables, value_of_expanded};
+use crate::tree::{NamedScalar, Syntax};
+use crate::{mapping, source};
+
+const OTHER_ROUTE: &str = "over this route, the address may differ from the one that Dynflare detects";
+
+/// The options that affect neither the request nor its route, and the fields of Cloudflare's records.
+const KNOWN: KnownSettings = &[
+    ("-k insecure no-check-certificate cacert", Ignored, CERTIFICATES),
+    ("-x bind-address interface proxy", ImportRemark::Lost, OTHER_ROUTE),
+    (
+        "-4 -A -a -f -G -g -i -L -m -n -O -o -q -S -s -T -t -U -v -w -X compressed connect-timeout fail* get globoff \
+         id include inet4-only ipv4 location max-time method no-cache no-progress-meter no-verbose output* quiet \
+         read-timeout request retry* show-error silent spider timeout tries user-agent verbose wait* write-out",
+        ImportRemark::None,
+        "",
+    ),
+];
+
+/// The options of both programs that have a value.
+const WITH_VALUE: &str = "-A -a -d -H -K -m -o -T -t -U -u -w -X -x --bind-address --body-data --cacert \
+    --connect-timeout --data --data-binary --data-raw --data-urlencode --header --http-password --http-user --interface \
+    --json --max-time --method --output --output-document --output-file --password --post-data --proxy --request --retry \
+    --retry-delay --retry-max-time --timeout --tries --user --user-agent --write-out";
 
 /// The server of Cloudflare's API.
 const CLOUDFLARE: &str = "api.cloudflare.com";
 /// The servers of `FreeDNS`, whose URLs contain no names.
 const FREEDNS: &[&str] = &["freedns.afraid.org", "sync.afraid.org", "v6.sync.afraid.org"];
 
-/// A request that updates an address.
-enum UpdateRequest {
-    /// A request with all parameters in the URL.
-    Url(UpdateUrl),
-    /// A request to Cloudflare's API, with the record as JSON.
-    Cloudflare(String),
-    /// A request to `FreeDNS`.
-    FreeDns,
+/// The arguments of `curl` or `wget`. All texts are expanded.
+#[derive(Default)]
+struct Request {
+    urls: Vec<UpdateUrl>,
+    body: Vec<String>,
+    user: Option<String>,
+    password: Option<String>,
+    /// The credentials in headers: `token`, `email` and `key`.
+    headers: Vec<(&'static str, String)>,
+    is_ipv6: bool,
+    /// An option that sends the request over another route.
+    route: Option<NamedScalar>,
+    /// The arguments that the import does not use.
+    others: Vec<NamedScalar>,
+}
+
+impl Request {
+    /// Reads a command. `None` if it runs another program. With `-K -`, the URL is in the previous command:
+    /// `echo url="https://…" | curl -K -`.
+    fn of(words: &[ShellWord], previous: &[ShellWord]) -> Option<Self> {
+        let is_program = |word: &ShellWord| {
+            matches!(base_name(&word.text), "curl" | "curl.exe" | "wget" | "ExecStart=curl")
+        };
+        let (program, arguments) = words[words.iter().position(is_program)?..].split_first()?;
+        let is_wget = program.text.ends_with("wget");
+        let has_value = |option: &str| {
+            WITH_VALUE.split_whitespace().any(|other| other == option) || is_wget && option == "-O"
+        };
+        let mut arguments = arguments.iter();
+        let mut request = Self::default();
+        for argument in std::iter::from_fn(|| shell::next_arguments(&mut arguments, has_value)).flatten() {
+            let text = argument.text.clone();
+            match argument.key.as_str() {
+                "" | "--url" => {
+                    // The scheme is optional.
+                    let is_known = |url: &UpdateUrl| url.is_update() || is_public(&url.host);
+                    match UpdateUrl::find(&text)
+                        .or_else(|| UpdateUrl::find(&format!("https://{text}")).filter(is_known))
+                    {
+                        Some(url) => request.urls.push(url),
+                        None => request.others.push(NamedScalar { key: "argument".to_owned(), ..argument }),
+                    }
+                }
+                "-K" if text == "-" => {
+                    request.urls.extend(previous.iter().filter_map(|word| UpdateUrl::find(&word.text)));
+                }
+                "-d" | "--data" | "--data-binary" | "--data-raw" | "--data-urlencode" | "--json"
+                | "--body-data" | "--post-data" => {
+                    request.body.push(text);
+                }
+                "-u" | "--user" | "--http-user" => request.user = Some(text),
+                "--password" | "--http-password" => request.password = Some(text),
+                "-H" | "--header" => request.add_header(argument),
+                "-6" | "--ipv6" | "--inet6-only" => request.is_ipv6 = true,
+                "-x" | "--proxy" | "--interface" | "--bind-address" => request.route = Some(argument),
+                _ => request.others.push(argument),
+            }
+        }
+        for url in request.urls.iter_mut().filter(|url| url.host != CLOUDFLARE) {
+            url.add_parameters(&request.body.join("&"));
+        }
+        Some(request)
+    }
+
+    fn add_header(&mut self, header: NamedScalar) {
+        let (name, value) = header.text.split_once(':').unwrap_or_default();
+        let (kind, token) = value.trim().split_once(' ').unwrap_or_default();
+        match (name.trim().to_lowercase().as_str(), kind.to_lowercase().as_str()) {
+            ("authorization", "bearer" | "token") => self.headers.push(("token", token.trim().to_owned())),
+            ("x-auth-email", _) => self.headers.push(("email", value.trim().to_owned())),
+            ("x-auth-key", _) => self.headers.push(("key", value.trim().to_owned())),
+            ("accept" | "cache-control" | "content-type" | "user-agent", _) => {}
+            _ => self.others.push(header),
+        }
+    }
+
+    /// Whether a URL of this request updates an address.
+    fn is_update(&self, url: &UpdateUrl) -> bool {
+        let is_cloudflare =
+            url.host == CLOUDFLARE && url.path.contains("/dns_records") && !self.body.is_empty();
+        is_cloudflare || is_freedns(url) || url.is_update()
+    }
+
+    /// Whether it only reads: the address from a public service, or zones and records from Cloudflare.
+    fn is_lookup(&self) -> bool {
+        let is_deletion = self.others.iter().any(|option| option.text == "DELETE");
+        self.body.is_empty()
+            && !is_deletion
+            && !self.urls.is_empty()
+            && self.urls.iter().all(|url| is_public(&url.host))
+    }
+}
+
+fn is_freedns(url: &UpdateUrl) -> bool {
+    FREEDNS.contains(&url.host.as_str())
+        && (url.path.starts_with("/dynamic/update.php") || url.path.starts_with("/u/"))
+}
+
+fn is_public(url: &str) -> bool {
+    matches!(source::classify_url(url), AddressSource::Public(_))
+}
+
+/// The commands of a line, each with its request if it has one.
+fn requests(line: &[ShellWord]) -> impl Iterator<Item = (&[ShellWord], Option<Request>)> {
+    let previous = std::iter::once([].as_slice()).chain(shell::commands(line));
+    shell::commands(line).zip(previous).map(|(words, previous)| (words, Request::of(words, previous)))
 }
 
 /// Whether a text contains a command that updates an address.
 pub(crate) fn is_script(text: &str) -> bool {
-    if !["curl", "wget"].iter().any(|program| text.contains(program)) {
-        return false;
-    }
-    env::expanded_commands(text).iter().any(|words| requests(words).any(|words| request(words).is_some()))
+    let has_update = |request: Request| request.urls.iter().any(|url| request.is_update(url));
+    let lines = || expanded_lines((text, 0), KnownVariables::default());
+    ["curl", "wget"].iter().any(|program| text.contains(program))
+        && lines().iter().any(|line| requests(line).filter_map(|(_, request)| request).any(has_update))
 }
 
 /// Reads the file.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<(), ImportError> {
-    for words in env::expanded_commands(text) {
-        words.iter().try_for_each(|word| check_readable(&word.text, word.line))?;
-        for command in requests(&words) {
-            let Some(request) = request(command) else { continue };
-            draft.begin_input_section();
-            let scalar = NamedScalar { key: "curl".to_owned(), line: command[0].line, text: String::new() };
-            let before = draft.records.len();
+pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSettings, ImportError> {
+    let lines = expanded_lines((text, 0), KnownVariables::default());
+    let is_service = |word: &ShellWord| {
+        let is_update =
+            UpdateUrl::find(&word.text).is_some_and(|url| url.host == CLOUDFLARE || url.is_update());
+        !is_update && is_public(&word.text) || word.text == "myip.opendns.com"
+    };
+    let asks_service = lines.iter().flatten().any(is_service);
+    for line in &lines {
+        line.iter().try_for_each(|word| check_readable(&word.text, word.line))?;
+        let before = draft.records.len();
+        let reads_input = line.iter().any(|word| word.text.starts_with("-K"));
+        for (words, request) in requests(line) {
             match request {
-                UpdateRequest::Url(url) => add_url(draft, &scalar, command, url),
-                UpdateRequest::Cloudflare(record) => add_cloudflare_record(draft, &scalar, command, &record)?,
-                UpdateRequest::FreeDns => draft.report_lost(
-                    &scalar,
-                    "the URLs of FreeDNS contain no name: add a record `freedns:auto:A:NAME`, and a table \
-                     `[providers.freedns]` with the `token` of its update URL, https://sync.afraid.org/u/TOKEN/",
-                ),
-            }
-            if draft.records.len() > before {
-                let texts: Vec<&str> = words.iter().map(|word| word.text.as_str()).collect();
-                crate::time::set_crontab_times(draft, &texts, scalar.line);
+                Some(request) if request.urls.iter().any(|url| request.is_update(url)) => {
+                    add_request(draft, &NamedScalar::new("curl", words[0].line, ""), request, asks_service);
+                }
+                Some(request) if request.is_lookup() => {
+                    note_unread(draft, request.others.into_iter().chain(request.route));
+                }
+                None if reads_input && words.iter().any(|word| word.text.starts_with("url=")) => {}
+                Some(_) | None => draft.report_command(words),
             }
         }
-    }
-    Ok(())
-}
-
-/// The parts of a command line that can contain a request. The URL can also be in front of the program:
-/// `echo url="https://…" | curl -K -`.
-fn requests(words: &[ShellWord]) -> impl Iterator<Item = &[ShellWord]> {
-    let is_program = |word: &ShellWord| matches!(env::base_name(&word.text), "curl" | "curl.exe" | "wget");
-    let has_program = words.iter().any(is_program);
-    words.chunk_by(move |_, next| !is_program(next)).filter(move |_| has_program)
-}
-
-/// The request of a command, if it updates an address.
-fn request(words: &[ShellWord]) -> Option<UpdateRequest> {
-    words.iter().filter_map(|word| UpdateUrl::find(&word.text)).find_map(|url| {
-        if url.host == CLOUDFLARE && url.path.contains("/dns_records") {
-            let data = option(words, 'd', &["--data", "--data-raw", "--json"]).next()?;
-            return Some(UpdateRequest::Cloudflare(data.to_owned()));
+        if draft.records.len() > before {
+            crate::time::set_crontab_times(draft, line);
         }
-        let is_freedns = FREEDNS.contains(&url.host.as_str())
-            && (url.path.starts_with("/dynamic/update.php") || url.path.starts_with("/u/"));
-        if is_freedns {
-            return Some(UpdateRequest::FreeDns);
+    }
+    Ok(KNOWN)
+}
+
+/// Adds the records of a request. `asks_service` says whether the script asks a public service for its address.
+fn add_request(draft: &mut ImportDraft<'_>, label: &NamedScalar, request: Request, asks_service: bool) {
+    let credential = |(key, text): &(&str, String)| {
+        ((*key).to_owned(), ImportedCredential { value: value_of_expanded(text), scalar: label.clone() })
+    };
+    for url in &request.urls {
+        draft.begin_input_section();
+        if let Some(option) = &request.route {
+            draft.reject_source(Families::Both, option, OTHER_ROUTE);
         }
-        url.is_update().then_some(UpdateRequest::Url(url))
-    })
-}
-
-/// The values of an option. Its short form can follow others: `-fsSu`.
-fn option<'w>(words: &'w [ShellWord], short: char, long: &'w [&str]) -> impl Iterator<Item = &'w str> {
-    words.iter().enumerate().filter_map(move |(at, word)| {
-        let text = word.text.as_str();
-        let joined = match text.split_once('=') {
-            Some((name, value)) if long.contains(&name) => Some(value),
-            _ => text
-                .strip_prefix('-')
-                .and_then(|text| text.strip_prefix(short))
-                .filter(|value| !value.is_empty()),
-        };
-        let is_short = text.starts_with('-') && !text.starts_with("--") && text.ends_with(short);
-        let next = || words.get(at + 1).filter(|_| is_short || long.contains(&text));
-        joined.or_else(|| next().map(|next| next.text.as_str()))
-    })
-}
-
-/// The value of a header.
-fn header<'w>(words: &'w [ShellWord], name: &str) -> Option<&'w str> {
-    option(words, 'H', &["--header"])
-        .filter_map(|header| header.split_once(':'))
-        .find(|(other, _)| other.trim().eq_ignore_ascii_case(name))
-        .map(|(_, value)| value.trim())
-}
-
-/// The token in the header `Authorization`.
-fn token(words: &[ShellWord]) -> Option<&str> {
-    let (kind, token) = header(words, "Authorization")?.split_once(' ')?;
-    matches!(kind.to_ascii_lowercase().as_str(), "bearer" | "token").then(|| token.trim())
-}
-
-/// Adds a credential, which can be a variable.
-fn insert(credentials: &mut ImportedCredentials, key: &str, text: &str, scalar: &NamedScalar) {
-    let credential = ImportedCredential { value: env::parse_value(text), scalar: scalar.clone() };
-    credentials.insert(key.to_owned(), credential);
-}
-
-fn add_url(draft: &mut ImportDraft<'_>, scalar: &NamedScalar, words: &[ShellWord], mut url: UpdateUrl) {
-    if let Some(login) = option(words, 'u', &["--user", "--http-user"]).next() {
-        let (user, password) = login.split_once(':').unwrap_or((login, ""));
-        let wget_password = option(words, ' ', &["--password", "--http-password"]).next();
-        url.login = Some((user.to_owned(), wget_password.unwrap_or(password).to_owned()));
+        let mut credentials: ImportedCredentials = request.headers.iter().map(credential).collect();
+        if !request.is_update(url) {
+            draft.report_lost(label, "one of the URLs of this command is not imported");
+        } else if is_freedns(url) {
+            draft.report_lost(
+                label,
+                "the URLs of FreeDNS contain no name: add a record `freedns:auto:A:NAME`, and a table \
+                 `[providers.freedns]` with the `token` of its update URL, https://sync.afraid.org/u/TOKEN/",
+            );
+        } else if url.host == CLOUDFLARE {
+            add_cloudflare_record(draft, label, (&request.body.concat(), &credentials), asks_service);
+        } else {
+            let mut url = url.clone();
+            if let Some(login) = &request.user {
+                let (user, password) = login.split_once(':').unwrap_or((login, ""));
+                url.login =
+                    Some((user.to_owned(), request.password.as_deref().unwrap_or(password).to_owned()));
+            }
+            mapping::rename_credential(&mut credentials, ("token", "password"));
+            let families = if request.is_ipv6 { Families::V6 } else { url.families() };
+            update_url::add(draft, label, &url, (families, asks_service), credentials);
+        }
     }
-    let mut credentials = ImportedCredentials::new();
-    if let Some(token) = token(words) {
-        insert(&mut credentials, "password", token, scalar);
-    }
-    let has = |flag: &str| words.iter().any(|word| word.text == flag);
-    let families = if has("-6") || has("--ipv6") { Families::V6 } else { url.families() };
-    update_url::add(draft, scalar, &url, families, credentials);
+    note_unread(draft, request.others);
 }
 
-/// Adds the record of a request to Cloudflare.
+fn note_unread(draft: &ImportDraft<'_>, options: impl IntoIterator<Item = NamedScalar>) {
+    for option in options {
+        draft.ledger.note_unread(option.into());
+    }
+}
+
+/// Adds the record of a request to Cloudflare, whose body is JSON.
 fn add_cloudflare_record(
     draft: &mut ImportDraft<'_>,
-    scalar: &NamedScalar,
-    words: &[ShellWord],
-    record: &str,
-) -> Result<(), ImportError> {
-    let Ok(mut node) = Syntax::Json.read(record) else {
-        draft.report_lost(scalar, "the record in this request is not valid JSON");
-        return Ok(());
+    label: &NamedScalar,
+    (body, credentials): (&str, &ImportedCredentials),
+    asks_service: bool,
+) {
+    let Some(mut node) = Syntax::Json.read(body).ok().filter(|node| node.has("name")) else {
+        let reason =
+            "cannot read the name of the record in this request: add a record `cloudflare:auto:A:NAME`";
+        return draft.report_lost(label, reason);
     };
-    node.move_lines(scalar.line - 1);
-    let mut keys = TableReader::of(&node, "")?;
-    let Some(name) = keys.take_scalar("name")? else {
-        draft.report_lost(scalar, "the request contains no name: add a record `cloudflare:auto:A:NAME`");
-        return Ok(());
-    };
-    let families = match keys.take_scalar("type")?.map(|scalar| scalar.text) {
-        Some(rtype) if rtype == "AAAA" => Families::V6,
-        Some(rtype) if rtype != "A" => {
-            draft.report_lost(scalar, "only A and AAAA records are imported");
-            return Ok(());
-        }
-        Some(_) | None => Families::V4,
-    };
-    if let Some(content) = keys.take_scalar("content")? {
-        update_url::add_address(draft, scalar, &content.text, content.text.parse().ok());
+    node.convert(label.line - 1, &value_of_expanded);
+    let keys = draft.ledger.table_of(&node, "");
+    match keys.credential("content").map(|content| content.value) {
+        Some(DraftValue::Literal(address)) => update_url::add_address(draft, label, &address, asks_service),
+        Some(_) => update_url::add_address(draft, label, "$", asks_service),
+        None => {}
     }
-    let mut credentials = ImportedCredentials::new();
-    let (email, key) = (header(words, "X-Auth-Email"), header(words, "X-Auth-Key"));
-    for (name, text) in [("token", token(words)), ("email", email), ("key", key)] {
-        if let Some(text) = text {
-            insert(&mut credentials, name, text, scalar);
-        }
+    let options =
+        ["ttl", "proxied", "comment"].into_iter().filter_map(|key| Some((key, keys.scalar(key)?))).collect();
+    let (name, families) =
+        (keys.scalar("name"), keys.choice("type", &[("A", Families::V4), ("AAAA", Families::V6)]));
+    let account = mapping::account(draft, &label.with_text("cloudflare"), credentials);
+    if let (Some(name), Some(families), Some(account)) = (name, families, account) {
+        let name = label.with_text(&name.text);
+        draft.add_record(account, ImportedRecord { name, zone: ImportedZone::Unknown, families, options });
     }
-    let provider = NamedScalar { text: "cloudflare".to_owned(), ..scalar.clone() };
-    let account = mapping::account(draft, &provider, &credentials);
-    let mut options = Vec::new();
-    for key in ["ttl", "proxied", "comment"] {
-        options.extend(keys.take_scalar(key)?.map(|scalar| (key, scalar)));
-    }
-    for (key, line) in keys.rest() {
-        draft.add_finding(ImportFindingKind::Unknown, &key, line, "Dynflare does not change this field");
-    }
-    let Some(account) = account else { return Ok(()) };
-    let record = ImportedRecord {
-        name: name.text,
-        zone: ImportedZone::Unknown,
-        families,
-        options,
-        line: scalar.line,
-        setting: scalar.key.clone(),
-    };
-    draft.add_record(account, record);
-    Ok(())
 }

@@ -1,74 +1,45 @@
 //! Converts servers that are not among Dynflare's providers to custom provider definitions.
 
-use crate::draft::{DraftAccount, DraftEntry, DraftValue, ImportDraft};
-use crate::mapping::{self, ImportedCredentials};
+use crate::draft::{DraftEntry, ImportDraft};
+use crate::ledger::ImportedCredentials;
+use crate::mapping;
 use crate::redaction::{self, PlaceholderStyle};
 use crate::render::quoted;
 use crate::tree::NamedScalar;
-use dynflare_core::account_field::{FieldRequirement, FieldVisibility};
+use crate::url;
+use dynflare_provider::registry::{self, FieldVisibility};
+use dynflare_provider::{custom_api, update_url};
 
 /// The default script of the dyndns2 protocol (<https://help.dyn.com/remote-access-api/perform-update/>).
 const SCRIPT: &str = "/nic/update";
 
-/// Creates an account for an unknown server that uses the dyndns2 protocol.
-pub(super) fn dyndns2(
+/// Creates an account for a server that uses the dyndns2 protocol or a similar one. `path` is only used for unknown
+/// servers, and has the placeholders of inadyn. The credentials are `login` and `password`.
+pub(super) fn account_of_server(
     draft: &mut ImportDraft<'_>,
     scalar: &NamedScalar,
-    (host, script): (&str, Option<&str>),
-    credentials: &mut ImportedCredentials,
-) -> Option<usize> {
-    let script = script.unwrap_or(SCRIPT);
-    let (path, query) = script.split_once('?').unwrap_or((script, ""));
-    if path == SCRIPT && query.is_empty() {
-        let server = NamedScalar { key: "server".to_owned(), line: scalar.line, text: host.to_owned() };
-        mapping::insert_credential(credentials, "ddns-server", &server);
-        // inadyn and the protocol use `username`, ddclient uses `login`.
-        for (key, other) in [("username", "login"), ("login", "username")] {
-            if let (false, Some(credential)) =
-                (credentials.contains_key(key), credentials.get(other).cloned())
-            {
-                credentials.insert(key.to_owned(), credential);
-            }
-        }
-        return account_of_server(draft, scalar, credentials);
-    }
-    get(draft, scalar, (host, path, query), credentials)
-}
-
-fn account_of_server(
-    draft: &mut ImportDraft<'_>,
-    scalar: &NamedScalar,
+    (server, path): (&str, Option<&str>),
     credentials: &ImportedCredentials,
 ) -> Option<usize> {
-    let provider = draft.catalogue.find("dyndns2")?;
-    let mut entries = Vec::new();
-    for field in &provider.fields {
-        let foreign_key = match field.key.as_str() {
-            "server" => "ddns-server",
-            other => other,
-        };
-        if let Some(credential) = credentials.get(foreign_key) {
-            entries.push(mapping::credential_entry(&field.key, credential, field.visibility));
-        } else if field.requirement == FieldRequirement::Required {
-            let reason = format!("a dyndns2 server needs `{}`: {}", field.key, field.description);
-            draft.add_finding(crate::finding::ImportFindingKind::Missing, &scalar.key, scalar.line, reason);
-            let value = DraftValue::Absent(field.description.clone());
-            entries.push(DraftEntry {
-                key: field.key.clone(),
-                value,
-                visibility: field.visibility,
-                line: scalar.line,
-            });
+    if let Some(row) = mapping::find_server_row(&url::host(server)) {
+        if path.is_some_and(|path| path != SCRIPT) {
+            draft.report_changed(
+                scalar,
+                "Dynflare knows this server, and uses its usual request instead of your path",
+            );
         }
+        return mapping::account_from_rows(draft, scalar, &[row], credentials);
     }
-    let account = DraftAccount {
-        provider: provider.id.clone(),
-        entries,
-        verbatim: Vec::new(),
-        line: scalar.line,
-        file: 0,
-    };
-    Some(draft.add_account(account))
+    let mut credentials = credentials.clone();
+    mapping::rename_credential(&mut credentials, ("login", "username"));
+    let (server, prefix) = url::server_and_path(server);
+    let path = format!("{}/{}", prefix.trim_end_matches('/'), path.unwrap_or(SCRIPT).trim_start_matches('/'));
+    if path != SCRIPT {
+        let (path, query) = path.split_once('?').unwrap_or((&path, ""));
+        return get(draft, scalar, (server, path, query), &credentials);
+    }
+    mapping::insert_credential(&mut credentials, "server", &scalar.with_text(&server.to_lowercase()));
+    Some(mapping::own_account(draft, registry::find("dyndns2")?, scalar, &credentials))
 }
 
 /// Creates an account for a server with another path or its own query parameters.
@@ -80,7 +51,7 @@ fn get(
 ) -> Option<usize> {
     let mut used = Vec::new();
     let path = placed(path, &mut used);
-    let address = format!("https://{host}{}{path}", if path.starts_with('/') { "" } else { "/" });
+    let address = format!("https://{host}{path}");
     let query = if query.is_empty() { String::new() } else { format!("?{}", placed(query, &mut used)) };
     let Some(split) = redaction::extract_url_secrets(&format!("{address}{query}"), PlaceholderStyle::Get)
     else {
@@ -100,41 +71,29 @@ fn get(
         let pairs: Vec<String> = query.split('&').map(render_pair).collect();
         verbatim.push(format!("query = [{}]", pairs.join(", ")));
     }
-    let login = credentials.get("username").or_else(|| credentials.get("login"));
-    let password = credentials.get("password");
     if !used.contains(&"password") {
         used.extend(["username", "password"]);
     } else if !query.is_empty() {
         verbatim.push("basic = \"\"".to_owned());
     }
     let mut entries = Vec::new();
-    for (key, credential, visibility) in
-        [("username", login, FieldVisibility::Plain), ("password", password, FieldVisibility::Secret)]
-    {
+    for (key, visibility) in [("username", FieldVisibility::Plain), ("password", FieldVisibility::Secret)] {
         if !used.contains(&key) {
             continue;
         }
-        if let Some(credential) = credential {
-            entries.push(mapping::credential_entry(&format!("credentials.{key}"), credential, visibility));
-        } else {
+        let Some(credential) = credentials.get(key) else {
             draft.report_lost(scalar, format!("the server needs a {key}, but none is set"));
             return None;
-        }
+        };
+        let (value, line) = (credential.value.clone(), credential.scalar.line);
+        entries.push(DraftEntry { key: format!("credentials.{key}"), value, visibility, line });
     }
-    entries.extend(split.secrets.into_iter().map(|(key, value)| DraftEntry {
-        key: format!("credentials.{key}"),
-        value: DraftValue::Literal(value),
-        visibility: FieldVisibility::Secret,
-        line: scalar.line,
-    }));
+    let secret = |(key, value): &(String, String)| {
+        DraftEntry::secret(&format!("credentials.{key}"), value, scalar.line)
+    };
+    entries.extend(split.secrets.iter().map(secret));
     draft.report_changed(scalar, "responses are read as in the dyndns2 protocol; if the server uses different ones, see https://github.com/dynflare/dynflare/blob/main/docs/guide/own-provider.md");
-    Some(draft.add_account(DraftAccount {
-        provider: "get".to_owned(),
-        entries,
-        verbatim,
-        line: scalar.line,
-        file: 0,
-    }))
+    Some(draft.add_account((&update_url::OWN, scalar.line), verbatim, entries))
 }
 
 /// Converts placeholders of inadyn, such as `%h`, to those of Dynflare.
@@ -196,20 +155,10 @@ pub(super) fn http_account(
         vec![format!("method = {}", quoted(request.method)), format!("url = {}", quoted(&split.text))];
     verbatim.extend(body.map(|body| format!("body = {}", quoted(&body))));
     verbatim.extend(request.success_text.map(|text| format!("contains = {}", quoted(text))));
-    let entries = split.secrets.into_iter().map(|(key, value)| DraftEntry {
-        key: format!("secrets.{key}"),
-        value: DraftValue::Literal(value),
-        visibility: FieldVisibility::Secret,
-        line: scalar.line,
-    });
-    let entries = entries.collect();
-    Some(draft.add_account(DraftAccount {
-        provider: "http".to_owned(),
-        entries,
-        verbatim,
-        line: scalar.line,
-        file: 0,
-    }))
+    let secret =
+        |(key, value): &(String, String)| DraftEntry::secret(&format!("secrets.{key}"), value, scalar.line);
+    let entries = split.secrets.iter().map(secret).collect();
+    Some(draft.add_account((&custom_api::INFO, scalar.line), verbatim, entries))
 }
 
 /// A callback, which several clients support: a URL, and a body for POST, with placeholders for the address
@@ -233,14 +182,14 @@ pub(super) fn callback(
     credentials: &ImportedCredentials,
     callback: &CallbackSyntax<'_>,
 ) -> Option<usize> {
-    let placed = |key: &str| match credentials.get(key).map(|credential| &credential.value) {
-        Some(DraftValue::Literal(text)) => Some(
+    let placed = |key: &str| {
+        let text = credentials.get(key)?.value.literal()?.to_owned();
+        Some(
             callback
                 .placeholders
                 .iter()
-                .fold(text.clone(), |text, (marker, placeholder)| text.replace(marker, placeholder)),
-        ),
-        Some(DraftValue::Reference(_) | DraftValue::Absent(_)) | None => None,
+                .fold(text, |text, (marker, placeholder)| text.replace(marker, placeholder)),
+        )
     };
     let Some(url) = placed("id") else {
         draft.report_lost(scalar, "the callback has no URL");

@@ -8,83 +8,65 @@ mod address;
 mod syntax;
 
 use super::custom;
+use super::reasons::{CERTIFICATES, HTTPS, LOG, RATE, RETRIES, STATE, TIMEOUT};
 use crate::draft::{DraftNotificationTarget, DraftValue, ImportDraft};
 use crate::error::ImportError;
-use crate::finding::ImportFindingKind;
-use crate::mapping::{self, ImportedCredential, ImportedCredentials};
+use crate::finding::ImportRemark::{self, Changed, Ignored, Lost, Needless};
+use crate::ledger::{ImportedCredentials, KnownSettings, SettingTable};
+use crate::mapping;
 use crate::record::{ImportedRecord, ImportedZone};
-use crate::tree::NamedScalar;
-use crate::url;
-use std::collections::BTreeMap;
+use crate::render::quoted;
+use crate::tree::{NamedScalar, NodeEntry};
+use crate::zone::shown;
+use crate::{time, url, zone};
 
-/// Settings by name.
-type Settings = BTreeMap<String, NamedScalar>;
-
-/// Settings that Dynflare does not need, with the reason.
-const UNNEEDED: &[(&str, &str)] = &[
-    ("cache", "Dynflare stores its state in `state_dir`"),
-    ("custom", "names in your own domain need no special setting"),
-    ("debug", "use `-vv` for more output"),
-    ("exec", "use `--dry-run` to show changes without applying them"),
-    ("facility", "Dynflare logs to standard error, which systemd writes to the journal"),
-    ("force", "`dynflare update` always compares the records and updates those that are out of date"),
-    ("foreground", "`dynflare run` always stays in the foreground"),
-    ("max-warn", "each failure is reported once"),
-    ("min-error-interval", "Dynflare retries after increasing delays, or when the provider allows it"),
-    ("min-interval", "a record is only updated when it is out of date, at most `max_changes_per_hour` times"),
-    ("on-root-domain", "Dynflare determines this from the zone"),
-    ("pid", "`dynflare run` needs no PID file"),
-    ("priority", "Dynflare logs to standard error, which systemd writes to the journal"),
-    ("quiet", "use `-q` for less output"),
-    ("retry", "Dynflare retries failed updates"),
-    ("static", "Dynflare does not change this setting at the provider"),
-    ("syslog", "Dynflare logs to standard error, which systemd writes to the journal"),
-    ("test", "use `--dry-run` to show changes without applying them"),
-    ("timeout", "every request has a timeout; `deadline` limits the whole address detection"),
-    ("use-personal-access-token", "Gandi's `token` is always a personal access token"),
-    ("verbose", "use `-v` for more output"),
-];
-
-/// Settings that other functions read.
-const READ_ELSEWHERE: &[&str] = &[
-    "apikey",
-    "cmd",
-    "cmdv4",
-    "cmdv6",
-    "fw",
-    "fw-skip",
-    "fwv4",
-    "fwv4-skip",
-    "fwv6",
-    "fwv6-skip",
-    "if",
-    "if-skip",
-    "ifv4",
-    "ifv6",
-    "ip",
-    "ipv4",
-    "ipv6",
-    "login",
-    "password",
-    "protocol",
-    "root-domain",
-    "script",
-    "secretapikey",
-    "server",
-    "token",
-    "ttl",
-    "use",
-    "usev4",
-    "usev6",
-    "web",
-    "web-skip",
-    "webv4",
-    "webv4-skip",
-    "webv6",
-    "webv6-skip",
-    "wildcard",
-    "zone",
-    "max-interval",
+const KNOWN: KnownSettings = &[
+    ("cache", Needless, STATE),
+    ("curl", Needless, "Dynflare needs no other program for its requests"),
+    ("custom", Needless, "names in your own domain need no special setting"),
+    ("debug facility priority quiet syslog verbose", Needless, LOG),
+    (
+        "exec=false test=true",
+        Lost,
+        "ddclient changes nothing with this setting; for that, use `dynflare plan`",
+    ),
+    ("exec test query", Needless, "use `--dry-run` to show changes without applying them"),
+    (
+        "force",
+        Needless,
+        "`dynflare update` always compares the records and updates those that are out of date",
+    ),
+    ("foreground", Needless, "`dynflare run` always stays in the foreground"),
+    ("max-warn", Needless, "each failure is reported once"),
+    ("min-error-interval retry", Needless, RETRIES),
+    ("min-interval", Needless, RATE),
+    ("on-root-domain", Needless, "Dynflare determines this from the zone"),
+    ("pid", Needless, "`dynflare run` needs no PID file"),
+    ("static", Needless, "Dynflare does not change this setting at the provider"),
+    ("timeout", Needless, TIMEOUT),
+    ("use-personal-access-token", Needless, "Gandi's `token` is always a personal access token"),
+    ("ssl=false", Changed, HTTPS),
+    ("ssl", Needless, "Dynflare uses HTTPS by default"),
+    ("ssl_ca_dir", Ignored, "`ca_file` must list files, not a directory"),
+    ("web-ssl-validate fw-ssl-validate", Ignored, CERTIFICATES),
+    (
+        "mail mail-failure mail-from",
+        Ignored,
+        "to send mail, add a `[notify.NAME]` table with `type = \"mail\"`, `server`, `from` and `to`",
+    ),
+    ("mx backupmx mxpri", Ignored, "Dynflare only updates the address and does not change mail exchangers"),
+    (
+        "fw-login fw-password fw-banner",
+        Lost,
+        "router pages that need a login are not supported; use the source `router` (PCP, NAT-PMP or UPnP)",
+    ),
+    (
+        "apikey cmd cmd-skip cmdv4 cmdv6 fw fw-skip fwv4* fwv6* if if-skip ifv4 ifv6 ip ipv4 ipv6 login max-interval \
+         password protocol root-domain script secretapikey server token ttl use usev4 usev6 web web-skip webv4* webv6* \
+         wildcard zone",
+        Ignored,
+        "no host uses it: it only applies to hosts below it, and only with some protocols and address sources",
+    ),
 ];
 
 /// The protocols with the setting `zone`. The others ignore it (ddclient 3.10 with `-debug`, and the requests that
@@ -110,146 +92,114 @@ const WITH_ZONE: &[&str] = &[
 const WITH_WILDCARD: &[&str] = &["dyndns1", "dyndns2", "easydns", "woima"];
 
 /// Reads the file.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<(), ImportError> {
-    let mut defaults = Settings::new();
-    let mut last_host = 0;
-    for (line_settings, hosts) in syntax::lines(text)? {
-        for scalar in line_settings.values() {
-            read_global_setting(draft, scalar);
+pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSettings, ImportError> {
+    let mut lines = Vec::new();
+    for line in syntax::lines(text)? {
+        let is_name = |word: &NamedScalar| zone::check_absolute(&word.text).is_ok();
+        if let Some(last) = line.words.last().filter(|last| line.words.len() > 2 || is_name(last)) {
+            let reason = "the words after a space are the login and the password; separate hosts with commas";
+            draft.report(ImportRemark::Uncertain, last, reason);
         }
-        let Some(host) = hosts.last() else {
-            defaults.extend(line_settings);
-            continue;
-        };
-        last_host = host.line;
-        let mut settings = defaults.clone();
-        settings.extend(line_settings);
-        block(draft, &settings, &hosts);
+        let login = line
+            .words
+            .iter()
+            .zip(["login", "password"])
+            .map(|(word, key)| NamedScalar::new(key, word.line, &word.text));
+        let entries =
+            line.settings.into_iter().chain(login).map(|scalar| match scalar.key.strip_suffix("_env") {
+                Some(key) => {
+                    NodeEntry::new(key, scalar.line, DraftValue::Reference(format!("env:{}", scalar.text)))
+                }
+                None => scalar.into(),
+            });
+        lines.push((
+            draft.ledger.table(line.hosts.first().map_or(1, |host| host.line), entries.collect()),
+            line.hosts,
+        ));
     }
-    if last_host == 0 {
+    if lines.iter().all(|(_, hosts)| hosts.is_empty()) {
         return Err(ImportError::about_file("the file contains no host names"));
     }
-    for scalar in defaults.values().filter(|scalar| scalar.line > last_host) {
-        let key = scalar.key.strip_suffix("_env").unwrap_or(&scalar.key);
-        if READ_ELSEWHERE.contains(&key) {
-            draft.report_ignored(scalar, "it only applies to hosts below it, and there are none");
+    let (mut defaults, mut last_defaults) =
+        (draft.ledger.table(1, Vec::new()), draft.ledger.table(1, Vec::new()));
+    for (settings, _) in lines.iter().filter(|(_, hosts)| hosts.is_empty()) {
+        last_defaults.extend(settings);
+    }
+    for (settings, hosts) in &lines {
+        read_global_settings(draft, settings);
+        if hosts.is_empty() {
+            defaults.extend(settings);
+        } else {
+            read_hosts(draft, (&settings.with_defaults(&defaults), &last_defaults), hosts);
         }
     }
-    Ok(())
+    Ok(KNOWN)
 }
 
-/// Reads a setting that applies globally or is handled independently of its hosts.
-fn read_global_setting(draft: &mut ImportDraft<'_>, scalar: &NamedScalar) {
-    let key = scalar.key.strip_suffix("_env").unwrap_or(&scalar.key);
-    if let Some((_, reason)) = UNNEEDED.iter().find(|(unneeded, _)| *unneeded == key) {
-        draft.report_needless(scalar, *reason);
-        return;
+/// Reads the settings of a line that apply to all hosts.
+fn read_global_settings(draft: &mut ImportDraft<'_>, settings: &SettingTable) {
+    if let Some(scalar) = settings.harmless("daemon") {
+        time::set_interval(draft, time::parse_seconds(&scalar.text), &scalar);
     }
-    if READ_ELSEWHERE.contains(&key) {
-        return;
+    if let Some(scalar) = settings.harmless("ssl_ca_file") {
+        draft.set("ca_file", format!("[{}]", quoted(&scalar.text)), &scalar);
     }
-    match key {
-        "daemon" => crate::time::set_interval(draft, crate::time::parse_seconds(&scalar.text), scalar),
-        "ssl" if scalar.as_bool() == Some(false) => {
-            draft.report_changed(scalar, "Dynflare uses HTTPS unless the provider does not support it");
-        }
-        "ssl" => draft.report_needless(scalar, "Dynflare uses HTTPS by default"),
-        "ssl_ca_file" => draft.set("ca_file", format!("[{}]", crate::render::quoted(&scalar.text)), scalar),
-        "ssl_ca_dir" => draft.report_ignored(scalar, "`ca_file` must list files, not a directory"),
-        "mail" | "mail-failure" | "mail-from" => draft.report_ignored(
-            scalar,
-            "to send mail, add a `[notify.NAME]` table with `type = \"mail\"`, `server`, `from` and `to`",
-        ),
-        "postscript" => {
-            let words: Vec<String> = scalar.text.split_whitespace().map(crate::render::quoted).collect();
-            draft.add_notification_target(DraftNotificationTarget {
-                kind: "program",
-                entries: Vec::new(),
-                toml_values: vec![
-                    ("command", format!("[{}]", words.join(", "))),
-                    ("on", "[\"changed\"]".to_owned()),
-                ],
-                line: scalar.line,
-                file: 0,
-            });
-            draft.report_changed(scalar, "the program receives the address in $DYNFLARE_TO and all details as JSON on standard input, not as arguments");
-        }
-        "proxy" => crate::proxy::set_proxy(draft, scalar, "http"),
-        "mx" | "backupmx" | "mxpri" => {
-            draft.report_ignored(
-                scalar,
-                "Dynflare only updates the address and does not change mail exchangers",
-            );
-        }
-        "fw-login" | "fw-password" | "fw-banner" | "fw-ssl-validate" => {
-            draft.report_lost(scalar, "router pages that need a login are not supported; use the source `router` (PCP, NAT-PMP or UPnP)");
-        }
-        _ => {
-            let reason = "not a known setting of ddclient";
-            draft.add_finding(ImportFindingKind::Unknown, &scalar.key, scalar.line, reason);
-        }
+    if let Some(scalar) = settings.scalar("proxy") {
+        crate::proxy::set_proxy(draft, &scalar, "http");
+    }
+    if let Some(scalar) = settings.harmless("postscript") {
+        let words: Vec<String> = scalar.text.split_whitespace().map(quoted).collect();
+        let toml_values =
+            vec![("command", format!("[{}]", words.join(", "))), ("on", "[\"changed\"]".to_owned())];
+        let (entries, line) = (Vec::new(), scalar.line);
+        draft.add_notification_target(DraftNotificationTarget {
+            kind: "program",
+            entries,
+            toml_values,
+            line,
+            file: 0,
+        });
+        draft.report_changed(&scalar, "the program receives the address in $DYNFLARE_TO and all details as JSON on standard input, not as arguments");
     }
 }
 
-/// Reads the hosts of one line and their settings.
-fn block(draft: &mut ImportDraft<'_>, settings: &Settings, hosts: &[NamedScalar]) {
-    let first = settings.values().next();
-    let line = settings.get("protocol").or(first).map_or(hosts[0].line, |scalar| scalar.line);
-    let dyndns = NamedScalar { key: "protocol".to_owned(), line, text: "dyndns2".to_owned() };
-    let protocol = settings.get("protocol").unwrap_or(&dyndns).clone();
-    let mut credentials = ImportedCredentials::new();
-    for (key, scalar) in settings {
-        match key.strip_suffix("_env") {
-            Some(key) => {
-                let value = DraftValue::Reference(format!("env:{}", scalar.text));
-                credentials.insert(key.to_owned(), ImportedCredential { value, scalar: scalar.clone() });
-            }
-            None => mapping::insert_credential(&mut credentials, key, scalar),
-        }
-    }
-    draft.begin_input_section();
-    let Some(families) = address::families(draft, settings, &protocol) else {
-        draft.report_lost(&protocol, "IPv4 and IPv6 are both disabled, so the hosts are not imported");
-        return;
-    };
+/// Reads the hosts of one line with their settings. `last_defaults` are the defaults at the end of the file.
+fn read_hosts(
+    draft: &mut ImportDraft<'_>,
+    (settings, last_defaults): (&SettingTable, &SettingTable),
+    hosts: &[NamedScalar],
+) {
+    let protocol =
+        settings.scalar("protocol").unwrap_or_else(|| settings.label("protocol").with_text("dyndns2"));
     let word = protocol.text.to_lowercase();
+    draft.begin_input_section();
+    let Some(families) = address::families(draft, (settings, last_defaults), &protocol) else {
+        return draft
+            .report_lost(&protocol, "IPv4 and IPv6 are both disabled, so the hosts are not imported");
+    };
     let zone = zone(&word, settings);
-    let wildcard = settings.get("wildcard").filter(|scalar| scalar.as_bool() == Some(true));
-    if let (Some(scalar), false) = (wildcard, WITH_WILDCARD.contains(&word.as_str())) {
-        let reason = format!("ddclient ignores it for the protocol `{}`", shown(&word));
-        draft.report_needless(scalar, reason);
-    }
+    let has_wildcard = WITH_WILDCARD.contains(&word.as_str()) && settings.enabled("wildcard").is_some();
     for host in hosts {
-        let mut credentials = credentials.clone();
+        let mut credentials = settings.credentials(&["apikey", "login", "password", "secretapikey", "token"]);
         mapping::insert_host(&mut credentials, host);
         let Some(account) = account(draft, &protocol, settings, &mut credentials) else {
             draft.report_lost(host, format!("cannot import `{}` without its account", shown(&host.text)));
             continue;
         };
-        let mut name = host.text.clone();
+        let mut name = host.clone();
         // At these providers, ddclient uses only the first label of the name.
-        if let (Some(zone), false) = (own_zone(&word), name.contains('.')) {
-            name.push_str(zone);
+        if let (Some(zone), false) = (own_zone(&word), name.text.contains('.')) {
+            name.text.push_str(zone);
         }
         let mut options = Vec::new();
-        if WITH_ZONE.contains(&word.as_str()) {
-            options.extend(settings.get("ttl").map(|scalar| ("ttl", scalar.clone())));
+        if WITH_ZONE.contains(&word.as_str()) || word == "porkbun" {
+            options.extend(settings.scalar("ttl").map(|scalar| ("ttl", scalar)));
         }
-        if let Some(refresh) = settings.get("max-interval") {
-            options.extend(refresh_after(draft, refresh).map(|scalar| ("refresh_after", scalar)));
-        }
-        let record = ImportedRecord {
-            name: name.clone(),
-            zone: zone.clone(),
-            families,
-            options,
-            line: host.line,
-            setting: "host".to_owned(),
-        };
-        if wildcard.is_some() && WITH_WILDCARD.contains(&word.as_str()) && name.contains('.') {
-            let setting = "wildcard".to_owned();
-            draft
-                .add_record(account, ImportedRecord { name: format!("*.{name}"), setting, ..record.clone() });
+        options
+            .extend(settings.scalar("max-interval").and_then(|scalar| time::refresh_option(draft, &scalar)));
+        let record = ImportedRecord { name, zone: zone.clone(), families, options };
+        if has_wildcard && record.name.text.contains('.') {
+            draft.add_record(account, record.wildcard());
         }
         draft.add_host(account, record);
     }
@@ -264,31 +214,8 @@ fn own_zone(word: &str) -> Option<&'static str> {
     }
 }
 
-fn shown(host: &str) -> &str {
-    if host.len() <= 80 && host.chars().all(|c| c.is_alphanumeric() || ".-_*@".contains(c)) {
-        host
-    } else {
-        "…"
-    }
-}
-
-fn refresh_after(draft: &mut ImportDraft<'_>, scalar: &NamedScalar) -> Option<NamedScalar> {
-    if let Some(seconds) = crate::time::parse_seconds(&scalar.text) {
-        let fitting = seconds.clamp(3_600, 365 * 86_400);
-        let text = crate::time::format_duration(fitting);
-        if fitting != seconds {
-            let reason = format!("the interval must be between 1 hour and 365 days, so it is now {text}");
-            draft.report_changed(scalar, reason);
-        }
-        Some(NamedScalar { text, ..scalar.clone() })
-    } else {
-        draft.report_lost(scalar, "not a valid duration");
-        None
-    }
-}
-
 /// The zone, which some protocols have as a separate setting. Hosts are absolute names.
-fn zone(word: &str, settings: &Settings) -> ImportedZone {
+fn zone(word: &str, settings: &SettingTable) -> ImportedZone {
     let key = match word {
         // The login is the domain.
         "enom" | "namecheap" => "login",
@@ -296,68 +223,58 @@ fn zone(word: &str, settings: &Settings) -> ImportedZone {
         _ if WITH_ZONE.contains(&word) => "zone",
         _ => return ImportedZone::Unknown,
     };
-    settings
-        .get(key)
-        .map_or(ImportedZone::Unknown, |scalar| ImportedZone::OfAbsoluteName(scalar.text.clone()))
+    settings.scalar(key).map_or(ImportedZone::Unknown, |scalar| ImportedZone::OfAbsoluteName(scalar.text))
 }
 
 /// Creates the account for a protocol.
 fn account(
     draft: &mut ImportDraft<'_>,
     protocol: &NamedScalar,
-    settings: &Settings,
+    settings: &SettingTable,
     credentials: &mut ImportedCredentials,
 ) -> Option<usize> {
-    let server = settings.get("server").map(|scalar| url::host(&scalar.text));
     match protocol.text.to_lowercase().as_str() {
         "dyndns2" => {
-            let host = server.unwrap_or_else(|| "members.dyndns.org".to_owned());
-            if let Some(row) = mapping::find_server_row(&host) {
-                return mapping::account_from_rows(draft, protocol, &[row], credentials);
-            }
-            custom::dyndns2(
-                draft,
-                protocol,
-                (&host, settings.get("script").map(|scalar| scalar.text.as_str())),
-                credentials,
-            )
-        }
-        "cloudflare" => {
-            // With the login `token`, the password is an API token.
-            let is_token = settings.get("login").is_none_or(|login| login.text.eq_ignore_ascii_case("token"));
-            if is_token && let Some(password) = credentials.remove("password") {
-                credentials.insert("token".to_owned(), password);
-                credentials.remove("login");
-            }
-            mapping::account(draft, protocol, credentials)
+            let server = settings
+                .scalar("server")
+                .map_or_else(|| "members.dyndns.org".to_owned(), |scalar| scalar.text);
+            let script = settings.scalar("script").map(|scalar| scalar.text);
+            return custom::account_of_server(draft, protocol, (&server, script.as_deref()), credentials);
         }
         "nsupdate" => {
             // ddclient separates the port from the host by a space.
-            if let Some(scalar) = settings.get("server") {
+            if let Some(scalar) = settings.scalar("server") {
                 let text = scalar.text.split_whitespace().collect::<Vec<_>>().join(":");
-                mapping::insert_credential(credentials, "server", &NamedScalar { text, ..scalar.clone() });
+                mapping::insert_credential(credentials, "server", &scalar.with_text(&text));
             }
-            if let Some(mut key) = credentials.remove("password") {
-                let path = settings.get("password").map(|scalar| scalar.text.clone()).unwrap_or_default();
-                key.value = DraftValue::Reference(format!("file:{path}"));
-                draft.report_changed(
-                    &key.scalar,
-                    "the key is read from this file, which must have the format that `tsig-keygen` prints",
-                );
+            if let (Some(path), Some(mut key)) = (settings.scalar("password"), credentials.remove("password"))
+            {
+                key.value = DraftValue::Reference(format!("file:{}", path.text));
+                let reason =
+                    "the key is read from this file, which must have the format that `tsig-keygen` prints";
+                draft.report_changed(&path, reason);
                 credentials.insert("tsig".to_owned(), key);
             }
-            mapping::account(draft, protocol, credentials)
         }
-        _ => {
-            if let (Some(scalar), Some(host)) = (settings.get("server"), server)
-                && settings.get("server").is_some_and(|scalar| scalar.line >= protocol.line)
-            {
-                draft.report_changed(
-                    scalar,
-                    format!("Dynflare uses the provider's own server instead of `{}`", shown(&host)),
-                );
+        word => {
+            // With the login `token`, the password is an API token.
+            let login = credentials.get("login").map(|login| login.value.literal().unwrap_or_default());
+            if word == "cloudflare" && login.is_none_or(|login| login.eq_ignore_ascii_case("token")) {
+                mapping::rename_credential(credentials, ("password", "token"));
+                credentials.remove("login");
             }
-            mapping::account(draft, protocol, credentials)
+            // A server above the protocol belongs to earlier hosts.
+            let server = (settings.label("server").line >= protocol.line).then(|| settings.scalar("server"));
+            if let Some(server) = server.flatten() {
+                let host = url::host(&server.text);
+                if mapping::find_server_row(&host).is_none() && !host.contains(word.get(..4).unwrap_or(word))
+                {
+                    let reason =
+                        format!("Dynflare uses the provider's own server instead of `{}`", shown(&host));
+                    draft.report(ImportRemark::Uncertain, &server, reason);
+                }
+            }
         }
     }
+    mapping::account(draft, protocol, credentials)
 }

@@ -1,133 +1,90 @@
 //! Reads `.ddns_go_config.yaml` of ddns-go (<https://github.com/jeessy2/ddns-go>).
 
 use super::custom::{self, CallbackSyntax};
-use crate::draft::{
-    AddressSource, DraftEntry, DraftNotificationTarget, DraftValue, Families, ImportDraft, Switch,
-};
+use super::reasons::{PATTERNS, WEB_INTERFACE};
+use crate::draft::{DraftEntry, Families, ImportDraft, Switch};
 use crate::error::ImportError;
-use crate::mapping::{self, ImportedCredentials};
+use crate::finding::ImportRemark::{self, Needless};
+use crate::ledger::{ImportedCredentials, KnownSettings, SettingTable};
+use crate::mapping;
 use crate::record::{ImportedRecord, ImportedZone};
 use crate::source;
-use crate::tree::{NamedScalar, Syntax, TableReader};
-use dynflare_core::account_field::FieldVisibility;
+use crate::tree::{NamedScalar, Syntax};
+
+const KNOWN: KnownSettings = &[
+    ("user username password notallowwanaccess lang", Needless, WEB_INTERFACE),
+    ("name", Needless, "accounts are named after their provider"),
+    ("httpinterface", Needless, "the address of no record depends on it"),
+    // The file always contains the settings of all kinds of sources, and of disabled families.
+    ("cmd gettype ipv6reg netinterface url webhookheaders webhookrequestbody", ImportRemark::None, ""),
+];
 
 /// Reads the file.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<(), ImportError> {
-    let mut keys = TableReader::of(&Syntax::Yaml.read(text)?, "")?;
-    for configuration in keys.tables("dnsconf")? {
-        read_entry(draft, configuration)?;
-    }
+pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSettings, ImportError> {
+    let keys = draft.ledger.table_of(&Syntax::Yaml.read(text)?, "");
     // Older versions have a single configuration at the top level.
-    if keys.remaining_keys().iter().any(|name| name.eq_ignore_ascii_case("dns")) {
-        let rest: Vec<String> = keys.remaining_keys();
-        let mut older = TableReader::default();
-        for name in rest {
-            let belongs_to_one =
-                ["dns", "ipv4", "ipv6", "ttl"].iter().any(|known| name.eq_ignore_ascii_case(known));
-            if let (true, Some(entry)) = (belongs_to_one, keys.take(&name)) {
-                older.insert_entry(entry);
-            }
-        }
-        read_entry(draft, older)?;
+    for configuration in keys.tables("dnsconf").iter().chain(keys.has("dns").then_some(&keys)) {
+        read_configuration(draft, configuration);
     }
-    webhook(draft, &mut keys)?;
-    if keys.take("user").is_some() {
-        let scalar = NamedScalar { key: "user".to_owned(), line: 1, text: String::new() };
-        draft.report_needless(&scalar, "Dynflare has no web interface for settings");
-    }
-    for key in ["username", "password", "notallowwanaccess", "lang"] {
-        if let Some(scalar) = keys.take_scalar(key)? {
-            draft.report_needless(&scalar, "Dynflare has no web interface for settings");
-        }
-    }
-    draft.report_unknown(keys);
-    Ok(())
+    read_webhook(draft, &keys.table("webhook").with_defaults(&keys));
+    Ok(KNOWN)
 }
 
-fn read_entry(draft: &mut ImportDraft<'_>, mut keys: TableReader) -> Result<(), ImportError> {
+fn read_configuration(draft: &mut ImportDraft<'_>, keys: &SettingTable) {
     draft.begin_input_section();
-    let line = keys.line();
-    let mut dns = keys.table("dns")?;
-    let provider = dns.take_scalar("name")?.unwrap_or_else(|| NamedScalar {
-        key: dns.full_name("name"),
-        line,
-        text: "alidns".to_owned(),
-    });
-    let mut credentials = ImportedCredentials::new();
-    for key in ["id", "secret", "extparam"] {
-        if let Some(scalar) = dns.take_scalar(key)? {
-            mapping::insert_credential(&mut credentials, key, &scalar);
-        }
-    }
-    draft.report_unknown(dns);
-    let ttl = keys.take_scalar("ttl")?;
-    if let Some(scalar) = keys.take_scalar("name")? {
-        draft.report_needless(&scalar, "accounts are named after their provider");
-    }
-    // ddns-go uses this interface for requests to web services and to the provider.
-    let uplink = keys.take_scalar("httpinterface")?;
-    let callback = provider.text == "callback";
-    let account = if callback {
+    let dns = keys.table("dns");
+    let provider = dns.scalar("name").unwrap_or_else(|| dns.label("name").with_text("alidns"));
+    let credentials = dns.credentials(&["id", "secret", "extparam"]);
+    let account = if provider.text == "callback" {
         callback_of(draft, &provider, &credentials)
     } else {
         mapping::account(draft, &provider, &credentials)
     };
+    let ttl = keys.scalar("ttl");
     for (key, families) in [("ipv4", Families::V4), ("ipv6", Families::V6)] {
-        let mut family = keys.table(key)?;
-        let (family_name, family_line) = (keys.full_name(key), family.line());
-        let is_enabled = family.take_scalar("enable")?.and_then(|scalar| scalar.as_bool()).unwrap_or(false);
-        let source_type = family.take_scalar("gettype")?;
-        let (url, interface, command) =
-            (family.take_scalar("url")?, family.take_scalar("netinterface")?, family.take_scalar("cmd")?);
-        let pattern = family.take_scalar("ipv6reg")?;
-        let domains = family.list("domains")?;
-        draft.report_unknown(family);
-        if !is_enabled {
+        let family = keys.table(key);
+        let domains = family.list("domains");
+        if family.enabled("enable").is_none() {
             for scalar in &domains {
                 draft.report_changed(scalar, format!("`{key}` is disabled, so there is no record for it"));
             }
             continue;
         }
         if domains.is_empty() {
-            let scalar = NamedScalar { key: family_name, line: family_line, text: String::new() };
-            draft.report_changed(&scalar, "it has no `domains`, so there is no record for it");
-        }
-        let kind = source_type.map_or_else(|| "url".to_owned(), |scalar| scalar.text.to_lowercase());
-        let kind = kind.as_str();
-        match (kind, url, interface, command) {
-            ("url", Some(scalar), _, _) => {
-                for url in scalar.text.split(',').map(str::trim).filter(|url| !url.is_empty()) {
-                    draft.add_source(families, source::classify_url(url), &scalar);
-                }
-            }
-            ("netinterface", _, Some(scalar), _) => {
-                // `@1` is the first address, which is also the default.
-                let source = if let Some(scalar) = pattern.filter(|scalar| scalar.text != "@1") {
-                    draft.report_lost(&scalar, "patterns are not supported; to select an address by its prefix, use `interface:NAME?prefix=2001:db8::/32`");
-                    AddressSource::Unsupported
-                } else {
-                    AddressSource::Custom(format!("interface:{}", scalar.text))
-                };
-                draft.add_source(families, source, &scalar);
-            }
-            ("cmd", _, _, Some(scalar)) => {
-                draft.add_source(families, source::classify_command(&scalar.text), &scalar);
-            }
-            (_, _, _, _) => {}
+            draft.report_changed(&keys.label(key), "it has no `domains`, so there is no record for it");
         }
         let mut options: Vec<(&'static str, NamedScalar)> =
             ttl.clone().map(|scalar| ("ttl", scalar)).into_iter().collect();
-        if let (Some(scalar), "url") = (&uplink, kind) {
-            draft.uplinks.insert(scalar.text.clone(), Switch::On);
-            options.push(("uplink", scalar.clone()));
+        let kind =
+            family.choice("gettype", &[("url", "url"), ("netInterface", "netinterface"), ("cmd", "cmd")]);
+        match (kind, kind.and_then(|kind| family.scalar(kind))) {
+            (Some("url"), urls) => {
+                for url in urls.iter().flat_map(|urls| urls.split(&[','])) {
+                    draft.add_source(families, source::classify_url(&url.text), &url);
+                }
+                // ddns-go uses this interface for requests to web services and to the provider.
+                if let Some(scalar) = keys.scalar("httpinterface") {
+                    draft.uplinks.insert(scalar.text.clone(), Switch::On);
+                    options.push(("uplink", scalar));
+                }
+            }
+            (Some("cmd"), Some(scalar)) => {
+                draft.add_source(families, source::classify_command(&scalar.text), &scalar);
+            }
+            // `@1` is the first address, which is also the default.
+            (_, Some(name)) => match family.scalar("ipv6reg").filter(|pattern| pattern.text != "@1") {
+                Some(pattern) => draft.reject_source(families, &pattern, PATTERNS),
+                None => draft.add_interface(families, &name),
+            },
+            (_, None) => {
+                draft.reject_source(families, &family.label("gettype"), "the address source is not set");
+            }
         }
         let Some(account) = account else { continue };
         for scalar in &domains {
             record(draft, account, (scalar, families), options.clone());
         }
     }
-    draft.report_unknown(keys);
-    Ok(())
 }
 
 /// Reads a name such as `www.example.org` or `www:example.org`, which can have parameters: `?key=value`.
@@ -148,12 +105,10 @@ fn record(
         }
     }
     let (name, zone) = match name.split_once(':') {
-        Some((name, zone)) => (name.to_owned(), ImportedZone::OfRelativeName(zone.to_owned())),
-        None => (name.to_owned(), ImportedZone::Unknown),
+        Some((name, zone)) => (name, ImportedZone::OfRelativeName(zone.to_owned())),
+        None => (name, ImportedZone::Unknown),
     };
-    let record =
-        ImportedRecord { name, zone, families, options, line: scalar.line, setting: scalar.key.clone() };
-    draft.add_record(account, record);
+    draft.add_record(account, ImportedRecord { name: scalar.with_text(name), zone, families, options });
 }
 
 /// Reads `callback`: a URL, and a body for POST, with placeholders for the address and the name.
@@ -174,59 +129,27 @@ fn callback_of(
 }
 
 /// Reads the webhook, which is called after changes and after the third failure.
-fn webhook(draft: &mut ImportDraft<'_>, keys: &mut TableReader) -> Result<(), ImportError> {
-    let mut webhook = keys.table("webhook")?;
-    let mut get = |key: &str| -> Result<Option<NamedScalar>, ImportError> {
-        Ok(webhook.take_scalar(key)?.or(keys.take_scalar(key)?))
-    };
-    let (url, body, headers) = (get("webhookurl")?, get("webhookrequestbody")?, get("webhookheaders")?);
-    draft.report_unknown(webhook);
-    let Some(url) = url else { return Ok(()) };
-    let with_placeholders = |text: &str| {
-        text.replace("#{ipv4Addr}", "{to}")
-            .replace("#{ipv6Addr}", "{to}")
-            .replace("#{ipv4Result}", "{kind}")
-            .replace("#{ipv6Result}", "{kind}")
-            .replace("#{ipv4Domains}", "{name}")
-            .replace("#{ipv6Domains}", "{name}")
-    };
-    let mut entries = vec![DraftEntry {
-        key: "webhook_url".to_owned(),
-        value: DraftValue::Literal(with_placeholders(&url.text)),
-        visibility: FieldVisibility::Secret,
-        line: url.line,
-    }];
-    let mut toml_values =
-        vec![("method", crate::render::quoted(if body.is_some() { "POST" } else { "GET" }))];
-    toml_values.push(("on", "[\"changed\", \"failing\"]".to_owned()));
-    if let Some(body) = body {
-        crate::webhook::add_body(
-            draft,
-            &body,
-            &with_placeholders(&body.text),
-            (&mut entries, &mut toml_values),
-        );
-    }
-    if let Some(headers) = headers {
-        for line in headers.text.lines().filter(|line| !line.trim().is_empty()) {
-            match line.split_once(':') {
-                Some((name, value)) => entries.push(DraftEntry {
-                    key: format!("headers.{}", crate::render::quoted(name.trim())),
-                    value: DraftValue::Literal(value.trim().to_owned()),
-                    visibility: FieldVisibility::Secret,
-                    line: headers.line,
-                }),
-                None => draft.report_ignored(&headers, "a header must have the form NAME: VALUE"),
+fn read_webhook(draft: &mut ImportDraft<'_>, keys: &SettingTable) {
+    const PLACEHOLDERS: &[(&str, &str)] = &[
+        ("#{ipv4Addr}", "{to}"),
+        ("#{ipv6Addr}", "{to}"),
+        ("#{ipv4Result}", "{kind}"),
+        ("#{ipv6Result}", "{kind}"),
+        ("#{ipv4Domains}", "{name}"),
+        ("#{ipv6Domains}", "{name}"),
+    ];
+    let Some(url) = keys.scalar("webhookurl") else { return };
+    let mut headers = Vec::new();
+    for header in keys.scalar("webhookheaders").iter().flat_map(|headers| headers.split(&['\n'])) {
+        match header.text.split_once(':') {
+            Some((name, value)) => {
+                let key = format!("headers.{}", crate::render::quoted(name.trim()));
+                headers.push(DraftEntry::secret(&key, value.trim(), header.line));
             }
+            None => draft.report_ignored(&header, "a header must have the form NAME: VALUE"),
         }
     }
     draft.report_changed(&url, "each message is about one record, so the placeholders for IPv4 and IPv6 are now the same: {to}, {kind} and {name}");
-    draft.add_notification_target(DraftNotificationTarget {
-        kind: "webhook",
-        entries,
-        toml_values,
-        line: url.line,
-        file: 0,
-    });
-    Ok(())
+    let body = keys.scalar("webhookrequestbody");
+    crate::webhook::add(draft, (&url, body), ("[\"changed\", \"failing\"]", PLACEHOLDERS), headers);
 }

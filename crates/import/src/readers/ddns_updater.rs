@@ -2,248 +2,161 @@
 //! (<https://github.com/qdm12/ddns-updater/tree/master/docs>).
 
 use super::custom::{self, ImportedHttpRequest};
-use crate::catalogue::AccountReach;
-use crate::draft::{DraftValue, Families, ImportDraft};
-use crate::env::{self, EnvVariables};
+use super::reasons::{API_ADDRESS, LOG, NO_PROVIDER, RATE, RESOLVER, STATE, TIMEOUT, WEB_INTERFACE};
+use crate::draft::{Families, ImportDraft};
 use crate::error::ImportError;
-use crate::finding::ImportFindingKind;
-use crate::mapping::{self, ImportedCredentials};
+use crate::finding::ImportRemark::{Changed, Ignored, Lost, Needless};
+use crate::ledger::{KnownSettings, SettingTable};
 use crate::record::{ImportedRecord, ImportedZone};
-use crate::shoutrrr;
-use crate::tree::{NamedScalar, Node, Syntax, TableReader};
-use crate::zone;
+use crate::tree::{NamedScalar, Node, Syntax};
+use crate::{mapping, provider, shoutrrr, zone};
 
-/// Settings that Dynflare does not need, with the reason.
-const UNNEEDED: &[(&str, &str)] = &[
+/// Its variables, including those of older versions, and the keys in its file.
+const KNOWN: KnownSettings = &[
     (
-        "BACKUP_DIRECTORY",
+        "BACKUP_DIRECTORY BACKUP_PERIOD",
+        Needless,
         "Dynflare does not change its configuration file; `dynflare history` shows past changes",
     ),
+    ("CONFIG_FILEPATH", Needless, "use `--config` to set the configuration file"),
+    ("DATADIR", Needless, STATE),
+    ("HTTP_TIMEOUT PUBLICIP_DNS_TIMEOUT RESOLVER_TIMEOUT", Needless, TIMEOUT),
+    ("LOG_CALLER LOG_ENCODING LOG_LEVEL LOGGING NODE_ID", Needless, LOG),
+    ("RESOLVER_ADDRESS no_dns_lookup", Needless, RESOLVER),
+    ("ROOT_URL", Needless, WEB_INTERFACE),
+    ("SHOUTRRR_DEFAULT_TITLE", Needless, "every message has its own title"),
+    ("UPDATE_COOLDOWN_PERIOD", Needless, RATE),
+    ("HEALTH_HEALTHCHECKSIO_BASE_URL", Needless, "it has no effect without HEALTH_HEALTHCHECKSIO_UUID"),
+    ("GOTIFY_TOKEN GOTIFY_URL", Ignored, "add a `[notify.NAME]` table with `type = \"gotify\"`"),
     (
-        "BACKUP_PERIOD",
-        "Dynflare does not change its configuration file; `dynflare history` shows past changes",
+        "HEALTH_SERVER_ADDRESS LISTENING_ADDRESS LISTENING_PORT SERVER_ENABLED",
+        Changed,
+        "to serve /healthz, /metrics and /status, set `listen = \"127.0.0.1:9153\"`",
     ),
-    ("CONFIG_FILEPATH", "use `--config` to set the configuration file"),
-    ("DATADIR", "Dynflare stores its state in `state_dir`"),
-    ("HTTP_TIMEOUT", "every request has a timeout; `deadline` limits the whole address detection"),
-    ("LOG_CALLER", "Dynflare logs to standard error"),
-    ("LOG_LEVEL", "use `-v` for more output, `-q` for less"),
-    ("PUBLICIP_DNS_TIMEOUT", "every request has a timeout; `deadline` limits the whole address detection"),
-    ("PUID", "Dynflare runs as the container's user"),
-    ("PGID", "Dynflare runs as the container's user"),
-    ("ROOT_URL", "Dynflare has no web interface for settings"),
-    ("TZ", "times are shown in the system's time zone"),
-    ("UMASK", "only their owner can read Dynflare's files"),
     (
-        "UPDATE_COOLDOWN_PERIOD",
-        "a record is only updated when it is out of date, at most `max_changes_per_hour` times",
+        "IPV6_PREFIX=/128 api_endpoint=ovh-eu delay dual_stack=false identifier ip_method mode provider_ip zone",
+        Needless,
+        "Dynflare does not need it",
     ),
+    ("IPV6_PREFIX", Lost, "Dynflare publishes whole addresses; to replace the host part, use `host_id`"),
+    ("api_endpoint", Lost, API_ADDRESS),
+    ("dual_stack", Changed, "to update both address families, write `A+AAAA` in the record"),
+    ("group", Lost, "Dynflare updates each name separately and does not use Dynu groups"),
+    ("user_service_key", Lost, "use an API token, or an email address with the global API key"),
 ];
 
+/// The variables with its address sources, and the families for which they are used.
+const SOURCE_VARIABLES: &[(&str, Families)] = &[
+    ("PUBLICIP_FETCHERS PUBLICIP_HTTP_PROVIDERS PUBLICIP_DNS_PROVIDERS IP_METHOD", Families::Both),
+    ("PUBLICIPV4_HTTP_PROVIDERS IPV4_METHOD", Families::V4),
+    ("PUBLICIPV6_HTTP_PROVIDERS IPV6_METHOD", Families::V6),
+];
+
+/// The section of its file, and of the variables that belong to it.
+const FILE_SECTION: usize = 0;
+
 /// Reads the file.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<(), ImportError> {
-    if Syntax::of(text) == Syntax::Json {
-        return json(draft, &Syntax::Json.read(text)?);
-    }
-    for mut variables in env::read(draft, text)? {
-        variables_of(draft, &mut variables)?;
-    }
-    Ok(())
+pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSettings, ImportError> {
+    draft.section = FILE_SECTION;
+    read_document(draft, &Syntax::Json.read(text)?);
+    Ok(KNOWN)
 }
 
-fn json(draft: &mut ImportDraft<'_>, node: &Node) -> Result<(), ImportError> {
-    let mut keys = TableReader::of(node, "")?;
-    if let Some(settings) = node.find("settings").filter(|settings| settings.is_empty()) {
-        let scalar = NamedScalar { key: "settings".to_owned(), line: settings.line, text: String::new() };
-        draft.report_lost(&scalar, "it is empty, so there are no records");
+fn read_document(draft: &mut ImportDraft<'_>, node: &Node) {
+    let keys = draft.ledger.table_of(node, "");
+    if !keys.has("settings") {
+        draft.report_lost(&keys.label("settings"), "it is empty, so there are no records");
     }
-    for setting in keys.tables("settings")? {
-        read_setting(draft, setting)?;
+    for setting in keys.tables("settings") {
+        if read_setting(draft, &setting).is_none() {
+            setting.explain_rest(Lost, NO_PROVIDER);
+        }
     }
-    draft.report_unknown(keys);
-    Ok(())
 }
 
-fn read_setting(draft: &mut ImportDraft<'_>, mut keys: TableReader) -> Result<(), ImportError> {
-    let line = keys.line();
-    let Some(provider) = keys.take_scalar("provider")? else {
-        return Err(ImportError::at_line(line, format!("`{}` is missing", keys.full_name("provider"))));
-    };
+/// Reads an entry of `settings`. `None` if it cannot be imported, which has been reported.
+fn read_setting(draft: &mut ImportDraft<'_>, keys: &SettingTable) -> Option<()> {
+    let provider = keys.required("provider")?;
     let word = provider.text.to_lowercase();
-    let domain = keys.take_scalar("domain")?;
-    let owner = keys.take_scalar("owner")?.or(keys.take_scalar("host")?);
-    let version = keys.take_scalar("ip_version")?;
-    let families = match version.clone() {
-        None => Families::Both,
-        Some(scalar) => match scalar.text.as_str() {
-            "ipv4" => Families::V4,
-            "ipv6" => Families::V6,
-            "ipv4 or ipv6" => Families::Both,
-            _ => {
-                draft.report_lost(
-                    &scalar,
-                    "expected `ipv4`, `ipv6` or `ipv4 or ipv6`; both address families are used",
-                );
-                Families::Both
-            }
-        },
-    };
-    let mut options = Vec::new();
-    for key in ["ttl", "proxied"] {
-        options.extend(keys.take_scalar(key)?.map(|scalar| (key, scalar)));
-    }
-    let suffix = keys.take_scalar("ipv6_suffix")?;
-    let Some(domain) = domain else {
+    let Some(domain) = keys.scalar("domain") else {
         draft.report_lost(&provider, "the setting has no `domain`");
-        return Ok(());
+        return None;
     };
-    let mut credentials = ImportedCredentials::new();
-    mapping::insert_credential(
-        &mut credentials,
-        "domain",
-        &NamedScalar { text: registered(&domain.text), ..domain.clone() },
-    );
-    read_credentials(draft, &word, &mut keys, &mut credentials)?;
-    let accounts = match word.as_str() {
-        "custom" => custom_url(draft, &provider, &mut keys, families)?,
-        _ => mapping::account(draft, &provider, &credentials)
-            .map(|account| vec![(account, families_of_account(draft, account, families, &provider))])
-            .unwrap_or_default(),
+    let versions = [("ipv4 or ipv6", Families::Both), ("ipv4", Families::V4), ("ipv6", Families::V6)];
+    let families = keys.choice("ip_version", &versions)?;
+    let mut credentials = keys.credentials(&mapping::keys(draft.tool, &word));
+    let first_domain = domain.text.split(',').next().unwrap_or_default().trim();
+    mapping::insert_credential(&mut credentials, "domain", &domain.with_text(&zone::guess(first_domain)));
+    let accounts = if word == "custom" {
+        custom_url(draft, &provider, keys, families)?
+    } else {
+        let account = mapping::account(draft, &provider, &credentials)?;
+        vec![(account, families_of_account(draft, account, families, &provider))]
     };
-    if word == "cloudflare" || word == "hetzner" {
-        options.extend(keys.take_scalar("zone_identifier")?.map(|scalar| ("zone_id", scalar)));
-    }
-    for key in ["provider_ip", "delay", "group", "dual_stack", "mode", "zone", "api_endpoint"] {
-        if let Some(scalar) = keys.take_scalar(key)? {
-            match key {
-                "group" => {
-                    draft.report_lost(
-                        &scalar,
-                        "Dynflare updates each name separately and does not use Dynu groups",
-                    );
-                }
-                _ => draft.report_needless(&scalar, "Dynflare does not need it"),
-            }
-        }
-    }
-    if accounts.is_empty() {
-        for (key, line) in keys.rest() {
-            draft.add_finding(
-                ImportFindingKind::Lost,
-                &key,
-                line,
-                "it belongs to a provider that is not imported",
-            );
-        }
-        return Ok(());
-    }
-    let before = draft.records.len();
+    // Older versions have the host in a separate key.
+    let (names, zone) = match keys.scalar("owner").or_else(|| keys.scalar("host")) {
+        Some(owner) => (domain.with_text(&owner.text), ImportedZone::OfRelativeName(domain.text.clone())),
+        None => (domain.clone(), ImportedZone::Unknown),
+    };
+    let (suffix, before) = (keys.scalar("ipv6_suffix"), draft.records.len());
     for (account, families) in accounts {
-        for name in names(&domain, owner.as_ref()) {
-            let imported_record = |families, options| ImportedRecord {
-                name: name.0.clone(),
-                zone: name.1.clone().map_or(ImportedZone::Unknown, ImportedZone::OfRelativeName),
-                families,
-                options,
-                line: domain.line,
-                setting: domain.key.clone(),
-            };
+        for name in names.split(&[',']) {
+            let mut options: Vec<_> =
+                ["ttl", "proxied"].into_iter().filter_map(|key| Some((key, keys.scalar(key)?))).collect();
             // The identifier of a zone can only be used if the zone's name is known.
-            let mut options = options.clone();
-            if name.1.is_none()
-                && !draft.zones.iter().any(|zone| zone::strip_zone(&name.0, zone).is_some())
-                && let Some(at) = options.iter().position(|(key, _)| *key == "zone_id")
-            {
-                let (_, scalar) = options.remove(at);
-                draft.report_changed(&scalar, "Dynflare finds the zone by its name, so the ID is not needed; to set the zone yourself, import again with `--zone`");
+            if let Some(scalar) = keys.scalar("zone_identifier").filter(|_| word == "cloudflare") {
+                if zone != ImportedZone::Unknown
+                    || draft.zones.iter().any(|zone| zone::strip_zone(&name.text, zone).is_some())
+                {
+                    options.push(("zone_id", scalar));
+                } else {
+                    draft.report_changed(&scalar, "Dynflare finds the zone by its name, so the ID is not needed; to set the zone yourself, import again with `--zone`");
+                }
             }
+            let mut record = ImportedRecord { name, zone: zone.clone(), families, options };
             let Some(scalar) = suffix.as_ref().filter(|_| families.v6()) else {
-                draft.add_record(account, imported_record(families, options));
+                draft.add_record(account, record);
                 continue;
             };
             if families.v4() {
-                draft.add_record(account, imported_record(Families::V4, options.clone()));
+                draft.add_record(account, ImportedRecord { families: Families::V4, ..record.clone() });
             }
             // Without the suffix, the record would get the address of this machine.
             if let Some((host_id, prefix)) = host_id(draft, scalar) {
-                options.push(("host_id", host_id));
-                options.extend(prefix.map(|scalar| ("prefix_len", scalar)));
-                draft.add_record(account, imported_record(Families::V6, options));
+                record.options.push(("host_id", host_id));
+                record.options.extend(prefix.map(|scalar| ("prefix_len", scalar)));
+                draft.add_record(account, ImportedRecord { families: Families::V6, ..record });
             }
         }
     }
     if draft.records[before..].iter().any(|record| record.families == Families::Both) {
-        let scalar = version.as_ref().unwrap_or(&domain);
-        draft.report_changed(scalar, "ddns-updater updates either A or AAAA; Dynflare updates both");
+        let label = if keys.has("ip_version") { keys.label("ip_version") } else { domain };
+        draft.report_changed(&label, "ddns-updater updates either A or AAAA; Dynflare updates both");
     }
-    draft.report_unknown(keys);
-    Ok(())
+    Some(())
 }
 
-/// The families of an account. ddns-updater updates one of them if both are permitted. At some providers, the
-/// credentials belong to a single record.
+/// The families of an account. If both are permitted, ddns-updater updates one that the provider supports. At some
+/// providers, the credentials belong to a single record.
 fn families_of_account(
     draft: &mut ImportDraft<'_>,
     account: usize,
     families: Families,
     provider: &NamedScalar,
 ) -> Families {
-    let info = draft.catalogue.find(&draft.accounts[account].provider);
-    let Some(info) = info.filter(|info| info.reach == AccountReach::Record && families == Families::Both)
-    else {
-        return families;
-    };
-    let reason = format!(
-        "at {}, the credentials belong to one record, so only the A record is imported; if they belong to the AAAA \
-         record, replace `A` by `AAAA`; to update both, create an account for each",
-        info.name
-    );
-    draft.report_changed(provider, reason);
-    Families::V4
-}
-
-/// Reads all credentials that the program supports for the provider.
-fn read_credentials(
-    draft: &mut ImportDraft<'_>,
-    word: &str,
-    keys: &mut TableReader,
-    credentials: &mut ImportedCredentials,
-) -> Result<(), ImportError> {
-    for key in mapping::keys(draft.tool, word) {
-        if key == "domain" {
-            continue;
+    let info = draft.accounts[account].provider;
+    match (families, provider::address_types(info)) {
+        (Families::Both, [true, false]) => Families::V4,
+        (Families::Both, _) if info.needs_account_per_record() => {
+            let reason = format!(
+                "at {}, the credentials belong to one record, so only the A record is imported; if they belong to the \
+                 AAAA record, replace `A` by `AAAA`; to update both, create an account for each",
+                info.name
+            );
+            draft.report_changed(provider, reason);
+            Families::V4
         }
-        // The service account of Google Cloud is a whole JSON document.
-        if key == "credentials" {
-            if let Some(scalar) = keys.take_json(key)? {
-                mapping::insert_credential(credentials, "credentials", &scalar);
-            }
-            continue;
-        }
-        if let Some(scalar) = keys.take_scalar(key)? {
-            mapping::insert_credential(credentials, key, &scalar);
-        }
-    }
-    if word == "cloudflare"
-        && let Some(scalar) = keys.take_scalar("user_service_key")?
-    {
-        draft.report_lost(&scalar, "use an API token, or an email address with the global API key");
-    }
-    Ok(())
-}
-
-fn registered(domain: &str) -> String {
-    zone::guess(domain.split(',').next().unwrap_or_default().trim())
-}
-
-/// The names, with their zone if it is known. Older versions have the host in a separate key.
-fn names(domain: &NamedScalar, owner: Option<&NamedScalar>) -> Vec<(String, Option<String>)> {
-    let list = |text: &str| {
-        text.split(',').map(|one| one.trim().to_owned()).filter(|one| !one.is_empty()).collect::<Vec<_>>()
-    };
-    match owner {
-        Some(owner) => list(&owner.text).into_iter().map(|name| (name, Some(domain.text.clone()))).collect(),
-        None => list(&domain.text).into_iter().map(|name| (name, None)).collect(),
+        _ => families,
     }
 }
 
@@ -266,15 +179,15 @@ fn host_id(draft: &mut ImportDraft<'_>, scalar: &NamedScalar) -> Option<(NamedSc
 fn custom_url(
     draft: &mut ImportDraft<'_>,
     provider: &NamedScalar,
-    keys: &mut TableReader,
+    keys: &SettingTable,
     families: Families,
-) -> Result<Vec<(usize, Families)>, ImportError> {
-    let url = keys.take_scalar("url")?;
-    let (v4, v6) = (keys.take_scalar("ipv4key")?, keys.take_scalar("ipv6key")?);
-    let success = keys.take_scalar("success_regex")?;
-    let Some(url) = url else {
-        draft.report_lost(provider, "the setting has no `url`");
-        return Ok(Vec::new());
+) -> Option<Vec<(usize, Families)>> {
+    let (v4, v6) =
+        (keys.scalar("ipv4key").filter(|_| families.v4()), keys.scalar("ipv6key").filter(|_| families.v6()));
+    let success = keys.scalar("success_regex");
+    let Some(url) = keys.scalar("url").filter(|_| v4.is_some() || v6.is_some()) else {
+        draft.report_lost(provider, "the setting needs `url`, and `ipv4key` or `ipv6key` for the address");
+        return None;
     };
     let success_text = success.as_ref().map(|scalar| scalar.text.as_str()).filter(|text| {
         !text.chars().any(|c| {
@@ -286,26 +199,21 @@ fn custom_url(
     }
     let mut accounts = Vec::new();
     for (key, one) in [(v4, Families::V4), (v6, Families::V6)] {
-        if (one.v4() && !families.v4()) || (one.v6() && !families.v6()) {
-            continue;
-        }
         let Some(key) = key else { continue };
         let joint = if url.text.contains('?') { '&' } else { '?' };
         let full_url = format!("{}{joint}{}={{ip}}", url.text, key.text);
         let request = ImportedHttpRequest { url: &full_url, body: None, success_text, method: "GET" };
         accounts.extend(custom::http_account(draft, provider, &request).map(|account| (account, one)));
     }
-    if accounts.is_empty() && !draft.findings.iter().any(|finding| finding.line == provider.line) {
-        draft.report_lost(
-            provider,
-            "`ipv4key` and `ipv6key` are missing, so there is no parameter for the address",
-        );
-    }
-    Ok(accounts)
+    Some(accounts)
 }
 
-fn variables_of(draft: &mut ImportDraft<'_>, variables: &mut EnvVariables) -> Result<(), ImportError> {
-    if let Some(scalar) = variables.take_text(draft, "CONFIG") {
+/// Reads the variables of one container.
+pub(super) fn read_variables(
+    draft: &mut ImportDraft<'_>,
+    variables: &SettingTable,
+) -> Result<KnownSettings, ImportError> {
+    if let Some(scalar) = variables.scalar("CONFIG") {
         let mut node = Syntax::Json.read(&scalar.text).map_err(|error| {
             ImportError::at_line(
                 scalar.line + error.line.unwrap_or(1) - 1,
@@ -313,76 +221,42 @@ fn variables_of(draft: &mut ImportDraft<'_>, variables: &mut EnvVariables) -> Re
             )
         })?;
         node.move_lines(scalar.line - 1);
-        json(draft, &node)?;
-    } else {
-        draft.report_settings_file("CONFIG", 1);
+        read_document(draft, &node);
+    } else if !variables.has("CONFIG") {
+        draft.section = FILE_SECTION;
+        draft.report_settings_file(&variables.label("CONFIG"));
     }
-    if let Some(scalar) = variables.take_text(draft, "PERIOD") {
+    if let Some(scalar) = variables.harmless("PERIOD").or_else(|| variables.harmless("DELAY")) {
         crate::time::set_interval(draft, crate::time::parse_seconds(&scalar.text), &scalar);
     }
-    if let Some(scalar) = variables.take_text(draft, "SHOUTRRR_ADDRESSES") {
-        for url in scalar.text.split(',').map(str::trim).filter(|url| !url.is_empty()) {
-            shoutrrr::add(draft, &NamedScalar { text: url.to_owned(), ..scalar.clone() });
-        }
+    for url in variables.harmless("SHOUTRRR_ADDRESSES").iter().flat_map(|urls| urls.split(&[','])) {
+        shoutrrr::add(draft, &url);
     }
-    if let Some(scalar) = variables.take_text(draft, "SHOUTRRR_DEFAULT_TITLE") {
-        draft.report_needless(&scalar, "every message has its own title");
+    if let Some(scalar) = variables.harmless("HEALTH_HEALTHCHECKSIO_UUID") {
+        let base = variables.harmless("HEALTH_HEALTHCHECKSIO_BASE_URL");
+        let base = base.as_ref().map_or("https://hc-ping.com", |base| base.text.trim_end_matches('/'));
+        super::cloudflare::add_ping_target(
+            draft,
+            "healthchecks",
+            &scalar.with_text(&format!("{base}/{}", scalar.text)),
+        );
     }
-    let base = variables.take_text(draft, "HEALTH_HEALTHCHECKSIO_BASE_URL");
-    if let Some(scalar) = variables.take_text(draft, "HEALTH_HEALTHCHECKSIO_UUID") {
-        let base = base.map_or_else(|| "https://hc-ping.com".to_owned(), |scalar| scalar.text);
-        let url = format!("{}/{}", base.trim_end_matches('/'), scalar.text);
-        super::cloudflare::add_ping_target(draft, "healthchecks", &scalar, DraftValue::Literal(url));
-    }
-    for name in [
-        "PUBLICIP_FETCHERS",
-        "PUBLICIP_HTTP_PROVIDERS",
-        "PUBLICIPV4_HTTP_PROVIDERS",
-        "PUBLICIPV6_HTTP_PROVIDERS",
-        "PUBLICIP_DNS_PROVIDERS",
-    ] {
-        let Some(scalar) = variables.take_text(draft, name) else { continue };
-        for word in scalar.text.split(',').map(str::trim) {
-            match word.strip_prefix("url:") {
-                Some(url) => {
-                    let families = match name {
-                        "PUBLICIPV4_HTTP_PROVIDERS" => Families::V4,
-                        "PUBLICIPV6_HTTP_PROVIDERS" => Families::V6,
-                        _ => Families::Both,
-                    };
-                    draft.add_source(families, crate::source::classify_url(url), &scalar);
-                }
-                None => draft.report_needless(
-                    &scalar,
-                    "Dynflare always asks several independent services; `dynflare sources` lists them",
-                ),
+    for (names, families) in SOURCE_VARIABLES {
+        for source in
+            names.split(' ').filter_map(|name| variables.scalar(name)).flat_map(|list| list.split(&[',']))
+        {
+            if source.text.contains("://") {
+                draft.add_source(
+                    *families,
+                    crate::source::classify_url(source.text.trim_start_matches("url:")),
+                    &source,
+                );
+            } else {
+                let reason =
+                    "Dynflare always asks several independent services; `dynflare sources` lists them";
+                draft.report_needless(&source, reason);
             }
         }
     }
-    if let Some(scalar) = variables.take_text(draft, "RESOLVER_ADDRESS") {
-        draft.report_needless(
-            &scalar,
-            "Dynflare reads records from the provider and confirms them at the zone's name servers",
-        );
-    }
-    for name in ["LISTENING_ADDRESS", "SERVER_ENABLED", "HEALTH_SERVER_ADDRESS"] {
-        if let Some(scalar) = variables.take_text(draft, name) {
-            draft.report_changed(
-                &scalar,
-                "to serve /healthz, /metrics and /status, set `listen = \"127.0.0.1:9153\"`",
-            );
-        }
-    }
-    for scalar in variables.rest() {
-        match UNNEEDED.iter().find(|(name, _)| *name == scalar.key) {
-            Some((_, reason)) => draft.report_needless(&scalar, *reason),
-            None => draft.add_finding(
-                ImportFindingKind::Unknown,
-                &scalar.key,
-                scalar.line,
-                "not a known setting of ddns-updater",
-            ),
-        }
-    }
-    Ok(())
+    Ok(KNOWN)
 }

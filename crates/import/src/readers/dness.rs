@@ -1,95 +1,63 @@
 //! Reads `dness.conf` (<https://github.com/nickbabcock/dness>).
 
-use crate::draft::{AddressSource, DraftValue, Families, ImportDraft, Switch};
+use super::reasons::{API_ADDRESS, LOG, NO_PROVIDER};
+use crate::draft::{AddressSource, DraftValue, Families, ImportDraft};
 use crate::error::ImportError;
-use crate::mapping::{self, ImportedCredential, ImportedCredentials};
+use crate::finding::ImportRemark::{Lost, Needless};
+use crate::ledger::{KnownSettings, SettingTable};
+use crate::mapping;
 use crate::record::{ImportedRecord, ImportedZone};
-use crate::tree::{NamedScalar, Syntax, TableReader};
+use crate::tree::Syntax;
 
-/// Reads the file.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<(), ImportError> {
-    let mut keys = TableReader::of(&Syntax::Toml.read(text)?, "")?;
-    if let Some(scalar) = keys.take_scalar("ip_resolver")? {
+const KNOWN: KnownSettings = &[("log", Needless, LOG), ("base_url", Lost, API_ADDRESS)];
+
+/// Reads the file, in which `{{NAME}}` is a variable.
+pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSettings, ImportError> {
+    let mut node = Syntax::Toml.read(text)?;
+    node.convert(0, &|text| DraftValue::of_template(text, ("{{", "}}")));
+    let keys = draft.ledger.table_of(&node, "");
+    if let Some(scalar) = keys.scalar("ip_resolver") {
         draft.add_source(Families::Both, AddressSource::Public(scalar.text.clone()), &scalar);
     }
-    if let Some(entry) = keys.take("log") {
-        let scalar = NamedScalar { key: "log".to_owned(), line: entry.line, text: String::new() };
-        draft.report_needless(&scalar, "Dynflare logs to standard error; use `-v` for more output");
+    for domain in keys.tables("domains") {
+        if read_domain(draft, &domain).is_none() {
+            domain.explain_rest(Lost, NO_PROVIDER);
+        }
     }
-    for domain in keys.tables("domains")? {
-        read_domain(draft, domain)?;
-    }
-    draft.report_unknown(keys);
-    Ok(())
+    Ok(KNOWN)
 }
 
-fn read_domain(draft: &mut ImportDraft<'_>, mut keys: TableReader) -> Result<(), ImportError> {
-    let line = keys.line();
-    let Some(provider) = keys.take_scalar("type")? else {
-        return Err(ImportError::at_line(line, format!("`{}` is missing", keys.full_name("type"))));
-    };
+/// Reads an entry of `domains`. `None` if it cannot be imported, which has been reported.
+fn read_domain(draft: &mut ImportDraft<'_>, keys: &SettingTable) -> Option<()> {
+    let provider = keys.required("type")?;
     let word = provider.text.to_lowercase();
-    let mut credentials = ImportedCredentials::new();
-    for key in mapping::keys(draft.tool, &word) {
-        if let Some(scalar) = keys.take_scalar(key)? {
-            credentials
-                .insert(key.to_owned(), ImportedCredential { value: parse_value(&scalar.text), scalar });
-        }
+    let account = mapping::account(draft, &provider, &keys.credentials(&mapping::keys(draft.tool, &word)))?;
+    let types = keys.list("ip_types");
+    if let Some(scalar) = types.iter().find(|scalar| !matches!(scalar.text.as_str(), "4" | "6")) {
+        draft.report_lost(scalar, "expected \"4\" or \"6\"");
     }
-    if let Some(scalar) = keys.take_scalar("base_url")? {
-        draft.report_lost(&scalar, "to use another API address, set `base_url` in `[providers.NAME]`");
-    }
-    let types = keys.list("ip_types")?;
-    let has = |family: &str| Switch::from(types.iter().any(|scalar| scalar.text == family));
-    let families =
-        if types.is_empty() { Some(Families::V4) } else { Families::from_switches(has("4"), has("6")) };
-    let zone = match word.as_str() {
-        "cloudflare" => keys.take_scalar("zone")?,
-        "he" | "dynu" | "noip" => keys.take_scalar("hostname")?,
-        _ => keys.take_scalar("domain")?,
+    let has = |family: &str| types.iter().any(|scalar| scalar.text == family);
+    let families = Families::from_switches((has("4") || !keys.has("ip_types")).into(), has("6").into())?;
+    let key = match word.as_str() {
+        "cloudflare" => "zone",
+        "he" | "dynu" | "noip" => "hostname",
+        _ => "domain",
     };
-    let records = keys.list("records")?;
-    draft.report_unknown(keys);
-    let account = mapping::account(draft, &provider, &credentials);
-    if zone.is_none() {
+    let Some(domain) = keys.scalar(key) else {
         draft.report_lost(&provider, "it has no domain, so there are no records");
-    } else if families.is_none() {
-        draft.report_lost(&provider, "`ip_types` contains neither \"4\" nor \"6\", so there are no records");
-    }
-    let (Some(account), Some(zone), Some(families)) = (account, zone, families) else { return Ok(()) };
-    let imported_record = |name: &NamedScalar, zone: ImportedZone| ImportedRecord {
-        name: name.text.clone(),
-        zone,
-        families,
-        options: Vec::new(),
-        line: name.line,
-        setting: name.key.clone(),
+        return None;
     };
-    // No-IP has a single host, and other providers have a domain with records.
-    if records.is_empty() {
-        if word == "noip" {
-            draft.add_record(account, imported_record(&zone, ImportedZone::Unknown));
-        } else {
-            draft.report_lost(&zone, "this domain has no `records`");
-        }
+    // No-IP has a single host, and other providers have a domain with records. For Cloudflare, these are absolute.
+    let (names, zone) = match word.as_str() {
+        "noip" if !keys.has("records") => (vec![domain.clone()], ImportedZone::Unknown),
+        "cloudflare" => (keys.list("records"), ImportedZone::OfAbsoluteName(domain.text.clone())),
+        _ => (keys.list("records"), ImportedZone::OfRelativeName(domain.text.clone())),
+    };
+    if names.is_empty() {
+        draft.report_lost(&domain, "this domain has no `records`");
     }
-    for record in &records {
-        // For Cloudflare, the names are absolute.
-        let zone = if word == "cloudflare" {
-            ImportedZone::OfAbsoluteName(zone.text.clone())
-        } else {
-            ImportedZone::OfRelativeName(zone.text.clone())
-        };
-        draft.add_record(account, imported_record(record, zone));
+    for name in names {
+        draft.add_record(account, ImportedRecord { name, zone: zone.clone(), families, options: Vec::new() });
     }
-    Ok(())
-}
-
-/// Interprets `{{NAME}}` as a variable.
-fn parse_value(text: &str) -> DraftValue {
-    let name = text.trim().strip_prefix("{{").and_then(|rest| rest.strip_suffix("}}")).map(str::trim);
-    match name {
-        Some(name) if !name.contains(['{', ' ']) => DraftValue::Reference(format!("env:{name}")),
-        Some(_) | None => DraftValue::Literal(text.to_owned()),
-    }
+    Some(())
 }

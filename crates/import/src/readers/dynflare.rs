@@ -4,18 +4,44 @@
 //! Dynflare still accepts all of them directly. A configuration file can contain comments and keeps the
 //! credentials out of the crontab.
 
-use crate::catalogue::Catalogue;
-use crate::draft::{DraftValue, Families, ImportDraft};
-use crate::env;
+use crate::draft::{DraftValue, Families, ImportDraft, VERBATIM_OPTION};
+use crate::env::{self, EnvFileSyntax};
 use crate::error::{ImportError, check_readable};
-use crate::finding::ImportFindingKind;
-use crate::mapping::{self, ImportedCredential, ImportedCredentials};
+use crate::finding::ImportRemark::{self, Changed, Lost, Needless};
+use crate::ledger::{ImportedCredentials, KnownSettings, SettingTable};
 use crate::record::{ImportedRecord, ImportedZone};
 use crate::render::is_reference;
-use crate::tree::NamedScalar;
+use crate::script::assignment;
+use crate::shell::{self, ShellWord, base_name};
+use crate::substitution::KnownVariables;
+use crate::tree::{NamedScalar, NodeEntry};
 use crate::url::decoded;
+use crate::{mapping, provider, zone};
 use dynflare_core::record_notation::{RecordNotation, split_options};
+use dynflare_provider::registry;
 use std::collections::BTreeMap;
+
+const KNOWN: KnownSettings = &[
+    (
+        "DYNFLARE_*",
+        Lost,
+        "only records and credentials are imported: add this setting to the configuration yourself",
+    ),
+    ("-p", Needless, "use `dynflare records` to show the records of a zone"),
+    ("dry", Changed, "to show changes without applying them, use `dynflare plan`"),
+    ("-q -v json quiet verbose vv", ImportRemark::None, ""),
+];
+
+/// The words between dynflare and its first name: commands, and flags without a value.
+const BEFORE_NAMES: &[&str] = &["update", "plan", "run", "-q", "--quiet", "-v", "-vv", "--verbose", "--json"];
+
+/// The flags with a value, and the variables that they correspond to.
+const FLAGS: &[(&str, &str)] = &[
+    ("cloudflare-api-key", "CLOUDFLARE_API_KEY"),
+    ("cloudflare-api-token", "CLOUDFLARE_API_TOKEN"),
+    ("cloudflare-email", "CLOUDFLARE_EMAIL"),
+    ("owner", "DYNFLARE_OWNER"),
+];
 
 /// The variables with credentials, and the part of the account that each contains. Earlier entries have
 /// priority.
@@ -32,233 +58,131 @@ const CREDENTIALS: &[(&str, &str)] = &[
     ("CLOUDFLARE_API_SECRET", "secret"),
 ];
 
-/// Record options after the `?` that are kept unchanged.
-const OPTIONS: &[&str] = &[
-    "comment",
-    "enforce",
-    "host_id",
-    "on_no_address",
-    "on_stop",
-    "prefix_len",
-    "proxied",
-    "refresh_after",
-    "ttl",
-    "zone_id",
-];
+/// The credentials of each provider. Those of Cloudflare have the part names of [`CREDENTIALS`].
+type Accounts = BTreeMap<&'static str, ImportedCredentials>;
 
-/// The variables with the records.
-const RECORDS: [&str; 2] = ["RECORDS", "DYNFLARE_RECORDS"];
-
-/// The variable with the name of the instance, which is a part of the owner mark.
-const OWNER: &str = "DYNFLARE_OWNER";
-
-/// The settings that were found.
-#[derive(Clone, Default)]
-struct LegacySettings {
-    records: Vec<NamedScalar>,
-    /// The account at Cloudflare, by the part names of [`CREDENTIALS`].
-    parts: ImportedCredentials,
-    /// The accounts at other providers, by their identifiers.
-    others: BTreeMap<String, ImportedCredentials>,
+/// Whether a line of a crontab starts dynflare with records in its arguments.
+pub(super) fn is_crontab(text: &str) -> bool {
+    text.lines().filter(|line| !line.trim_start().starts_with('#')).any(|line| {
+        let mut words = line.split_whitespace().map(|word| word.trim_matches(['"', '\'']));
+        let has_program = words.any(|word| base_name(word) == "dynflare");
+        let first = words.clone().find(|word| !BEFORE_NAMES.contains(word));
+        let is_flag = |word| {
+            matches!(word, "-r" | "--record" | "-p" | "-dry" | "-cloudflare-email" | "-cloudflare-api-key")
+        };
+        has_program && (first.is_some_and(is_named_record) || words.any(is_flag))
+    })
 }
 
-/// Reads the file.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<(), ImportError> {
-    if env::is_crontab_of_dynflare(text) {
-        return crontab(draft, text);
-    }
-    for mut variables in env::read(draft, text)? {
-        let mut settings = LegacySettings::default();
-        if let Some(scalar) = variables.take_text(draft, OWNER) {
-            draft.set_owner(&scalar);
-        }
-        for name in RECORDS {
-            let Some(scalar) = variables.take_text(draft, name) else { continue };
-            let one = |text: &str| NamedScalar { text: text.trim().to_owned(), ..scalar.clone() };
-            let records = scalar.text.split(',').map(one).filter(|scalar| !scalar.text.is_empty());
-            settings.records.extend(records);
-        }
-        // Read in reverse order, so that earlier entries replace later ones.
-        for &(name, part) in CREDENTIALS.iter().rev() {
-            variables.credential(&mut settings.parts, (part, name));
-        }
-        for name in variables.names() {
-            let name = name.strip_suffix("_FILE").unwrap_or(&name);
-            if let Some((provider, key)) = field_of_variable(draft.catalogue, name) {
-                let credentials = settings.others.entry(provider.to_owned()).or_default();
-                variables.credential(credentials, (key, name));
-            }
-        }
-        add_records(draft, &settings);
-        for scalar in variables.rest() {
-            report_unused(draft, &scalar);
-        }
-    }
-    Ok(())
+/// Whether a word is a record that is only a name, such as `home.example.org` or `cloudflare:home.example.org`.
+fn is_named_record(word: &str) -> bool {
+    let plain = word.split('?').next().unwrap_or_default();
+    let name = plain.split_once(':').map_or(plain, |(_, name)| name);
+    !name.contains(['/', '=']) && zone::check_absolute(name).is_ok()
 }
 
-/// The provider and the key of a variable such as `DUCKDNS_TOKEN`.
-fn field_of_variable<'c>(catalogue: &'c Catalogue, variable: &str) -> Option<(&'c str, &'c str)> {
-    let fields = catalogue
-        .providers
-        .iter()
-        .flat_map(|provider| provider.fields.iter().map(|field| (provider.id.as_str(), field.key.as_str())));
-    let name = |provider: &str, key: &str| format!("{provider}_{key}").replace('-', "_").to_uppercase();
-    fields.into_iter().find(|(provider, key)| name(provider, key) == variable)
-}
-
-/// Reports a variable that is not imported.
-fn report_unused(draft: &mut ImportDraft<'_>, scalar: &NamedScalar) {
-    if let Some(key) = scalar.key.strip_prefix("DYNFLARE_") {
-        let reason =
-            format!("only records and credentials are imported: set `{}` yourself", key.to_lowercase());
-        draft.report_lost(scalar, reason);
-    } else {
-        let reason = "not a known setting of the original dynflare";
-        draft.add_finding(ImportFindingKind::Unknown, &scalar.key, scalar.line, reason);
-    }
+/// Reads the variables of one container.
+pub(super) fn read_variables(draft: &mut ImportDraft<'_>, variables: &SettingTable) -> KnownSettings {
+    add_records(draft, variables, Vec::new());
+    KNOWN
 }
 
 /// Reads a crontab. Variables on separate lines apply to the commands below them.
-fn crontab(draft: &mut ImportDraft<'_>, text: &str) -> Result<(), ImportError> {
-    let mut outer = LegacySettings::default();
-    for (index, line) in text.lines().enumerate() {
-        let bare = line.trim();
-        if bare.is_empty() || bare.starts_with('#') {
+pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSettings, ImportError> {
+    let mut outer = draft.ledger.variables(1, Vec::new());
+    for (start, text) in text.lines().enumerate() {
+        let assignments = env::parse((text, start), EnvFileSyntax::Unknown, &mut KnownVariables::of_shell())?;
+        let mut words = shell::lines(text).concat();
+        for word in &mut words {
+            word.line += start;
+            check_readable(&word.text, word.line)?;
+        }
+        let has_records = is_crontab(text);
+        if !has_records && assignments.invalid_lines.is_empty() {
+            outer.extend(&draft.ledger.variables(1, assignments.variables));
             continue;
         }
-        check_readable(bare, index + 1)?;
-        if env::is_crontab_of_dynflare(bare) {
-            let settings = command(draft, (bare, index + 1), outer.clone());
-            add_records(draft, &settings);
-            continue;
-        }
-        let (key, value) = bare.split_once('=').unwrap_or((bare, ""));
-        let value = value.trim().trim_matches(['"', '\'']);
-        let scalar = NamedScalar { key: key.trim().to_owned(), line: index + 1, text: value.to_owned() };
-        if scalar.key == OWNER {
-            draft.set_owner(&scalar);
-        } else if !outer.take(draft.catalogue, &scalar) {
-            let reason = "this line is not a dynflare command";
-            draft.add_finding(ImportFindingKind::Unknown, "crontab", index + 1, reason);
-        }
-    }
-    Ok(())
-}
-
-impl LegacySettings {
-    /// Reads a variable of an account. Returns false for any other variable. With the suffix `_FILE`, its value is the
-    /// path of a file.
-    fn take(&mut self, catalogue: &Catalogue, scalar: &NamedScalar) -> bool {
-        let file = scalar.key.strip_suffix("_FILE");
-        let name = file.unwrap_or(&scalar.key);
-        let value = if file.is_some() {
-            DraftValue::Reference(format!("file:{}", scalar.text))
-        } else {
-            env::parse_value(&scalar.text)
-        };
-        let credential = ImportedCredential { value, scalar: scalar.clone() };
-        if let Some((_, part)) = CREDENTIALS.iter().find(|(variable, _)| *variable == name) {
-            self.parts.insert((*part).to_owned(), credential);
-        } else if let Some((provider, key)) = field_of_variable(catalogue, name) {
-            self.others.entry(provider.to_owned()).or_default().insert(key.to_owned(), credential);
-        } else {
-            return false;
-        }
-        true
-    }
-
-    /// The provider of a record that does not name one: the only one with credentials.
-    fn default_provider(&self) -> Option<&str> {
-        let cloudflare = (!self.parts.is_empty() || self.others.is_empty()).then_some("cloudflare");
-        let mut providers = cloudflare.into_iter().chain(self.others.keys().map(String::as_str));
-        providers.next().filter(|_| providers.next().is_none())
-    }
-}
-
-/// Reads a line that starts the program.
-fn command(
-    draft: &mut ImportDraft<'_>,
-    (line, number): (&str, usize),
-    mut settings: LegacySettings,
-) -> LegacySettings {
-    let words: Vec<String> = env::shell_commands(line).into_iter().flatten().map(|word| word.text).collect();
-    let program =
-        words.iter().position(|word| word == "dynflare" || word.ends_with("/dynflare")).unwrap_or(0);
-    let to_scalar =
-        |key: &str, text: &str| NamedScalar { key: key.to_owned(), line: number, text: text.to_owned() };
-    let (before, after) = words.split_at(program);
-    let assignment =
-        |word: &&String| word.contains('=') && word.starts_with(|c: char| c.is_ascii_alphabetic());
-    let times: Vec<&str> = before.iter().filter(|word| !assignment(word)).map(String::as_str).collect();
-    // A system crontab has a user name after the times.
-    crate::time::set_crontab_times(draft, &times, number);
-    for word in before.iter().filter(assignment) {
-        let (key, value) = word.split_once('=').unwrap_or((word, ""));
-        let scalar = to_scalar(key, value);
-        if RECORDS.contains(&key) {
-            settings.records.extend(value.split(',').map(|text| to_scalar(key, text.trim())));
-        } else if key == OWNER {
-            draft.set_owner(&scalar);
-        } else if !settings.take(draft.catalogue, &scalar) {
-            report_unused(draft, &scalar);
-        }
-    }
-    let mut add_credential = |part: &str, scalar: NamedScalar| {
-        settings
-            .parts
-            .insert(part.to_owned(), ImportedCredential { value: env::parse_value(&scalar.text), scalar });
-    };
-    let mut rest = after.iter().skip(1);
-    while let Some(word) = rest.next() {
-        let flag = word.trim_start_matches('-');
-        let (flag, joined) =
-            flag.split_once('=').map_or((flag, None), |(flag, value)| (flag, Some(value.to_owned())));
-        let mut value = || joined.clone().or_else(|| rest.next().cloned()).unwrap_or_default();
-        match flag {
-            "r" | "record" => settings.records.push(to_scalar("-r", &value())),
-            "cloudflare-email" => add_credential("email", to_scalar("-cloudflare-email", &value())),
-            "cloudflare-api-key" => add_credential("key", to_scalar("-cloudflare-api-key", &value())),
-            "cloudflare-api-token" => add_credential("token", to_scalar("--cloudflare-api-token", &value())),
-            "owner" => draft.set_owner(&to_scalar("--owner", &value())),
-            "p" => draft.report_needless(
-                &to_scalar("-p", ""),
-                "use `dynflare records` to show the records of a zone",
-            ),
-            "dry" => draft.report_changed(
-                &to_scalar("-dry", ""),
-                "to show changes without applying them, use `dynflare plan`",
-            ),
-            _ if word.starts_with(['>', '|', '2', '&']) => break,
-            _ if !word.starts_with('-') => {
-                if env::is_named_record(word) {
-                    settings.records.push(to_scalar("name", word));
+        for command in shell::commands(&words) {
+            match command.iter().position(|word| base_name(&word.text) == "dynflare").filter(|_| has_records)
+            {
+                Some(program) => {
+                    crate::time::set_crontab_times(draft, &words);
+                    read_command(draft, command.split_at(program), &outer);
                 }
-            }
-            "json" | "q" | "quiet" | "v" | "vv" | "verbose" => {}
-            _ => {
-                // The next word may be its value.
-                let _value = value();
-                let reason = "the command has an unknown flag";
-                draft.add_finding(ImportFindingKind::Unknown, "crontab", number, reason);
+                None => draft.report_command(command),
             }
         }
     }
-    settings
+    Ok(KNOWN)
 }
 
-/// Determines the credentials: an API token, or an email address with a global API key.
-fn account(imported: &ImportedCredentials) -> ImportedCredentials {
-    let part = |name: &str| {
-        let mut credential = imported.get(name)?.clone();
-        // In the current version, a variable can contain a reference to the secret.
-        if let DraftValue::Literal(text) = &credential.value
-            && is_reference(text)
-        {
-            credential.value = DraftValue::Reference(text.clone());
+/// Reads a command: the words in front of the program, and the program with its arguments.
+fn read_command(
+    draft: &mut ImportDraft<'_>,
+    (before, program): (&[ShellWord], &[ShellWord]),
+    outer: &SettingTable,
+) {
+    let line = program[0].line;
+    let variable =
+        |name: &str, text: &str| NodeEntry::new(name, line, KnownVariables::of_shell().value(text));
+    let mut variables: Vec<NodeEntry> =
+        before.iter().filter_map(assignment).map(|(name, text)| variable(name, text)).collect();
+    let mut records = Vec::new();
+    let mut words = program[1..].iter().map(|word| word.text.as_str()).peekable();
+    while let Some(word) =
+        words.next().filter(|word| !word.trim_start_matches(['1', '2', '&']).starts_with('>'))
+    {
+        // The original program has long flags with one dash.
+        let (flag, joined) = word.split_once('=').map_or((word, None), |(flag, value)| (flag, Some(value)));
+        let mut value =
+            || joined.or_else(|| words.next_if(|next| !next.starts_with('-'))).unwrap_or_default();
+        let name = flag.trim_start_matches('-');
+        if let Some((_, name)) = FLAGS.iter().find(|row| row.0 == name) {
+            variables.push(variable(name, value()));
+        } else if matches!(flag, "-r" | "-record" | "--record") {
+            records.push(NamedScalar::new("-r", line, value()));
+        } else if word.starts_with('-') {
+            if !BEFORE_NAMES.contains(&flag) && !matches!(name, "p" | "dry") {
+                // The next word may be its value.
+                value();
+            }
+            draft.ledger.note_unread(NamedScalar::new(flag, line, "true").into());
+        } else if !BEFORE_NAMES.contains(&word) {
+            records.push(NamedScalar::new("name", line, word));
         }
-        Some(credential)
+    }
+    add_records(draft, &draft.ledger.variables(line, variables).with_defaults(outer), records);
+}
+
+/// Reads the variables with credentials.
+fn accounts(variables: &SettingTable) -> Accounts {
+    let mut accounts = Accounts::new();
+    let mut add = |provider, key: &str, name: &str| {
+        if let Some(mut credential) = variables.credential_or_file(name) {
+            // In the current version, a variable can contain a reference to the secret.
+            if let Some(text) = credential.value.literal().filter(|text| is_reference(text)) {
+                credential.value = DraftValue::Reference(text.to_owned());
+            }
+            accounts.entry(provider).or_default().entry(key.to_owned()).or_insert(credential);
+        }
     };
+    for (name, part) in CREDENTIALS {
+        add("cloudflare", part, name);
+    }
+    for info in registry::with_variables(&variables.keys()).into_iter().filter(|info| info.id != "cloudflare")
+    {
+        for field in provider::account_fields(info) {
+            if let Some(name) = field.variables(info.id).first() {
+                add(info.id, field.key, name);
+            }
+        }
+    }
+    accounts
+}
+
+/// Determines the credentials for Cloudflare: an API token, or an email address with a global API key.
+fn account(imported: &ImportedCredentials) -> ImportedCredentials {
+    let part = |name: &str| imported.get(name).cloned();
     let mut credentials = ImportedCredentials::new();
     match (part("email"), part("key"), part("secret")) {
         // In the original program, `CLOUDFLARE_API_KEY` contains the email address if there is no separate
@@ -276,38 +200,26 @@ fn account(imported: &ImportedCredentials) -> ImportedCredentials {
     credentials
 }
 
-/// Reads the options after the `?` of a record.
-fn options(
-    draft: &mut ImportDraft<'_>,
-    scalar: &NamedScalar,
-    query: &str,
-) -> Vec<(&'static str, NamedScalar)> {
-    let mut options = Vec::new();
-    for pair in query.split('&').filter(|pair| !pair.is_empty()) {
-        let (key, value) = pair.split_once('=').unwrap_or((pair, ""));
-        match OPTIONS.iter().find(|option| **option == key) {
-            Some(option) => {
-                // Commas separate host IDs before they are decoded.
-                let values = if key == "host_id" { value.split(',').collect() } else { vec![value] };
-                options.extend(values.into_iter().map(|value| {
-                    let text = decoded(&value.replace('+', " "));
-                    (*option, NamedScalar { text, ..scalar.clone() })
-                }));
-            }
-            None => {
-                draft.report_lost(scalar, "an option of this record is not imported; add it by hand");
-            }
-        }
-    }
-    options
+/// Reads the options after the `?` of a record. Those that the import does not need to know are copied.
+fn options(scalar: &NamedScalar, query: &str) -> Vec<(&'static str, NamedScalar)> {
+    let option = |pair: &str| {
+        let known = ["comment", "zone_id"].into_iter().find_map(|key| {
+            Some((key, decoded(&pair.strip_prefix(key)?.strip_prefix('=')?.replace('+', " "))))
+        });
+        let (key, text) = known.unwrap_or((VERBATIM_OPTION, pair.to_owned()));
+        (key, scalar.with_text(&text))
+    };
+    query.split('&').filter(|pair| !pair.is_empty()).map(option).collect()
 }
 
 /// The provider, the zone, the types and the name of a record without its options.
-fn split_record<'s>(settings: &'s LegacySettings, text: &'s str) -> Result<[&'s str; 4], &'static str> {
+fn split_record<'s>(accounts: &Accounts, text: &'s str) -> Result<[&'s str; 4], &'static str> {
     let RecordNotation { account, zone_and_types, name } = RecordNotation::parse(text)
-        .filter(|record| record.zone_and_types.is_some() || env::is_named_record(record.name.text))
+        .filter(|record| record.zone_and_types.is_some() || is_named_record(record.name.text))
         .ok_or("expected a name such as `home.example.org`, or PROVIDER:ZONE:TYPE:NAME")?;
-    let provider = account.map(|account| account.text).or_else(|| settings.default_provider()).ok_or(
+    // A record that names no provider belongs to the only one with credentials.
+    let default = (accounts.len() < 2).then(|| accounts.keys().next().copied().unwrap_or("cloudflare"));
+    let provider = account.map(|account| account.text).or(default).ok_or(
         "there are credentials of several providers: write the one of this record in front of its name, as in \
          `cloudflare:home.example.org`",
     )?;
@@ -315,12 +227,20 @@ fn split_record<'s>(settings: &'s LegacySettings, text: &'s str) -> Result<[&'s 
     Ok([provider, zone, types, name.text])
 }
 
-/// Adds the account and the records.
-fn add_records(draft: &mut ImportDraft<'_>, settings: &LegacySettings) {
-    let credentials = account(&settings.parts);
-    for scalar in &settings.records {
+/// Adds the records in the variables and in the arguments, with their accounts.
+fn add_records(draft: &mut ImportDraft<'_>, variables: &SettingTable, arguments: Vec<NamedScalar>) {
+    if let Some(scalar) = variables.scalar("DYNFLARE_OWNER") {
+        draft.set_owner(&scalar);
+    }
+    let (accounts, none) = (accounts(variables), ImportedCredentials::new());
+    let lists = ["RECORDS", "DYNFLARE_RECORDS"].into_iter().filter_map(|name| variables.scalar(name));
+    let records: Vec<NamedScalar> = lists.flat_map(|list| list.split(&[','])).chain(arguments).collect();
+    if records.is_empty() {
+        draft.report_lost(&variables.label("RECORDS"), "there are no records");
+    }
+    for scalar in &records {
         let (plain, query) = split_options(&scalar.text);
-        let [provider, zone, rtype, name] = match split_record(settings, plain) {
+        let [provider, zone, rtype, name] = match split_record(&accounts, plain) {
             Ok(fields) => fields,
             Err(reason) => {
                 draft.report_lost(scalar, reason);
@@ -339,30 +259,18 @@ fn add_records(draft: &mut ImportDraft<'_>, settings: &LegacySettings) {
                 continue;
             }
         };
-        let other = NamedScalar { text: provider.to_owned(), ..scalar.clone() };
-        let account = match draft.catalogue.find(provider).filter(|provider| provider.id != "cloudflare") {
-            Some(info) => {
-                let none = ImportedCredentials::new();
-                let given = settings.others.get(provider).unwrap_or(&none);
-                Some(mapping::own_account(draft, info, &other, given))
-            }
-            None => mapping::account(draft, &other, &credentials),
+        let (label, credentials) = (scalar.with_text(provider), accounts.get(provider).unwrap_or(&none));
+        let account = match registry::find(provider).filter(|provider| provider.id != "cloudflare") {
+            Some(info) => Some(mapping::own_account(draft, info, &label, credentials)),
+            None => mapping::account(draft, &label, &account(credentials)),
         };
         let Some(account) = account else { continue };
-        let record = ImportedRecord {
-            name: name.to_owned(),
-            zone: match zone {
-                "auto" => ImportedZone::Unknown,
-                zone => ImportedZone::OfRelativeName(zone.to_owned()),
-            },
-            families,
-            options: options(draft, scalar, query),
-            line: scalar.line,
-            setting: scalar.key.clone(),
+        let zone = if zone == "auto" {
+            ImportedZone::Unknown
+        } else {
+            ImportedZone::OfRelativeName(zone.to_owned())
         };
-        draft.add_record(account, record);
-    }
-    if settings.records.is_empty() {
-        draft.add_finding(ImportFindingKind::Lost, "RECORDS", 1, "there are no records");
+        let options = options(scalar, query);
+        draft.add_record(account, ImportedRecord { name: scalar.with_text(name), zone, families, options });
     }
 }

@@ -1,354 +1,228 @@
 //! Reads `config.json` or `config.yaml` of godns (<https://github.com/TimothyYe/godns>).
 
-use crate::draft::{AddressSource, DraftEntry, DraftNotificationTarget, DraftValue, Families, ImportDraft};
+use super::reasons::{CERTIFICATES, LOG, RESOLVER, RUN_ONCE, USER_AGENT};
+use crate::draft::{AddressSource, DraftEntry, DraftNotificationTarget, Families, ImportDraft};
 use crate::error::ImportError;
-use crate::mapping::{self, ImportedCredential, ImportedCredentials};
+use crate::finding::ImportRemark::{self, Changed, Ignored, Lost, Needless};
+use crate::ledger::{ImportedCredentials, KnownSettings, SettingTable};
+use crate::mapping;
 use crate::record::{ImportedRecord, ImportedZone};
+use crate::render::quoted;
 use crate::source;
-use crate::tree::{NamedScalar, Syntax, TableReader};
-use dynflare_core::account_field::FieldVisibility;
+use crate::tree::{NamedScalar, Syntax};
+use dynflare_core::account_field::FieldVisibility::{self, Plain, Secret};
+use std::collections::BTreeMap;
 
-/// Settings that Dynflare does not need, with the reason.
-const UNNEEDED: &[(&str, &str)] = &[
-    ("debug_info", "use `-vv` for more output"),
-    ("resolver", "Dynflare reads records from the provider and confirms them at the zone's name servers"),
-    ("user_agent", "Dynflare sends its own user agent"),
-    ("web_panel", "for a status page, set `listen`"),
+const KNOWN: KnownSettings = &[
+    ("debug_info", Needless, LOG),
+    ("resolver", Needless, RESOLVER),
+    ("user_agent", Needless, USER_AGENT),
+    ("web_panel", Needless, "for a status page, set `listen`"),
+    // Defaults, and settings that another one has disabled.
+    (
+        "allow_private=false run_once=false skip_ssl_verify=false ip_url ip_urls ipv6_url ipv6_urls socks5_proxy",
+        ImportRemark::None,
+        "",
+    ),
+    (
+        "allow_private",
+        Lost,
+        "to accept private addresses, set `allow` to their block: allow = [\"192.168.0.0/16\"]",
+    ),
+    ("run_once", Changed, RUN_ONCE),
+    ("skip_ssl_verify", Ignored, CERTIFICATES),
 ];
 
 /// The credentials of an account. Each can also be in a file named by `NAME_file`.
 const CREDENTIALS: &[&str] = &["email", "password", "login_token", "app_key", "app_secret", "consumer_key"];
 
+/// The keys of notification targets: the type, the key in godns, and that in Dynflare.
+const TARGET_KEYS: &[(&str, &str, &str, FieldVisibility)] = &[
+    ("mail", "smtp_username", "username", Plain),
+    ("mail", "smtp_password", "password", Secret),
+    ("ntfy", "topic", "topic", Secret),
+    ("ntfy", "token", "token", Secret),
+    ("ntfy", "user", "username", Plain),
+    ("ntfy", "password", "password", Secret),
+    ("pushover", "token", "token", Secret),
+    ("pushover", "user", "user_key", Secret),
+    ("telegram", "bot_api_key", "token", Secret),
+    ("telegram", "chat_id", "chat_id", Plain),
+];
+
 /// Reads the file.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<(), ImportError> {
-    let mut keys = TableReader::of(&Syntax::of(text).read(text)?, "")?;
-    let provider = keys.take_scalar("provider")?;
-    let legacy = read_credentials(&mut keys)?;
-    let mut several = keys.table("providers")?;
-    let families = match keys.take_scalar("ip_type")? {
-        Some(scalar) if scalar.text.eq_ignore_ascii_case("ipv6") => Families::V6,
-        Some(scalar) if !scalar.text.eq_ignore_ascii_case("ipv4") && !scalar.text.is_empty() => {
-            draft.report_lost(&scalar, "expected IPv4 or IPv6");
-            Families::V4
+pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSettings, ImportError> {
+    let keys = draft.ledger.table_of(&Syntax::of(text).read(text)?, "");
+    let (provider, proxied) = (keys.scalar("provider"), keys.scalar("proxied"));
+    let (credentials, providers) = (read_credentials(&keys), keys.table("providers"));
+    let by_provider: BTreeMap<&str, ImportedCredentials> =
+        providers.keys().into_iter().map(|name| (name, read_credentials(&providers.table(name)))).collect();
+    let families = keys.choice("ip_type", &[("IPv4", Families::V4), ("IPv6", Families::V6)]);
+    for domain in keys.tables("domains") {
+        let (names, provider) =
+            (domain.list("sub_domains"), domain.scalar("provider").or_else(|| provider.clone()));
+        let (Some(zone), Some(families)) = (domain.required("domain_name"), families) else { continue };
+        let Some(provider) = provider else {
+            draft.report_lost(&zone, "no provider is set for this domain");
+            continue;
+        };
+        let word = provider.text.to_lowercase();
+        let mut credentials = by_provider.get(word.as_str()).unwrap_or(&credentials).clone();
+        mapping::insert_credential(&mut credentials, "domain", &zone);
+        let Some(account) = mapping::account(draft, &provider, &credentials) else { continue };
+        if names.is_empty() {
+            draft.report_lost(&zone, "this domain has no `sub_domains`");
         }
-        Some(_) | None => Families::V4,
-    };
-    let proxied = keys.take_scalar("proxied")?;
-    let mut credentials_by_provider: Vec<(String, ImportedCredentials)> = Vec::new();
-    for name in several.remaining_keys() {
-        let mut table = several.table(&name)?;
-        credentials_by_provider.push((name.to_lowercase(), read_credentials(&mut table)?));
-        draft.report_unknown(table);
+        // For Duck DNS, godns only sends the subdomain. Its documentation uses the website of Duck DNS as the domain.
+        let zone = ImportedZone::OfRelativeName(if word == "duckdns" {
+            "duckdns.org".to_owned()
+        } else {
+            zone.text
+        });
+        for name in names {
+            let options = proxied.clone().map(|scalar| ("proxied", scalar)).into_iter().collect();
+            draft.add_record(account, ImportedRecord { name, zone: zone.clone(), families, options });
+        }
     }
-    for domain in keys.tables("domains")? {
-        read_domain(
-            draft,
-            domain,
-            (provider.as_ref(), &legacy, &credentials_by_provider),
-            (families, proxied.as_ref()),
-        )?;
-    }
-    sources(draft, &mut keys, families)?;
-    if let Some(scalar) = keys.take_scalar("interval")? {
+    read_sources(draft, &keys, families.unwrap_or(Families::V4));
+    if let Some(scalar) = keys.scalar("interval") {
         crate::time::set_interval(draft, crate::time::parse_seconds(&scalar.text), &scalar);
     }
-    if let Some(scalar) = keys.take_scalar("run_once")?
-        && scalar.as_bool() == Some(true)
-    {
-        draft.report_changed(&scalar, "to run only once, use `dynflare update` instead of `dynflare run`");
-    }
-    if let Some(scalar) = keys.take_scalar("skip_ssl_verify")?
-        && scalar.as_bool() == Some(true)
-    {
-        draft.report_ignored(
-            &scalar,
-            "certificates are always checked; to trust your own, list it in `ca_file`",
-        );
-    }
-    let used = keys.take_scalar("use_proxy")?.and_then(|scalar| scalar.as_bool()).unwrap_or(false);
-    if let (Some(scalar), true) = (keys.take_scalar("socks5_proxy")?, used) {
+    if let Some(scalar) = keys.enabled("use_proxy").and_then(|_| keys.scalar("socks5_proxy")) {
         crate::proxy::set_proxy(draft, &scalar, "socks5h");
     }
-    if let Some(scalar) = keys.take_scalar("allow_private")?
-        && scalar.as_bool() == Some(true)
+    let notify = keys.table("notify");
+    for kind in notify.keys() {
+        if let Some(target) = enabled_table(&notify, kind) {
+            read_notification_target(draft, (kind, &notify.label(kind)), &target);
+        }
+    }
+    // The webhook is called after changes.
+    if let Some(webhook) = enabled_table(&keys, "webhook")
+        && let Some(url) = webhook.scalar("url")
     {
-        draft.report_lost(
-            &scalar,
-            "to accept private addresses, set `allow` to their block: allow = [\"192.168.0.0/16\"]",
+        let placeholders = [
+            ("{{.Domain}}", "{name}"),
+            ("{{.IP}}", "{to}"),
+            ("{{.CurrentIP}}", "{to}"),
+            ("{{.IPType}}", "{type}"),
+        ];
+        crate::webhook::add(
+            draft,
+            (&url, webhook.scalar("request_body")),
+            ("[\"changed\"]", &placeholders),
+            Vec::new(),
         );
     }
-    let mut notify = keys.table("notify")?;
-    for name in notify.remaining_keys() {
-        let table = notify.table(&name)?;
-        read_notification_target(draft, &name.to_lowercase(), table)?;
-    }
-    webhook(draft, keys.table("webhook")?)?;
-    for (key, reason) in UNNEEDED {
-        if let Some(entry) = keys.take(key) {
-            let scalar = NamedScalar { key: (*key).to_owned(), line: entry.line, text: String::new() };
-            if !entry.node.is_empty() {
-                draft.report_needless(&scalar, *reason);
-            }
-        }
-    }
-    draft.report_unknown(keys);
-    Ok(())
+    Ok(KNOWN)
 }
 
-fn read_credentials(keys: &mut TableReader) -> Result<ImportedCredentials, ImportError> {
-    let mut credentials = ImportedCredentials::new();
-    for key in CREDENTIALS {
-        let file = keys.take_scalar(&format!("{key}_file"))?;
-        let literal = keys.take_scalar(key)?;
-        if let Some(scalar) = file {
-            let value = DraftValue::Reference(format!("file:{}", scalar.text));
-            credentials.insert((*key).to_owned(), ImportedCredential { value, scalar });
-        } else if let Some(scalar) = literal {
-            mapping::insert_credential(&mut credentials, key, &scalar);
-        }
+/// A nested table, if its key `enabled` is true.
+fn enabled_table(keys: &SettingTable, key: &str) -> Option<SettingTable> {
+    let table = keys.table(key);
+    if table.enabled("enabled").is_none() {
+        table.explain_rest(ImportRemark::None, "");
+        return None;
     }
-    Ok(credentials)
+    Some(table)
 }
 
-type Accounts<'a> = (Option<&'a NamedScalar>, &'a ImportedCredentials, &'a [(String, ImportedCredentials)]);
-
-fn read_domain(
-    draft: &mut ImportDraft<'_>,
-    mut keys: TableReader,
-    (provider, legacy, credentials): Accounts<'_>,
-    (families, proxied): (Families, Option<&NamedScalar>),
-) -> Result<(), ImportError> {
-    let line = keys.line();
-    let own_provider = keys.take_scalar("provider")?;
-    let zone = keys.take_scalar("domain_name")?;
-    let names = keys.list("sub_domains")?;
-    let Some(zone) = zone else {
-        return Err(ImportError::at_line(line, format!("`{}` is missing", keys.full_name("domain_name"))));
-    };
-    let Some(scalar) = own_provider.as_ref().or(provider) else {
-        draft.report_lost(&zone, "no provider is set for this domain");
-        return Ok(());
-    };
-    let word = scalar.text.to_lowercase();
-    let provider_credentials =
-        credentials.iter().find(|(name, _)| *name == word).map_or(legacy, |(_, credentials)| credentials);
-    let mut account_credentials = provider_credentials.clone();
-    mapping::insert_credential(&mut account_credentials, "domain", &zone);
-    draft.report_unknown(keys);
-    let Some(account) = mapping::account(draft, scalar, &account_credentials) else { return Ok(()) };
-    // For Duck DNS, godns only sends the subdomain. Its documentation uses the website of Duck DNS as the
-    // domain.
-    let within = if word == "duckdns" { "duckdns.org" } else { zone.text.as_str() };
-    if names.is_empty() {
-        draft.report_lost(&zone, "this domain has no `sub_domains`");
-    }
-    for name in names {
-        let options = proxied.cloned().map(|entry| ("proxied", entry)).into_iter().collect();
-        let record = ImportedRecord {
-            name: name.text.clone(),
-            zone: ImportedZone::OfRelativeName(within.to_owned()),
-            families,
-            options,
-            line: name.line,
-            setting: name.key.clone(),
-        };
-        draft.add_record(account, record);
-    }
-    Ok(())
+fn read_credentials(keys: &SettingTable) -> ImportedCredentials {
+    CREDENTIALS.iter().filter_map(|key| Some(((*key).to_owned(), keys.credential_or_file(key)?))).collect()
 }
 
-fn sources(
-    draft: &mut ImportDraft<'_>,
-    keys: &mut TableReader,
-    families: Families,
-) -> Result<(), ImportError> {
-    let mut source_count = 0;
-    let mut router = keys.table("mikrotik")?;
+fn read_sources(draft: &mut ImportDraft<'_>, keys: &SettingTable, families: Families) {
+    let before = draft.sources.len();
     // godns asks the other sources only if the router does not answer.
-    let first = router.take_scalar("enabled")?.and_then(|scalar| scalar.as_bool()) == Some(true);
-    if first {
-        let scalar = NamedScalar { key: "mikrotik".to_owned(), line: router.line(), text: String::new() };
-        draft.report_changed(&scalar, "Dynflare asks the router over PCP, NAT-PMP or UPnP instead of its REST API; enable one of these on the router");
-        let source = if families == Families::V4 {
+    if let Some(router) = enabled_table(keys, "mikrotik") {
+        router.explain_rest(Needless, "Dynflare does not use the router's REST API");
+        let label = keys.label("mikrotik");
+        draft.report_changed(&label, "Dynflare asks the router over PCP, NAT-PMP or UPnP instead of its REST API; enable one of these on the router");
+        let source = if families.v4() {
             AddressSource::Custom("router".to_owned())
         } else {
             AddressSource::Unsupported
         };
-        draft.add_source(families, source, &scalar);
-        source_count += 1;
-    }
-    for (key, list_key, family) in
-        [("ip_url", "ip_urls", Families::V4), ("ipv6_url", "ipv6_urls", Families::V6)]
-    {
-        let mut urls = keys.list(list_key)?;
-        urls.extend(keys.take_scalar(key)?);
-        if family != families || first {
-            continue;
-        }
-        for scalar in urls {
-            source_count += 1;
-            draft.add_source(family, source::classify_url(&scalar.text), &scalar);
+        draft.add_source(families, source, &label);
+    } else {
+        let [list, single] = if families.v4() { ["ip_urls", "ip_url"] } else { ["ipv6_urls", "ipv6_url"] };
+        for scalar in keys.list(list).into_iter().chain(keys.scalar(single)) {
+            draft.add_source(families, source::classify_url(&scalar.text), &scalar);
         }
     }
-    if let Some(scalar) = keys.take_scalar("ip_interface")? {
-        if source_count == 0 {
-            draft.add_source(families, AddressSource::Custom(format!("interface:{}", scalar.text)), &scalar);
-        } else {
-            draft.report_changed(&scalar, "godns only uses the interface if no web service answers; to use it as well, add `interface:NAME` to `pool`");
-        }
+    match keys.scalar("ip_interface") {
+        Some(name) if draft.sources.len() == before => draft.add_interface(families, &name),
+        Some(name) => draft.report_changed(&name, "godns only uses the interface if no web service answers; to use it as well, add `interface:NAME` to `pool`"),
+        None => {}
     }
-    Ok(())
 }
 
-/// Reads a notification target of `notify`.
+/// Reads an enabled target of `notify`.
 fn read_notification_target(
     draft: &mut ImportDraft<'_>,
-    kind: &str,
-    mut keys: TableReader,
-) -> Result<(), ImportError> {
-    let line = keys.line();
-    let is_enabled = keys.take_scalar("enabled")?.and_then(|scalar| scalar.as_bool()).unwrap_or(false);
-    let label = NamedScalar { key: format!("notify.{kind}"), line, text: String::new() };
-    let mut entries = Vec::new();
-    let mut toml_values = Vec::new();
-    let mut text = |keys: &mut TableReader,
-                    foreign: &str,
-                    channel: &str,
-                    visibility: FieldVisibility|
-     -> Result<(), ImportError> {
-        let file = keys.take_scalar(&format!("{foreign}_file"))?;
-        let literal = keys.take_scalar(foreign)?;
-        let entry = |value, line| DraftEntry { key: channel.to_owned(), value, visibility, line };
-        if let Some(scalar) = file {
-            entries.push(entry(DraftValue::Reference(format!("file:{}", scalar.text)), scalar.line));
-        } else if let Some(scalar) = literal {
-            entries.push(entry(DraftValue::Literal(scalar.text.clone()), scalar.line));
-        }
-        Ok(())
-    };
-    let channel = match kind {
-        "telegram" => {
-            text(&mut keys, "bot_api_key", "token", FieldVisibility::Secret)?;
-            text(&mut keys, "chat_id", "chat_id", FieldVisibility::Plain)?;
-            Some("telegram")
-        }
-        "pushover" => {
-            text(&mut keys, "token", "token", FieldVisibility::Secret)?;
-            text(&mut keys, "user", "user_key", FieldVisibility::Secret)?;
-            if let Some(scalar) = keys.take_scalar("priority")?
-                && (-2..=1).contains(&scalar.text.parse::<i8>().unwrap_or(9))
-            {
-                toml_values.push(("priority", scalar.text));
-            }
-            Some("pushover")
-        }
-        "ntfy" => {
-            text(&mut keys, "topic", "topic", FieldVisibility::Secret)?;
-            text(&mut keys, "token", "token", FieldVisibility::Secret)?;
-            text(&mut keys, "user", "username", FieldVisibility::Plain)?;
-            text(&mut keys, "password", "password", FieldVisibility::Secret)?;
-            if let Some(scalar) = keys.take_scalar("server")? {
-                let url = if scalar.text.contains("://") {
-                    scalar.text
-                } else {
-                    format!("https://{}", scalar.text)
-                };
-                toml_values.push(("base_url", crate::render::quoted(url.trim_end_matches('/'))));
-            }
-            Some("ntfy")
-        }
-        "mail" => {
-            let port = keys.take_scalar("smtp_port")?.map_or_else(|| "587".to_owned(), |scalar| scalar.text);
-            if let Some(scalar) = keys.take_scalar("smtp_server")? {
-                toml_values.push(("server", crate::render::quoted(&format!("{}:{port}", scalar.text))));
-            }
-            let security = match port.as_str() {
-                "465" => "tls",
-                "25" => "none",
-                _ => "starttls",
-            };
-            toml_values.push(("security", crate::render::quoted(security)));
-            text(&mut keys, "smtp_username", "username", FieldVisibility::Plain)?;
-            text(&mut keys, "smtp_password", "password", FieldVisibility::Secret)?;
-            let from = keys.take_scalar("send_from")?.or(None);
-            if let Some(scalar) = from {
-                toml_values.push(("from", crate::render::quoted(&scalar.text)));
-            } else if let Some(DraftEntry { value: DraftValue::Literal(user), .. }) =
-                entries.iter().find(|entry| entry.key == "username")
-            {
-                toml_values.push(("from", crate::render::quoted(user)));
-            }
-            if let Some(scalar) = keys.take_scalar("send_to")? {
-                toml_values.push(("to", crate::render::quoted(&scalar.text)));
-            }
-            Some("mail")
-        }
-        _ => None,
-    };
-    if !is_enabled {
-        return Ok(());
-    }
-    let Some(channel) = channel else {
+    (kind, label): (&str, &NamedScalar),
+    keys: &SettingTable,
+) {
+    let Some(&(kind, ..)) = TARGET_KEYS.iter().find(|row| row.0 == kind) else {
         let reason = match kind {
             "slack" | "discord" => {
                 "godns uses a bot, but Dynflare needs a webhook: create one for the channel and set `webhook_url` in `[notify.NAME]`"
             }
             _ => "this notification service is not supported; use a `webhook` or `program` target instead",
         };
-        draft.report_ignored(&label, reason);
-        return Ok(());
+        keys.explain_rest(ImportRemark::None, "");
+        return draft.report_ignored(label, reason);
     };
-    for (name, line) in keys.rest() {
-        let scalar = NamedScalar { key: name, line, text: String::new() };
-        draft.report_ignored(&scalar, "message texts can only be changed for `webhook` targets");
+    keys.explain_rest(Ignored, "this setting of the notification is not imported");
+    let mut entries = Vec::new();
+    for &(_, foreign, key, visibility) in TARGET_KEYS.iter().filter(|row| row.0 == kind) {
+        if let Some(credential) = keys.credential_or_file(foreign) {
+            entries.push(DraftEntry {
+                key: key.to_owned(),
+                value: credential.value,
+                visibility,
+                line: credential.scalar.line,
+            });
+        }
+    }
+    let text = |key: &str| keys.scalar(key).map(|scalar| scalar.text);
+    let mut toml_values = Vec::new();
+    match kind {
+        "pushover" => match keys.scalar("priority") {
+            Some(scalar) if matches!(scalar.text.as_str(), "-2" | "-1" | "0" | "1") => {
+                toml_values.push(("priority", scalar.text));
+            }
+            Some(scalar) => draft.report_ignored(&scalar, "the priority must be between -2 and 1"),
+            None => {}
+        },
+        "ntfy" => toml_values.extend(text("server").map(|server| {
+            let scheme = if server.contains("://") { "" } else { "https://" };
+            ("base_url", quoted(&format!("{scheme}{}", server.trim_end_matches('/'))))
+        })),
+        "mail" => {
+            let port = text("smtp_port").unwrap_or_else(|| "587".to_owned());
+            let security = match port.as_str() {
+                "465" => "tls",
+                // A password is never sent unencrypted.
+                "25" if entries.is_empty() => "none",
+                _ => "starttls",
+            };
+            let values = [
+                ("server", text("smtp_server").map(|server| format!("{server}:{port}"))),
+                ("security", Some(security.to_owned())),
+                ("from", text("send_from").or_else(|| text("smtp_username"))),
+                ("to", text("send_to")),
+            ];
+            toml_values.extend(values.into_iter().filter_map(|(key, text)| Some((key, quoted(&text?)))));
+        }
+        _ => {}
     }
     toml_values.push(("on", "[\"changed\"]".to_owned()));
     draft.add_notification_target(DraftNotificationTarget {
-        kind: channel,
+        kind,
         entries,
         toml_values,
-        line,
+        line: keys.line,
         file: 0,
     });
-    Ok(())
-}
-
-/// Reads the webhook, which is called after changes.
-fn webhook(draft: &mut ImportDraft<'_>, mut keys: TableReader) -> Result<(), ImportError> {
-    let is_enabled = keys.take_scalar("enabled")?.and_then(|scalar| scalar.as_bool()).unwrap_or(false);
-    let (url, body) = (keys.take_scalar("url")?, keys.take_scalar("request_body")?);
-    draft.report_unknown(keys);
-    let (Some(url), true) = (url, is_enabled) else { return Ok(()) };
-    let with_placeholders = |text: &str| {
-        text.replace("{{.Domain}}", "{name}")
-            .replace("{{.IP}}", "{to}")
-            .replace("{{.CurrentIP}}", "{to}")
-            .replace("{{.IPType}}", "{type}")
-    };
-    let value = DraftValue::Literal(with_placeholders(&url.text));
-    let mut entries = vec![DraftEntry {
-        key: "webhook_url".to_owned(),
-        value,
-        visibility: FieldVisibility::Secret,
-        line: url.line,
-    }];
-    let mut toml_values =
-        vec![("method", crate::render::quoted(if body.is_some() { "POST" } else { "GET" }))];
-    toml_values.push(("on", "[\"changed\"]".to_owned()));
-    if let Some(body) = body {
-        crate::webhook::add_body(
-            draft,
-            &body,
-            &with_placeholders(&body.text),
-            (&mut entries, &mut toml_values),
-        );
-    }
-    draft.add_notification_target(DraftNotificationTarget {
-        kind: "webhook",
-        entries,
-        toml_values,
-        line: url.line,
-        file: 0,
-    });
-    Ok(())
 }

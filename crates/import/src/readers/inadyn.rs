@@ -3,28 +3,41 @@
 mod syntax;
 
 use super::custom;
-use crate::draft::{AddressSource, Families, ImportDraft};
+use super::reasons::{CERTIFICATES, HTTPS, RUN_ONCE, STATE, USER_AGENT};
+use crate::draft::{Families, ImportDraft};
 use crate::error::ImportError;
-use crate::finding::ImportFindingKind;
-use crate::mapping::{self, ImportedCredentials};
+use crate::finding::ImportRemark::{self, Changed, Ignored, Lost, Needless};
+use crate::ledger::{KnownSettings, SettingTable};
 use crate::record::{ImportedRecord, ImportedZone};
-use crate::source;
+use crate::tool::Tool;
 use crate::tree::NamedScalar;
-use crate::url;
+use crate::{mapping, source, time, url};
 use std::collections::BTreeSet;
-use syntax::Section;
 
-/// Settings that Dynflare does not need, with the reason.
-const UNNEEDED: &[(&str, &str)] = &[
-    ("verify-address", "Dynflare only publishes public addresses and those in `allow`"),
-    ("broken-rtc", "certificates are always checked"),
-    ("cache-dir", "Dynflare stores its state in `state_dir`"),
-    ("user-agent", "Dynflare sends its own user agent"),
-    ("startup-delay", "`dynflare run` waits for the network by itself"),
-    ("append-myip", "Dynflare always sends the address"),
-    ("checkip-ssl", "it only applies to `checkip-server`"),
-    ("checkip-path", "it only applies to `checkip-server`"),
-    ("ddns-response", "Dynflare knows the responses of the dyndns2 protocol"),
+const KNOWN: KnownSettings = &[
+    ("allow-ipv6=false iterations=false secure-ssl=true ssl=true", ImportRemark::None, ""),
+    ("iterations", Changed, RUN_ONCE),
+    ("secure-ssl", Ignored, CERTIFICATES),
+    ("ssl", Changed, HTTPS),
+    ("fake-address", Ignored, "Dynflare never publishes a wrong address, not even temporarily"),
+    ("verify-address", Needless, "Dynflare only publishes public addresses and those in `allow`"),
+    ("broken-rtc", Needless, "certificates are always checked"),
+    ("cache-dir", Needless, STATE),
+    ("user-agent", Needless, USER_AGENT),
+    ("startup-delay", Needless, "`dynflare run` waits for the network by itself"),
+    ("append-myip", Needless, "Dynflare always sends the address"),
+    ("ddns-response", Needless, "Dynflare knows the responses of the dyndns2 protocol"),
+    (
+        "allow-ipv6 checkip-path checkip-server checkip-ssl forced-update iface",
+        Needless,
+        "no imported record uses it",
+    ),
+    ("ddns-path ddns-server", Lost, "to use another server, put its settings into a `custom` section"),
+    (
+        "include",
+        Lost,
+        "the settings in the other file are not imported; copy them into this file and import again",
+    ),
 ];
 
 /// The plugins that send `wildcard`, so that the provider updates the names below the host as well (inadyn 2.10).
@@ -46,188 +59,109 @@ const WITH_WILDCARD: &[&str] = &[
 ];
 
 /// Reads the file.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<(), ImportError> {
-    let (globals, sections) = syntax::parse(draft, text)?;
-    let mut allowed = None;
-    let mut interface = None;
-    let mut forced = None;
-    for scalar in &globals {
-        match scalar.key.as_str() {
-            "period" => crate::time::set_interval(draft, crate::time::parse_seconds(&scalar.text), scalar),
-            "allow-ipv6" => {
-                if scalar.as_bool() == Some(true) {
-                    allowed = Some(scalar);
-                }
-            }
-            "iface" => interface = Some(scalar.clone()),
-            "forced-update" => forced = Some(scalar.clone()),
-            "iterations" if scalar.text != "0" => {
-                draft.report_changed(
-                    scalar,
-                    "to run only once, use `dynflare update` instead of `dynflare run`",
-                );
-            }
-            "secure-ssl" if scalar.as_bool() == Some(false) => {
-                draft.report_ignored(
-                    scalar,
-                    "certificates are always checked; to trust your own, list it in `ca_file`",
-                );
-            }
-            "iterations" | "secure-ssl" => {}
-            "ca-trust-file" => {
-                draft.set("ca_file", format!("[{}]", crate::render::quoted(&scalar.text)), scalar);
-            }
-            "fake-address" => {
-                draft
-                    .report_ignored(scalar, "Dynflare never publishes a wrong address, not even temporarily");
-            }
-            _ => report_unused(draft, scalar),
-        }
-    }
+pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSettings, ImportError> {
+    let (globals, sections) = syntax::parse(text)?;
     if sections.is_empty() {
         return Err(ImportError::about_file("the file contains no `provider` or `custom` section"));
     }
+    let globals = draft.ledger.table(1, globals);
+    read_period(draft, &globals);
+    if let Some(scalar) = globals.harmless("ca-trust-file") {
+        draft.set("ca_file", format!("[{}]", crate::render::quoted(&scalar.text)), &scalar);
+    }
     let mut names = BTreeSet::new();
-    let is_last: Vec<bool> = sections.iter().rev().map(|section| names.insert(section.id())).collect();
-    for (section, is_last) in sections.iter().zip(is_last.into_iter().rev()) {
-        if !is_last {
+    let is_last =
+        sections.iter().rev().map(|(title, _)| names.insert((title.key.clone(), title.text.to_lowercase())));
+    let is_last: Vec<bool> = is_last.collect();
+    for ((title, entries), is_last) in sections.into_iter().zip(is_last.into_iter().rev()) {
+        if is_last {
+            read_section(draft, &title, &draft.ledger.table(title.line, entries), &globals);
+        } else {
             let reason = "inadyn only uses the last section with this name; to import both, add `:1` and `:2` to their names";
-            draft.add_finding(ImportFindingKind::Lost, &section.kind, section.line, reason);
-            continue;
+            draft.report_lost(&title, reason);
         }
-        draft.begin_input_section();
-        read_section(draft, section, (allowed, interface.as_ref(), forced.as_ref()));
     }
-    Ok(())
+    Ok(KNOWN)
 }
 
-fn report_unused(draft: &mut ImportDraft<'_>, scalar: &NamedScalar) {
-    match UNNEEDED.iter().find(|(key, _)| *key == scalar.key) {
-        Some((_, reason)) => draft.report_needless(scalar, *reason),
-        None => {
-            draft.add_finding(
-                ImportFindingKind::Unknown,
-                &scalar.key,
-                scalar.line,
-                "not a known setting of inadyn",
-            );
-        }
+fn read_period(draft: &mut ImportDraft<'_>, keys: &SettingTable) {
+    if let Some(scalar) = keys.harmless("period") {
+        time::set_interval(draft, time::parse_seconds(&scalar.text), &scalar);
     }
 }
 
-/// Reads one account with its hosts.
+/// Reads one account with its hosts. `title` has the kind of the section as its key, and its name.
 fn read_section(
     draft: &mut ImportDraft<'_>,
-    section: &Section,
-    (allowed, interface, forced): (Option<&NamedScalar>, Option<&NamedScalar>, Option<&NamedScalar>),
+    title: &NamedScalar,
+    keys: &SettingTable,
+    globals: &SettingTable,
 ) {
-    let get = |key: &str| section.settings.iter().rfind(|scalar| scalar.key == key);
-    let word = if section.kind == "custom" { "custom".to_owned() } else { plugin(&section.name) };
-    let other = NamedScalar { key: section.kind.clone(), line: section.line, text: word.clone() };
-    let families = match section.name.split('@').next() {
-        Some("ipv6") => Families::V6,
-        Some("ipv4") if section.name.contains('@') => Families::V4,
-        Some(_) | None => families(draft, section, &word, (allowed, interface)),
+    draft.begin_input_section();
+    read_period(draft, keys);
+    let word = if title.key == "custom" { "custom".to_owned() } else { plugin(&title.text) };
+    let interfaces = if keys.has("iface") { keys } else { globals };
+    let families = match title.text.split_once('@') {
+        Some(("ipv6", _)) => Families::V6,
+        Some(("ipv4", _)) => Families::V4,
+        Some(_) | None => families(draft, (keys, globals), &word),
     };
-    sources(draft, section, families, interface);
-    for scalar in &section.settings {
-        match scalar.key.as_str() {
-            "ssl" if scalar.as_bool() == Some(false) => {
-                draft.report_changed(scalar, "Dynflare uses HTTPS unless the provider does not support it");
+    add_source(draft, (keys, interfaces), families);
+    if !keys.has("hostname") && !keys.has("alias") {
+        draft.report_lost(title, "the section has no `hostname`");
+    }
+    let mut options: Vec<_> =
+        ["ttl", "proxied"].into_iter().filter_map(|key| Some((key, keys.scalar(key)?))).collect();
+    options.extend(globals.scalar("forced-update").and_then(|scalar| time::refresh_option(draft, &scalar)));
+    let (zone, wildcard) = (zone(keys, &word), keys.enabled("wildcard"));
+    for host in [keys.list("hostname"), keys.list("alias")].concat() {
+        let Some(account) = account(draft, keys, &title.with_text(&word), &host) else { continue };
+        let name = host.with_text(host.text.trim_start_matches("@."));
+        let record = ImportedRecord { name, zone: zone.clone(), families, options: options.clone() };
+        match &wildcard {
+            None => {}
+            Some(label) if word == "cloudflare.com" => {
+                let reason = "at Cloudflare, inadyn 2.11 and later only update the names below the host, not the host itself";
+                draft.report_changed(label, reason);
+                draft.add_record(account, record.wildcard());
+                continue;
             }
-            "username" | "password" | "ttl" | "proxied" | "wildcard" | "iface" | "checkip-server"
-            | "checkip-command" | "ddns-server" | "ddns-path" | "ssl" => {}
-            _ => report_unused(draft, scalar),
+            Some(_) if WITH_WILDCARD.contains(&word.as_str()) => draft.add_record(account, record.wildcard()),
+            Some(label) => draft.report_lost(label, "inadyn ignores it at this provider; to update the names below the host as well, add a record `*.NAME`"),
         }
-    }
-    if section.hosts.is_empty() {
-        draft.report_lost(&other, "the section has no `hostname`");
-    }
-    let zone = zone(section, &word);
-    let wildcard = get("wildcard").filter(|scalar| scalar.as_bool() == Some(true));
-    for host in &section.hosts {
-        let Some(account) = account(draft, section, &other, host) else { continue };
-        let mut options = Vec::new();
-        options.extend(get("ttl").map(|scalar| ("ttl", scalar.clone())));
-        options.extend(get("proxied").map(|scalar| ("proxied", scalar.clone())));
-        if let Some(scalar) = forced
-            && let Some(seconds) = crate::time::parse_seconds(&scalar.text)
-        {
-            let text = crate::time::format_duration(seconds.clamp(3_600, 365 * 86_400));
-            options.push(("refresh_after", NamedScalar { text, ..scalar.clone() }));
-        }
-        let name = host.text.trim_start_matches("@.").to_owned();
-        let record = ImportedRecord {
-            name: name.clone(),
-            zone: zone.clone(),
-            families,
-            options,
-            line: host.line,
-            setting: "hostname".to_owned(),
-        };
-        let Some(scalar) = wildcard else {
-            draft.add_host(account, record);
-            continue;
-        };
-        let below =
-            ImportedRecord { name: format!("*.{name}"), setting: "wildcard".to_owned(), ..record.clone() };
-        if word == "cloudflare.com" {
-            let reason = "at Cloudflare, inadyn 2.11 and later only update the names below the host, not the host itself";
-            draft.report_changed(scalar, reason);
-            draft.add_record(account, below);
-        } else if WITH_WILDCARD.contains(&word.as_str()) {
-            draft.add_record(account, below);
-            draft.add_host(account, record);
-        } else {
-            draft.report_lost(scalar, "inadyn ignores it at this provider; to update the names below the host as well, add a record `*.NAME`");
-            draft.add_host(account, record);
-        }
+        draft.add_host(account, record);
     }
 }
 
 /// Creates the account for a host. Some accounts contain the host.
 fn account(
     draft: &mut ImportDraft<'_>,
-    section: &Section,
-    other: &NamedScalar,
+    keys: &SettingTable,
+    plugin: &NamedScalar,
     host: &NamedScalar,
 ) -> Option<usize> {
-    let get = |key: &str| section.settings.iter().rfind(|scalar| scalar.key == key);
-    let mut credentials = ImportedCredentials::new();
-    for scalar in &section.settings {
-        mapping::insert_credential(&mut credentials, &scalar.key, scalar);
-    }
+    let mut credentials = keys.credentials(&["username", "password"]);
     mapping::insert_host(&mut credentials, host);
-    if section.kind != "custom" {
-        return mapping::account(draft, other, &credentials);
+    if plugin.key != "custom" {
+        return mapping::account(draft, plugin, &credentials);
     }
-    let server = get("ddns-server").map(|scalar| url::host(&scalar.text)).unwrap_or_default();
-    if let Some(row) = mapping::find_server_row(&server) {
-        // These rows use the key names of ddclient.
-        if let Some(credential) = credentials.remove("username") {
-            credentials.insert("login".to_owned(), credential);
-        }
-        return mapping::account_from_rows(draft, other, &[row], &credentials);
-    }
-    if server.is_empty() {
-        draft.report_lost(other, "the section has no `ddns-server`");
+    let Some(server) = keys.scalar("ddns-server") else {
+        draft.report_lost(plugin, "the section has no `ddns-server`");
         return None;
-    }
-    let path = get("ddns-path").map_or_else(|| "/nic/update".to_owned(), |scalar| path(&scalar.text));
-    custom::dyndns2(draft, other, (&server, Some(path.as_str())), &mut credentials)
+    };
+    mapping::rename_credential(&mut credentials, ("username", "login"));
+    let path = keys.scalar("ddns-path").map(|scalar| path(&scalar.text));
+    custom::account_of_server(draft, plugin, (&server.text, path.as_deref()), &credentials)
 }
 
 /// The zone, which some providers have in `username`. Older configurations have an email address there.
-fn zone(section: &Section, word: &str) -> ImportedZone {
-    let get = |key: &str| section.settings.iter().rfind(|scalar| scalar.key == key);
-    let server = get("ddns-server").map(|scalar| url::host(&scalar.text)).unwrap_or_default();
+fn zone(keys: &SettingTable, word: &str) -> ImportedZone {
+    let is_namecheap = |server: NamedScalar| url::host(&server.text) == "dynamicdns.park-your-domain.com";
     let has_zone = matches!(word, "cloudflare.com" | "namecheap.com")
-        || (word == "custom" && server == "dynamicdns.park-your-domain.com");
-    match get("username").filter(|scalar| has_zone && scalar.text.contains('.') && !scalar.text.contains('@'))
-    {
-        Some(scalar) => ImportedZone::OfAbsoluteName(scalar.text.clone()),
-        None => ImportedZone::Unknown,
-    }
+        || word == "custom" && keys.scalar("ddns-server").is_some_and(is_namecheap);
+    let zone = has_zone.then(|| keys.scalar("username")).flatten().map(|scalar| scalar.text);
+    zone.filter(|zone| zone.contains('.') && !zone.contains('@'))
+        .map_or(ImportedZone::Unknown, ImportedZone::OfAbsoluteName)
 }
 
 /// The path with the placeholder that inadyn adds if there is none.
@@ -243,60 +177,51 @@ fn path(text: &str) -> String {
 fn plugin(name: &str) -> String {
     let bare = name.split(':').next().unwrap_or_default().to_lowercase();
     let bare = bare.rsplit('@').next().unwrap_or_default().to_owned();
-    if bare.is_empty() || mapping::is_known_to_tool(crate::tool::Tool::Inadyn, &bare) {
-        return bare;
-    }
-    let mut found =
-        mapping::mappings().into_iter().filter(|row| row.tool == "inadyn").map(|row| row.foreign_name);
-    found.find(|foreign| foreign.contains(&bare)).map_or(bare.clone(), str::to_owned)
+    let names = || mapping::foreign_names(Tool::Inadyn);
+    let found = names()
+        .find(|name| *name == bare)
+        .or_else(|| names().find(|name| !bare.is_empty() && name.contains(&bare)));
+    found.map_or(bare, str::to_owned)
 }
 
 /// The families of a section. inadyn sends a single address, which is IPv4 unless `allow-ipv6` is set.
 fn families(
     draft: &mut ImportDraft<'_>,
-    section: &Section,
+    (keys, globals): (&SettingTable, &SettingTable),
     word: &str,
-    (allowed, interface): (Option<&NamedScalar>, Option<&NamedScalar>),
 ) -> Families {
-    let get = |key: &str| section.settings.iter().rfind(|scalar| scalar.key == key);
-    let Some(allowed) = allowed else { return Families::V4 };
-    if get("checkip-command").or(get("iface")).or(interface).is_some() {
-        draft.report_changed(allowed, "inadyn sends only one address and prefers IPv6 here, so only AAAA is imported; for both, write `A+AAAA` in the record");
+    let Some(allowed) = globals.enabled("allow-ipv6") else { return Families::V4 };
+    if keys.has("checkip-command") || keys.has("iface") || globals.has("iface") {
+        draft.report_changed(&allowed, "inadyn sends only one address and prefers IPv6 here, so only AAAA is imported; for both, write `A+AAAA` in the record");
         return Families::V6;
     }
-    let server = get("checkip-server").map(|scalar| scalar.text.as_str());
-    let families = match (server, word) {
+    let families = match (keys.scalar("checkip-server").map(|scalar| scalar.text).as_deref(), word) {
         (None, "duckdns.org" | "freemyip.com") => Families::Both,
         (None | Some("default"), _) => Families::V4,
         (Some(server), _) => source::families_of(&url::host(server)),
     };
     if families == Families::Both {
-        draft.report_changed(allowed, "inadyn updates either A or AAAA; Dynflare updates both");
+        draft.report_changed(&allowed, "inadyn updates either A or AAAA; Dynflare updates both");
     }
     families
 }
 
-fn sources(
+/// Adds the source of a section. `interfaces` is the table whose `iface` applies.
+fn add_source(
     draft: &mut ImportDraft<'_>,
-    section: &Section,
+    (keys, interfaces): (&SettingTable, &SettingTable),
     families: Families,
-    interface: Option<&NamedScalar>,
 ) {
-    let get = |key: &str| section.settings.iter().rfind(|scalar| scalar.key == key);
-    if let Some(scalar) = get("checkip-command") {
-        draft.add_source(families, source::classify_command(&scalar.text), scalar);
-    } else if let Some(scalar) = get("iface").or(interface) {
-        draft.add_source(families, AddressSource::Custom(format!("interface:{}", scalar.text)), scalar);
-    } else if let Some(scalar) = get("checkip-server").filter(|scalar| scalar.text != "default") {
-        let path = get("checkip-path").map_or("/", |scalar| scalar.text.as_str());
-        let scheme =
-            if get("checkip-ssl").and_then(NamedScalar::as_bool) == Some(false) { "http" } else { "https" };
-        let url = format!("{scheme}://{}{}{path}", scalar.text, if path.starts_with('/') { "" } else { "/" });
-        let source = match source::classify_url(&url) {
-            // inadyn uses the first text that looks like an address.
-            AddressSource::Custom(_) => AddressSource::Page(url, source::address_pattern(None, families)),
-            source => source,
-        };
-        draft.add_source(families, source, scalar);
+    if let Some(scalar) = draft.source_setting(families, keys, "checkip-command") {
+        draft.add_source(families, source::classify_command(&scalar.text), &scalar);
+    } else if let Some(name) = draft.source_setting(families, interfaces, "iface") {
+        draft.add_interface(families, &name);
+    } else if let Some(server) =
+        draft.source_setting(families, keys, "checkip-server").filter(|server| server.text != "default")
+    {
+        let path = keys.scalar("checkip-path").unwrap_or_default().text;
+        let scheme = if keys.flag("checkip-ssl", true) == Some(false) { "http" } else { "https" };
+        let url = format!("{scheme}://{}/{}", server.text, path.trim_start_matches('/'));
+        draft.add_source(families, source::classify_page(&url, None, families), &server);
     }
 }

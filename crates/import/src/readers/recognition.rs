@@ -1,54 +1,156 @@
-//! Recognizes the program to which a file belongs.
+//! Recognizes the kind of a file, and the program to which it belongs.
 
-use super::{curl, openwrt};
-use crate::draft::VariableFile;
-use crate::env;
+use super::{curl, dynflare, openwrt};
+use crate::container::{ContainerFileKind, tool_of_image, used_variables};
+use crate::draft::ImportDraft;
+use crate::env::{self, EnvFileSyntax};
 use crate::error::ImportError;
+use crate::files::InputFile;
+use crate::substitution::KnownVariables;
 use crate::tool::Tool;
 use crate::tree::{Node, NodeValue, Syntax};
+use dynflare_core::encoding::UNREADABLE;
+use std::collections::BTreeSet;
 
-/// Recognizes the program by the contents of its file. A file that starts containers can belong to several.
-pub(crate) fn recognise(text: &str, variable_files: &[VariableFile]) -> Result<Vec<Tool>, ImportError> {
+/// What a file contains.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ImportFileKind {
+    /// Settings in the format of a program.
+    Settings(Tool),
+    /// The variables of a program.
+    Variables(Tool),
+    /// Containers, which can belong to several programs.
+    Containers(ContainerFileKind),
+    /// Variables that the containers in another file get, if they name this file.
+    ContainerVariables,
+    /// Variables that are replaced in other files.
+    SharedVariables,
+}
+
+/// Files that describe how a client is installed, and that Dynflare cannot read: what they are, and how one of their
+/// lines begins.
+const UNSUPPORTED: &[(&str, &[&str])] = &[
+    ("Kubernetes manifests or Helm charts", &["apiVersion:", "\"apiVersion\"", "{{-"]),
+    ("the values of Helm charts", &["controllers:", "replicaCount:", "repository:", "pullPolicy:"]),
+    (
+        "Nix files",
+        &["services.", "systemd.services", "virtualisation.", "{ config", "{ lib", "{ pkgs", "{ ..."],
+    ),
+    ("Ansible playbooks", &["hosts: ", "docker_container:", "community.docker.", "ansible.builtin."]),
+    ("files of Terraform or Nomad", &["resource \"", "job \""]),
+    ("Dockerfiles", &["FROM "]),
+    ("XML files", &["<?xml", "<Container"]),
+];
+
+/// Recognizes all files of the user. If this fails, the draft names the file.
+pub(super) fn kinds(
+    draft: &mut ImportDraft<'_>,
+    from: Option<Tool>,
+) -> Result<Vec<ImportFileKind>, ImportError> {
+    let files = &draft.files.list;
+    let found: Vec<_> = files.iter().map(recognise).collect();
+    let has_containers = |(_, kind): &(_, &Result<_, _>)| matches!(kind, Ok(ImportFileKind::Containers(_)));
+    let definitions: String =
+        files.iter().zip(&found).filter(has_containers).map(|(file, _)| &*file.text).collect();
+    let used: BTreeSet<&str> = used_variables(&definitions).collect();
+    let mut kinds = Vec::new();
+    for (index, (file, kind)) in files.iter().zip(found).enumerate() {
+        draft.file = index;
+        let is_named =
+            file.path.file_name().is_some_and(|name| definitions.contains(&*name.to_string_lossy()));
+        let is_used = || {
+            file.text.lines().any(|line| {
+                line.split('=').next().is_some_and(|name| !name.is_empty() && used.contains(name))
+            })
+        };
+        let has_variables =
+            matches!(kind, Ok(ImportFileKind::Variables(_) | ImportFileKind::SharedVariables));
+        kinds.push(match (kind, from) {
+            _ if has_variables && is_named => ImportFileKind::ContainerVariables,
+            (Ok(kind), _)
+                if has_variables
+                    && !definitions.is_empty()
+                    && (kind == ImportFileKind::SharedVariables || is_used()) =>
+            {
+                ImportFileKind::SharedVariables
+            }
+            (Ok(kind @ ImportFileKind::Containers(_)), _) => kind,
+            (Err(error), _) if !error.is_unknown_client && error.line.is_none() => return Err(error),
+            (_, Some(tool)) => {
+                let is_settings = Syntax::of(&file.text) == Syntax::Json || dynflare::is_crontab(&file.text);
+                let is_variables = tool.reads_variables() && !is_settings;
+                if is_variables { ImportFileKind::Variables(tool) } else { ImportFileKind::Settings(tool) }
+            }
+            (Ok(ImportFileKind::SharedVariables), None) => return Err(unrecognized("this file")),
+            (kind, None) => kind?,
+        });
+    }
+    Ok(kinds)
+}
+
+/// Recognizes a file by its contents. Variables of no known program count as shared ones.
+fn recognise(file: &InputFile) -> Result<ImportFileKind, ImportError> {
+    let text = &*file.text;
+    let is_env_file = file.name.contains(".env");
+    if text.trim().is_empty() {
+        return if is_env_file {
+            Ok(ImportFileKind::SharedVariables)
+        } else {
+            Err(ImportError::about_file("it is empty"))
+        };
+    }
+    let begins =
+        |start: &&str| text.lines().any(|line| line.trim_start_matches([' ', '-']).starts_with(start));
+    let is_compose = text.lines().any(|line| line.starts_with("services:"));
+    if let Some((kind, _)) =
+        UNSUPPORTED.iter().find(|(_, starts)| !is_compose && !is_env_file && starts.iter().any(begins))
+    {
+        let hint = "import the client's own configuration file, or a file with its variables as lines of NAME=value; \
+                    or enter the names with `dynflare init`";
+        return Err(ImportError::about_file(format!("Dynflare cannot read {kind}")).with_hint(hint));
+    }
     // Checked first, since this line also looks like the start of JSON.
-    if text.lines().any(|line| line.trim_start().starts_with("[[domains]]")) {
-        return Ok(vec![Tool::Dness]);
+    if begins(&"[[domains]]") {
+        return Ok(ImportFileKind::Settings(Tool::Dness));
     }
     if Syntax::of(text) == Syntax::Json {
-        let tool = by_keys(&Syntax::Json.read(text)?).ok_or_else(|| unrecognized("this JSON"));
-        return tool.map(|tool| vec![tool]);
+        let tool = by_keys(&Syntax::Json.read(text)?);
+        return tool.map(ImportFileKind::Settings).ok_or_else(|| unrecognized("this JSON"));
     }
-    if env::is_crontab_of_dynflare(text) {
-        return Ok(vec![Tool::Dynflare]);
+    if !is_compose && dynflare::is_crontab(text) {
+        return Ok(ImportFileKind::Settings(Tool::Dynflare));
     }
-    if let Some(tools) = env::container_tools(text, variable_files)? {
-        let tools: Vec<Tool> = tools.into_iter().map(|(tool, _)| tool).collect();
-        return if tools.is_empty() { Err(unrecognized("this file")) } else { Ok(tools) };
+    let has_client_image =
+        || text.split_whitespace().any(|word| tool_of_image(word.trim_matches(['"', '\''])).is_some());
+    if !is_compose && curl::is_script(text) && !has_client_image() {
+        return Ok(ImportFileKind::Settings(Tool::Curl));
+    }
+    if let Some(kind) = ContainerFileKind::of(text) {
+        return Ok(ImportFileKind::Containers(kind));
     }
     if openwrt::is_config(text) {
-        return Ok(vec![Tool::Openwrt]);
+        return Ok(ImportFileKind::Settings(Tool::Openwrt));
     }
-    if curl::is_script(text) {
-        return Ok(vec![Tool::Curl]);
-    }
-    if let Some(tool) = env::identify_tool(text) {
-        return Ok(vec![tool]);
-    }
-    if is_inadyn(text) {
-        return Ok(vec![Tool::Inadyn]);
+    let variables = env::parse((text, 0), EnvFileSyntax::Unknown, &mut KnownVariables::default());
+    let is_mostly_valid =
+        |file: &&env::EnvFile| is_env_file || file.variables.len() > file.invalid_lines.len();
+    let valid_variables = variables.as_ref().ok().filter(is_mostly_valid);
+    if let Some(tool) = valid_variables.and_then(|file| Tool::of_variables(&file.variables)) {
+        return Ok(ImportFileKind::Variables(tool));
     }
     let yaml = Syntax::Yaml.read(text);
-    if let Some(tool) = yaml.as_ref().ok().and_then(by_keys) {
-        return Ok(vec![tool]);
+    let tool = is_inadyn(text).then_some(Tool::Inadyn).or_else(|| by_keys(yaml.as_ref().ok()?));
+    if let Some(tool) = tool.or_else(|| (!is_env_file && is_ddclient(text)).then_some(Tool::Ddclient)) {
+        return Ok(ImportFileKind::Settings(tool));
     }
-    if is_ddclient(text) {
-        return Ok(vec![Tool::Ddclient]);
+    if valid_variables.is_some() {
+        return Ok(ImportFileKind::SharedVariables);
     }
     // If the file looks like one of these formats but is malformed, its syntax error is more helpful.
-    let is_malformed =
-        ["dnsconf:", "domains:"].iter().any(|key| text.lines().any(|line| line.starts_with(key)));
-    match yaml {
-        Err(error) if is_malformed => Err(error),
-        Err(_) | Ok(_) => Err(unrecognized("this file")),
+    match (yaml, variables) {
+        (Err(error), _) if ["dnsconf:", "domains:"].iter().any(begins) => Err(error),
+        (_, Err(error)) if is_env_file || text.contains(UNREADABLE) => Err(error),
+        _ => Err(unrecognized("this file")),
     }
 }
 

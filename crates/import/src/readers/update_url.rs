@@ -2,11 +2,12 @@
 
 use super::custom;
 use crate::draft::{AddressSource, Families, ImportDraft};
-use crate::mapping::{self, ImportedCredential, ImportedCredentials};
+use crate::finding::ImportRemark;
+use crate::ledger::{ImportedCredential, ImportedCredentials};
 use crate::record::{ImportedRecord, ImportedZone};
-use crate::source;
+use crate::substitution::value_of_expanded;
 use crate::tree::NamedScalar;
-use crate::url::{self, decoded};
+use crate::{mapping, source, url};
 use std::net::IpAddr;
 
 /// The parameters that contain names, in order of priority.
@@ -16,16 +17,21 @@ const PASSWORDS: &[&str] = &["password", "token", "key", "passwd", "pass", "pw"]
 const V4_ADDRESSES: &[&str] = &["myip", "ip", "ipv4", "myipv4", "address"];
 const V6_ADDRESSES: &[&str] = &["ipv6", "myipv6", "ip6"];
 
+/// The parameters that select the format of the reply, or that leave other records as they are.
+const HARMLESS: &[&str] = &["backmx", "clear", "format", "offline", "system", "verbose", "wildcard"];
+
 /// The path of the dyndns2 protocol.
 const DYNDNS2_PATH: &str = "/nic/update";
 
 /// Servers that expect the zone and the name relative to it.
 const NAMECHEAP: &str = "dynamicdns.park-your-domain.com";
 
-/// The parts of a URL.
+/// The parts of a URL. They are expanded texts, which can contain unknown variables.
 #[derive(Clone, Debug)]
 pub(super) struct UpdateUrl {
     pub(super) host: String,
+    /// The host with its port.
+    server: String,
     pub(super) path: String,
     /// The decoded parameters, with names in lower case.
     parameters: Vec<(String, String)>,
@@ -41,15 +47,36 @@ impl UpdateUrl {
         let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
         let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
         let login = authority.rsplit_once('@').map(|(login, _)| login.split_once(':').unwrap_or((login, "")));
-        let parameters = query.split('&').filter(|pair| !pair.is_empty()).map(|pair| {
-            let (key, value) = pair.split_once('=').unwrap_or((pair, ""));
-            (decoded(key).to_lowercase(), decoded(value).trim().to_owned())
-        });
-        Some(Self {
+        let mut found = Self {
             host: url::host(&word[start..]),
+            server: url::server_and_path(&word[start..]).0.to_owned(),
             path: path.to_owned(),
-            parameters: parameters.collect(),
+            parameters: Vec::new(),
             login: login.map(|(user, password)| (decoded(user), decoded(password))),
+        };
+        found.add_parameters(query);
+        Some(found)
+    }
+
+    /// Adds the parameters of a query or a form.
+    pub(super) fn add_parameters(&mut self, query: &str) {
+        for pair in query.split('&').filter(|pair| !pair.is_empty()) {
+            let (key, value) = pair.split_once('=').unwrap_or((pair, ""));
+            self.parameters.push((decoded(key).to_lowercase(), decoded(value).trim().to_owned()));
+        }
+    }
+
+    /// The parameters that the import does not use.
+    fn unused_parameters(&self) -> impl Iterator<Item = &(String, String)> {
+        let first = |keys: &[&'static str]| keys.iter().copied().find(|key| self.first(&[key]).is_some());
+        let mut used: Vec<&str> = [NAMES, USERS, PASSWORDS].into_iter().filter_map(first).collect();
+        used.extend([V4_ADDRESSES, V6_ADDRESSES, HARMLESS].concat());
+        used.extend((self.host == NAMECHEAP).then_some("domain"));
+        // Of several parameters with the same name, only the first is used.
+        self.parameters.iter().filter(move |(key, value)| {
+            let position = used.iter().position(|other| other == key);
+            position.map(|position| used.swap_remove(position)).is_none()
+                && !value.eq_ignore_ascii_case("nochg")
         })
     }
 
@@ -117,12 +144,18 @@ impl UpdateUrl {
     }
 }
 
+/// Removes the percent-encoding of an expanded text.
+fn decoded(text: &str) -> String {
+    url::decoded(&text.replace("%24", "$$"))
+}
+
 /// Adds the records of a URL. Credentials that are not in the URL are in `credentials`, as `login` and `password`.
+/// `is_public` says whether an address in a variable comes from a public service.
 pub(super) fn add(
     draft: &mut ImportDraft<'_>,
     scalar: &NamedScalar,
     url: &UpdateUrl,
-    families: Families,
+    (families, is_public): (Families, bool),
     mut credentials: ImportedCredentials,
 ) {
     let (user, password) = url.login.clone().unzip();
@@ -130,12 +163,15 @@ pub(super) fn add(
     let password = password.or_else(|| url.first(PASSWORDS).map(str::to_owned));
     for (key, text) in [("login", user), ("password", password)] {
         if let Some(text) = text.filter(|text| !text.is_empty()) {
-            let value = crate::env::parse_value(&text);
+            let value = value_of_expanded(&text);
             credentials.insert(key.to_owned(), ImportedCredential { value, scalar: scalar.clone() });
         }
     }
-    for (value, address) in url.addresses() {
-        add_address(draft, scalar, value, address);
+    for (value, _) in url.addresses() {
+        add_address(draft, scalar, value, is_public);
+    }
+    for (key, value) in url.unused_parameters() {
+        draft.ledger.note_unread(NamedScalar::new(&format!("?{key}"), scalar.line, value).into());
     }
     let names = url.names();
     if names.is_empty() {
@@ -149,43 +185,29 @@ pub(super) fn add(
             );
             continue;
         }
-        let host = NamedScalar { text: name.clone(), ..scalar.clone() };
-        mapping::insert_host(&mut credentials, &host);
-        let account = match mapping::find_server_row(&url.host) {
-            Some(row) => mapping::account_from_rows(draft, scalar, &[row], &credentials),
-            None => custom::dyndns2(draft, scalar, (&url.host, Some(DYNDNS2_PATH)), &mut credentials),
+        let name = scalar.with_text(&name);
+        mapping::insert_host(&mut credentials, &name);
+        let Some(account) = custom::account_of_server(draft, scalar, (&url.server, None), &credentials)
+        else {
+            continue;
         };
-        let Some(account) = account else { continue };
-        let record = ImportedRecord {
-            name,
-            zone,
-            families,
-            options: Vec::new(),
-            line: scalar.line,
-            setting: scalar.key.clone(),
-        };
+        let record = ImportedRecord { name, zone, families, options: Vec::new() };
         if url.is_on("wildcard") {
-            draft
-                .add_record(account, ImportedRecord { name: format!("*.{}", record.name), ..record.clone() });
+            draft.add_record(account, record.wildcard());
         }
         draft.add_host(account, record);
     }
 }
 
 /// Adds the source of an address that the user has written into the request. Any other address is detected.
-pub(super) fn add_address(
-    draft: &mut ImportDraft<'_>,
-    scalar: &NamedScalar,
-    value: &str,
-    address: Option<IpAddr>,
-) {
-    if let Some(address) = address {
+pub(super) fn add_address(draft: &mut ImportDraft<'_>, scalar: &NamedScalar, value: &str, is_public: bool) {
+    if let Ok(address) = value.parse::<IpAddr>() {
         let families = if address.is_ipv4() { Families::V4 } else { Families::V6 };
         draft.add_source(families, AddressSource::Custom(format!("static:{address}")), scalar);
     } else if !matches!(value, "" | "auto") {
         let reason = "instead of the address in this request, Dynflare publishes the one that most of several \
                       independent services report";
-        draft.report_changed(scalar, reason);
+        draft.report(if is_public { ImportRemark::Changed } else { ImportRemark::Uncertain }, scalar, reason);
     }
 }
 

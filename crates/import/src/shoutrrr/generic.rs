@@ -84,7 +84,6 @@ fn header_name(word: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::catalogue::Catalogue;
     use crate::draft::DraftValue;
     use crate::tool::Tool;
 
@@ -93,8 +92,7 @@ mod tests {
 
     /// The webhook of a URL.
     fn converted(text: &str) -> Option<Webhook> {
-        let catalogue = Catalogue::default();
-        let mut draft = ImportDraft::new(Tool::Favonia, &catalogue, &[], &[]);
+        let mut draft = ImportDraft::new(Tool::Favonia, &[], crate::files::InputFiles::default());
         crate::shoutrrr::add(
             &mut draft,
             &NamedScalar { key: "SHOUTRRR".to_owned(), line: 1, text: text.to_owned() },

@@ -1,16 +1,17 @@
 //! Parses YAML with line numbers. Aliases are replaced by the values of their anchors, and `<<` merges the
 //! entries of another table.
 
-use super::{MAX_DEPTH, Node, NodeEntry, NodeValue};
+use super::{MAX_DEPTH, NamedScalar, Node, NodeEntry, NodeValue};
 use crate::error::ImportError;
+use crate::files::EXPANSION_LIMIT;
 use saphyr_parser::{Event, Parser, ScalarStyle, Span};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The most values that the aliases of a document can stand for. Otherwise, a few lines could expand to billions
-/// of values.
-const MAX_ALIASED_VALUES: usize = 100_000;
+/// The key of an additional entry in front of one with Compose's tag `!override`, or instead of one with `!reset`. Its
+/// value is the key whose earlier values no longer apply.
+pub(crate) const RESET: &str = "!reset";
 
-/// Parses the first document.
+/// Parses a file with one document.
 pub(super) fn read(text: &str) -> Result<Node, ImportError> {
     let mut reader = Reader::default();
     let mut parser = Parser::new_from_str(text);
@@ -18,9 +19,7 @@ pub(super) fn read(text: &str) -> Result<Node, ImportError> {
         let (event, span) = event.map_err(|error| {
             ImportError::at_line(error.marker().line().max(1), format!("invalid YAML: {}", error.info()))
         })?;
-        if reader.event(event, &span)? {
-            break;
-        }
+        reader.event(event, &span)?;
     }
     Ok(reader.root.unwrap_or(Node { line: 1, value: NodeValue::Null }))
 }
@@ -29,7 +28,7 @@ pub(super) fn read(text: &str) -> Result<Node, ImportError> {
 struct Reader {
     open: Vec<OpenNode>,
     anchors: BTreeMap<usize, Node>,
-    count: usize,
+    copied_bytes: usize,
     root: Option<Node>,
 }
 
@@ -48,23 +47,36 @@ enum Kind {
         merged: Vec<NodeEntry>,
         /// A key whose value has not been read yet, and its line.
         waiting: Option<(String, usize)>,
+        /// Whether that value has the tag `!reset`.
+        is_reset: bool,
     },
 }
 
 impl Reader {
-    /// Processes an event. Returns true at the end of the document.
-    fn event(&mut self, event: Event<'_>, span: &Span) -> Result<bool, ImportError> {
+    fn event(&mut self, event: Event<'_>, span: &Span) -> Result<(), ImportError> {
         let line = span.start.line().max(1);
+        if let Event::Scalar(.., Some(tag))
+        | Event::SequenceStart(_, Some(tag))
+        | Event::MappingStart(_, Some(tag)) = &event
+            && let Some(Kind::Map { entries, waiting: Some((key, _)), is_reset, .. }) =
+                self.open.last_mut().map(|open| &mut open.kind)
+            && matches!(tag.suffix.as_str(), "reset" | "override")
+        {
+            entries.push(NamedScalar::new(RESET, line, key).into());
+            *is_reset = tag.suffix == "reset";
+        }
         match event {
-            Event::Nothing | Event::StreamStart | Event::StreamEnd | Event::DocumentStart(_) => {}
-            Event::DocumentEnd => return Ok(true),
+            Event::Nothing
+            | Event::StreamStart
+            | Event::StreamEnd
+            | Event::DocumentStart(_)
+            | Event::DocumentEnd => {}
             Event::Alias(anchor) => {
-                let mut node = self.anchors.get(&anchor).cloned().ok_or_else(|| {
-                    ImportError::at_line(line, "an alias is used before its anchor".to_owned())
-                })?;
-                self.counted(size(&node), line)?;
-                node.line = line;
-                self.put(node, 0)?;
+                let node = self.anchors.get(&anchor).cloned();
+                let node =
+                    node.ok_or_else(|| ImportError::at_line(line, "an alias is used before its anchor"))?;
+                self.count_copy(&node, line)?;
+                self.put(Node { line, ..node }, 0)?;
             }
             Event::Scalar(text, style, anchor, _) => {
                 self.put(Node { line, value: scalar(&text, style) }, anchor)?;
@@ -73,7 +85,7 @@ impl Reader {
             Event::MappingStart(anchor, _) => self.opened(
                 line,
                 anchor,
-                Kind::Map { entries: Vec::new(), merged: Vec::new(), waiting: None },
+                Kind::Map { entries: Vec::new(), merged: Vec::new(), waiting: None, is_reset: false },
             )?,
             Event::SequenceEnd | Event::MappingEnd => {
                 if let Some(open) = self.open.pop() {
@@ -85,16 +97,14 @@ impl Reader {
                 }
             }
         }
-        Ok(false)
+        Ok(())
     }
 
-    fn counted(&mut self, count: usize, line: usize) -> Result<(), ImportError> {
-        self.count = self.count.saturating_add(count);
-        if self.count > MAX_ALIASED_VALUES {
-            return Err(ImportError::at_line(
-                line,
-                format!("the YAML expands to more than {MAX_ALIASED_VALUES} values"),
-            ));
+    /// Counts the memory for an anchor or an alias. Without a limit, a few lines could expand to gigabytes.
+    fn count_copy(&mut self, node: &Node, line: usize) -> Result<(), ImportError> {
+        self.copied_bytes += node.text_size() + value_count(node) * size_of::<NodeEntry>();
+        if self.copied_bytes > EXPANSION_LIMIT {
+            return Err(ImportError::at_line(line, "the aliases of the YAML expand to more than 16 MiB"));
         }
         Ok(())
     }
@@ -112,12 +122,19 @@ impl Reader {
 
     fn put(&mut self, node: Node, anchor: usize) -> Result<(), ImportError> {
         if anchor > 0 {
+            self.count_copy(&node, node.line)?;
             self.anchors.insert(anchor, node.clone());
         }
         match self.open.last_mut().map(|open| &mut open.kind) {
+            None if node.is_empty() => {}
+            None if self.root.is_some() => {
+                let error = ImportError::at_line(node.line, "a second YAML document begins here");
+                return Err(error.with_hint("save each document in a file of its own"));
+            }
             None => self.root = Some(node),
             Some(Kind::List(items)) => items.push(node),
-            Some(Kind::Map { entries, merged, waiting }) => match waiting.take() {
+            Some(Kind::Map { entries, merged, waiting, is_reset }) => match waiting.take() {
+                Some(_) if *is_reset => *is_reset = false,
                 None => {
                     let key = node.scalar().unwrap_or_default();
                     if key.is_empty() && !matches!(node.value, NodeValue::Text(_) | NodeValue::Null) {
@@ -128,12 +145,10 @@ impl Reader {
                     }
                     *waiting = Some((key, node.line));
                 }
-                Some((key, _)) if key == "<<" => {
-                    for table in node.items() {
-                        if let NodeValue::Map(others) = &table.value {
-                            merged.extend(others.iter().cloned());
-                        }
-                    }
+                Some((key, _))
+                    if key == "<<" && node.items().iter().all(|table| !table.entries().is_empty()) =>
+                {
+                    merged.extend(node.items().into_iter().flat_map(Node::entries).cloned());
                 }
                 Some((key, line)) => entries.push(NodeEntry { key, line, node }),
             },
@@ -150,11 +165,10 @@ fn merge(entries: Vec<NodeEntry>, others: Vec<NodeEntry>) -> Vec<NodeEntry> {
     entries.into_iter().chain(others).collect()
 }
 
-fn size(node: &Node) -> usize {
-    match &node.value {
-        NodeValue::List(items) => 1 + items.iter().map(size).sum::<usize>(),
-        NodeValue::Map(entries) => 1 + entries.iter().map(|entry| size(&entry.node)).sum::<usize>(),
-        NodeValue::Null | NodeValue::Flag(_) | NodeValue::Number(_) | NodeValue::Text(_) => 1,
+fn value_count(node: &Node) -> usize {
+    1 + match &node.value {
+        NodeValue::List(items) => items.iter().map(value_count).sum::<usize>(),
+        _ => node.entries().iter().map(|entry| value_count(&entry.node)).sum(),
     }
 }
 

@@ -1,56 +1,21 @@
-//! A catalogue of all providers that occur in the mappings, and functions that import texts.
+//! Functions that import texts.
 
 use dynflare_import::{
-    Ability, AccountReach, Catalogue, CatalogueField, CatalogueProvider, FieldRequirement, FieldVisibility,
-    ImportError, ImportFile, ImportFindingKind, ImportOptions, ImportedConfig, SecretPlacement,
-    ZoneRequirement, import, mappings,
+    ImportError, ImportFile, ImportFindingKind, ImportOptions, ImportedConfig, SecretPlacement, import,
 };
-
-fn catalogue() -> Catalogue {
-    let mut providers: Vec<CatalogueProvider> = Vec::new();
-    let all = mappings();
-    for mapping in &all {
-        let rows = all.iter().filter(|row| row.provider == mapping.provider);
-        let mut keys: Vec<&str> = rows.flat_map(|row| row.keys.iter().copied()).collect();
-        keys.sort_unstable();
-        keys.dedup();
-        if providers.iter().any(|known| known.id == mapping.provider) {
-            continue;
-        }
-        let is_secret =
-            |key: &str| ["key", "password", "secret", "token"].iter().any(|word| key.contains(word));
-        let field = |key: &&str| CatalogueField {
-            key: (*key).to_owned(),
-            description: format!("the {key}"),
-            visibility: if is_secret(key) { FieldVisibility::Secret } else { FieldVisibility::Plain },
-            requirement: if mapping.provider == "cloudflare" || *key == "network" {
-                FieldRequirement::Optional
-            } else {
-                FieldRequirement::Required
-            },
-        };
-        providers.push(CatalogueProvider {
-            id: mapping.provider.to_owned(),
-            name: mapping.provider.to_owned(),
-            fields: keys.iter().map(field).collect(),
-            abilities: vec![Ability::Ipv4, Ability::Ipv6, Ability::Wildcard, Ability::Proxied, Ability::Ttl],
-            zone: ZoneRequirement::Auto,
-            reach: if mapping.provider == "freedns" { AccountReach::Record } else { AccountReach::All },
-            min_ttl: 60,
-        });
-    }
-    Catalogue { providers }
-}
 
 /// Imports files with their names. The clients are detected automatically.
 pub(crate) fn try_files(
     files: &[(&str, &[u8])],
     zones: &[&str],
 ) -> Result<ImportedConfig, (usize, ImportError)> {
-    let file = |(name, bytes): &(&str, &[u8])| ImportFile { name: (*name).to_owned(), bytes: bytes.to_vec() };
+    let file = |(name, bytes): &(&str, &[u8])| ImportFile { path: name.into(), bytes: bytes.to_vec() };
     let files: Vec<ImportFile> = files.iter().map(file).collect();
-    let options = ImportOptions { from: None, zones: zones.iter().map(|zone| (*zone).to_owned()).collect() };
-    import(&files, &options, &catalogue())
+    let options = ImportOptions {
+        zones: zones.iter().map(|zone| (*zone).to_owned()).collect(),
+        ..ImportOptions::default()
+    };
+    import(&files, &options)
 }
 
 /// Imports texts with the names of their files.

@@ -1,121 +1,141 @@
 //! Reads ddclient's address sources: `use` for a single address of either family, or `usev4` and `usev6`
 //! since version 3.11.
 
-use super::Settings;
 use crate::draft::{AddressSource, Families, ImportDraft};
-use crate::finding::ImportFindingKind;
+use crate::ledger::SettingTable;
 use crate::source;
 use crate::tree::NamedScalar;
 use crate::url;
 
-/// Adds the address sources and returns the families that are enabled.
+/// The makers of the routers that ddclient knows by name (`ddclient -list-devices`).
+const ROUTERS: &str = "2wire 3com alcatel allnet cayman cisco dlink e-tech elsa linksys maxgate netcomm netgear netopia \
+    olitec rtp300 siemens sitecom smc sohoware sveasoft thomson vigor watchguard westell xsense";
+
+/// Adds the address sources and returns the families that are enabled. Hosts without a source get that of the last
+/// defaults, even if these are below them.
 pub(super) fn families(
     draft: &mut ImportDraft<'_>,
-    settings: &Settings,
+    (settings, last_defaults): (&SettingTable, &SettingTable),
     protocol: &NamedScalar,
 ) -> Option<Families> {
-    let enabled = |key: &str| {
-        settings.get(key).filter(|scalar| !matches!(scalar.text.to_lowercase().as_str(), "no" | "disabled"))
-    };
-    if !["use", "usev4", "usev6"].iter().any(|key| settings.contains_key(*key)) {
+    let has_source = |settings: &SettingTable| ["use", "usev4", "usev6"].iter().any(|key| settings.has(key));
+    let settings =
+        &if has_source(settings) { settings.clone() } else { settings.with_defaults(last_defaults) };
+    if !has_source(settings) {
         let reason = "no address source is set for these hosts, but ddclient may get one as an argument; Dynflare asks several independent services";
-        draft.add_finding(ImportFindingKind::Changed, "use", protocol.line, reason);
+        draft.report_changed(&NamedScalar::new("use", protocol.line, ""), reason);
         return Some(Families::V4);
     }
-    let [v4, v6] = ["usev4", "usev6"].map(enabled);
-    let both = enabled("use");
-    if let (Some(scalar), true) = (both, v4.is_some() || v6.is_some()) {
-        let reason = "since version 3.11, ddclient ignores this if `usev6` is set; to update both address families, write `A+AAAA` in the record";
-        match v4 {
-            Some(_) => draft.report_needless(scalar, "`usev4` and `usev6` take precedence"),
-            None => draft.report_lost(scalar, reason),
+    let is_enabled = |scalar: &NamedScalar| !matches!(scalar.text.to_lowercase().as_str(), "no" | "disabled");
+    let [either, v4, v6] = ["use", "usev4", "usev6"].map(|key| settings.scalar(key).filter(is_enabled));
+    let mut sources = [(v4, "v4", Families::V4), (v6, "v6", Families::V6)];
+    if let Some(scalar) = either {
+        let family = family_of_use(draft, settings, &scalar);
+        if settings.has("usev4") || family.v6() && sources[1].0.is_some() {
+            draft.report_needless(&scalar, "`usev4` and `usev6` take precedence");
+        } else {
+            if sources[1].0.is_some() {
+                let reason = "since version 3.11, ddclient ignores this if `usev6` is set; remove the A record if you do not need it";
+                draft.report_changed(&scalar, reason);
+            }
+            sources[usize::from(family.v6())] = (Some(scalar), "", family);
         }
-    } else if let Some(scalar) = both {
-        let families = of_either(settings, &scalar.text.to_lowercase());
-        let source = convert_source(draft, settings, scalar, ("", families));
-        draft.add_source(families, source, scalar);
-        return Some(families);
     }
-    for (scalar, end, families) in [(v4, "v4", Families::V4), (v6, "v6", Families::V6)] {
+    for (scalar, end, family) in &sources {
         if let Some(scalar) = scalar {
-            let source = convert_source(draft, settings, scalar, (end, families));
-            draft.add_source(families, source, scalar);
+            let source = convert_source(draft, settings, scalar, (end, *family));
+            draft.add_source(*family, source, scalar);
         }
     }
-    Families::from_switches(v4.is_some().into(), v6.is_some().into())
+    Families::from_switches(sources[0].0.is_some().into(), sources[1].0.is_some().into())
 }
 
-/// The family of `use`, which only detects one address: IPv4, unless the source can only return IPv6.
-fn of_either(settings: &Settings, kind: &str) -> Families {
-    let text = |key: &str| settings.get(key).map(|scalar| scalar.text.to_lowercase()).unwrap_or_default();
-    let web = || text("web");
-    let v6 = match kind {
-        "web" => web().contains("ipv6") || source::families_of(&url::host(&web())) == Families::V6,
-        "ip" => text("ip").parse::<std::net::Ipv6Addr>().is_ok(),
-        _ => false,
+/// The family of `use`, which only detects one address: IPv4, unless the settings ask for IPv6.
+fn family_of_use(draft: &mut ImportDraft<'_>, settings: &SettingTable, scalar: &NamedScalar) -> Families {
+    let kind = scalar.text.to_lowercase();
+    let text = settings.scalar(&kind).map(|scalar| scalar.text.to_lowercase()).unwrap_or_default();
+    let of_service = source::families_of(&url::host(&text));
+    // Before version 3.10, `ipv6` is a flag.
+    let flag = settings.scalar("ipv6").filter(|scalar| scalar.as_bool() == Some(true));
+    let is_v6 = match kind.as_str() {
+        "ip" => text.contains(':'),
+        "web" if of_service != Families::Both => of_service == Families::V6,
+        "web" | "cmd" => flag.is_some() || ["ipv6", "inet6", " -6"].iter().any(|word| text.contains(word)),
+        _ => flag.is_some(),
     };
-    if v6 { Families::V6 } else { Families::V4 }
+    if kind == "cmd" || flag.is_some() {
+        let rtype = if is_v6 { "AAAA" } else { "A" };
+        let reason = format!(
+            "ddclient updates either A or AAAA, and {rtype} was guessed; correct the record if necessary"
+        );
+        draft.report_changed(flag.as_ref().unwrap_or(scalar), reason);
+    }
+    if is_v6 { Families::V6 } else { Families::V4 }
 }
 
 /// Converts an address source. `end` is the suffix of its settings, such as `v4`.
 fn convert_source(
     draft: &mut ImportDraft<'_>,
-    settings: &Settings,
+    settings: &SettingTable,
     scalar: &NamedScalar,
     (end, families): (&str, Families),
 ) -> AddressSource {
-    let of = |key: &str, end: &str, suffix: &str| settings.get(&format!("{key}{end}{suffix}"));
-    let get = |key: &str| of(key, end, "").or_else(|| of(key, "", "")).map(|scalar| scalar.text.clone());
-    let skip = |key: &str| of(key, end, "-skip").or_else(|| of(key, "", "-skip"));
     let kind = scalar.text.to_lowercase();
     let kind = kind.strip_suffix("v4").or_else(|| kind.strip_suffix("v6")).unwrap_or(&kind);
-    match kind {
-        "web" => {
-            let url = get("web").unwrap_or_else(|| "dyndns".to_owned());
-            // Without a dot or slash, the value is the name of a service that ddclient knows.
-            if !url.contains(['.', '/']) || url.starts_with("nsupdate.info-") {
-                return AddressSource::Public(url);
-            }
-            match (source::classify_url(&url), skip("web")) {
-                (AddressSource::Custom(spec), Some(skip)) => {
-                    let url = spec.trim_start_matches("url:").to_owned();
-                    AddressSource::Page(url, source::address_pattern(Some(&skip.text), families))
-                }
-                (source, _) => source,
-            }
+    let get = |suffix: &str| {
+        settings
+            .scalar(&format!("{kind}{end}{suffix}"))
+            .or_else(|| settings.scalar(&format!("{kind}{suffix}")))
+    };
+    let (value, skip) = (get("").map(|scalar| scalar.text), get("-skip"));
+    let prefix = skip.as_ref().map(|skip| skip.text.as_str());
+    let reason = match (kind, value) {
+        // Without a dot or slash, the value is the name of a service that ddclient knows.
+        ("web", Some(url)) if url.contains(['.', '/']) && !url.starts_with("nsupdate.info-") => {
+            return if skip.is_some() {
+                source::classify_page(&url, prefix, families)
+            } else {
+                source::classify_url(&url)
+            };
         }
-        "if" => AddressSource::Custom(match (get("if").as_deref(), end) {
-            (Some("default"), _) | (None, "v4" | "v6") => "interface".to_owned(),
-            (None, _) => "interface:ppp0".to_owned(),
-            (Some(name), _) => format!("interface:{name}"),
-        }),
-        "ip" | "cmd" => match (get(kind), kind) {
-            (Some(address), "ip") => AddressSource::Custom(format!("static:{address}")),
-            (Some(command), _) => source::classify_command(&command),
-            (None, _) => {
-                draft.report_lost(scalar, format!("`{kind}{end}` is not set in this file"));
-                AddressSource::Unsupported
-            }
-        },
-        "fw" if !settings.contains_key("fw-login") && get("fw").is_some() => {
-            let url = get("fw").unwrap_or_default();
+        ("web", name) => return AddressSource::Public(name.unwrap_or_else(|| "dyndns".to_owned())),
+        ("if", _) if skip.is_some() => {
+            "`if-skip` is not supported; select the address with `interface:NAME?prefix=…`".to_owned()
+        }
+        ("if", name) => {
+            return AddressSource::Custom(match (name.as_deref(), end) {
+                (Some("default"), _) | (None, "v4" | "v6") => "interface".to_owned(),
+                (None, _) => "interface:ppp0".to_owned(),
+                (Some(name), _) => format!("interface:{name}"),
+            });
+        }
+        ("ip", Some(address)) => return AddressSource::Custom(format!("static:{address}")),
+        ("cmd", Some(command)) => {
+            let Some(skip) = &skip else { return source::classify_command(&command) };
+            draft.report_lost(
+                skip,
+                "Dynflare does not search the output of a command, so a script must select the address",
+            );
+            return AddressSource::Script(command);
+        }
+        ("ip" | "cmd", None) => format!("`{kind}{end}` is not set in this file"),
+        ("fw", Some(url)) if !settings.has("fw-login") && url.contains(['.', '/']) => {
             let url = if url.contains("://") { url } else { format!("http://{url}") };
-            AddressSource::Page(
-                url,
-                source::address_pattern(skip("fw").map(|skip| skip.text.as_str()), families),
-            )
+            return AddressSource::Page(url, source::address_pattern(prefix, families));
         }
+        _ if kind != "fw" && !ROUTERS.split_whitespace().any(|maker| kind.starts_with(maker)) => {
+            "unknown address source".to_owned()
+        }
+        _ if families.v6() => "Dynflare cannot get an IPv6 address from a router".to_owned(),
         // Router pages that need a login, or that ddclient knows by the name of the router.
-        _ if families == Families::V4 => {
+        _ => {
             draft.report_changed(
                 scalar,
                 "Dynflare asks the router over PCP, NAT-PMP or UPnP instead of reading its web pages; enable one of these on the router",
             );
-            AddressSource::Custom("router".to_owned())
+            return AddressSource::Custom("router".to_owned());
         }
-        _ => {
-            draft.report_lost(scalar, "Dynflare cannot get an IPv6 address from a router");
-            AddressSource::Unsupported
-        }
-    }
+    };
+    draft.report_lost(scalar, reason);
+    AddressSource::Unsupported
 }

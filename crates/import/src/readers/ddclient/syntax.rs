@@ -1,6 +1,5 @@
 //! Splits `ddclient.conf` into lines of settings and hosts.
 
-use super::Settings;
 use crate::draft::Switch;
 use crate::error::{ImportError, check_readable};
 use crate::tree::NamedScalar;
@@ -8,6 +7,15 @@ use dynflare_core::encoding::UNREADABLE;
 
 /// The end of the name of settings whose value can contain commas.
 const PASSWORD: &str = "password";
+
+/// The parts of a line.
+#[derive(Default)]
+pub(super) struct DdclientLine {
+    pub(super) settings: Vec<NamedScalar>,
+    pub(super) hosts: Vec<NamedScalar>,
+    /// The words after the hosts.
+    pub(super) words: Vec<NamedScalar>,
+}
 
 /// A line of settings, which can extend over several lines of the file.
 #[derive(Default)]
@@ -26,7 +34,7 @@ impl LogicalLine {
 }
 
 /// Reads all lines, each with its settings and its hosts.
-pub(super) fn lines(text: &str) -> Result<Vec<(Settings, Vec<NamedScalar>)>, ImportError> {
+pub(super) fn lines(text: &str) -> Result<Vec<DdclientLine>, ImportError> {
     let read = |line: LogicalLine| {
         let unreadable = line.text.find(UNREADABLE).unwrap_or_default();
         check_readable(&line.text, line.line(unreadable))?;
@@ -84,22 +92,15 @@ fn without_comment(line: &str) -> &str {
 
 /// Splits a line into settings and hosts: `NAME=VALUE, … HOST, HOST LOGIN PASSWORD`. The setting `host` contains a
 /// host as well.
-fn settings_and_hosts(line: &LogicalLine) -> Result<(Settings, Vec<NamedScalar>), ImportError> {
+fn settings_and_hosts(line: &LogicalLine) -> Result<DdclientLine, ImportError> {
     let text = line.text.as_str();
-    let mut settings = Settings::new();
-    let (mut hosts, mut hosts_of_setting) = (Vec::new(), Vec::new());
+    let mut parts = DdclientLine::default();
+    let mut hosts = Vec::new();
     let separator = |c: char| c.is_whitespace() || c == ',';
     let mut rest = text.trim_start_matches(separator);
-    // Commas separate hosts. A word after a space without a comma is the login, and the next one is the
-    // password.
-    let mut behind = ["password", "login"].to_vec();
     while !rest.is_empty() {
         let offset = text.len() - rest.len();
-        let to_scalar = |key: &str, text: &str| NamedScalar {
-            key: key.to_owned(),
-            line: line.line(offset),
-            text: text.to_owned(),
-        };
+        let to_scalar = |key: &str, text: &str| NamedScalar::new(key, line.line(offset), text);
         let name =
             rest.find(|c: char| !(c.is_ascii_alphanumeric() || matches!(c, '-' | '_'))).unwrap_or(rest.len());
         let after = rest[name..].trim_start();
@@ -119,30 +120,22 @@ fn settings_and_hosts(line: &LogicalLine) -> Result<(Settings, Vec<NamedScalar>)
                 None if key.ends_with(PASSWORD) => word(value),
                 None => value.split_at(value.find(separator).unwrap_or(value.len())),
             };
-            let scalar = to_scalar(&key, value);
-            if key == "host" {
-                hosts_of_setting.push(scalar);
-            } else {
-                settings.insert(key, scalar);
-            }
+            if key == "host" { &mut parts.hosts } else { &mut parts.settings }.push(to_scalar(&key, value));
             rest = remaining.trim_start_matches(separator);
         } else {
+            // Commas separate hosts. A word after a space without a comma is not a host.
             let before = text[..offset].trim_end();
             let is_host = hosts.is_empty() || before.ends_with(',');
             let (found, remaining) =
                 if is_host { rest.split_at(rest.find(separator).unwrap_or(rest.len())) } else { word(rest) };
             let found = found.trim_matches(['\'', '"']);
-            if is_host {
-                hosts.push(to_scalar("host", found));
-            } else if let Some(key) = behind.pop() {
-                settings.insert(key.to_owned(), to_scalar(key, found));
-            }
+            if is_host { &mut hosts } else { &mut parts.words }.push(to_scalar("host", found));
             rest = remaining.trim_start_matches(separator);
         }
     }
-    hosts_of_setting.extend(hosts);
-    hosts_of_setting.retain(|host| !host.text.is_empty());
-    Ok((settings, hosts_of_setting))
+    parts.hosts.extend(hosts);
+    parts.hosts.retain(|host| !host.text.is_empty());
+    Ok(parts)
 }
 
 /// Splits off a word that extends to the next space and can contain commas. A comma at its end is a

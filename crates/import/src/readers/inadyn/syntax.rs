@@ -1,31 +1,22 @@
-//! Parses `inadyn.conf` into global settings and sections.
+//! Parses `inadyn.conf` into global settings and sections. The syntax is that of libConfuse, in which `${NAME}` is an
+//! environment variable, except in single quotes.
 
-use crate::draft::ImportDraft;
 use crate::error::{ImportError, check_readable};
-use crate::tree::NamedScalar;
+use crate::tree::{NamedScalar, Node, NodeEntry, NodeValue};
+use crate::value::DraftValue;
 
 /// A token of the file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Token {
-    Word(String),
+    Word(DraftValue),
     Sign(char),
 }
 
-/// A section such as `provider no-ip.com:1 { … }`.
-pub(super) struct Section {
-    pub(super) kind: String,
-    pub(super) name: String,
-    pub(super) line: usize,
-    pub(super) settings: Vec<NamedScalar>,
-    pub(super) hosts: Vec<NamedScalar>,
-}
+/// A section such as `provider no-ip.com:1 { … }`: its kind with its name, and its settings.
+type Section = (NamedScalar, Vec<NodeEntry>);
 
-impl Section {
-    /// Equal for sections of which inadyn only uses the last.
-    pub(super) fn id(&self) -> (&str, String) {
-        (&self.kind, self.name.to_lowercase())
-    }
-}
+/// The marks around the name of a variable.
+const VARIABLE: (&str, &str) = ("${", "}");
 
 fn tokens(text: &str) -> Result<Vec<(Token, usize)>, ImportError> {
     let mut tokens = Vec::new();
@@ -35,15 +26,8 @@ fn tokens(text: &str) -> Result<Vec<(Token, usize)>, ImportError> {
         match c {
             '\n' => line += 1,
             c if c.is_whitespace() => {}
-            '#' => {
-                while characters.peek().is_some_and(|c| *c != '\n') {
-                    characters.next();
-                }
-            }
-            '/' if characters.peek() == Some(&'/') => {
-                while characters.peek().is_some_and(|c| *c != '\n') {
-                    characters.next();
-                }
+            '#' | '/' if c == '#' || characters.peek() == Some(&'/') => {
+                while characters.next_if(|c| *c != '\n').is_some() {}
             }
             '/' if characters.peek() == Some(&'*') => {
                 let from = line;
@@ -63,44 +47,40 @@ fn tokens(text: &str) -> Result<Vec<(Token, usize)>, ImportError> {
             '"' | '\'' => {
                 let from = line;
                 let mut word = String::new();
+                let mut next = || {
+                    characters.next().ok_or_else(|| ImportError::at_line(from, "a closing quote is missing"))
+                };
                 loop {
-                    match characters.next() {
-                        None => {
-                            return Err(ImportError::at_line(from, "a closing quote is missing".to_owned()));
-                        }
-                        Some(end) if end == c => break,
-                        Some('\\') if c == '"' => match characters.next() {
-                            None => {
-                                return Err(ImportError::at_line(
-                                    from,
-                                    "a closing quote is missing".to_owned(),
-                                ));
-                            }
-                            Some('\n') => line += 1,
-                            Some(escaped) => word.push(escaped),
+                    match next()? {
+                        end if end == c => break,
+                        '\\' => match next()? {
+                            '\n' => line += 1,
+                            escaped if c == '"' || escaped == c || escaped == '\\' => word.push(escaped),
+                            other => word.extend(['\\', other]),
                         },
-                        Some(inner) => {
+                        inner => {
                             line += usize::from(inner == '\n');
                             word.push(inner);
                         }
                     }
                 }
                 check_readable(&word, from)?;
-                tokens.push((Token::Word(word), from));
+                let value = if c == '"' {
+                    DraftValue::of_template(&word, VARIABLE)
+                } else {
+                    DraftValue::Literal(word)
+                };
+                tokens.push((Token::Word(value), from));
             }
             c => {
                 let mut word = String::from(c);
-                while let Some(&next) = characters.peek() {
-                    if next.is_whitespace()
-                        || matches!(next, '{' | '}' | '=' | ',' | '(' | ')' | '#' | '"' | '\'')
-                    {
-                        break;
-                    }
-                    word.push(next);
-                    characters.next();
+                if c == '$' && characters.peek() == Some(&'{') {
+                    word.extend(characters.by_ref().take_while(|c| *c != '}').chain(['}']));
                 }
+                let is_part = |c: &char| !c.is_whitespace() && !"{}=,()#\"'".contains(*c);
+                word.extend(std::iter::from_fn(|| characters.next_if(is_part)));
                 check_readable(&word, line)?;
-                tokens.push((Token::Word(word), line));
+                tokens.push((Token::Word(DraftValue::of_template(&word, VARIABLE)), line));
             }
         }
     }
@@ -108,106 +88,63 @@ fn tokens(text: &str) -> Result<Vec<(Token, usize)>, ImportError> {
 }
 
 /// Parses the global settings and the sections.
-pub(super) fn parse(
-    draft: &mut ImportDraft<'_>,
-    text: &str,
-) -> Result<(Vec<NamedScalar>, Vec<Section>), ImportError> {
+pub(super) fn parse(text: &str) -> Result<(Vec<NodeEntry>, Vec<Section>), ImportError> {
     let tokens = tokens(text)?;
-    let mut globals = Vec::new();
-    let mut sections: Vec<Section> = Vec::new();
-    let mut open = false;
+    let (mut globals, mut sections) = (Vec::new(), Vec::new());
+    let mut open: Option<Section> = None;
     let mut at = 0;
     let sign = |at: usize, expected: char| matches!(tokens.get(at), Some((Token::Sign(sign), _)) if *sign == expected);
     let word = |at: usize| match tokens.get(at) {
-        Some((Token::Word(word), _)) => Some(word.clone()),
+        Some((Token::Word(word), line)) => Some(Node { line: *line, value: word.clone().into() }),
         Some((Token::Sign(_), _)) | None => None,
     };
-    while let Some((token, line)) = tokens.get(at) {
-        let line = *line;
-        let Token::Word(key) = token else {
-            if open && *token == Token::Sign('}') {
-                open = false;
-                at += 1;
-                continue;
-            }
-            return Err(ImportError::at_line(line, "expected the name of a setting".to_owned()));
-        };
-        let key = key.to_lowercase();
-        if sign(at + 1, '=') {
-            at += 2;
-            let mut values = Vec::new();
-            if sign(at, '{') {
-                at += 1;
-                while !sign(at, '}') {
-                    match tokens.get(at) {
-                        Some((Token::Word(text), line)) => {
-                            values.push(NamedScalar { key: key.clone(), line: *line, text: text.clone() });
-                        }
-                        Some((Token::Sign(','), _)) => {}
-                        Some((Token::Sign(_), line)) => {
-                            return Err(ImportError::at_line(
-                                *line,
-                                format!("the list of `{key}` is not closed"),
-                            ));
-                        }
-                        None => {
-                            return Err(ImportError::at_line(
-                                line,
-                                format!("the list of `{key}` is not closed"),
-                            ));
-                        }
-                    }
-                    at += 1;
-                }
-                at += 1;
-            } else {
-                // A word on a later line that begins another setting or section is not the value.
-                let begins_another = tokens.get(at).is_some_and(|(_, next)| *next > line)
-                    && (sign(at + 1, '=') || sign(at + 2, '{'));
-                let text = word(at)
-                    .filter(|_| !begins_another)
-                    .ok_or_else(|| ImportError::at_line(line, format!("`{key}` has no value")))?;
-                values.push(NamedScalar { key: key.clone(), line, text });
-                at += 1;
-            }
-            match sections.last_mut().filter(|_| open) {
-                Some(section) if matches!(key.as_str(), "hostname" | "alias") => {
-                    for replaced in std::mem::replace(&mut section.hosts, values) {
-                        draft.report_replaced(&replaced.key, replaced.line);
-                    }
-                }
-                Some(section) => section.settings.extend(values),
-                None => globals.extend(values),
-            }
-        } else if key == "include" && sign(at + 1, '(') {
-            let scalar = NamedScalar { key: "include".to_owned(), line, text: String::new() };
-            draft.report_lost(
-                &scalar,
-                "the settings in the other file are not imported; copy them into this file and import again",
-            );
-            at += 4;
-        } else if matches!(key.as_str(), "provider" | "custom") && !open {
-            let name =
-                word(at + 1).ok_or_else(|| ImportError::at_line(line, format!("`{key}` has no name")))?;
-            if !sign(at + 2, '{') {
-                return Err(ImportError::at_line(
-                    line,
-                    format!("expected `{{` after the name of the section `{key}`"),
-                ));
-            }
-            sections.push(Section { kind: key, name, line, settings: Vec::new(), hosts: Vec::new() });
-            open = true;
+    while let Some(&(_, line)) = tokens.get(at) {
+        let error = |message: String| ImportError::at_line(line, message);
+        if sign(at, '}') && open.is_some() {
+            sections.extend(open.take());
+            at += 1;
+            continue;
+        }
+        let key = word(at).and_then(|key| key.scalar()).map(|key| key.to_lowercase());
+        let key = key.ok_or_else(|| error("expected the name of a setting".to_owned()))?;
+        let node = if sign(at + 1, '=') && sign(at + 2, '{') {
             at += 3;
+            let mut items = Vec::new();
+            while !sign(at, '}') {
+                if !sign(at, ',') {
+                    items.push(word(at).ok_or_else(|| error(format!("the list of `{key}` is not closed")))?);
+                }
+                at += 1;
+            }
+            at += 1;
+            Node { line, value: NodeValue::List(items) }
+        } else if sign(at + 1, '=') {
+            at += 3;
+            // A word on a later line that begins another setting or section is not the value.
+            let is_value = |node: &Node| node.line == line || !(sign(at, '=') || sign(at + 1, '{'));
+            word(at - 1).filter(is_value).ok_or_else(|| error(format!("`{key}` has no value")))?
+        } else if let (true, Some(path)) = (sign(at + 1, '(') && sign(at + 3, ')'), word(at + 2)) {
+            at += 4;
+            path
+        } else if matches!(key.as_str(), "provider" | "custom") && open.is_none() {
+            let name = word(at + 1)
+                .and_then(|name| name.scalar())
+                .ok_or_else(|| error(format!("`{key}` has no name")))?;
+            if !sign(at + 2, '{') {
+                return Err(error(format!("expected `{{` after the name of the section `{key}`")));
+            }
+            open = Some((NamedScalar::new(&key, line, &name), Vec::new()));
+            at += 3;
+            continue;
         } else {
-            return Err(ImportError::at_line(line, "expected NAME = VALUE or a section".to_owned()));
-        }
+            return Err(error("expected NAME = VALUE or a section".to_owned()));
+        };
+        open.as_mut().map_or(&mut globals, |(_, entries)| entries).push(NodeEntry { key, line, node });
     }
-    if let Some(section) = sections.last().filter(|_| open) {
-        Err(ImportError::at_line(section.line, format!("the section `{}` is not closed", section.kind)))
-    } else {
-        for section in &mut sections {
-            section.settings = draft.keep_last(std::mem::take(&mut section.settings));
+    match open {
+        Some((title, _)) => {
+            Err(ImportError::at_line(title.line, format!("the section `{}` is not closed", title.key)))
         }
-        Ok((draft.keep_last(globals), sections))
+        None => Ok((globals, sections)),
     }
 }

@@ -19,7 +19,7 @@ const IMAGES: &[(&str, &str, Tool)] = &[
 ];
 
 /// The program in an image such as `registry.example.org:5000/mirror/favonia/cloudflare-ddns:1@sha256:…`.
-pub(super) fn tool_of_image(image: &str) -> Option<Tool> {
+pub(crate) fn tool_of_image(image: &str) -> Option<Tool> {
     // Words of a command can also be paths or options.
     if image.starts_with(['/', '.', '~', '-']) || image.contains('=') {
         return None;

@@ -1,0 +1,79 @@
+//! Reads the containers that `docker run` and `podman run` start.
+
+use super::settings::FLAGS;
+use super::{Container, tool_of_image};
+use crate::draft::ImportDraft;
+use crate::script::expanded_lines;
+use crate::shell::{self, ShellWord, base_name};
+use crate::substitution::KnownVariables;
+use crate::tree::NamedScalar;
+
+/// Whether a text contains a command that starts a container.
+pub(super) fn is_script(text: &str) -> bool {
+    ["docker", "podman"].iter().any(|program| text.contains(program))
+        && shell::lines(text).iter().any(|line| shell::commands(line).any(|words| arguments(words).is_some()))
+}
+
+/// The arguments of a command, if it starts a container.
+fn arguments(words: &[ShellWord]) -> Option<&[ShellWord]> {
+    let program =
+        words.iter().position(|word| matches!(base_name(&word.text), "docker" | "podman" | "docker.exe"))?;
+    let is_command = |word: &ShellWord| {
+        matches!(
+            word.text.as_str(),
+            "run" | "create" | "compose" | "exec" | "network" | "pod" | "secret" | "volume"
+        )
+    };
+    let (command, arguments) =
+        words[program..].split_at(words[program..].iter().position(is_command)?).1.split_first()?;
+    matches!(command.text.as_str(), "run" | "create").then_some(arguments)
+}
+
+/// Reads a script that begins after a line. Its other commands are reported.
+pub(super) fn read(
+    draft: &mut ImportDraft<'_>,
+    script: (&str, usize),
+    known: KnownVariables,
+) -> Vec<Container> {
+    let mut containers = Vec::new();
+    for line in expanded_lines(script, known) {
+        for words in shell::commands(&line) {
+            if let Some(arguments) = arguments(words) {
+                let mut container = Container::default();
+                add_arguments(&mut container, arguments);
+                containers.push(container);
+            } else {
+                draft.report_command(words);
+            }
+        }
+    }
+    containers
+}
+
+/// Reads options, the image, and the arguments for the program in the container.
+pub(super) fn add_arguments(container: &mut Container, words: &[ShellWord]) {
+    let known_image = words.iter().position(|word| tool_of_image(&word.text).is_some());
+    // Even an unknown option cannot have a known image as its value.
+    let (options, rest) = words.split_at(known_image.unwrap_or(words.len()));
+    let mut options = options.iter();
+    let mut operands: Vec<NamedScalar> = Vec::new();
+    let has_value = |option: &str| FLAGS.split_whitespace().all(|flag| flag != option);
+    while operands.is_empty()
+        && let Some(arguments) = shell::next_arguments(&mut options, has_value)
+    {
+        for argument in arguments {
+            if !argument.key.is_empty() {
+                container.set(argument);
+            } else if known_image.is_some() || !container.image.text.is_empty() {
+                container.add_stray_word(&NamedScalar { key: "run".to_owned(), ..argument });
+            } else {
+                operands.push(argument);
+            }
+        }
+    }
+    let mut rest = options.chain(rest);
+    operands.extend(std::iter::from_fn(|| shell::next_arguments(&mut rest, |_| false)).flatten());
+    for (operand, key) in operands.iter().zip(["image", "command"]) {
+        container.set(NamedScalar::new(key, operand.line, &operand.text));
+    }
+}

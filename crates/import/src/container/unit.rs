@@ -1,0 +1,150 @@
+//! Reads units of systemd: services (systemd.exec(5)), and the containers of Podman's Quadlet (podman-systemd.unit(5)).
+
+use super::{Container, known_variables, run};
+use crate::draft::ImportDraft;
+use crate::env::EnvFileSyntax;
+use crate::error::{ImportError, check_readable};
+use crate::shell::{ShellWord, quoted_words};
+use crate::substitution::{KnownVariables, escaped};
+use crate::tree::NamedScalar;
+use std::path::Path;
+use std::rc::Rc;
+
+/// The settings of systemd that can change the variables or the network of a service.
+const UNSUPPORTED: &[&str] = &[
+    "BindNetworkInterface",
+    "JoinsNamespaceOf",
+    "NetworkNamespacePath",
+    "PassEnvironment",
+    "RestrictNetworkInterfaces",
+    "UnsetEnvironment",
+];
+
+/// Reads the current file, whose lines begin after `start`.
+pub(super) fn read(
+    draft: &mut ImportDraft<'_>,
+    text: &str,
+    start: usize,
+) -> Result<Vec<Container>, ImportError> {
+    let path = draft.files.list[draft.file].path.clone();
+    if draft.files.exists(Path::new(&format!("{}.d", path.display()))) {
+        let reason =
+            "the files in this unit's `.d` folder are not read; import the output of `systemctl cat` instead";
+        draft.report_lost(&NamedScalar::new("drop-in", start + 1, ""), reason);
+    }
+    let mut service = Container { is_native: true, ..Container::default() };
+    let (mut commands, mut of_container) = (Vec::new(), Vec::new());
+    for (section, mut setting) in settings(text, start)? {
+        setting.text = with_specifiers(&setting.text, &path);
+        match (section, setting.key.as_str()) {
+            ("Container", _) => of_container.push(setting),
+            ("Service", "ExecStart") if setting.text.is_empty() => commands.clear(),
+            ("Service", "ExecStart") => commands.push(setting),
+            ("Service", "Environment" | "EnvironmentFile") => {
+                add_setting(&mut service, &setting.with_text(&escaped(&setting.text)))?;
+            }
+            (_, key) if UNSUPPORTED.contains(&key) => {
+                draft.report_lost(&setting, "this setting is not supported");
+            }
+            ("Unit" | "Install" | "Quadlet" | "Service", _) => {
+                let label = NamedScalar::new("unit", setting.line, "");
+                draft.report_needless(&label, "this line only affects how systemd runs the program");
+            }
+            _ => draft.report_lost(&setting, "it is not in a section of a service or a container"),
+        }
+    }
+    if of_container.is_empty() && !commands.iter().any(|command| run::is_script(&command.text)) {
+        service.image = NamedScalar::new("ExecStart", start + 1, "");
+        for command in &commands {
+            let (program, arguments) = command.text.split_once(' ').unwrap_or((&command.text, ""));
+            service.image = command.with_text(program);
+            service.set(NamedScalar::new("command", command.line, arguments));
+        }
+        return Ok(vec![service]);
+    }
+    // systemd replaces the variables of the service in the command that starts the container.
+    let known = Rc::new(known_variables(&service.variables(draft)?.0));
+    for (remark, label, reason) in service.remarks {
+        draft.report(remark, &label, reason);
+    }
+    let mut containers = Vec::new();
+    for command in &commands {
+        containers.extend(run::read(
+            draft,
+            (&command.text, command.line - 1),
+            KnownVariables::within(&known),
+        ));
+    }
+    if !of_container.is_empty() {
+        let mut container = Container { known, ..Container::default() };
+        for setting in &of_container {
+            // Inside a word, only `${NAME}` is a variable.
+            let parts = setting.text.split("$$").map(|part| escaped(part).replace("$${", "${"));
+            add_setting(&mut container, &setting.with_text(&parts.collect::<Vec<_>>().join("$$")))?;
+        }
+        containers.push(container);
+    }
+    Ok(containers)
+}
+
+/// Adds a setting of a service or a container. An empty value resets a list.
+fn add_setting(container: &mut Container, setting: &NamedScalar) -> Result<(), ImportError> {
+    let known = Rc::clone(&container.known);
+    let words = || {
+        let words = quoted_words(&setting.text, true);
+        let words = words.ok_or_else(|| ImportError::at_line(setting.line, "a closing quote is missing"))?;
+        Ok(words
+            .iter()
+            .map(|word| ShellWord { text: known.expand(word), line: setting.line })
+            .collect::<Vec<_>>())
+    };
+    match (setting.key.as_str(), setting.text.is_empty()) {
+        ("Environment", true) => container.environment.clear(),
+        ("EnvironmentFile", true) => container.env_files.clear(),
+        ("Environment", false) => {
+            for word in words()? {
+                container.add_variable(&setting.with_text(&word.text));
+            }
+        }
+        ("EnvironmentFile", false) if container.is_native => {
+            let path = setting.with_text(setting.text.trim_start_matches('-'));
+            container.env_files.push((path, EnvFileSyntax::Systemd, true));
+        }
+        ("PodmanArgs", _) => run::add_arguments(container, &words()?),
+        _ => container.set(setting.with_text(&known.expand(setting.text.trim_matches('"')))),
+    }
+    Ok(())
+}
+
+/// The settings of a unit with their sections. A backslash continues a line, even across comments (systemd.syntax(7)).
+fn settings(text: &str, start: usize) -> Result<Vec<(&str, NamedScalar)>, ImportError> {
+    let mut lines =
+        text.lines().map(str::trim).zip(start + 1..).filter(|(text, _)| !text.starts_with(['#', ';']));
+    let (mut section, mut settings) = ("", Vec::new());
+    while let Some((text, line)) = lines.next() {
+        if let Some(name) = text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
+            section = name;
+        } else if let Some((key, value)) = text.split_once('=') {
+            let mut value = value.to_owned();
+            while value.ends_with('\\') {
+                value.pop();
+                value.extend([" ", lines.next().map_or("", |(text, _)| text)]);
+            }
+            check_readable(&value, line)?;
+            settings.push((section, NamedScalar::new(key.trim(), line, value.trim())));
+        } else if !text.is_empty() {
+            return Err(ImportError::at_line(line, "expected NAME=value or a section"));
+        }
+    }
+    Ok(settings)
+}
+
+/// Replaces the specifiers that follow from the path of the unit (systemd.unit(5)).
+fn with_specifiers(text: &str, path: &Path) -> String {
+    let name = path.file_stem().unwrap_or_default().to_string_lossy();
+    let path = path.to_string_lossy();
+    let home = path.split_once("/.config/").map_or("%h", |(home, _)| home);
+    let parts: Vec<String> =
+        text.split("%%").map(|part| part.replace("%N", &name).replace("%h", home)).collect();
+    parts.join("%")
+}

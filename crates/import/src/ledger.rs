@@ -1,0 +1,125 @@
+//! Accounts for every setting of a file, so that none is lost silently.
+//!
+//! Readers get settings only from a [`SettingTable`], and each table enters all of its settings in the [`Ledger`].
+//! Closing the ledger reports every setting that no reader has asked for: with its remark in a list of
+//! [`KnownSettings`], or as unknown. A reader should therefore only ask for a setting when it uses the value. The tables
+//! also report values of the wrong type, and values that depend on unknown variables.
+
+mod table;
+
+use crate::error::ImportError;
+use crate::files::EXPANSION_LIMIT;
+use crate::finding::{ImportFinding, ImportRemark};
+use crate::tree::{NamedScalar, Node, NodeEntry};
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+pub(crate) use table::{ImportedCredential, ImportedCredentials, SettingTable};
+
+/// The remarks for settings that no reader asks for. The first matching row applies.
+///
+/// A row has patterns that are separated by spaces: `KEY`, `PREFIX*` or `KEY=VALUE`. Keys match regardless of case,
+/// `-` and `_`, except for options such as `-x`. The values `true` and `false` match all their spellings.
+pub(crate) type KnownSettings = &'static [(&'static str, ImportRemark, &'static str)];
+
+/// A setting in the ledger.
+#[derive(Debug)]
+struct Setting {
+    /// The name in findings, with those of the tables that contain it.
+    name: String,
+    entry: NodeEntry,
+    is_read: Cell<bool>,
+    /// The remark that replaces the usual one if the setting is not read.
+    remark: Cell<Option<(ImportRemark, &'static str)>>,
+}
+
+#[derive(Debug, Default)]
+struct LedgerState {
+    settings: Vec<Rc<Setting>>,
+    findings: Vec<ImportFinding>,
+    error: Option<ImportError>,
+    used_bytes: usize,
+}
+
+/// The settings of a file or a container. Its copies share them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Ledger(Rc<RefCell<LedgerState>>);
+
+impl Ledger {
+    /// Enters a setting that no reader will ask for.
+    pub(crate) fn note_unread(&self, entry: NodeEntry) {
+        self.enter("", entry);
+    }
+
+    fn enter(&self, path: &str, entry: NodeEntry) -> Rc<Setting> {
+        let name = format!("{path}{}", entry.key);
+        let setting = Rc::new(Setting { name, entry, is_read: Cell::new(false), remark: Cell::new(None) });
+        self.0.borrow_mut().settings.push(Rc::clone(&setting));
+        setting
+    }
+
+    fn report(&self, remark: ImportRemark, setting: &str, line: usize, reason: &str) {
+        self.0.borrow_mut().findings.extend(remark.finding(setting, line, reason));
+    }
+
+    /// Makes the import fail. The first error is kept.
+    pub(crate) fn fail(&self, line: usize, message: String) {
+        self.0.borrow_mut().error.get_or_insert(ImportError::at_line(line, message));
+    }
+
+    /// Counts the bytes of a copy of a value. Returns false, and makes the import fail, if there are too many.
+    pub(crate) fn count_copy(&self, line: usize, bytes: usize) -> bool {
+        self.0.borrow_mut().used_bytes += bytes;
+        let is_allowed = self.0.borrow().used_bytes <= EXPANSION_LIMIT;
+        if !is_allowed {
+            self.fail(line, "the settings expand to more than 16 MiB".to_owned());
+        }
+        is_allowed
+    }
+
+    /// Returns the findings for all settings since the last call. `owner` is the program that defines the settings.
+    pub(crate) fn close(
+        &self,
+        known: &[KnownSettings],
+        owner: &str,
+    ) -> Result<Vec<ImportFinding>, ImportError> {
+        let state = &mut *self.0.borrow_mut();
+        if let Some(error) = state.error.take() {
+            return Err(error);
+        }
+        let unknown = format!("not a known setting of {owner}");
+        let is_unread = |setting: &Rc<Setting>| !setting.is_read.get() && !setting.entry.node.is_empty();
+        for setting in state.settings.drain(..).filter(is_unread) {
+            let NodeEntry { key, line, node } = &setting.entry;
+            let plain_key = simplified(key);
+            let is_match = |pattern: &str| matches(pattern, (key, &plain_key), node);
+            let row = known.iter().copied().flatten().find(|row| row.0.split_whitespace().any(is_match));
+            let remark = setting.remark.get().or(row.map(|row| (row.1, row.2)));
+            let (remark, reason) = remark.unwrap_or((ImportRemark::Unknown, &unknown));
+            state.findings.extend(remark.finding(&setting.name, *line, reason));
+        }
+        Ok(std::mem::take(&mut state.findings))
+    }
+}
+
+/// A key in lower case, without `-` and `_`.
+pub(crate) fn simplified(key: &str) -> String {
+    key.to_ascii_lowercase().replace(['-', '_'], "")
+}
+
+/// Whether a pattern of [`KnownSettings`] matches a setting. The key is given as written, and simplified.
+fn matches(pattern: &str, (key, plain_key): (&str, &str), node: &Node) -> bool {
+    let (name, value) = pattern.split_once('=').unwrap_or((pattern, ""));
+    let mut letters = name.trim_end_matches('*').bytes().filter(|byte| !matches!(byte, b'-' | b'_'));
+    let mut key_letters = plain_key.bytes();
+    let has_prefix = letters.all(|letter| key_letters.next() == Some(letter.to_ascii_lowercase()));
+    let is_key = if name.starts_with('-') || key.len() == 2 && key.starts_with('-') {
+        name == key
+    } else {
+        has_prefix && (name.ends_with('*') || key_letters.next().is_none())
+    };
+    let has_value = |text: String| {
+        let flag = NamedScalar::new("", 0, &text).as_bool();
+        flag.map_or(text, |flag| flag.to_string()).eq_ignore_ascii_case(value)
+    };
+    is_key && (value.is_empty() || node.scalar().is_some_and(has_value))
+}

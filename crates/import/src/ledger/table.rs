@@ -1,0 +1,286 @@
+//! Tables from which readers get settings. Empty values count as not set.
+
+use super::{Ledger, Setting};
+use crate::files::locate;
+use crate::finding::ImportRemark;
+use crate::tree::{NamedScalar, Node, NodeEntry, NodeValue};
+use crate::value::DraftValue;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+/// A credential from the other program.
+#[derive(Clone, Debug)]
+pub(crate) struct ImportedCredential {
+    /// The value, or a reference to it.
+    pub(crate) value: DraftValue,
+    /// Its name and line. The text is not used.
+    pub(crate) scalar: NamedScalar,
+}
+
+/// Credentials by their names in lower case.
+pub(crate) type ImportedCredentials = BTreeMap<String, ImportedCredential>;
+
+type SettingsByKey = BTreeMap<String, Rc<Setting>>;
+
+/// Settings by their keys. Asking for one marks it as read.
+#[derive(Clone, Debug)]
+pub(crate) struct SettingTable {
+    ledger: Ledger,
+    /// The prefix of the names in findings: `dnsconf[0].`.
+    path: String,
+    /// The first line.
+    pub(crate) line: usize,
+    /// The own settings, followed by the defaults.
+    layers: Vec<Rc<SettingsByKey>>,
+    /// Whether the case of keys matters, as for variables. Otherwise, readers ask for them in lower case.
+    is_case_sensitive: bool,
+    /// Whether further settings are in a file that cannot be read.
+    pub(crate) is_incomplete: bool,
+}
+
+impl Ledger {
+    /// A table of settings whose keys can have any case.
+    pub(crate) fn table(&self, line: usize, entries: Vec<NodeEntry>) -> SettingTable {
+        self.new_table(("", line), entries, false)
+    }
+
+    /// A table of variables.
+    pub(crate) fn variables(&self, line: usize, entries: Vec<NodeEntry>) -> SettingTable {
+        self.new_table(("", line), entries, true)
+    }
+
+    /// The table in a node. `path` precedes the names of its keys in findings.
+    pub(crate) fn table_of(&self, node: &Node, path: &str) -> SettingTable {
+        let entries = if let NodeValue::Map(entries) = &node.value {
+            entries.clone()
+        } else {
+            let subject =
+                path.strip_suffix('.').map_or("the document".to_owned(), |name| format!("`{name}`"));
+            self.fail(node.line, format!("{subject} must be a table, not {}", node.noun()));
+            Vec::new()
+        };
+        self.new_table((path, node.line), entries, false)
+    }
+
+    fn new_table(
+        &self,
+        (path, line): (&str, usize),
+        entries: Vec<NodeEntry>,
+        is_case_sensitive: bool,
+    ) -> SettingTable {
+        let mut settings = SettingsByKey::new();
+        for entry in entries {
+            let key = if is_case_sensitive { entry.key.clone() } else { entry.key.to_lowercase() };
+            let file = locate(0, entry.line).0;
+            let Some(replaced) = settings.insert(key, self.enter(path, entry)) else { continue };
+            // It is usual that one file overrides another.
+            let is_same_file = locate(0, replaced.entry.line).0 == file;
+            let remark = if is_same_file { ImportRemark::Ignored } else { ImportRemark::None };
+            replaced.remark.set(Some((remark, "it is set more than once, and only the last value is used")));
+        }
+        let (ledger, path, layers) = (self.clone(), path.to_owned(), vec![Rc::new(settings)]);
+        SettingTable { ledger, path, line, layers, is_case_sensitive, is_incomplete: false }
+    }
+}
+
+impl SettingTable {
+    /// This table, with the settings of another one for the keys that it does not have.
+    pub(crate) fn with_defaults(&self, defaults: &Self) -> Self {
+        Self { layers: [self.layers.as_slice(), &defaults.layers].concat(), ..self.clone() }
+    }
+
+    /// Adds the settings of another table, which replace those with the same keys.
+    pub(crate) fn extend(&mut self, other: &Self) {
+        let settings = other.layers[0].iter().map(|(key, setting)| (key.clone(), Rc::clone(setting)));
+        Rc::make_mut(&mut self.layers[0]).extend(settings);
+    }
+
+    /// The variables whose names have a prefix, by the rest of their names in lower case.
+    pub(crate) fn without_prefix(&self, prefix: &str) -> Self {
+        let settings = self.layers[0].iter().filter_map(|(key, setting)| {
+            Some((key.strip_prefix(prefix)?.to_lowercase(), Rc::clone(setting)))
+        });
+        let (path, layers) = (prefix.to_owned(), vec![Rc::new(settings.collect())]);
+        Self { path, layers, is_case_sensitive: false, ..self.clone() }
+    }
+
+    /// Sets the remark for the settings that are not read, such as those of a disabled section.
+    pub(crate) fn explain_rest(&self, remark: ImportRemark, reason: &'static str) {
+        for setting in self.layers[0].values() {
+            setting.remark.set(Some((remark, reason)));
+        }
+    }
+
+    fn find(&self, key: &str) -> Option<&Setting> {
+        debug_assert!(self.is_case_sensitive || key == key.to_lowercase(), "{key}");
+        let setting = self.layers.iter().find_map(|layer| layer.get(key))?;
+        Some(setting.as_ref()).filter(|setting| !setting.entry.node.is_empty())
+    }
+
+    fn read(&self, key: &str) -> Option<&Setting> {
+        let setting = self.find(key)?;
+        setting.is_read.set(true);
+        self.ledger.count_copy(setting.entry.line, setting.entry.node.text_size()).then_some(setting)
+    }
+
+    /// Whether a key has a value. This does not mark it as read.
+    pub(crate) fn has(&self, key: &str) -> bool {
+        self.find(key).is_some()
+    }
+
+    /// Whether the value of a key depends on something unknown, such as a variable.
+    pub(crate) fn is_unknown(&self, key: &str) -> bool {
+        self.find(key).is_some_and(|setting| matches!(setting.entry.node.value, NodeValue::Indirect(_)))
+    }
+
+    /// The keys, in the order of their lines.
+    pub(crate) fn keys(&self) -> Vec<&str> {
+        if !self.ledger.count_copy(self.line, self.layers.iter().map(|layer| layer.len()).sum()) {
+            return Vec::new();
+        }
+        let mut settings: Vec<_> = self.layers.iter().flat_map(|layer| layer.iter()).collect();
+        settings.sort_by_key(|(_, setting)| setting.entry.line);
+        settings.into_iter().map(|(key, _)| key.as_str()).collect()
+    }
+
+    /// The name and line of a key for a finding, even if it has no value.
+    pub(crate) fn label(&self, key: &str) -> NamedScalar {
+        match self.layers.iter().find_map(|layer| layer.get(key)) {
+            Some(setting) => NamedScalar::new(&setting.name, setting.entry.line, ""),
+            None => NamedScalar::new(&format!("{}{key}", self.path), self.line, ""),
+        }
+    }
+
+    /// A single value. An unknown one is reported with this remark, and a list or table is an error.
+    fn single(
+        &self,
+        setting: &Setting,
+        (node, line): (&Node, usize),
+        remark: ImportRemark,
+    ) -> Option<NamedScalar> {
+        let name = &setting.name;
+        match &node.value {
+            NodeValue::Indirect(value) => self.ledger.report(remark, name, line, &value.unknown_reason()),
+            NodeValue::List(_) | NodeValue::Map(_) => {
+                self.ledger.fail(node.line, format!("`{name}` must be a single value, not {}", node.noun()));
+            }
+            NodeValue::Null | NodeValue::Flag(_) | NodeValue::Number(_) | NodeValue::Text(_) => {}
+        }
+        node.scalar().map(|text| NamedScalar::new(name, line, text.trim()))
+    }
+
+    /// A single value.
+    pub(crate) fn scalar(&self, key: &str) -> Option<NamedScalar> {
+        let setting = self.read(key)?;
+        self.single(setting, (&setting.entry.node, setting.entry.line), ImportRemark::Lost)
+    }
+
+    /// A single value that affects neither records nor addresses.
+    pub(crate) fn harmless(&self, key: &str) -> Option<NamedScalar> {
+        let setting = self.read(key)?;
+        self.single(setting, (&setting.entry.node, setting.entry.line), ImportRemark::Ignored)
+    }
+
+    /// A single value without which the import fails.
+    pub(crate) fn required(&self, key: &str) -> Option<NamedScalar> {
+        if !self.has(key) {
+            self.ledger.fail(self.line, format!("`{}` is missing", self.label(key).key));
+        }
+        self.scalar(key)
+    }
+
+    /// The meaning of a value, or `default` if there is none. `None` if it is not understood, which is reported.
+    pub(crate) fn parsed<T>(
+        &self,
+        (key, default): (&str, T),
+        expected: &str,
+        parse: impl FnOnce(&NamedScalar) -> Option<T>,
+    ) -> Option<T> {
+        if !self.has(key) {
+            return Some(default);
+        }
+        let scalar = self.scalar(key)?;
+        let meaning = parse(&scalar);
+        if meaning.is_none() {
+            self.ledger.report(ImportRemark::Lost, &scalar.key, scalar.line, &format!("expected {expected}"));
+        }
+        meaning
+    }
+
+    /// Like [`Self::parsed`], for one of several words in any case. The first one is the default.
+    pub(crate) fn choice<T: Copy>(&self, key: &str, words: &[(&str, T)]) -> Option<T> {
+        let expected: Vec<String> = words.iter().map(|(word, _)| format!("`{word}`")).collect();
+        self.parsed((key, words[0].1), &expected.join(" or "), |scalar| {
+            words
+                .iter()
+                .find(|(word, _)| word.eq_ignore_ascii_case(&scalar.text))
+                .map(|(_, meaning)| *meaning)
+        })
+    }
+
+    /// Like [`Self::parsed`], for true or false.
+    pub(crate) fn flag(&self, key: &str, default: bool) -> Option<bool> {
+        self.parsed((key, default), "true or false", NamedScalar::as_bool)
+    }
+
+    /// The name and line of a flag, if it is true.
+    pub(crate) fn enabled(&self, key: &str) -> Option<NamedScalar> {
+        self.flag(key, false)?.then(|| self.label(key))
+    }
+
+    /// A list of single values. A single value counts as a list.
+    pub(crate) fn list(&self, key: &str) -> Vec<NamedScalar> {
+        let Some(setting) = self.read(key) else { return Vec::new() };
+        let items = setting.entry.node.items().into_iter().filter(|item| !item.is_empty());
+        items.filter_map(|item| self.single(setting, (item, item.line), ImportRemark::Lost)).collect()
+    }
+
+    /// The items of a list of any values.
+    pub(crate) fn items(&self, key: &str) -> Vec<&Node> {
+        self.read(key).map(|setting| setting.entry.node.items()).unwrap_or_default()
+    }
+
+    /// A nested table, which is empty if the key is not set.
+    pub(crate) fn table(&self, key: &str) -> Self {
+        let path = format!("{}.", self.label(key).key);
+        match self.read(key) {
+            Some(setting) => self.ledger.table_of(&setting.entry.node, &path),
+            None => self.ledger.new_table((&path, self.line), Vec::new(), false),
+        }
+    }
+
+    /// A list of tables. Their names contain their index.
+    pub(crate) fn tables(&self, key: &str) -> Vec<Self> {
+        let name = self.label(key).key;
+        let table = |(index, item)| self.ledger.table_of(item, &format!("{name}[{index}]."));
+        self.items(key).into_iter().enumerate().map(table).collect()
+    }
+
+    /// A value that can also be a reference. A table is converted to JSON.
+    pub(crate) fn credential(&self, key: &str) -> Option<ImportedCredential> {
+        let node = &self.read(key)?.entry.node;
+        let value = match &node.value {
+            NodeValue::Indirect(value) => value.clone(),
+            NodeValue::Map(_) => DraftValue::Literal(node.to_json().to_string()),
+            _ => DraftValue::Literal(self.scalar(key)?.text),
+        };
+        Some(ImportedCredential { value, scalar: self.label(key) })
+    }
+
+    /// Like [`Self::credential`], but the file that the key with the suffix `_file` names has priority.
+    pub(crate) fn credential_or_file(&self, key: &str) -> Option<ImportedCredential> {
+        let direct = self.credential(key);
+        let suffix = if self.is_case_sensitive { "_FILE" } else { "_file" };
+        let Some(file) = self.credential(&format!("{key}{suffix}")) else { return direct };
+        let value = match file.value.literal() {
+            Some(path) => DraftValue::Reference(format!("file:{path}")),
+            None => DraftValue::Absent(format!("the path in `{}`", file.scalar.key)),
+        };
+        Some(ImportedCredential { value, ..file })
+    }
+
+    /// The credentials with these keys.
+    pub(crate) fn credentials(&self, keys: &[&str]) -> ImportedCredentials {
+        keys.iter().filter_map(|key| Some(((*key).to_owned(), self.credential(key)?))).collect()
+    }
+}

@@ -1,0 +1,212 @@
+//! Splits shell commands into words, and words into options.
+
+use crate::tree::NamedScalar;
+
+/// The word for `;`, `|`, `||` and `&&`. No file contains this character.
+const OPERATOR: &str = "\0";
+
+/// A word of a command.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ShellWord {
+    /// The word without its quotes. A dollar sign that the shell does not interpret is doubled, as in Docker
+    /// Compose.
+    pub(crate) text: String,
+    /// The line, from 1.
+    pub(crate) line: usize,
+}
+
+/// Splits a text into the words of each line. A backslash at the end of a line continues it; in
+/// PowerShell that is a backtick, and in the Windows command prompt a caret.
+pub(crate) fn lines(text: &str) -> Vec<Vec<ShellWord>> {
+    let mut commands = Vec::new();
+    let mut words: Vec<ShellWord> = Vec::new();
+    let mut word: Option<ShellWord> = None;
+    let mut quote = None;
+    let mut line = 1;
+    let mut characters = text.chars().peekable();
+    while let Some(c) = characters.next() {
+        let first_line = line;
+        let begun = |word: &mut Option<ShellWord>, text: &str| {
+            let empty = || ShellWord { text: String::new(), line: first_line };
+            word.get_or_insert_with(empty).text.push_str(text);
+        };
+        match (c, quote) {
+            ('\\' | '`' | '^', None) if characters.peek() == Some(&'\n') => {
+                characters.next();
+                words.extend(word.take());
+                line += 1;
+            }
+            // A single `&` is more often a part of a URL without quotes.
+            (';' | '|' | '&', None) if c != '&' || characters.peek() == Some(&'&') => {
+                characters.next_if_eq(&c);
+                words.extend(word.take());
+                words.push(ShellWord { text: OPERATOR.to_owned(), line });
+            }
+            ('\\', None | Some('"')) => match characters.next() {
+                Some('$') => begun(&mut word, "$$"),
+                Some('\n') => line += 1,
+                // In quotes, only these characters can be escaped.
+                Some(other) if quote.is_some() && !matches!(other, '"' | '\\' | '`') => {
+                    begun(&mut word, &format!("\\{other}"));
+                }
+                Some(escaped) => begun(&mut word, escaped.encode_utf8(&mut [0; 4])),
+                None => {}
+            },
+            (c, Some(open)) if c == open => quote = None,
+            ('$', Some('\'')) => begun(&mut word, "$$"),
+            ('$', _) if characters.peek() == Some(&'(') => {
+                let command = substituted_command(&mut characters);
+                line += command.matches('\n').count();
+                begun(&mut word, &format!("${command}"));
+            }
+            ('`', None | Some('"')) => {
+                let command: String = characters.by_ref().take_while(|c| *c != '`').collect();
+                line += command.matches('\n').count();
+                begun(&mut word, &format!("$({command})"));
+            }
+            ('"' | '\'', None) => {
+                quote = Some(c);
+                begun(&mut word, "");
+            }
+            ('#', None) if word.is_none() => while characters.next_if(|c| *c != '\n').is_some() {},
+            (c, None) if c.is_whitespace() => {
+                words.extend(word.take());
+                if c == '\n' {
+                    line += 1;
+                    commands.push(std::mem::take(&mut words));
+                }
+            }
+            (c, _) => {
+                begun(&mut word, c.encode_utf8(&mut [0; 4]));
+                line += usize::from(c == '\n');
+            }
+        }
+    }
+    words.extend(word);
+    commands.push(words);
+    commands.retain(|words| !words.is_empty());
+    commands
+}
+
+/// Reads `(…)` after a dollar sign, up to its closing parenthesis.
+fn substituted_command(characters: &mut impl Iterator<Item = char>) -> String {
+    let mut text = String::new();
+    let mut depth = 0_usize;
+    for c in characters {
+        text.push(c);
+        match c {
+            '(' => depth += 1,
+            ')' => depth -= 1,
+            _ => {}
+        }
+        if depth == 0 {
+            break;
+        }
+    }
+    text
+}
+
+/// Whether a word separates two commands.
+pub(crate) fn is_operator(word: &ShellWord) -> bool {
+    word.text == OPERATOR
+}
+
+/// The commands in a line.
+pub(crate) fn commands(line: &[ShellWord]) -> impl Iterator<Item = &[ShellWord]> {
+    line.split(is_operator).filter(|words| !words.is_empty())
+}
+
+/// The last part of a path, also of a Windows path.
+pub(crate) fn base_name(path: &str) -> &str {
+    path.rsplit(['/', '\\']).next().unwrap_or_default()
+}
+
+/// The next argument of a command: an option with a key such as `-e` or `--env`, or another word, with an empty key.
+/// Short options that are joined, as in `-fsS`, are returned together. Redirections are skipped.
+pub(crate) fn next_arguments<'w>(
+    words: &mut impl Iterator<Item = &'w ShellWord>,
+    has_value: impl Fn(&str) -> bool,
+) -> Option<Vec<NamedScalar>> {
+    let ShellWord { text, line } = words.next()?;
+    let argument = |key: &str, value: &str| NamedScalar::new(key, *line, value);
+    let mut value = || words.next().map_or("", |word| word.text.as_str());
+    let mut arguments = Vec::new();
+    if text == "&" || text.trim_start_matches(['1', '2', '&']).starts_with(['>', '<']) {
+        if text.ends_with(['>', '<']) {
+            value();
+        }
+    } else if text.starts_with("--") {
+        arguments.push(match text.split_once('=') {
+            Some((key, value)) => argument(key, value),
+            None => argument(text, if has_value(text) { value() } else { "true" }),
+        });
+    } else if let Some(letters) = text.strip_prefix('-').filter(|letters| !letters.is_empty()) {
+        for (at, letter) in letters.char_indices() {
+            let (key, rest) = (format!("-{letter}"), &letters[at + letter.len_utf8()..]);
+            if has_value(&key) {
+                arguments.push(argument(
+                    &key,
+                    if rest.is_empty() { value() } else { rest.trim_start_matches('=') },
+                ));
+                break;
+            }
+            arguments.push(argument(&key, "true"));
+        }
+    } else {
+        arguments.push(argument("", text));
+    }
+    Some(arguments)
+}
+
+/// Splits a line of a configuration file into words, with quotes and backslashes as in a shell. `None` if a quote is not
+/// closed. A unit of systemd has no comments after values, and more escape sequences (systemd.syntax(7)).
+pub(crate) fn quoted_words(line: &str, is_unit: bool) -> Option<Vec<String>> {
+    let mut words = Vec::new();
+    let mut word: Option<String> = None;
+    let mut quote = None;
+    let mut characters = line.chars();
+    while let Some(c) = characters.next() {
+        match (c, quote) {
+            (c, Some(open)) if c == open => quote = None,
+            ('\\', _) if is_unit || quote != Some('\'') => {
+                word.get_or_insert_default().extend(characters.next().map(|c| match c {
+                    'n' if is_unit => '\n',
+                    's' | 't' if is_unit => ' ',
+                    c => c,
+                }));
+            }
+            ('\'' | '"', None) => {
+                quote = Some(c);
+                word.get_or_insert_default();
+            }
+            ('#', None) if word.is_none() && !is_unit => break,
+            (c, None) if c.is_whitespace() => words.extend(word.take()),
+            (c, _) => word.get_or_insert_default().push(c),
+        }
+    }
+    words.extend(word);
+    quote.is_none().then_some(words)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn splits_commands_into_words_with_their_lines() {
+        let text = "# first\nrun -e 'A=$x y' \\\n  -e \"B=\\\"$Z\\$\" # why\n\nrun `\n b ^\n c\nD=$(a \"$(b\nc)\" d) e";
+        let found: Vec<Vec<(String, usize)>> = lines(text)
+            .into_iter()
+            .map(|words| words.into_iter().map(|word| (word.text, word.line)).collect())
+            .collect();
+        let word = |text: &str, line: usize| (text.to_owned(), line);
+        assert_eq!(
+            found,
+            [
+                vec![word("run", 2), word("-e", 2), word("A=$$x y", 2), word("-e", 3), word("B=\"$Z$$", 3)],
+                vec![word("run", 5), word("b", 6), word("c", 7)],
+                vec![word("D=$(a \"$(b\nc)\" d)", 8), word("e", 9)],
+            ]
+        );
+    }
+}

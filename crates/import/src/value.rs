@@ -1,0 +1,73 @@
+//! Values that a file contains, or only refers to.
+
+use std::fmt;
+
+/// A value of an account or of a notification target.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum DraftValue {
+    /// The value itself.
+    Literal(String),
+    /// A reference to the value: `file:…`, `env:…`, `cmd:…`.
+    Reference(String),
+    /// The file does not contain the value. This describes what is missing.
+    Absent(String),
+}
+
+impl fmt::Debug for DraftValue {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Literal(_) => "Given(***)",
+            Self::Reference(_) => "Reference(***)",
+            Self::Absent(_) => "Absent",
+        })
+    }
+}
+
+impl DraftValue {
+    /// The value of a text in which the names of unknown variables are between two marks, such as `{{` and `}}`. A
+    /// reference is only possible if the variable is the whole text.
+    pub(crate) fn of_template(text: &str, (open, close): (&str, &str)) -> Self {
+        let Some((before, rest)) = text.trim().split_once(open) else {
+            return Self::Literal(text.to_owned());
+        };
+        let rest = rest.trim_start();
+        let name = leading_name(rest);
+        if before.is_empty() && rest[name.len()..].trim_start() == close {
+            Self::Reference(format!("env:{name}"))
+        } else {
+            Self::Absent(format!("the value of the variable `{name}`"))
+        }
+    }
+
+    /// The value itself, if it is known.
+    pub(crate) fn literal(&self) -> Option<&str> {
+        match self {
+            Self::Literal(text) => Some(text),
+            Self::Reference(_) | Self::Absent(_) => None,
+        }
+    }
+
+    /// The remark for a value that is needed, but not known.
+    pub(crate) fn unknown_reason(&self) -> String {
+        let subject = match self {
+            Self::Absent(description) => description.clone(),
+            Self::Reference(reference) if reference.starts_with("env:") => {
+                format!("the value of the variable `{}`", &reference[4..])
+            }
+            Self::Literal(_) | Self::Reference(_) => "the content of the file".to_owned(),
+        };
+        format!(
+            "{subject} is not known: set it yourself, or import the file that sets it as well, such as `.env`"
+        )
+    }
+}
+
+/// The characters at the start of a text that can be part of the name of a variable.
+pub(crate) fn leading_name(text: &str) -> &str {
+    text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_').next().unwrap_or_default()
+}
+
+/// Whether a text is a valid name of a variable.
+pub(crate) fn is_name(text: &str) -> bool {
+    !text.is_empty() && !text.starts_with(|c: char| c.is_ascii_digit()) && leading_name(text) == text
+}

@@ -1,0 +1,71 @@
+//! The files that containers refer to are read from the disk, by `import` and with `--config`.
+
+use super::{folder, private, run, text};
+use std::fs;
+use std::path::PathBuf;
+
+/// Creates a folder whose subfolder `stack` has these files.
+fn stack(name: &str, files: &[(&str, &str)]) -> PathBuf {
+    let folder = folder(name);
+    fs::create_dir(folder.join("stack")).expect("a folder");
+    for (name, contents) in files {
+        let path = folder.join("stack").join(name);
+        fs::write(&path, contents).expect("a file");
+        private(&path);
+    }
+    folder
+}
+
+#[test]
+fn the_env_file_beside_a_compose_file_has_priority_over_defaults() {
+    let compose = "services:\n  ddns:\n    image: oznu/cloudflare-ddns\n    env_file: ddns.env\n    environment:\n      \
+                   SUBDOMAIN: ${NAME:-www}\n      PROXIED: ${ORANGE:-false}\n";
+    let variables = "API_KEY=t\nZONE=example.com\n";
+    let folder = stack(
+        "dotenv",
+        &[("compose.yml", compose), (".env", "NAME=home\nORANGE=true\n"), ("ddns.env", variables)],
+    );
+    let output = run(&folder, &["import", "stack/compose.yml"]);
+    assert!(text(&output.stdout).contains("\"cloudflare:example.com:A:home?proxied=true\""), "{output:?}");
+    let output = run(&folder, &["config", "--config", "stack/compose.yml"]);
+    assert!(output.status.success() && text(&output.stdout).contains("A:home?proxied=true"), "{output:?}");
+
+    fs::write(folder.join("stack/ddns.env"), format!("{variables}COLOUR=blue\n")).expect("a file");
+    let output = run(&folder, &["check", "--config", "stack/compose.yml"]);
+    assert_eq!(output.status.code(), Some(2));
+    assert!(text(&output.stderr).contains("cannot use `COLOUR` in `ddns.env`, line 3: "), "{output:?}");
+    let output = run(&folder, &["import", "stack/compose.yml", "--json"]);
+    let result: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    assert_eq!(
+        (&result["findings"][0]["file"], &result["findings"][0]["line"]),
+        (&"ddns.env".into(), &3.into())
+    );
+}
+
+#[test]
+fn a_secret_of_a_container_is_read_from_its_file_on_this_machine() {
+    let service = "services:\n  ddns:\n    image: favonia/cloudflare-ddns:1\n    environment:\n      \
+                   CLOUDFLARE_API_TOKEN_FILE: /run/secrets/dns_token\n      DOMAINS: home.example.com\n";
+    let secret =
+        format!("{service}    secrets: [dns_token]\nsecrets:\n  dns_token:\n    file: ./token.txt\n");
+    let volume = format!("{service}    volumes: ['./token.txt:/run/secrets/dns_token:ro']\n");
+    let files =
+        [("secret.yml", secret.as_str()), ("volume.yml", &volume), ("none.yml", service), ("token.txt", "t")];
+    let folder = stack("container-secret", &files);
+    for file in ["stack/secret.yml", "stack/volume.yml"] {
+        assert!(run(&folder, &["import", file, "--output", "dynflare.toml", "--force"]).status.success());
+        let output = run(&folder, &["check", "--config", "dynflare.toml"]);
+        assert!(output.status.success(), "{file}: {output:?}");
+    }
+    let output = run(&folder, &["import", "stack/none.yml"]);
+    assert!(text(&output.stderr).contains("`CLOUDFLARE_API_TOKEN_FILE`: this path is inside the container"));
+}
+
+#[test]
+fn reports_a_value_that_dynflare_would_refuse() {
+    let variables =
+        "CF_API_TOKEN=t\nDOMAINS=home.example.com\nIP4_PROVIDER=static:nowhere\nIP6_PROVIDER=none\n";
+    let output = run(&stack("refused-value", &[("ddns.env", variables)]), &["import", "stack/ddns.env"]);
+    let expected = "Action required:\n  ddns.env:3 `value`: correct this in the new configuration: ";
+    assert!(text(&output.stderr).contains(expected), "{output:?}");
+}
