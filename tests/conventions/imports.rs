@@ -104,7 +104,7 @@ fn keep_cycles(dependencies: &mut BTreeMap<(String, String), String>) {
 
 /// The crates whose modules depend on each other. In `config`, for example, errors hide secrets, and need the keys of
 /// all tables for that.
-const CRATES_WITH_CYCLES: [&str; 2] = ["crates/config", "crates/notify"];
+const CRATES_WITH_CYCLES: [&str; 1] = ["crates/config"];
 
 #[test]
 fn no_modules_of_a_crate_depend_on_each_other() {

@@ -4,6 +4,7 @@ use crate::notify::{changed, deliver, failing, network, of, secret, target, test
 use dynflare::notify::settings::ChannelFieldValue as Field;
 use dynflare::notify::{NotificationSettings, Notifier, RoundHealth};
 use dynflare::report::clean::Cleaner;
+use dynflare::report::history_event::HistoryEventDetails;
 use dynflare_core::fault::FaultClass;
 use dynflare_net::NetError;
 use dynflare_testkit::http_server::{TestHttpServer, handler, loopback, reply};
@@ -263,6 +264,41 @@ async fn a_webhook_receives_a_request_from_its_templates() {
         |base: &str| of("webhook").with_value("webhook_url", secret(base)).with_value("method", text("GET"));
     let sent = seen(bare, changed()).await;
     assert_eq!((sent.line.as_str(), sent.body.as_str(), sent.header("content-type")), ("GET /", "", None));
+}
+
+#[tokio::test]
+async fn the_receiver_of_a_form_reads_the_text_unchanged() {
+    let cause = "Terms & Conditions: A+AAAA at 100%41";
+    let details = HistoryEventDetails::Failing { times: 1, since: 0, cause: cause.to_owned() };
+    let form = HeaderValue::from_static("application/x-www-form-urlencoded");
+    let hook = of("webhook").with_value("headers", Field::Headers(vec![(hyper::header::CONTENT_TYPE, form)]));
+    let hook =
+        |base: &str| hook.with_value("webhook_url", secret(base)).with_value("body", text("text={cause}"));
+    let sent = seen(hook, crate::notify::event(details)).await;
+    let fields: Vec<String> = sent.body.split('&').map(dynflare_net::encoding::from_form).collect();
+    assert_eq!(fields, [format!("text={cause}")]);
+}
+
+#[tokio::test]
+async fn a_message_goes_to_the_selected_topic_device_channel_or_thread() {
+    let api = |kind: &str, base: &str| {
+        of(kind).with_value("base_url", text(base)).with_value("token", secret("1:a"))
+    };
+    let telegram = |base: &str| {
+        api("telegram", base).with_value("chat_id", text("-1")).with_value("thread_id", Field::Number(7))
+    };
+    assert_eq!(seen(telegram, changed()).await.json()["message_thread_id"], 7);
+    let pushover = |base: &str| {
+        api("pushover", base).with_value("user_key", secret("u")).with_value("device", text("a,b"))
+    };
+    assert_eq!(seen(pushover, changed()).await.json()["device"], "a,b");
+    let slack =
+        |base: &str| of("slack").with_value("webhook_url", secret(base)).with_value("channel", text("#dns"));
+    assert_eq!(seen(slack, changed()).await.json()["channel"], "#dns");
+    let discord = |base: &str| {
+        of("discord").with_value("webhook_url", secret(format!("{base}/api/webhooks/1/a?thread_id=9")))
+    };
+    assert_eq!(seen(discord, changed()).await.line, "POST /api/v10/webhooks/1/a?thread_id=9");
 }
 
 #[tokio::test]

@@ -6,7 +6,7 @@ use dynflare::notify::{NotificationSettings, Notifier, RecordHealth};
 use dynflare::report::clean::Cleaner;
 use dynflare::report::history_event::{HistoryEventDetails, RecordIdentity};
 use dynflare_core::fault::FaultClass;
-use dynflare_testkit::broker::{Broker, BrokerAccess, BrokerMessage, LOGIN};
+use dynflare_testkit::broker::{Broker, BrokerAccess, BrokerMessage, LOGIN, MqttSubscriber};
 use dynflare_testkit::http_server::{TestHttpServer, loopback};
 use dynflare_testkit::tls::CertificateAuthority;
 use serde_json::{Value, json};
@@ -36,7 +36,7 @@ async fn publishes_events_and_retains_the_state_of_records_for_home_assistant() 
     let Some(broker) = Broker::start(BrokerAccess::Open, None) else { return };
     let before = broker.listen(BrokerAccess::Open, None);
     deliver(at(&broker), &network(), &changed()).await.expect("delivered");
-    let sent = before.messages(5);
+    let sent = before.messages(6);
     let topics: Vec<&str> = sent.iter().map(|message| message.topic.as_str()).collect();
     let id = "dynflare_cloudflare_home_example_org_A";
     assert_eq!(
@@ -47,10 +47,11 @@ async fn publishes_events_and_retains_the_state_of_records_for_home_assistant() 
             &format!("homeassistant/binary_sensor/{id}_problem/config"),
             &format!("{TOPIC}/value"),
             &format!("{TOPIC}/problem"),
+            "dynflare/status",
         ]
     );
     assert_eq!(json(&sent[0].payload)["kind"], "changed");
-    let kept = broker.listen(BrokerAccess::Open, None).messages(4);
+    let kept = broker.listen(BrokerAccess::Open, None).messages(5);
     assert!(kept.iter().all(|message| message.retained), "{kept:?}");
     let value = kept.iter().find(|message| message.topic.ends_with("/value")).expect("retained");
     assert_eq!(value.payload, "203.0.113.7");
@@ -79,7 +80,8 @@ async fn publishes_the_start_and_end_of_a_problem_and_no_unchanged_state() {
     notifier.notify_record_health(&[stands(RecordHealthState::Healthy)]);
     crate::notify::ended(&mut outcomes).await.expect("delivered");
     let below = "cloudflare/home.example.org/A";
-    assert_eq!(expect(2), [format!("{below}/value 203.0.113.7"), format!("{below}/problem OFF")]);
+    let online = "status online".to_owned();
+    assert_eq!(expect(3), [format!("{below}/value 203.0.113.7"), format!("{below}/problem OFF"), online]);
     notifier.notify(&[failing()]);
     crate::notify::ended(&mut outcomes).await.expect("delivered");
     assert_eq!(expect(2), ["news \"failing\"".to_owned(), format!("{below}/problem ON")]);
@@ -115,6 +117,7 @@ fn topics_of_home() -> Vec<String> {
     vec![
         format!("{TOPIC}/problem"),
         format!("{TOPIC}/value"),
+        "dynflare/status".to_owned(),
         format!("homeassistant/binary_sensor/{ENTITY}_problem/config"),
         format!("homeassistant/sensor/{ENTITY}/config"),
     ]
@@ -143,11 +146,71 @@ async fn deletes_the_topics_of_a_record_that_is_no_longer_configured() {
     let (mut notifier, mut outcomes) = Notifier::start(&targets, &network(), Cleaner::default());
     notifier.notify_record_health(&[healthy("home.example.org"), healthy("old.example.org")]);
     crate::notify::ended(&mut outcomes).await.expect("delivered");
-    assert_eq!(retained(&broker).len(), 8);
+    assert_eq!(retained(&broker).len(), 9);
     notifier.reconfigure(&targets, &network(), Cleaner::default());
     notifier.notify_record_health(&[healthy("home.example.org")]);
     crate::notify::ended(&mut outcomes).await.expect("delivered");
     assert_eq!(retained(&broker), topics_of_home());
+    notifier.stop().await;
+}
+
+/// The next message on the topic of the status.
+fn next_status(listener: &MqttSubscriber) -> String {
+    let mut messages = std::iter::from_fn(|| listener.messages(1).pop());
+    messages.find(|message| message.topic == "dynflare/status").expect("a status").payload
+}
+
+#[tokio::test]
+async fn home_assistant_sees_that_the_daemon_has_stopped_or_crashed() {
+    for is_crash in [false, true] {
+        let Some(broker) = Broker::start(BrokerAccess::Open, None) else { return };
+        let listener = broker.listen(BrokerAccess::Open, None);
+        let (notifier, mut outcomes) = Notifier::start(&target(at(&broker)), &network(), Cleaner::default());
+        notifier.notify_record_health(&[healthy("home.example.org")]);
+        crate::notify::ended(&mut outcomes).await.expect("delivered");
+        assert_eq!(next_status(&listener), "online");
+        if is_crash {
+            drop(notifier);
+        } else {
+            notifier.stop().await;
+        }
+        assert!(outcomes.recv().await.is_none(), "the task has ended");
+        assert_eq!(next_status(&listener), "offline");
+        assert_eq!(next_status(&broker.listen(BrokerAccess::Open, None)), "offline", "it is retained");
+    }
+}
+
+#[tokio::test]
+async fn a_reload_a_test_and_the_end_of_a_single_run_do_not_look_like_a_stop() {
+    let Some(broker) = Broker::start(BrokerAccess::Open, None) else { return };
+    let listener = broker.listen(BrokerAccess::Open, None);
+    let targets = target(at(&broker));
+    let (mut notifier, mut outcomes) = Notifier::start(&targets, &network(), Cleaner::default());
+    for _ in 0..2 {
+        notifier.reconfigure(&targets, &network(), Cleaner::default());
+        notifier.notify_record_health(&[healthy("home.example.org")]);
+        crate::notify::ended(&mut outcomes).await.expect("delivered");
+        assert_eq!(next_status(&listener), "online");
+    }
+    tested(at(&broker), &network()).await.expect("delivered");
+    assert!(notifier.finish().await.is_empty());
+    broker.publish("dynflare/status", "nothing else");
+    assert_eq!(next_status(&listener), "nothing else");
+}
+
+#[tokio::test]
+async fn an_idle_daemon_repeats_that_it_is_online() {
+    let Some(broker) = Broker::start(BrokerAccess::Open, None) else { return };
+    let listener = broker.listen(BrokerAccess::Open, None);
+    let (notifier, mut outcomes) = Notifier::start(&target(at(&broker)), &network(), Cleaner::default());
+    notifier.notify_record_health(&[healthy("home.example.org")]);
+    crate::notify::ended(&mut outcomes).await.expect("delivered");
+    assert_eq!(next_status(&listener), "online");
+    tokio::time::pause();
+    tokio::time::advance(Duration::from_secs(61)).await;
+    tokio::time::resume();
+    let status = tokio::task::spawn_blocking(move || next_status(&listener)).await;
+    assert_eq!(status.expect("a status"), "online");
     notifier.stop().await;
 }
 
@@ -216,7 +279,7 @@ async fn publish_sixty(delay: Duration, limit: usize) -> Vec<(usize, String)> {
 #[tokio::test(start_paused = true)]
 async fn all_states_arrive_at_a_broker_with_a_slow_connection() {
     let topics = publish_sixty(Duration::from_secs(2), usize::MAX).await;
-    assert_eq!(topics.len(), 4 * 60);
+    assert_eq!(topics.len(), 4 * 60 + 1);
     assert!(topics.iter().all(|(connection, _)| *connection == 0), "one attempt is enough");
 }
 
@@ -224,7 +287,7 @@ async fn all_states_arrive_at_a_broker_with_a_slow_connection() {
 async fn a_retry_continues_with_the_states_that_have_not_arrived() {
     let topics = publish_sixty(Duration::ZERO, 100).await;
     let second = topics.iter().filter(|(connection, _)| *connection == 1).count();
-    assert_eq!((topics.len(), second), (4 * 60, 4 * 60 - 100));
+    assert_eq!((topics.len(), second), (4 * 60 + 1, 4 * 60 + 1 - 100));
 }
 
 #[tokio::test]

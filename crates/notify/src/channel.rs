@@ -1,14 +1,10 @@
 //! The jobs for notification targets, and the trait that all channels implement.
 
-use super::http::HttpChannel;
-use super::kinds::ChannelTransport;
 use super::message::NotificationMessage;
-use super::program::ProgramChannel;
-use super::settings::NotificationSettings;
 use dynflare_core::fault::Fault;
 use dynflare_net::BoxFuture;
-use dynflare_net::Network;
 use dynflare_report::history_event::RecordIdentity;
+use std::fmt;
 use std::sync::Arc;
 
 /// The result of a round.
@@ -107,18 +103,17 @@ pub(super) trait NotificationChannel: Send + Sync {
     /// The effect of sending the job twice.
     fn resend_effect(&self, job: &NotificationJob) -> NotificationResendEffect;
 
-    /// Opens a new channel to the same target with other network settings. It knows what this one has sent.
-    fn reopen(&self, settings: &NotificationSettings, network: &Network) -> Box<dyn NotificationChannel> {
-        open(settings, network)
+    /// Keeps an open connection alive between jobs. Never ends.
+    fn keep_alive(&self) -> BoxFuture<'_, ()> {
+        Box::pin(std::future::pending())
     }
+
+    /// Ends an open connection because the work is done. Without this, the target learns that Dynflare has stopped.
+    fn finish(&self) {}
 }
 
-/// Opens the channel to a target.
-pub(super) fn open(settings: &NotificationSettings, network: &Network) -> Box<dyn NotificationChannel> {
-    match &settings.kind.transport {
-        ChannelTransport::Http(row) => Box::new(HttpChannel::new(row, settings, network)),
-        ChannelTransport::Program => Box::new(ProgramChannel::new(settings)),
-        ChannelTransport::Mail => Box::new(super::mail::MailChannel::new(settings, network)),
-        ChannelTransport::Mqtt => Box::new(super::mqtt::MqttChannel::new(settings, network)),
+impl fmt::Debug for dyn NotificationChannel {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("NotificationChannel")
     }
 }

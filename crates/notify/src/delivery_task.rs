@@ -61,7 +61,7 @@ pub(super) fn read_counts(counts: &Mutex<DeliveryCounts>) -> DeliveryCounts {
 /// The task of a target.
 pub(super) struct DeliveryTask {
     pub(super) name: Arc<str>,
-    pub(super) channel: Box<dyn NotificationChannel>,
+    pub(super) channel: Arc<dyn NotificationChannel>,
     pub(super) queue: Arc<NotificationQueue>,
     pub(super) counts: Arc<Mutex<DeliveryCounts>>,
     pub(super) outcomes: mpsc::Sender<TargetDeliveryReport>,
@@ -70,6 +70,13 @@ pub(super) struct DeliveryTask {
 impl DeliveryTask {
     /// Runs until the queue is closed and empty.
     pub(super) async fn run(self) {
+        tokio::select! {
+            () = self.deliver_all() => {}
+            () = self.channel.keep_alive() => {}
+        }
+    }
+
+    async fn deliver_all(&self) {
         while let Some(queued) = self.queue.next().await {
             if queued.dropped > 0 {
                 self.report(DeliveryOutcome::Dropped { count: queued.dropped });

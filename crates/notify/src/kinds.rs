@@ -3,15 +3,15 @@
 //! A service with an HTTP API is a row of [`KINDS`] and needs no code. Each row contains the address of the
 //! API's documentation.
 
-pub use super::http::row::{
-    ApiVersionPath, HttpChannelRow, HttpChannelUrl, MessageMarkup, PingUrls, UrlSuffix,
-};
 use super::template;
 
 mod fields;
+mod request;
 mod rows;
 
+pub(crate) use fields::parse_mailbox;
 pub use fields::{ChannelField, ChannelFieldCheck, ChannelFieldKind, ChannelFieldRequirement};
+pub use request::{ApiVersionPath, HttpChannelRow, HttpChannelUrl, MessageMarkup, PingUrls, UrlSuffix};
 pub use rows::KINDS;
 
 /// A kind of notification target.
@@ -31,8 +31,6 @@ pub struct ChannelKind {
     pub dependent: &'static [(&'static str, &'static str)],
     /// Keys that exclude each other.
     pub exclusive: &'static [(&'static str, &'static str)],
-    /// Whether it stores the state of every record.
-    pub keeps_state: bool,
     /// How jobs are delivered.
     pub transport: ChannelTransport,
 }

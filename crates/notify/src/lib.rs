@@ -24,7 +24,6 @@ pub mod program;
 mod queue;
 pub mod retry;
 pub mod settings;
-mod swappable_channel;
 pub mod template;
 
 pub use channel::{RecordHealth, RecordHealthState, RoundHealth};
@@ -32,20 +31,19 @@ pub use delivery_task::{DeliveryCounts, DeliveryOutcome, TargetDeliveryReport};
 pub use message::NotificationMessage;
 pub use settings::NotificationSettings;
 
-use channel::{NotificationJob, Ping};
+use channel::{NotificationChannel, NotificationJob, Ping};
 use delivery_task::DeliveryTask;
-use dynflare_core::fault::Fault;
+use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::Network;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::history_event::HistoryEvent;
-use kinds::ChannelPurpose;
+use kinds::{ChannelPurpose, ChannelTransport};
 use queue::NotificationQueue;
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use swappable_channel::SwappableChannel;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::Instant;
 
@@ -78,7 +76,9 @@ struct Entry {
     name: Arc<str>,
     settings: NotificationSettings,
     queue: Arc<NotificationQueue>,
-    channel: Arc<SwappableChannel>,
+    channel: Arc<dyn NotificationChannel>,
+    /// A new configuration replaces it, also for a message that waits for its next attempt.
+    network: watch::Sender<Network>,
     task: AbortHandle,
 }
 
@@ -113,7 +113,7 @@ impl Notifier {
             let entry = if let Some(index) = old_targets.iter().position(is_same) {
                 let entry = old_targets.swap_remove(index);
                 // The network settings may have changed, and certificates are read again.
-                entry.channel.replace(settings, &settings.network(network));
+                entry.network.send_replace(settings.network(network));
                 Entry { settings: settings.clone(), ..entry }
             } else {
                 self.start_target(name, settings, network)
@@ -129,16 +129,17 @@ impl Notifier {
     fn start_target(&mut self, name: &str, settings: &NotificationSettings, network: &Network) -> Entry {
         let name: Arc<str> = name.into();
         let queue = Arc::new(NotificationQueue::default());
-        let channel = Arc::new(SwappableChannel::new(channel::open(settings, &settings.network(network))));
+        let network = watch::Sender::new(settings.network(network));
+        let channel = open_channel(settings, network.subscribe());
         let target = DeliveryTask {
             name: Arc::clone(&name),
-            channel: Box::new(Arc::clone(&channel)),
+            channel: Arc::clone(&channel),
             queue: Arc::clone(&queue),
             counts: Arc::clone(self.counts.entry(Arc::clone(&name)).or_default()),
             outcomes: self.outcomes.clone(),
         };
         let task = self.tasks.spawn(target.run());
-        Entry { name, settings: settings.clone(), queue, channel, task }
+        Entry { name, settings: settings.clone(), queue, channel, network, task }
     }
 
     /// Reserves room in the queues for all events of a round with this number of records.
@@ -211,7 +212,12 @@ impl Notifier {
     /// Like [`Notifier::stop`], for a process that ends by itself. It has [`PATIENCE`], and repeats failed
     /// jobs in this time. Returns the targets that are not finished by then.
     pub async fn finish(self) -> Vec<Arc<str>> {
-        self.end(Instant::now() + PATIENCE, PATIENCE).await
+        let channels: Vec<_> = self.targets.iter().map(|entry| Arc::clone(&entry.channel)).collect();
+        let unfinished = self.end(Instant::now() + PATIENCE, PATIENCE).await;
+        for channel in channels {
+            channel.finish();
+        }
+        unfinished
     }
 
     async fn end(mut self, deadline: Instant, limit: Duration) -> Vec<Arc<str>> {
@@ -220,6 +226,21 @@ impl Notifier {
         // The remaining jobs are not delivered, because the process has to end.
         let _ = tokio::time::timeout(limit, tasks).await;
         self.targets.into_iter().filter(|entry| !entry.task.is_finished()).map(|entry| entry.name).collect()
+    }
+}
+
+/// Opens the channel to a target. `network` has the current settings for its requests.
+fn open_channel(
+    settings: &NotificationSettings,
+    network: watch::Receiver<Network>,
+) -> Arc<dyn NotificationChannel> {
+    match &settings.kind.transport {
+        ChannelTransport::Http(row) => {
+            Arc::new(http::HttpChannel { row, settings: settings.clone(), network })
+        }
+        ChannelTransport::Program => Arc::new(program::ProgramChannel::new(settings)),
+        ChannelTransport::Mail => Arc::new(mail::MailChannel::new(settings, network)),
+        ChannelTransport::Mqtt => Arc::new(mqtt::MqttChannel::new(settings, network)),
     }
 }
 
@@ -233,22 +254,23 @@ pub async fn test(
     let message = Arc::new(NotificationMessage::test(now));
     let mut tasks = JoinSet::new();
     for (name, settings) in targets {
-        let (name, channel) = (name.clone(), channel::open(settings, &settings.network(network)));
+        let (name, channel) =
+            (name.clone(), open_channel(settings, watch::channel(settings.network(network)).1));
         let job = match settings.kind.purpose {
             ChannelPurpose::Events => NotificationJob::Message(Arc::clone(&message)),
             ChannelPurpose::Pings => NotificationJob::Ping(Ping::Test),
         };
-        tasks.spawn(async move { (name, channel.send(&job).await) });
+        tasks.spawn(async move {
+            let result = channel.send(&job).await;
+            channel.finish();
+            (name, result)
+        });
     }
     let mut results: BTreeMap<String, Result<(), Fault>> = BTreeMap::new();
     while let Some(result) = tasks.join_next().await {
         results.extend(result.ok());
     }
-    let internal_error = || {
-        Err(Fault::new(
-            dynflare_core::fault::FaultClass::Unexpected,
-            "an internal error interrupted the delivery",
-        ))
-    };
+    let internal_error =
+        || Err(Fault::new(FaultClass::Unexpected, "an internal error interrupted the delivery"));
     targets.keys().map(|name| (name.clone(), results.remove(name).unwrap_or_else(internal_error))).collect()
 }

@@ -4,11 +4,11 @@
 //! trust store and the same fallback between address families apply as everywhere else.
 
 use super::channel::{NotificationChannel, NotificationJob, NotificationResendEffect};
+use super::kinds::parse_mailbox;
 use super::message::{NotificationMessage, Urgency};
 use super::settings::NotificationSettings;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::BoxFuture;
-use dynflare_net::idn;
 use dynflare_net::{
     ConnectionRoute, Endpoint, NetError, Network, RequestEffect, RequestPhase, TransportSecurity,
 };
@@ -22,9 +22,10 @@ use lettre::transport::smtp::commands::{Data, Mail, Rcpt};
 use lettre::transport::smtp::extension::{ClientId, Extension, MailParameter};
 use lettre::{Address, Message as Mime};
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
 use stream::SmtpStream;
+use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
 
 mod stream;
@@ -38,27 +39,12 @@ const QUIT_TIMEOUT: Duration = Duration::from_secs(1);
 /// The login mechanisms, in order of preference.
 const MECHANISMS: [Mechanism; 2] = [Mechanism::Plain, Mechanism::Login];
 
-/// Checks that a text is `address` or `Name <address>`.
-pub(super) fn check_mailbox(text: &str) -> Result<(), String> {
-    parse_mailbox(text).map(|_| ()).ok_or_else(|| {
-        "expected an e-mail address, such as `me@example.org` or `Me <me@example.org>`".to_owned()
-    })
-}
-
-/// Parses `address` or `Name <address>`. The domain is converted to ASCII, because only few mail servers accept it
-/// in another form (RFC 6531).
-fn parse_mailbox(text: &str) -> Option<Mailbox> {
-    let Mailbox { name, email } = text.parse().ok()?;
-    let email = Address::new(email.user(), idn::to_ascii(email.domain())?).ok()?;
-    Some(Mailbox::new(name, email))
-}
-
 /// Sends e-mails through a mail server.
 pub(super) struct MailChannel {
     settings: NotificationSettings,
-    network: Network,
+    network: watch::Receiver<Network>,
     /// The recipients of the last message that may have received it. The next attempt does not repeat it for them.
-    delivered: Arc<Mutex<DeliveredMail>>,
+    delivered: Mutex<DeliveredMail>,
 }
 
 /// The identifier of a message, and the recipients that may have received it.
@@ -71,8 +57,8 @@ struct DeliveredMail {
 }
 
 impl MailChannel {
-    pub(super) fn new(settings: &NotificationSettings, network: &Network) -> Self {
-        Self { settings: settings.clone(), network: network.clone(), delivered: Arc::default() }
+    pub(super) fn new(settings: &NotificationSettings, network: watch::Receiver<Network>) -> Self {
+        Self { settings: settings.clone(), network, delivered: Mutex::default() }
     }
 
     fn text(&self, key: &str) -> String {
@@ -128,7 +114,7 @@ impl MailChannel {
     }
 
     fn timeout_fault(&self, server: &Endpoint, phase: RequestPhase) -> Fault {
-        server.timeout_error(&self.network, phase, TIMEOUT).into_fault(RequestEffect::Read)
+        server.timeout_error(&self.network.borrow(), phase, TIMEOUT).into_fault(RequestEffect::Read)
     }
 
     /// Connects to the server, and logs in if there is a password.
@@ -211,29 +197,21 @@ impl MailChannel {
         phase: &mut RequestPhase,
     ) -> Result<SmtpStream, Fault> {
         let to_fault = |error: NetError| error.into_fault(RequestEffect::Read);
+        let network = self.network.borrow().clone();
         let security = match smtp_security {
             SmtpSecurity::StartTls => {
-                let tcp = server.connect(
-                    &self.network,
-                    ConnectionRoute::default(),
-                    TransportSecurity::Plain,
-                    phase,
-                );
+                let tcp =
+                    server.connect(&network, ConnectionRoute::default(), TransportSecurity::Plain, phase);
                 let tcp = tcp.await.map_err(to_fault)?;
                 let tcp = stream::request_starttls(tcp, &name.to_string(), server).await?;
                 *phase = RequestPhase::TlsHandshake;
-                let tls = self
-                    .network
-                    .trust_store()
-                    .handshake(tcp, server.certificate_name(), &[])
-                    .await
-                    .map_err(to_fault)?;
-                return Ok(SmtpStream::after_starttls(Box::new(tls)));
+                let tls = network.trust_store().handshake(tcp, server.certificate_name(), &[]).await;
+                return Ok(SmtpStream::after_starttls(Box::new(tls.map_err(to_fault)?)));
             }
             SmtpSecurity::Tls => TransportSecurity::Tls,
             SmtpSecurity::Plain => TransportSecurity::Plain,
         };
-        let connection = server.connect(&self.network, ConnectionRoute::default(), security, phase).await;
+        let connection = server.connect(&network, ConnectionRoute::default(), security, phase).await;
         connection.map(SmtpStream::new).map_err(to_fault)
     }
 }
@@ -300,7 +278,6 @@ fn rejection_fault(rejected: Vec<RejectedRecipient>, count: usize, is_in_doubt: 
     Some(Fault { what: message, ..fault })
 }
 
-/// The fault if the server is too slow before it has received the text of the e-mail.
 fn header(name: &'static str, value: &str) -> HeaderValue {
     HeaderValue::new(HeaderName::new_from_ascii_str(name), value.to_owned())
 }
@@ -347,9 +324,5 @@ impl NotificationChannel for MailChannel {
 
     fn resend_effect(&self, _job: &NotificationJob) -> NotificationResendEffect {
         NotificationResendEffect::Duplicate
-    }
-
-    fn reopen(&self, settings: &NotificationSettings, network: &Network) -> Box<dyn NotificationChannel> {
-        Box::new(Self { delivered: Arc::clone(&self.delivered), ..Self::new(settings, network) })
     }
 }

@@ -1,8 +1,7 @@
 //! The settings of one target: its kind, the events that it receives, and the values of its fields.
 
 use super::kinds::{
-    ChannelField, ChannelFieldRequirement, ChannelKind, ChannelPurpose, ChannelTransport,
-    SINGLE_RECORD_PLACES,
+    ChannelFieldRequirement, ChannelKind, ChannelPurpose, ChannelTransport, SINGLE_RECORD_PLACES,
 };
 use super::template;
 use dynflare_net::secret::Secret;
@@ -115,11 +114,7 @@ impl NotificationSettings {
 
     /// Whether it stores the state of every record.
     pub(super) fn keeps_state(&self) -> bool {
-        self.kind.keeps_state
-    }
-
-    fn field(&self, key: &str) -> Option<&'static ChannelField> {
-        self.kind.fields.iter().find(|field| field.key == key)
+        matches!(self.kind.transport, ChannelTransport::Mqtt)
     }
 
     /// The text of a field, or its default, if there is one.
@@ -133,7 +128,7 @@ impl NotificationSettings {
             Some(
                 ChannelFieldValue::List(_) | ChannelFieldValue::Headers(_) | ChannelFieldValue::Duration(_),
             ) => None,
-            None => match self.field(key)?.requirement {
+            None => match self.kind.fields.iter().find(|field| field.key == key)?.requirement {
                 ChannelFieldRequirement::Default(text) => Some(text.to_owned()),
                 ChannelFieldRequirement::Required | ChannelFieldRequirement::Optional(_) => None,
             },

@@ -1,7 +1,7 @@
 //! Texts with placeholders: `{"text": "{title}"}`. A placeholder is a word of lower-case letters and `_`. All
 //! other braces are literal, so JSON needs no escapes. Values are escaped according to their context.
 
-use dynflare_net::encoding;
+use dynflare_net::{encoding, xml};
 use percent_encoding::{AsciiSet, utf8_percent_encode};
 
 /// Reserved characters, except those that are plain in a segment and in a query.
@@ -14,8 +14,12 @@ pub enum EscapeFormat {
     None,
     /// Inside a JSON string (RFC 8259 §7).
     Json,
-    /// Inside a segment or the query of a URL (RFC 3986 §2.1).
+    /// Inside a segment or the query of a URL (RFC 3986 §2.1), or inside a form.
     Url,
+    /// Inside a JSON string that is the value of a field in a form.
+    JsonInForm,
+    /// Inside an element or an attribute of XML or HTML.
+    Xml,
 }
 
 /// The value of a placeholder.
@@ -23,8 +27,8 @@ pub enum EscapeFormat {
 pub enum Substitution {
     /// Text that must be escaped.
     Text(String),
-    /// Text that is valid in its context, such as a JSON value.
-    Verbatim(String),
+    /// A JSON value, which needs no escapes inside JSON.
+    Json(String),
 }
 
 /// The placeholders in a template, in order.
@@ -46,12 +50,51 @@ pub fn fill(
         match segment {
             Segment::Literal(text) => output.push_str(text),
             Segment::Placeholder(name) => match value(name)? {
-                Substitution::Verbatim(text) => output.push_str(&text),
+                Substitution::Json(text) => match escape {
+                    EscapeFormat::Json => output.push_str(&text),
+                    EscapeFormat::JsonInForm => push_escaped(&text, EscapeFormat::Url, &mut output),
+                    _ => push_escaped(&text, escape, &mut output),
+                },
                 Substitution::Text(text) => push_escaped(&text, escape, &mut output),
             },
         }
     }
     Some(output)
+}
+
+/// Replaces the placeholders in the body of a request, and escapes their values for its format. Without a
+/// `content_type` that says otherwise, it is JSON or plain text.
+pub(super) fn fill_body(
+    template: &str,
+    content_type: &str,
+    value: impl Fn(&str) -> Option<Substitution>,
+) -> Option<String> {
+    let media_type = content_type.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
+    // Examples for curl send JSON with the type of a form.
+    if media_type == "application/x-www-form-urlencoded" && !is_json(template) {
+        let fill_field = |field: &str| {
+            let has_json =
+                field.split_once('=').is_some_and(|(_, text)| text.starts_with('{') && is_json(text));
+            fill(field, if has_json { EscapeFormat::JsonInForm } else { EscapeFormat::Url }, &value)
+        };
+        return Some(template.split('&').map(fill_field).collect::<Option<Vec<_>>>()?.join("&"));
+    }
+    let escape = if media_type.ends_with("xml") || media_type == "text/html" {
+        EscapeFormat::Xml
+    } else if is_json(template) || (media_type.ends_with("json") && template.trim_start().starts_with('"')) {
+        EscapeFormat::Json
+    } else {
+        EscapeFormat::None
+    };
+    fill(template, escape, value)
+}
+
+/// Whether a template is JSON: an object, an array or the placeholder `{json}`.
+pub(super) fn is_json(template: &str) -> bool {
+    let start = template.trim_start();
+    start.starts_with('[')
+        || start.starts_with("{json}")
+        || (start.starts_with('{') && !start[1..].starts_with(|c: char| c.is_ascii_lowercase()))
 }
 
 enum Segment<'t> {
@@ -89,6 +132,8 @@ fn push_escaped(text: &str, escape: EscapeFormat, output: &mut String) {
         EscapeFormat::None => output.push_str(text),
         EscapeFormat::Json => output.push_str(&encoding::json(text)),
         EscapeFormat::Url => output.extend(utf8_percent_encode(text, ENCODED_CHARACTERS)),
+        EscapeFormat::JsonInForm => push_escaped(&encoding::json(text), EscapeFormat::Url, output),
+        EscapeFormat::Xml => output.push_str(&xml::escaped(text)),
     }
 }
 
@@ -99,7 +144,7 @@ mod tests {
     fn fill_example(template: &str, escape: EscapeFormat) -> Option<String> {
         fill(template, escape, |name| match name {
             "title" => Some(Substitution::Text("a \"b\" & ü/c\n".to_owned())),
-            "json" => Some(Substitution::Verbatim("{\"x\":1}".to_owned())),
+            "json" => Some(Substitution::Json("{\"x\":1}".to_owned())),
             _ => None,
         })
     }
@@ -117,6 +162,27 @@ mod tests {
         ] {
             assert_eq!(fill_example(template, escape).as_deref(), Some(expected), "{template}");
         }
+    }
+
+    #[test]
+    fn escapes_a_body_for_its_content_type() {
+        let value = |name: &str| match name {
+            "json" => Some(Substitution::Json("{\"a\":\"&\"}".to_owned())),
+            _ => Some(Substitution::Text("<A+B> & \"%41\"".to_owned())),
+        };
+        let form = "Application/X-WWW-Form-Urlencoded; charset=utf-8";
+        for (template, content_type, expected) in [
+            ("text={cause}&n=1", form, "text=%3CA%2BB%3E%20%26%20%22%2541%22&n=1"),
+            ("all={json}", form, "all=%7B%22a%22:%22%26%22%7D"),
+            (r#"p={"t":"{cause}"}"#, form, r#"p={"t":"%3CA%2BB%3E%20%26%20%5C%22%2541%5C%22"}"#),
+            (r#"{"t":"{cause}"}"#, form, r#"{"t":"<A+B> & \"%41\""}"#),
+            ("<t>{cause}</t>", "application/soap+xml", "<t>&lt;A+B&gt; &amp; &quot;%41&quot;</t>"),
+            (r#""{cause}""#, "application/json", r#""<A+B> & \"%41\"""#),
+            ("text={cause}", "text/plain", r#"text=<A+B> & "%41""#),
+        ] {
+            assert_eq!(fill_body(template, content_type, value).as_deref(), Some(expected), "{template}");
+        }
+        assert_eq!(fill_example("/?e={json}", EscapeFormat::Url).as_deref(), Some("/?e=%7B%22x%22:1%7D"));
     }
 
     #[test]

@@ -64,7 +64,7 @@ impl World {
         let (sender, outcomes) = mpsc::channel(64);
         let target = DeliveryTask {
             name: "x".into(),
-            channel: Box::new(channel.clone()),
+            channel: Arc::new(channel.clone()),
             queue: Arc::clone(&queue),
             counts: Arc::clone(&tally),
             outcomes: sender,

@@ -4,9 +4,10 @@
 //! Redirects are not followed, because the request is only meant for this server.
 
 use super::channel::{NotificationChannel, NotificationJob, NotificationResendEffect, Ping};
+use super::kinds::{HttpChannelRow, HttpChannelUrl, MessageMarkup, UrlSuffix};
 use super::message::{NotificationMessage, Urgency};
 use super::settings::NotificationSettings;
-use super::template::{EscapeFormat, Substitution, fill};
+use super::template::{EscapeFormat, Substitution, fill, fill_body, is_json};
 use domain::utils::base64;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::BoxFuture;
@@ -14,11 +15,10 @@ use dynflare_net::http::{Client, HttpRequest};
 use dynflare_net::{BaseUrl, ConnectionRoute, Network, RequestEffect, http_date};
 use hyper::Method;
 use hyper::header::{CONTENT_TYPE, HeaderName, HeaderValue};
-use row::{HttpChannelRow, HttpChannelUrl, MessageMarkup, UrlSuffix};
 use std::time::Duration;
+use tokio::sync::watch;
 
 mod answer;
-pub(super) mod row;
 
 /// The timeout of one attempt.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -28,20 +28,12 @@ const MAX_RESPONSE_SIZE: usize = 64 * 1024;
 
 /// Sends HTTP requests to a target.
 pub(super) struct HttpChannel {
-    row: &'static HttpChannelRow,
-    settings: NotificationSettings,
-    network: Network,
+    pub(super) row: &'static HttpChannelRow,
+    pub(super) settings: NotificationSettings,
+    pub(super) network: watch::Receiver<Network>,
 }
 
 impl HttpChannel {
-    pub(super) fn new(
-        row: &'static HttpChannelRow,
-        settings: &NotificationSettings,
-        network: &Network,
-    ) -> Self {
-        Self { row, settings: settings.clone(), network: network.clone() }
-    }
-
     fn method(&self) -> Method {
         let configured = self.settings.text("method").and_then(|name| name.parse().ok());
         configured.unwrap_or_else(|| self.row.method.clone())
@@ -60,13 +52,10 @@ impl HttpChannel {
         let value = |name: &str| self.value(name, message);
         let (base, path) = match self.row.url {
             HttpChannelUrl::Base(path) => {
-                let base: BaseUrl =
-                    self.setting("base_url")?.parse().map_err(|error| invalid_request(&error))?;
-                (
-                    base,
-                    fill(path, EscapeFormat::Url, value)
-                        .ok_or_else(|| invalid_request(&"a value in its URL is missing"))?,
-                )
+                let base = self.setting("base_url")?.parse::<BaseUrl>();
+                let path = fill(path, EscapeFormat::Url, value);
+                let path = path.ok_or_else(|| invalid_request(&"a value in its URL is missing"))?;
+                (base.map_err(|error| invalid_request(&error))?, path)
             }
             HttpChannelUrl::Setting(key) => {
                 let url = fill(&self.setting(key)?, EscapeFormat::Url, value);
@@ -78,20 +67,23 @@ impl HttpChannel {
                 (base, versioned.unwrap_or(path))
             }
         };
-        let template = match self.row.body {
+        let mut template = match self.row.body {
             "{body}" => self.setting("body")?,
             body => body.to_owned(),
         };
-        let (escape, kind) = if is_json(&template) {
-            (EscapeFormat::Json, "application/json")
-        } else {
-            (EscapeFormat::None, "text/plain; charset=utf-8")
-        };
-        let body = fill(&template, escape, value)
-            .ok_or_else(|| invalid_request(&"a value in its body is missing"))?;
+        for member in self.row.optional_members {
+            if fill(member, EscapeFormat::Json, value).is_some() {
+                template.insert_str(1, &format!("{member},"));
+            }
+        }
         let mut headers = self.headers(value);
-        if !headers.iter().any(|(name, _)| name == CONTENT_TYPE) {
-            headers.push((CONTENT_TYPE, HeaderValue::from_static(kind)));
+        let content_type = headers.iter().find(|(name, _)| name == CONTENT_TYPE);
+        let content_type = content_type.map(|(_, text)| text.to_str().unwrap_or_default());
+        let body = fill_body(&template, content_type.unwrap_or_default(), value)
+            .ok_or_else(|| invalid_request(&"a value in its body is missing"))?;
+        if content_type.is_none() {
+            let default = if is_json(&template) { "application/json" } else { "text/plain; charset=utf-8" };
+            headers.push((CONTENT_TYPE, HeaderValue::from_static(default)));
         }
         Ok((base, self.build_request(path, headers, body)))
     }
@@ -169,7 +161,7 @@ impl HttpChannel {
             "from" => message.values_before().join(","),
             "hint" => message.hint.clone().unwrap_or_default(),
             "id" => message.id.clone(),
-            "json" => return Some(Substitution::Verbatim(message.to_json().to_string())),
+            "json" => return Some(Substitution::Json(message.to_json().to_string())),
             "kind" => message.kind.to_owned(),
             "message" => display(&message.sentences()),
             "name" => record.map(|record| record.name.clone()).unwrap_or_default(),
@@ -205,14 +197,6 @@ impl HttpChannel {
     }
 }
 
-/// Whether a template is JSON: an object, an array or the placeholder `{json}`.
-fn is_json(template: &str) -> bool {
-    let start = template.trim_start();
-    start.starts_with('[')
-        || start.starts_with("{json}")
-        || (start.starts_with('{') && !start[1..].starts_with(|c: char| c.is_ascii_lowercase()))
-}
-
 fn truncate(text: &str, max_length: usize) -> String {
     match text.char_indices().nth(max_length) {
         Some((end, _)) => format!("{}…", &text[..end]),
@@ -229,7 +213,7 @@ impl NotificationChannel for HttpChannel {
         Box::pin(async move {
             let Some(request) = self.request(job) else { return Ok(()) };
             let (base, request) = request?;
-            let client = Client::new(&self.network, base, ConnectionRoute::default());
+            let client = Client::new(&self.network.borrow(), base, ConnectionRoute::default());
             let response =
                 client.send(request).await.map_err(|error| error.into_fault(RequestEffect::Write))?;
             answer::check_notification_response(&response, self.row)

@@ -1,9 +1,10 @@
 //! The settings of targets: each field with the type of its value, and the checks for values.
 
 use super::{PLACES, template};
-use dynflare_net::BaseUrl;
-use dynflare_net::Endpoint;
+use dynflare_net::{BaseUrl, Endpoint, idn};
 use dynflare_provider::registry::FieldVisibility;
+use lettre::Address;
+use lettre::message::Mailbox;
 use std::time::Duration;
 
 /// A setting of a target.
@@ -119,6 +120,21 @@ pub(super) fn check_server(text: &str) -> Result<(), String> {
     };
     // The default port does not matter for this check.
     Endpoint::parse(text, 1).map(|_| ()).map_err(error)
+}
+
+/// Checks that a text is `address` or `Name <address>`.
+pub(super) fn check_mailbox(text: &str) -> Result<(), String> {
+    parse_mailbox(text).map(|_| ()).ok_or_else(|| {
+        "expected an e-mail address, such as `me@example.org` or `Me <me@example.org>`".to_owned()
+    })
+}
+
+/// Parses `address` or `Name <address>`. The domain is converted to ASCII, because only few mail servers accept it
+/// in another form (RFC 6531).
+pub(crate) fn parse_mailbox(text: &str) -> Option<Mailbox> {
+    let Mailbox { name, email } = text.parse().ok()?;
+    let email = Address::new(email.user(), idn::to_ascii(email.domain())?).ok()?;
+    Some(Mailbox::new(name, email))
 }
 
 /// Accepts a topic or an empty text.

@@ -1,8 +1,11 @@
 //! The table of kinds, sorted by name.
 
-use super::fields::check_server;
-use super::fields::{check_base_url, check_not_empty, check_template, check_url, check_url_template};
-use super::fields::{check_optional_topic, check_topic};
+use super::ChannelFieldKind::{Headers, List, Number, Secret, Text, Words};
+use super::ChannelFieldRequirement::{Default, Optional, Required};
+use super::fields::{
+    check_base_url, check_mailbox, check_not_empty, check_optional_topic, check_server, check_template,
+    check_topic, check_url, check_url_template,
+};
 use super::{
     ApiVersionPath, ChannelField, ChannelFieldKind, ChannelFieldRequirement, ChannelKind, ChannelPurpose,
     ChannelTransport, HttpChannelRow, HttpChannelUrl, MessageMarkup, PingUrls, UrlSuffix,
@@ -27,12 +30,12 @@ pub const KINDS: &[ChannelKind] = &[
     WEBHOOK,
 ];
 
-const HEADERS: ChannelField = ChannelField {
-    key: "headers",
-    kind: ChannelFieldKind::Headers,
-    requirement: ChannelFieldRequirement::Optional("none"),
-    description: "additional headers, as a table; values may be references to secrets",
-};
+const HEADERS: ChannelField = field(
+    "headers",
+    Headers,
+    Optional("none"),
+    "additional headers, as a table; values may be references to secrets",
+);
 
 /// The defaults of a kind.
 const DEFAULT_CHANNEL: ChannelKind = ChannelKind {
@@ -43,7 +46,6 @@ const DEFAULT_CHANNEL: ChannelKind = ChannelKind {
     fields: &[],
     dependent: &[],
     exclusive: &[],
-    keeps_state: false,
     transport: ChannelTransport::Program,
 };
 
@@ -54,6 +56,7 @@ const DEFAULT_POST: HttpChannelRow = HttpChannelRow {
     api_version: None,
     headers: &[("content-type", "application/json")],
     body: "",
+    optional_members: &[],
     markup: MessageMarkup::Plain,
     max_length: 1000,
     priorities: ("", ""),
@@ -62,44 +65,28 @@ const DEFAULT_POST: HttpChannelRow = HttpChannelRow {
     pings: None,
 };
 
-const fn secret_field(
+const fn field(
     key: &'static str,
+    kind: ChannelFieldKind,
     requirement: ChannelFieldRequirement,
     description: &'static str,
 ) -> ChannelField {
-    ChannelField { key, kind: ChannelFieldKind::Secret(check_not_empty), requirement, description }
+    ChannelField { key, kind, requirement, description }
 }
 
 const fn base_url_field(requirement: ChannelFieldRequirement, description: &'static str) -> ChannelField {
-    ChannelField { key: "base_url", kind: ChannelFieldKind::Text(check_base_url), requirement, description }
+    field("base_url", Text(check_base_url), requirement, description)
 }
 
 const fn priority_field(min: i64, max: i64, default: &'static str) -> ChannelField {
-    ChannelField {
-        key: "priority",
-        kind: ChannelFieldKind::Number(min, max),
-        requirement: ChannelFieldRequirement::Optional(default),
-        description: "the priority of all messages",
-    }
+    field("priority", Number(min, max), Optional(default), "the priority of all messages")
 }
 
-const fn webhook_field(description: &'static str) -> ChannelField {
-    ChannelField {
-        key: "webhook_url",
-        kind: ChannelFieldKind::Secret(check_url),
-        requirement: ChannelFieldRequirement::Required,
-        description,
-    }
-}
+/// A text that is not empty.
+const TEXT: ChannelFieldKind = Text(check_not_empty);
 
-const fn ping_url_field(description: &'static str) -> ChannelField {
-    ChannelField {
-        key: "ping_url",
-        kind: ChannelFieldKind::Secret(check_url),
-        requirement: ChannelFieldRequirement::Required,
-        description,
-    }
-}
+/// A secret that is not empty.
+const SECRET: ChannelFieldKind = Secret(check_not_empty);
 
 /// With status 429, `retry_after` contains the delay in seconds, like the header. `flags` 4 is
 /// `SUPPRESS_EMBEDS`: no previews of URLs.
@@ -107,7 +94,12 @@ const DISCORD: ChannelKind = ChannelKind {
     name: "discord",
     title: "Discord",
     docs: "https://docs.discord.com/developers/resources/webhook#execute-webhook",
-    fields: &[webhook_field("the URL of the channel's webhook (a secret)")],
+    fields: &[field(
+        "webhook_url",
+        Secret(check_url),
+        Required,
+        "the URL of the channel's webhook (a secret)",
+    )],
     transport: ChannelTransport::Http(HttpChannelRow {
         body: r#"{"content":"{message}","allowed_mentions":{"parse":[]},"flags":4}"#,
         markup: MessageMarkup::Discord,
@@ -124,10 +116,10 @@ const GOTIFY: ChannelKind = ChannelKind {
     title: "Gotify",
     docs: "https://gotify.net/docs/pushmsg",
     fields: &[
-        base_url_field(ChannelFieldRequirement::Required, "the URL of the server"),
+        base_url_field(Required, "the URL of the server"),
         HEADERS,
         priority_field(0, 10, "5, or 8 if you have to act"),
-        secret_field("token", ChannelFieldRequirement::Required, "the token of an application (a secret)"),
+        field("token", SECRET, Required, "the token of an application (a secret)"),
     ],
     transport: ChannelTransport::Http(HttpChannelRow {
         url: HttpChannelUrl::Base("/message"),
@@ -146,7 +138,10 @@ const HEALTHCHECKS: ChannelKind = ChannelKind {
     purpose: ChannelPurpose::Pings,
     fields: &[
         HEADERS,
-        ping_url_field(
+        field(
+            "ping_url",
+            Secret(check_url),
+            Required,
             "the ping URL of the check (a secret), with UUID or slug, at healthchecks.io or on your own server",
         ),
     ],
@@ -170,7 +165,15 @@ const KUMA: ChannelKind = ChannelKind {
     title: "Uptime Kuma",
     docs: "https://github.com/louislam/uptime-kuma/blob/master/server/routers/api-router.js",
     purpose: ChannelPurpose::Pings,
-    fields: &[HEADERS, ping_url_field("the push URL of the monitor (a secret), as shown by Uptime Kuma")],
+    fields: &[
+        HEADERS,
+        field(
+            "ping_url",
+            Secret(check_url),
+            Required,
+            "the push URL of the monitor (a secret), as shown by Uptime Kuma",
+        ),
+    ],
     transport: ChannelTransport::Http(HttpChannelRow {
         method: Method::GET,
         url: HttpChannelUrl::Setting("ping_url"),
@@ -191,37 +194,22 @@ const MAIL: ChannelKind = ChannelKind {
     title: "e-mail (SMTP)",
     docs: "https://www.rfc-editor.org/rfc/rfc5321",
     fields: &[
-        ChannelField {
-            key: "from",
-            kind: ChannelFieldKind::Text(crate::mail::check_mailbox),
-            requirement: ChannelFieldRequirement::Required,
-            description: "the sender: an address, or `Name <address>`",
-        },
-        secret_field("password", ChannelFieldRequirement::Optional("no login"), "the password (a secret)"),
-        ChannelField {
-            key: "security",
-            kind: ChannelFieldKind::Words(&["starttls", "tls", "none"]),
-            requirement: ChannelFieldRequirement::Default("starttls"),
-            description: "`starttls` (port 587), `tls` from the start (port 465) or `none` (port 25)",
-        },
-        ChannelField {
-            key: "server",
-            kind: ChannelFieldKind::Text(check_server),
-            requirement: ChannelFieldRequirement::Required,
-            description: "the mail server: NAME, NAME:PORT, IPV4:PORT or [IPV6]:PORT",
-        },
-        ChannelField {
-            key: "to",
-            kind: ChannelFieldKind::List(crate::mail::check_mailbox),
-            requirement: ChannelFieldRequirement::Required,
-            description: "the recipients: an address or a list of addresses",
-        },
-        ChannelField {
-            key: "username",
-            kind: ChannelFieldKind::Text(check_not_empty),
-            requirement: ChannelFieldRequirement::Optional("no login"),
-            description: "the user name",
-        },
+        field("from", Text(check_mailbox), Required, "the sender: an address, or `Name <address>`"),
+        field("password", SECRET, Optional("no login"), "the password (a secret)"),
+        field(
+            "security",
+            Words(&["starttls", "tls", "none"]),
+            Default("starttls"),
+            "`starttls` (port 587), `tls` from the start (port 465) or `none` (port 25)",
+        ),
+        field(
+            "server",
+            Text(check_server),
+            Required,
+            "the mail server: NAME, NAME:PORT, IPV4:PORT or [IPV6]:PORT",
+        ),
+        field("to", List(check_mailbox), Required, "the recipients: an address or a list of addresses"),
+        field("username", TEXT, Optional("no login"), "the user name"),
     ],
     dependent: &[("password", "username"), ("username", "password")],
     transport: ChannelTransport::Mail,
@@ -235,15 +223,15 @@ const MATRIX: ChannelKind = ChannelKind {
     title: "Matrix",
     docs: "https://spec.matrix.org/v1.11/client-server-api/#put_matrixclientv3roomsroomidsendeventtypetxnid",
     fields: &[
-        base_url_field(ChannelFieldRequirement::Required, "the URL of the homeserver"),
+        base_url_field(Required, "the URL of the homeserver"),
         HEADERS,
-        ChannelField {
-            key: "room_id",
-            kind: ChannelFieldKind::Text(check_room),
-            requirement: ChannelFieldRequirement::Required,
-            description: "the internal ID of the room, `!…`; the user of the token must be a member",
-        },
-        secret_field("token", ChannelFieldRequirement::Required, "the access token of a user (a secret)"),
+        field(
+            "room_id",
+            Text(check_room),
+            Required,
+            "the internal ID of the room, `!…`; the user of the token must be a member",
+        ),
+        field("token", SECRET, Required, "the access token of a user (a secret)"),
     ],
     transport: ChannelTransport::Http(HttpChannelRow {
         method: Method::PUT,
@@ -268,40 +256,34 @@ const MQTT: ChannelKind = ChannelKind {
     title: "MQTT",
     docs: "https://docs.oasis-open.org/mqtt/mqtt/v3.1.1/os/mqtt-v3.1.1-os.html",
     fields: &[
-        ChannelField {
-            key: "discovery_prefix",
-            kind: ChannelFieldKind::Text(check_optional_topic),
-            requirement: ChannelFieldRequirement::Default("homeassistant"),
-            description: "the discovery prefix of Home Assistant; if it is empty, no devices are announced",
-        },
-        secret_field("password", ChannelFieldRequirement::Optional("no login"), "the password (a secret)"),
-        ChannelField {
-            key: "security",
-            kind: ChannelFieldKind::Words(&["none", "tls"]),
-            requirement: ChannelFieldRequirement::Default("none"),
-            description: "`none` (port 1883) or `tls` (port 8883)",
-        },
-        ChannelField {
-            key: "server",
-            kind: ChannelFieldKind::Text(check_server),
-            requirement: ChannelFieldRequirement::Required,
-            description: "the broker: NAME, NAME:PORT, IPV4:PORT or [IPV6]:PORT",
-        },
-        ChannelField {
-            key: "topic_prefix",
-            kind: ChannelFieldKind::Text(check_topic),
-            requirement: ChannelFieldRequirement::Default("dynflare"),
-            description: "the prefix of all topics",
-        },
-        ChannelField {
-            key: "username",
-            kind: ChannelFieldKind::Text(check_not_empty),
-            requirement: ChannelFieldRequirement::Optional("no login"),
-            description: "the user name; some brokers need no password",
-        },
+        field(
+            "discovery_prefix",
+            Text(check_optional_topic),
+            Default("homeassistant"),
+            "the discovery prefix of Home Assistant; if it is empty, no devices are announced",
+        ),
+        field("password", SECRET, Optional("no login"), "the password (a secret)"),
+        field(
+            "security",
+            Words(&["none", "tls"]),
+            Default("none"),
+            "`none` (port 1883) or `tls` (port 8883)",
+        ),
+        field(
+            "server",
+            Text(check_server),
+            Required,
+            "the broker: NAME, NAME:PORT, IPV4:PORT or [IPV6]:PORT",
+        ),
+        field(
+            "topic_prefix",
+            Text(check_topic),
+            Default("dynflare"),
+            "the prefix of all topics; each instance of Dynflare needs its own",
+        ),
+        field("username", TEXT, Optional("no login"), "the user name; some brokers need no password"),
     ],
     dependent: &[("password", "username")],
-    keeps_state: true,
     transport: ChannelTransport::Mqtt,
     ..DEFAULT_CHANNEL
 };
@@ -311,26 +293,13 @@ const NTFY: ChannelKind = ChannelKind {
     title: "ntfy",
     docs: "https://docs.ntfy.sh/publish/#publish-as-json",
     fields: &[
-        base_url_field(ChannelFieldRequirement::Default("https://ntfy.sh"), "the URL of the server"),
+        base_url_field(Default("https://ntfy.sh"), "the URL of the server"),
         HEADERS,
-        secret_field(
-            "password",
-            ChannelFieldRequirement::Optional("no login"),
-            "the password (a secret), if there is no token",
-        ),
+        field("password", SECRET, Optional("no login"), "the password (a secret), if there is no token"),
         priority_field(1, 5, "3, or 4 if you have to act"),
-        secret_field("token", ChannelFieldRequirement::Optional("no login"), "an access token (a secret)"),
-        secret_field(
-            "topic",
-            ChannelFieldRequirement::Required,
-            "the topic (a secret: anyone who knows it can read the messages)",
-        ),
-        ChannelField {
-            key: "username",
-            kind: ChannelFieldKind::Text(check_not_empty),
-            requirement: ChannelFieldRequirement::Optional("no login"),
-            description: "the user name, if there is no token",
-        },
+        field("token", SECRET, Optional("no login"), "an access token (a secret)"),
+        field("topic", SECRET, Required, "the topic (a secret: anyone who knows it can read the messages)"),
+        field("username", TEXT, Optional("no login"), "the user name, if there is no token"),
     ],
     dependent: &[("password", "username"), ("username", "password")],
     exclusive: &[("password", "token")],
@@ -353,18 +322,18 @@ const PROGRAM: ChannelKind = ChannelKind {
     title: "a program on this machine",
     docs: "https://pubs.opengroup.org/onlinepubs/9799919799/functions/posix_spawn.html",
     fields: &[
-        ChannelField {
-            key: "command",
-            kind: ChannelFieldKind::List(check_not_empty),
-            requirement: ChannelFieldRequirement::Required,
-            description: "the program and its arguments, as a list; no shell is used",
-        },
-        ChannelField {
-            key: "timeout",
-            kind: ChannelFieldKind::Duration(Duration::from_millis(100), Duration::from_secs(300)),
-            requirement: ChannelFieldRequirement::Optional("10s"),
-            description: "the time limit, after which the program and all its child processes are killed",
-        },
+        field(
+            "command",
+            List(check_not_empty),
+            Required,
+            "the program and its arguments, as a list; no shell is used",
+        ),
+        field(
+            "timeout",
+            ChannelFieldKind::Duration(Duration::from_millis(100), Duration::from_secs(300)),
+            Optional("10s"),
+            "the time limit, after which the program and all its child processes are killed",
+        ),
     ],
     transport: ChannelTransport::Program,
     ..DEFAULT_CHANNEL
@@ -375,18 +344,16 @@ const PUSHOVER: ChannelKind = ChannelKind {
     title: "Pushover",
     docs: "https://pushover.net/api",
     fields: &[
-        base_url_field(ChannelFieldRequirement::Default("https://api.pushover.net"), "the URL of the API"),
+        base_url_field(Default("https://api.pushover.net"), "the URL of the API"),
+        field("device", TEXT, Optional("all"), "the names of the devices, separated by commas"),
         priority_field(-2, 1, "0"),
-        secret_field("token", ChannelFieldRequirement::Required, "the token of an application (a secret)"),
-        secret_field(
-            "user_key",
-            ChannelFieldRequirement::Required,
-            "the key of a user or of a group (a secret)",
-        ),
+        field("token", SECRET, Required, "the token of an application (a secret)"),
+        field("user_key", SECRET, Required, "the key of a user or of a group (a secret)"),
     ],
     transport: ChannelTransport::Http(HttpChannelRow {
         url: HttpChannelUrl::Base("/1/messages.json"),
         body: r#"{"token":"{token}","user":"{user_key}","title":"{title}","message":"{message}","priority":{priority},"timestamp":{at}}"#,
+        optional_members: &[r#""device":"{device}""#],
         priorities: ("0", "0"),
         ..DEFAULT_POST
     }),
@@ -397,9 +364,13 @@ const SLACK: ChannelKind = ChannelKind {
     name: "slack",
     title: "Slack",
     docs: "https://docs.slack.dev/messaging/sending-messages-using-incoming-webhooks",
-    fields: &[webhook_field("the URL of the incoming webhook (a secret)")],
+    fields: &[
+        field("channel", TEXT, Optional("that of the webhook"), "the channel, if the webhook allows others"),
+        field("webhook_url", Secret(check_url), Required, "the URL of the incoming webhook (a secret)"),
+    ],
     transport: ChannelTransport::Http(HttpChannelRow {
         body: r#"{"text":"{message}","mrkdwn":false,"unfurl_links":false}"#,
+        optional_members: &[r#""channel":"{channel}""#],
         markup: MessageMarkup::Slack,
         ..DEFAULT_POST
     }),
@@ -413,18 +384,15 @@ const TELEGRAM: ChannelKind = ChannelKind {
     title: "Telegram",
     docs: "https://core.telegram.org/bots/api#sendmessage",
     fields: &[
-        base_url_field(ChannelFieldRequirement::Default("https://api.telegram.org"), "the URL of the API"),
-        ChannelField {
-            key: "chat_id",
-            kind: ChannelFieldKind::Text(check_not_empty),
-            requirement: ChannelFieldRequirement::Required,
-            description: "the chat: a number in quotes, or `@name` of a channel",
-        },
-        secret_field("token", ChannelFieldRequirement::Required, "the token of the bot (a secret)"),
+        base_url_field(Default("https://api.telegram.org"), "the URL of the API"),
+        field("chat_id", TEXT, Required, "the chat: a number in quotes, or `@name` of a channel"),
+        field("thread_id", Number(1, 0x7fff_ffff), Optional("none"), "the number of a topic in a group"),
+        field("token", SECRET, Required, "the token of the bot (a secret)"),
     ],
     transport: ChannelTransport::Http(HttpChannelRow {
         url: HttpChannelUrl::Base("/bot{token}/sendMessage"),
         body: r#"{"chat_id":"{chat_id}","text":"{message}","link_preview_options":{"is_disabled":true}}"#,
+        optional_members: &[r#""message_thread_id":{thread_id}"#],
         retry_seconds_pointer: Some("/parameters/retry_after"),
         ..DEFAULT_POST
     }),
@@ -436,30 +404,26 @@ const WEBHOOK: ChannelKind = ChannelKind {
     title: "any HTTP endpoint",
     docs: "https://www.rfc-editor.org/rfc/rfc9110",
     fields: &[
-        ChannelField {
-            key: "body",
-            kind: ChannelFieldKind::Text(check_template),
-            requirement: ChannelFieldRequirement::Default("{json}"),
-            description: "the body, with placeholders such as `{title}`; values are escaped as JSON if it starts with `{` or `[`",
-        },
-        HEADERS,
-        ChannelField {
-            key: "method",
-            kind: ChannelFieldKind::Words(&["GET", "PATCH", "POST", "PUT"]),
-            requirement: ChannelFieldRequirement::Default("POST"),
-            description: "the method; a `GET` has no body",
-        },
-        secret_field(
-            "token",
-            ChannelFieldRequirement::Optional("none"),
-            "a secret for the placeholder `{token}` in `body`",
+        field(
+            "body",
+            Text(check_template),
+            Default("{json}"),
+            "the body, with placeholders such as `{title}`; values are escaped for JSON, forms and XML",
         ),
-        ChannelField {
-            key: "webhook_url",
-            kind: ChannelFieldKind::Secret(check_url_template),
-            requirement: ChannelFieldRequirement::Required,
-            description: "the URL (a secret); may contain placeholders such as `{title}`",
-        },
+        HEADERS,
+        field(
+            "method",
+            Words(&["GET", "PATCH", "POST", "PUT"]),
+            Default("POST"),
+            "the method; a `GET` has no body",
+        ),
+        field("token", SECRET, Optional("none"), "a secret for the placeholder `{token}` in `body`"),
+        field(
+            "webhook_url",
+            Secret(check_url_template),
+            Required,
+            "the URL (a secret); may contain placeholders such as `{title}`",
+        ),
     ],
     transport: ChannelTransport::Http(HttpChannelRow { headers: &[], body: "{body}", ..DEFAULT_POST }),
     ..DEFAULT_CHANNEL

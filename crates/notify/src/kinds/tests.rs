@@ -30,6 +30,7 @@ fn requests_use_only_known_placeholders() {
         let pings = row.pings.iter().flat_map(|row| [&row.succeeded, &row.failed, &row.test]);
         let queries = pings.filter_map(|suffix| suffix.query);
         let texts = row.headers.iter().map(|row| row.1).chain([path, row.body]).chain(queries);
+        let texts = texts.chain(row.optional_members.iter().copied());
         for word in texts.flat_map(placeholders) {
             let is_known = PLACES.iter().any(|(placeholder, _)| *placeholder == word)
                 || MORE.contains(&word)

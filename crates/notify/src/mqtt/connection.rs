@@ -42,10 +42,11 @@ impl MqttConnection {
     pub(super) async fn log_in(
         mut stream: Box<dyn ByteStream>,
         server: &Endpoint,
+        will: (&str, &[u8]),
         login: packet::MqttLogin<'_>,
     ) -> Result<Self, Fault> {
         let client = format!("dynflare-{:08x}", getrandom::u64().unwrap_or_default() & 0xffff_ffff);
-        let packet = packet::connect(&client, login);
+        let packet = packet::connect(&client, will, login);
         let packet = packet
             .map_err(|_| Fault::new(FaultClass::Invalid, "the user name or password is too long for MQTT"))?;
         let response = async {
@@ -159,11 +160,10 @@ impl MqttConnection {
             }
         }
     }
-}
 
-impl Drop for MqttConnection {
-    /// Without this packet, a broker logs an error. Nothing waits for it, because the program may be ending.
-    fn drop(&mut self) {
+    /// Ends the connection, so that the broker discards the will. Nothing waits for the packet, because the program may
+    /// be ending.
+    pub(super) fn disconnect(mut self) {
         let mut context = Context::from_waker(Waker::noop());
         let _ = Pin::new(&mut self.stream).poll_write(&mut context, &packet::DISCONNECT);
         let _ = Pin::new(&mut self.stream).poll_flush(&mut context);

@@ -16,6 +16,11 @@ pub(super) fn record_topic(prefix: &str, record: &RecordIdentity) -> String {
     )
 }
 
+/// The topic that says whether Dynflare is running: `online` or `offline`. Home Assistant expects these words.
+pub(super) fn status_topic(prefix: &str) -> String {
+    format!("{prefix}/status")
+}
+
 /// The messages that define two entities for a record: its value, and whether it has a problem. Without a
 /// discovery prefix, there are none.
 pub(super) fn discovery_messages(
@@ -31,6 +36,7 @@ pub(super) fn discovery_messages(
     let topic = record_topic(prefix, record);
     let entity = |properties: Value| {
         let mut entity = json!({
+            "availability_topic": status_topic(prefix),
             "device": {
                 "identifiers": [escape_identifier(prefix)],
                 "name": "Dynflare",
@@ -121,6 +127,7 @@ mod tests {
                 "unique_id": "dynflare_cloudflare_home_example_org_AAAA",
                 "state_topic": "dynflare/cloudflare/home.example.org/AAAA/value",
                 "icon": "mdi:ip-network",
+                "availability_topic": "dynflare/status",
                 "device": device,
                 "origin": origin,
             })
@@ -132,6 +139,7 @@ mod tests {
                 "unique_id": "dynflare_cloudflare_home_example_org_AAAA_problem",
                 "state_topic": "dynflare/cloudflare/home.example.org/AAAA/problem",
                 "device_class": "problem",
+                "availability_topic": "dynflare/status",
                 "device": device,
                 "origin": origin,
             })

@@ -1,6 +1,9 @@
 //! A target behind an MQTT broker. Events are published as JSON on one topic. The values and the health of
 //! each record have their own retained topics, which are announced to Home Assistant.
 //!
+//! When the connection ends or stays silent, the broker publishes that Dynflare is offline, and Home Assistant shows the
+//! entities as unavailable. A single run that ends normally stays online, because it cannot know when the next one is due.
+//!
 //! A broker can lose retained messages when it restarts. So all of them are published again after each new
 //! connection, and otherwise only those that have changed. The packets are encoded by `packet`, because no
 //! maintained crate publishes MQTT 3.1.1 over a connection of the caller without a permanent event loop, or without
@@ -19,8 +22,9 @@ use dynflare_net::{
 use dynflare_report::history_event::{HistoryEventDetails, RecordIdentity};
 use packet::Retain;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
+use tokio::sync::watch;
 
 mod connection;
 mod discovery;
@@ -36,8 +40,7 @@ const MAX_STATE_LENGTH: usize = 255;
 /// Publishes to an MQTT broker.
 pub(super) struct MqttChannel {
     settings: NotificationSettings,
-    network: Network,
-    records: Arc<Mutex<KnownRecords>>,
+    records: Mutex<KnownRecords>,
     /// Locked during a delivery.
     broker: tokio::sync::Mutex<BrokerState>,
 }
@@ -53,8 +56,8 @@ struct KnownRecords {
 }
 
 /// What the broker has received.
-#[derive(Default)]
 struct BrokerState {
+    network: watch::Receiver<Network>,
     connection: Option<MqttConnection>,
     /// The retained messages, by topic.
     retained: BTreeMap<String, Vec<u8>>,
@@ -95,13 +98,10 @@ impl KnownRecords {
 }
 
 impl MqttChannel {
-    pub(super) fn new(settings: &NotificationSettings, network: &Network) -> Self {
-        Self {
-            settings: settings.clone(),
-            network: network.clone(),
-            records: Arc::default(),
-            broker: tokio::sync::Mutex::default(),
-        }
+    pub(super) fn new(settings: &NotificationSettings, network: watch::Receiver<Network>) -> Self {
+        let broker =
+            BrokerState { network, connection: None, retained: BTreeMap::new(), is_interrupted: false };
+        Self { settings: settings.clone(), records: Mutex::default(), broker: broker.into() }
     }
 
     fn text(&self, key: &str) -> String {
@@ -188,27 +188,40 @@ impl MqttChannel {
                 add(format!("{topic}/problem"), problem.as_bytes().to_vec());
             }
         }
+        if !records.states.is_empty() {
+            add(discovery::status_topic(&prefix), b"online".to_vec());
+        }
         publications
     }
 
-    /// Publishes what the broker has not received yet.
-    async fn deliver(&self, job: &NotificationJob) -> Result<(), Fault> {
+    /// Publishes what the broker has not received yet. Without a job, it repeats that Dynflare is online: the will of an
+    /// earlier connection or of another replica can arrive at any time.
+    async fn deliver(&self, job: Option<&NotificationJob>) -> Result<(), Fault> {
+        let status_topic = discovery::status_topic(&self.text("topic_prefix"));
         let mut broker = self.broker.lock().await;
+        let is_reconfigured = broker.network.has_changed().unwrap_or(false);
+        let network = broker.network.borrow_and_update().clone();
         let open = match broker.connection.take() {
+            Some(connection) if is_reconfigured => {
+                connection.disconnect();
+                None
+            }
             Some(mut connection) => connection.is_alive().await.then_some(connection),
             None => None,
         };
         let is_new = open.is_none();
         let mut connection = match open {
             Some(connection) => connection,
-            None => self.connect().await?,
+            None => self.connect(&network, &status_topic).await?,
         };
         if is_new && !broker.is_interrupted {
             broker.retained.clear();
+        } else if is_new || job.is_none() {
+            broker.retained.remove(&status_topic);
         }
         let is_continued = is_new && broker.is_interrupted;
         broker.is_interrupted = true;
-        if let NotificationJob::Message(message) = job
+        if let Some(NotificationJob::Message(message)) = job
             && !self.has_received(&message.id)
         {
             let (topic, payload) =
@@ -236,12 +249,10 @@ impl MqttChannel {
     }
 
     /// Opens a connection and logs in.
-    async fn connect(&self) -> Result<MqttConnection, Fault> {
-        let security =
-            if self.text("security") == "tls" { TransportSecurity::Tls } else { TransportSecurity::Plain };
-        let default_port = match security {
-            TransportSecurity::Plain => 1883,
-            TransportSecurity::Tls => 8883,
+    async fn connect(&self, network: &Network, status_topic: &str) -> Result<MqttConnection, Fault> {
+        let (security, default_port) = match self.text("security").as_str() {
+            "tls" => (TransportSecurity::Tls, 8883),
+            _ => (TransportSecurity::Plain, 1883),
         };
         let server = Endpoint::parse(&self.text("server"), default_port)
             .map_err(|error| Fault::new(FaultClass::Invalid, error.to_string()))?;
@@ -249,15 +260,14 @@ impl MqttChannel {
         let login = name.as_deref().map(|name| (name, password.as_deref()));
         let mut phase = RequestPhase::Connect;
         let connect = async {
-            let stream =
-                server.connect(&self.network, ConnectionRoute::default(), security, &mut phase).await;
+            let stream = server.connect(network, ConnectionRoute::default(), security, &mut phase).await;
             let stream = stream.map_err(|error| error.into_fault(RequestEffect::Read))?;
             phase = RequestPhase::Exchange;
-            MqttConnection::log_in(stream, &server, login).await
+            MqttConnection::log_in(stream, &server, (status_topic, b"offline"), login).await
         };
         let result = tokio::time::timeout(TIMEOUT, connect).await;
         result.unwrap_or_else(|_| {
-            let error = server.timeout_error(&self.network, phase, TIMEOUT);
+            let error = server.timeout_error(network, phase, TIMEOUT);
             Err(error.into_fault(RequestEffect::Read))
         })
     }
@@ -272,7 +282,7 @@ fn state_text(values: &[String]) -> String {
 impl NotificationChannel for MqttChannel {
     fn send<'a>(&'a self, job: &'a NotificationJob) -> BoxFuture<'a, Result<(), Fault>> {
         self.note_records(job);
-        Box::pin(self.deliver(job))
+        Box::pin(self.deliver(Some(job)))
     }
 
     fn resend_effect(&self, job: &NotificationJob) -> NotificationResendEffect {
@@ -286,7 +296,22 @@ impl NotificationChannel for MqttChannel {
         }
     }
 
-    fn reopen(&self, settings: &NotificationSettings, network: &Network) -> Box<dyn NotificationChannel> {
-        Box::new(Self { records: Arc::clone(&self.records), ..Self::new(settings, network) })
+    fn keep_alive(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async {
+            loop {
+                tokio::time::sleep(Duration::from_secs((packet::KEEP_ALIVE / 2).into())).await;
+                if !self.records().states.is_empty() {
+                    // The next job reports a failure that persists.
+                    let _ = self.deliver(None).await;
+                }
+            }
+        })
+    }
+
+    fn finish(&self) {
+        if let Some(connection) = self.broker.try_lock().ok().and_then(|mut broker| broker.connection.take())
+        {
+            connection.disconnect();
+        }
     }
 }

@@ -9,15 +9,14 @@ const CLEAN_SESSION: u8 = 0x02;
 const HAS_PASSWORD: u8 = 0x40;
 const HAS_USERNAME: u8 = 0x80;
 
+/// The flags of CONNECT for a will that is retained and has `QoS` 1 (§3.1.2.5 to §3.1.2.7).
+const RETAINED_WILL: u8 = 0x2c;
+
 /// After one and a half times this number of seconds without a packet, the broker closes the connection (§3.1.2.10).
-/// There is usually one after each round. Some services accept at most 20 minutes.
-const KEEP_ALIVE: u16 = 20 * 60;
+pub(super) const KEEP_ALIVE: u16 = 120;
 
 /// The maximum size of a packet's variable part (§2.2.3), in bytes.
 const MAX_LENGTH: usize = 268_435_455;
-
-/// The maximum size of a string or a binary field (§1.5.3), in bytes.
-const MAX_FIELD_LENGTH: usize = 65_535;
 
 /// A value is too long for a packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,17 +25,24 @@ pub(super) struct PacketTooLong;
 /// A user name, with or without a password.
 pub(super) type MqttLogin<'a> = Option<(&'a str, Option<&'a str>)>;
 
-/// CONNECT (§3.1): a new session that ends with the connection.
-pub(super) fn connect(client: &str, login: MqttLogin<'_>) -> Result<Vec<u8>, PacketTooLong> {
+/// CONNECT (§3.1): a new session that ends with the connection. If that ends without DISCONNECT, the broker publishes
+/// the will: a topic and its payload.
+pub(super) fn connect(
+    client: &str,
+    will: (&str, &[u8]),
+    login: MqttLogin<'_>,
+) -> Result<Vec<u8>, PacketTooLong> {
     let flags = match login {
         None => CLEAN_SESSION,
         Some((_, None)) => CLEAN_SESSION | HAS_USERNAME,
         Some((_, Some(_))) => CLEAN_SESSION | HAS_USERNAME | HAS_PASSWORD,
     };
     let mut body = PROTOCOL.to_vec();
-    body.push(flags);
+    body.push(flags | RETAINED_WILL);
     body.extend(KEEP_ALIVE.to_be_bytes());
     write_field(client.as_bytes(), &mut body)?;
+    write_field(will.0.as_bytes(), &mut body)?;
+    write_field(will.1, &mut body)?;
     if let Some((name, password)) = login {
         write_field(name.as_bytes(), &mut body)?;
         if let Some(password) = password {
@@ -100,7 +106,6 @@ pub(super) fn parse_ack(bytes: [u8; 4]) -> Option<MqttAck> {
 
 fn write_field(bytes: &[u8], output: &mut Vec<u8>) -> Result<(), PacketTooLong> {
     let length = u16::try_from(bytes.len()).map_err(|_| PacketTooLong)?;
-    debug_assert!(bytes.len() <= MAX_FIELD_LENGTH);
     output.extend(length.to_be_bytes());
     output.extend(bytes);
     Ok(())
@@ -132,16 +137,16 @@ mod tests {
     #[test]
     fn encodes_packets_as_in_the_standard() {
         assert_eq!(
-            connect("c", None).expect("fits"),
-            b"\x10\x0d\x00\x04MQTT\x04\x02\x04\xb0\x00\x01c".to_vec()
+            connect("c", ("t", b"w"), None).expect("fits"),
+            b"\x10\x13\x00\x04MQTT\x04\x2e\x00\x78\x00\x01c\x00\x01t\x00\x01w".to_vec()
         );
         assert_eq!(
-            connect("c", Some(("u", Some("pw")))).expect("fits"),
-            b"\x10\x14\x00\x04MQTT\x04\xc2\x04\xb0\x00\x01c\x00\x01u\x00\x02pw".to_vec()
+            connect("c", ("t", b"w"), Some(("u", Some("pw")))).expect("fits"),
+            b"\x10\x1a\x00\x04MQTT\x04\xee\x00\x78\x00\x01c\x00\x01t\x00\x01w\x00\x01u\x00\x02pw".to_vec()
         );
         assert_eq!(
-            connect("c", Some(("u", None))).expect("fits"),
-            b"\x10\x10\x00\x04MQTT\x04\x82\x04\xb0\x00\x01c\x00\x01u".to_vec()
+            connect("c", ("t", b"w"), Some(("u", None))).expect("fits"),
+            b"\x10\x16\x00\x04MQTT\x04\xae\x00\x78\x00\x01c\x00\x01t\x00\x01w\x00\x01u".to_vec()
         );
         assert_eq!(
             publish("a/b", 10, b"x", Retain::Retained).expect("fits"),

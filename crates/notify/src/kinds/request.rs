@@ -18,6 +18,8 @@ pub struct HttpChannelRow {
     pub headers: &'static [(&'static str, &'static str)],
     /// The body. It is JSON if it begins with a bracket. `{body}` is the template of the user.
     pub body: &'static str,
+    /// More members of a JSON object in `body`. A member is left out if one of its placeholders has no value.
+    pub optional_members: &'static [&'static str],
     /// How the service formats text.
     pub markup: MessageMarkup,
     /// The maximum length of a message in characters.
