@@ -2,6 +2,7 @@
 
 use crate::draft::{DraftEntry, DraftNotificationTarget, DraftValue, ImportDraft};
 use crate::files::InputFiles;
+use crate::finding::ImportFindingKind;
 use crate::render::{is_reference, quoted};
 use crate::shoutrrr;
 use crate::tool::Tool;
@@ -14,6 +15,8 @@ pub struct NotificationTable {
     pub kind: &'static str,
     /// The keys and values of its table, as TOML. They contain secrets.
     pub toml: String,
+    /// How the target differs from the meaning of its URL, without secrets. Only the first target of a URL has them.
+    pub remarks: Vec<String>,
 }
 
 impl fmt::Debug for NotificationTable {
@@ -24,23 +27,30 @@ impl fmt::Debug for NotificationTable {
 
 /// Converts URLs that are separated by spaces, line breaks or commas. The error contains no secrets.
 pub fn notification_tables(urls: &str) -> Result<Vec<NotificationTable>, String> {
-    let mut draft = ImportDraft::new(Tool::Dynflare, &[], InputFiles::default());
+    let mut tables = Vec::new();
     for text in separate(urls) {
+        let mut draft = ImportDraft::new(Tool::Dynflare, &[], InputFiles::default());
         shoutrrr::add(&mut draft, &NamedScalar { key: String::new(), line: 1, text });
+        if let Some(finding) =
+            draft.findings.iter().find(|finding| finding.kind != ImportFindingKind::Changed)
+        {
+            return Err(finding.reason.clone());
+        }
+        let is_literal =
+            |entry: &DraftEntry| matches!(&entry.value, DraftValue::Literal(text) if !is_reference(text));
+        if !draft.targets.iter().flat_map(|target| &target.entries).all(is_literal) {
+            // The configuration would read a file or run a program instead.
+            return Err(
+                "no part of the URL may begin with `file:`, `env:`, `cmd:` or `credential:`".to_owned()
+            );
+        }
+        let mut remarks = draft.findings.into_iter().map(|finding| finding.reason).collect();
+        tables.extend(draft.targets.iter().map(|target| table(target, std::mem::take(&mut remarks))));
     }
-    if let Some(finding) = draft.findings.into_iter().next() {
-        return Err(finding.reason);
-    }
-    let is_literal =
-        |entry: &DraftEntry| matches!(&entry.value, DraftValue::Literal(text) if !is_reference(text));
-    if !draft.targets.iter().flat_map(|target| &target.entries).all(is_literal) {
-        // The configuration would read a file or run a program instead.
-        return Err("no part of the URL may begin with `file:`, `env:`, `cmd:` or `credential:`".to_owned());
-    }
-    Ok(draft.targets.iter().map(table).collect())
+    Ok(tables)
 }
 
-fn table(target: &DraftNotificationTarget) -> NotificationTable {
+fn table(target: &DraftNotificationTarget, remarks: Vec<String>) -> NotificationTable {
     let mut toml = format!("type = {}\n", quoted(target.kind));
     for (key, value) in &target.toml_values {
         let _ = writeln!(toml, "{key} = {value}");
@@ -50,7 +60,7 @@ fn table(target: &DraftNotificationTarget) -> NotificationTable {
             &entry.value;
         let _ = writeln!(toml, "{} = {}", entry.key, quoted(text));
     }
-    NotificationTable { kind: target.kind, toml }
+    NotificationTable { kind: target.kind, toml, remarks }
 }
 
 /// Separates URLs. A URL can contain commas, so they only count before the scheme of another one.
@@ -105,7 +115,7 @@ mod tests {
                 ("ntfy", "type = \"ntfy\"\nbase_url = \"https://ntfy.sh\"\ntopic = \"al\\\"erts\"\n"),
                 (
                     "mail",
-                    "type = \"mail\"\nto = [\"c@d.example\"]\nserver = \"mail.example.org\"\nfrom = \"a@b.example\"\n\
+                    "type = \"mail\"\nto = [\"c@d.example\"]\nserver = \"mail.example.org:25\"\nfrom = \"a@b.example\"\n\
                      security = \"starttls\"\n"
                 ),
             ]

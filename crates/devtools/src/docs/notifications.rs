@@ -80,14 +80,15 @@ receive all events.
 | Telegram | `tgram://BOT:TOKEN/CHAT` | `telegram://BOT:TOKEN@telegram?chats=CHAT` |
 | Any HTTP endpoint | | `generic+https://SERVER/PATH` |
 
-Dynflare always uses HTTPS for `gotify://` and `ntfy://`. If your server only supports HTTP, add `?disabletls=yes` to a \
-Gotify URL, or `?scheme=http` to an ntfy URL.
+Dynflare always uses HTTPS for `gotify://` and `ntfy://`. If your server only supports HTTP, add `?disabletls=yes`. \
+The password of a `mailto://` URL is only sent without encryption if you add `?mode=insecure`. `dynflare check` names each \
+parameter that Dynflare ignores, unless it only affects the appearance or the timing of messages.
 ";
 
 const TEMPLATES: &str = "
 ## Placeholders
 
-The settings `body` and `webhook_url` of a webhook can contain these. Their values are escaped as needed in JSON and URLs. \
+The settings `body` and `webhook_url` of a webhook can contain these. Their values are escaped as needed in JSON, URLs, forms and XML. \
 With a placeholder that belongs to a single record (%SINGLE%), the webhook receives a message for each record.
 ";
 

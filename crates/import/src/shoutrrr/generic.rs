@@ -1,14 +1,13 @@
 //! Converts `generic://` URLs, which send messages to any HTTP endpoint
 //! (<https://containrrr.dev/shoutrrr/v0.8/services/generic/>).
 
-use super::{Url, part};
-use crate::draft::{DraftNotificationTarget, ImportDraft};
+use super::url::NotificationUrl;
+use super::{UrlTargets, target};
+use crate::draft::ImportDraft;
 use crate::render::quoted;
 use crate::tree::NamedScalar;
 use crate::url::decoded;
 use crate::webhook;
-use dynflare_core::account_field::FieldVisibility;
-use std::borrow::Cow;
 
 /// The parameters that are settings of shoutrrr. After a `_`, they are sent to the endpoint like all others.
 const SETTINGS: &[&str] =
@@ -17,56 +16,57 @@ const SETTINGS: &[&str] =
 /// The methods that a webhook supports.
 const METHODS: &[&str] = &["GET", "PATCH", "POST", "PUT"];
 
-/// Adds the webhook of a URL.
-pub(super) fn add(draft: &mut ImportDraft<'_>, url: &Url, scalar: &NamedScalar) {
-    let setting = |key: &str| url.asked(key).filter(|value| !value.is_empty());
-    let method = setting("method").or(setting("requestmethod")).unwrap_or("POST").to_uppercase();
-    if url.host.is_empty() || url.user.is_some() || !METHODS.contains(&method.as_str()) {
-        let reason = "a webhook needs a host, no user name in its URL, and one of the methods GET, PATCH, POST and PUT: add a \
-                      `[notify.NAME]` table with `type = \"webhook\"`, and put credentials into `headers`";
-        return draft.report_ignored(scalar, reason);
+/// The webhook of a URL.
+pub(super) fn convert(
+    url: &mut NotificationUrl,
+    draft: &mut ImportDraft<'_>,
+    scalar: &NamedScalar,
+) -> UrlTargets {
+    let method =
+        url.take(&["method", "requestmethod"]).map_or("POST".to_owned(), |method| method.to_uppercase());
+    if url.host.is_empty()
+        || url.user.is_some()
+        || url.password.is_some()
+        || !METHODS.contains(&method.as_str())
+    {
+        return url.refuse(
+            "needs a host, no user name, and one of the methods GET, PATCH, POST and PUT: add a `[notify.NAME]` table \
+             with `type = \"webhook\"`, and put credentials into `headers`",
+        );
     }
-    let transport = url.scheme.strip_prefix("generic+").unwrap_or_else(|| url.transport());
-    let (mut query, mut entries, mut fields) = (Vec::new(), Vec::new(), serde_json::Map::new());
-    for pair in url.raw_query.split('&').filter(|pair| !pair.is_empty()) {
-        let (key, value) = pair.split_once('=').unwrap_or((pair, ""));
+    let transport = if url.scheme == "generic+http" { "http" } else { url.take_transport() };
+    let is_json = url.take_word("template", &["json"]).is_some();
+    let [content_type, title_key, message_key] =
+        ["contenttype", "titlekey", "messagekey"].map(|name| url.take(&[name]));
+    let (mut target, mut query, mut fields) = (target("webhook"), Vec::new(), serde_json::Map::new());
+    let is_setting = |key: &str| SETTINGS.iter().any(|name| key.eq_ignore_ascii_case(name));
+    for pair in std::mem::take(&mut url.raw_parameters) {
+        let (key, value) = pair.split_once('=').unwrap_or((&pair, ""));
         let (key, value) = (decoded(key), decoded(&value.replace('+', " ")));
-        let is_setting = |key: &str| SETTINGS.iter().any(|name| key.eq_ignore_ascii_case(name));
         if let Some(name) = key.strip_prefix('@') {
-            let key = format!("headers.{}", quoted(&header_name(name)));
-            entries.push(part(&key, &value, FieldVisibility::Secret, scalar.line));
-        } else if let Some(name) = key.strip_prefix('$') {
+            target = target.with_secret(&format!("headers.{}", quoted(&header_name(name))), &*value);
+        } else if let Some(name) = key.strip_prefix('$').filter(|_| is_json) {
             fields.insert(name.to_owned(), value.into());
-        } else if !is_setting(&key) {
+        } else if key.starts_with('$') || is_setting(&key) {
+            url.raw_parameters.push(pair);
+        } else {
             let unescaped = pair.strip_prefix('_').filter(|_| key.strip_prefix('_').is_some_and(is_setting));
-            query.push(unescaped.unwrap_or(pair));
+            query.push(unescaped.unwrap_or(&pair).to_owned());
         }
     }
     let query = if query.is_empty() { String::new() } else { format!("?{}", query.join("&")) };
     let address = format!("{transport}://{}{}{query}", url.host, url.raw_path);
     // Dynflare would interpret a word in braces as a placeholder.
     let address = address.replace('{', "%7B").replace('}', "%7D");
-    entries.push(part("webhook_url", &address, FieldVisibility::Secret, scalar.line));
-    if let Some(kind) = setting("contenttype") {
-        entries.push(part("headers.Content-Type", kind, FieldVisibility::Plain, scalar.line));
-    }
-    let body = if setting("template").is_some_and(|name| name.eq_ignore_ascii_case("json")) {
-        fields.insert(setting("titlekey").unwrap_or("title").to_owned(), "{title}".into());
-        fields.insert(setting("messagekey").unwrap_or("message").to_owned(), "{message}".into());
-        Cow::Owned(serde_json::Value::Object(fields).to_string())
-    } else {
-        Cow::Borrowed("{message}")
-    };
-    let mut toml_values = vec![("method", quoted(&method))];
-    webhook::add_body(draft, scalar, &body, (&mut entries, &mut toml_values));
-    let line = scalar.line;
-    draft.add_notification_target(DraftNotificationTarget {
-        kind: "webhook",
-        entries,
-        toml_values,
-        line,
-        file: 0,
-    });
+    let mut target = target
+        .with_secret("webhook_url", &*address)
+        .with_plain("headers.Content-Type", content_type.as_deref());
+    fields.insert(title_key.unwrap_or("title".to_owned()), "{title}".into());
+    fields.insert(message_key.unwrap_or("message".to_owned()), "{message}".into());
+    let body = if is_json { serde_json::Value::Object(fields).to_string() } else { "{message}".to_owned() };
+    target.toml_values.push(("method", quoted(&method)));
+    webhook::add_body(draft, scalar, &body, (&mut target.entries, &mut target.toml_values));
+    Some(vec![target])
 }
 
 /// The name of a header that is written as one word: `acceptLanguage` is `Accept-Language`.

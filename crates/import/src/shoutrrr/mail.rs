@@ -1,122 +1,148 @@
 //! Converts URLs for e-mail.
 
-use super::{Url, part};
-use crate::draft::{DraftEntry, DraftNotificationTarget};
+use super::url::{NotificationUrl, split_list};
+use super::{UrlTargets, target};
+use crate::draft::DraftNotificationTarget;
 use crate::render::quoted;
-use dynflare_core::account_field::FieldVisibility;
+use crate::url::host;
+use std::net::IpAddr;
 
-/// The mail servers of domains for which Apprise needs no server. The user name is the complete address.
-const SERVERS: &[(&str, &str)] = &[
-    ("fastmail.com", "smtp.fastmail.com"),
-    ("gmail.com", "smtp.gmail.com"),
-    ("gmx.net", "mail.gmx.net"),
-    ("icloud.com", "smtp.mail.me.com"),
-    ("web.de", "smtp.web.de"),
-    ("yahoo.com", "smtp.mail.yahoo.com"),
+/// The mail services for which Apprise needs no server: the server, its `security`, and the domains.
+const SERVICES: &[(&str, &str, &str)] = &[
+    ("mail.gmx.com", "starttls", "gmx.at gmx.ch gmx.com gmx.de gmx.fr gmx.net"),
+    ("smtp-mail.outlook.com", "starttls", "hotmail.com hotmail.com.au live.com live.com.au"),
+    ("smtp.163.com", "tls", "163.com"),
+    ("smtp.comcast.net", "tls", "comcast.net"),
+    ("smtp.fastmail.com", "tls", include_str!("fastmail_domains.txt")),
+    ("smtp.gmail.com", "starttls", "gmail.com"),
+    ("smtp.mail.me.com", "starttls", "icloud.com"),
+    ("smtp.mail.yahoo.com", "tls", "yahoo.ca yahoo.com"),
+    ("smtp.office365.com", "starttls", "office365.com smtp.office365.com"),
+    ("smtp.outlook.com", "starttls", "outlook.com outlook.com.au smtp.outlook.com smtp.outlook.com.au"),
+    ("smtp.qq.com", "starttls", "foxmail.com qq.com"),
+    ("smtp.sendgrid.net", "tls", "sendgrid.com sendgrid.net"),
+    ("smtp.web.de", "starttls", "web.de"),
+    (
+        "smtp.yandex.ru",
+        "tls",
+        "yandex.by yandex.com yandex.fr yandex.kz yandex.ru yandex.tr yandex.ua yandex.uz",
+    ),
+    ("smtp.zoho.com", "starttls", "zoho.com zohomail.com"),
 ];
 
 /// Converts Shoutrrr's `smtp://USER:PASSWORD@SERVER/?from=ADDRESS&to=ADDRESS`.
-pub(super) fn from_smtp(url: &Url, line: usize) -> Option<DraftNotificationTarget> {
-    let from = url.asked("from").or_else(|| url.asked("fromaddress"))?;
-    let to = url.asked("to").or_else(|| url.asked("toaddresses"))?;
-    let security = match url.asked("encryption").map(str::to_lowercase).as_deref() {
-        Some("implicittls") => "tls",
-        Some("none") => "none",
-        Some(_) | None => security_of_port(&url.host),
+pub(super) fn from_smtp(url: &mut NotificationUrl) -> UrlTargets {
+    let (from, to) = (url.take(&["from", "fromaddress"])?, url.take(&["to", "toaddresses"])?);
+    if url.take_word("auth", &["none", "unknown", "plain", "login", "crammd5"]) == Some("none") {
+        url.password = None;
+    }
+    let (name, port) = split_port(&url.host);
+    let encryption =
+        url.take_word("encryption", &["auto", "explicittls", "implicittls", "none"]).unwrap_or("auto");
+    let starttls = url
+        .take_switch(&["starttls", "usestarttls"])
+        .or(url.take_switch(&["requirestarttls"]).filter(|is_on| *is_on));
+    let is_local =
+        name == "localhost" || name.trim_matches(['[', ']']).parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
+    let security = match (encryption, starttls, url.password.is_some()) {
+        ("implicittls", ..) => "tls",
+        ("auto", ..) if port == Some(465) => "tls",
+        // Without TLS, Shoutrrr only sends a password to this machine.
+        (_, Some(false), true) if !is_local => {
+            url.remarks
+                .push("the password is only sent after STARTTLS, although the URL turns that off".to_owned());
+            "starttls"
+        }
+        (_, Some(false), _) => "none",
+        // Shoutrrr still uses STARTTLS if the server offers it. A relay without a login often does not.
+        ("none", None, false) => {
+            url.remarks.push(
+                "the e-mails are not encrypted; to require STARTTLS, add the parameter `usestarttls=yes`"
+                    .to_owned(),
+            );
+            "none"
+        }
+        _ => "starttls",
     };
-    let login = url.user.as_deref().zip(url.password.as_deref());
-    Some(target((&url.host, security), login, (from, to), line))
+    let sender = sender(url, &format!("{name}:{}", port.unwrap_or(25)), security, &from);
+    Some(vec![with_recipients(sender, &split_list(&to))])
 }
 
 /// Converts Apprise's `mailtos://USER:PASSWORD@DOMAIN/?smtp=SERVER&from=ADDRESS&to=ADDRESS`.
-pub(super) fn from_mailto(url: &Url, line: usize) -> Option<DraftNotificationTarget> {
-    let (user, domain) = (url.user.as_deref()?, url.host.as_str());
-    let own_address = if user.contains('@') {
-        user.to_owned()
-    } else {
-        format!("{user}@{}", domain.split(':').next().unwrap_or_default())
-    };
-    let known = SERVERS.iter().find(|(name, _)| *name == domain).map(|(_, server)| *server);
-    let server = url.asked("smtp").or(known).unwrap_or(domain);
-    let user = url.asked("user").unwrap_or(if known.is_some() { &own_address } else { user });
-    // `from` can also be a name.
-    let from = url.asked("from").filter(|from| from.contains('@')).unwrap_or(&own_address);
-    let recipients = url.path.join(",");
-    let to = url.asked("to").unwrap_or(if recipients.is_empty() { from } else { &recipients });
-    let security = match url.asked("mode") {
-        Some("ssl") => "tls",
-        Some(_) | None => security_of_port(server),
-    };
-    let login = url.password.as_deref().map(|password| (user, password));
-    Some(target((server, security), login, (from, to), line))
-}
-
-fn security_of_port(server: &str) -> &'static str {
-    if server.ends_with(":465") { "tls" } else { "starttls" }
-}
-
-fn target(
-    (server, security): (&str, &str),
-    login: Option<(&str, &str)>,
-    (from, to): (&str, &str),
-    line: usize,
-) -> DraftNotificationTarget {
-    let plain = |key: &str, text: &str| part(key, text, FieldVisibility::Plain, line);
-    let mut entries: Vec<DraftEntry> = vec![plain("server", server), plain("from", from)];
-    if let Some((user, password)) = login {
-        entries.push(plain("username", user));
-        entries.push(part("password", password, FieldVisibility::Secret, line));
+pub(super) fn from_mailto(url: &mut NotificationUrl) -> UrlTargets {
+    let is_pgp = url.take(&["pgp"]).is_some_and(|mode| !mode.starts_with(['n', 'N']));
+    if is_pgp || url.take_switch(&["wkd"]) == Some(true) {
+        return url.refuse("requires PGP, which Dynflare does not support");
     }
-    entries.push(plain("security", security));
-    let to: Vec<String> = to.split(',').map(|one| quoted(one.trim())).collect();
-    let toml_values = vec![("to", format!("[{}]", to.join(", ")))];
-    DraftNotificationTarget { kind: "mail", entries, toml_values, line, file: 0 }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::draft::DraftValue;
-
-    fn shown(text: &str) -> Option<String> {
-        let url = Url::of(text).expect("a URL");
-        let target = if text.starts_with("smtp") { from_smtp(&url, 1) } else { from_mailto(&url, 1) }?;
-        let value = |entry: &DraftEntry| match &entry.value {
-            DraftValue::Literal(text) => text.clone(),
-            DraftValue::Reference(_) | DraftValue::Absent(_) => String::new(),
-        };
-        let values: Vec<String> = target.entries.iter().map(value).collect();
-        Some(format!("{} {}", values.join(" "), target.toml_values[0].1))
+    url.take_login();
+    let (mut domain, port) = split_port(&url.host);
+    let user = url.user.clone().unwrap_or_default();
+    let (local_part, user_domain) = user.split_once('@').unwrap_or((&user, ""));
+    if matches!(domain.as_str(), "" | "_") {
+        user_domain.clone_into(&mut domain);
     }
-
-    #[test]
-    fn converts_mail_urls_of_both_programs() {
-        for (text, expected) in [
-            (
-                "smtp://me:p%40ss@mail.example.org:587/?from=me@example.org&to=a@example.org,b@example.org",
-                r#"mail.example.org:587 me@example.org me p@ss starttls ["a@example.org", "b@example.org"]"#,
-            ),
-            (
-                "smtp://mail.example.org:465/?fromAddress=me@example.org&toAddresses=a@example.org",
-                r#"mail.example.org:465 me@example.org tls ["a@example.org"]"#,
-            ),
-            (
-                "mailto://me:secret@gmail.com",
-                r#"smtp.gmail.com me@gmail.com me@gmail.com secret starttls ["me@gmail.com"]"#,
-            ),
-            (
-                "mailtos://me:secret@example.org?smtp=mail.example.org&to=a@example.org&mode=ssl&from=Home",
-                r#"mail.example.org me@example.org me secret tls ["a@example.org"]"#,
-            ),
-            (
-                "mailtos://me:secret@example.org:587/a@example.org/b@example.org",
-                r#"example.org:587 me@example.org me secret starttls ["a@example.org", "b@example.org"]"#,
-            ),
-        ] {
-            assert_eq!(shown(text).as_deref(), Some(expected), "{text}");
+    let smtp = url.take(&["smtp"]);
+    let service =
+        SERVICES.iter().find(|(.., domains)| domains.split_whitespace().any(|known| known == domain));
+    let service = service.filter(|_| smtp.is_none());
+    let mut own_address = format!("{local_part}@{domain}");
+    match service.map(|(server, ..)| *server) {
+        Some("smtp.sendgrid.net" | "smtp.yandex.ru") => url.user = Some(local_part.to_owned()),
+        None | Some("smtp.office365.com") => {}
+        Some(_) if user_domain.is_empty() => url.user = Some(own_address.clone()),
+        Some(_) => own_address.clone_from(&user),
+    }
+    let (server, server_port) = split_port(smtp.as_deref().or(service.map(|row| row.0)).unwrap_or(&domain));
+    let mut port = port.or(server_port);
+    let security = match (url.take_word("mode", &["insecure", "ssl", "starttls"]), port, service) {
+        (Some("insecure"), ..) => "none",
+        (Some("ssl"), ..) | (None, Some(465), _) => "tls",
+        (None, None, Some((_, security, _))) => security,
+        (None, _, None) if url.scheme == "mailto" => {
+            port = port.or(Some(25));
+            if url.password.is_some() {
+                let remark = "the password is only sent after STARTTLS; to send it unencrypted, add the parameter `mode=insecure`";
+                url.remarks.push(remark.to_owned());
+            }
+            if url.password.is_some() { "starttls" } else { "none" }
         }
-        for text in ["smtp://mail.example.org/?to=a@example.org", "mailto://example.org"] {
-            assert_eq!(shown(text), None, "{text}");
-        }
+        _ => "starttls",
+    };
+    // `from` can also be a name, which only affects the appearance.
+    let from = url.take(&["from"]).filter(|from| from.contains('@'));
+    let from = from
+        .or((!user.is_empty() && !domain.is_empty()).then_some(own_address))
+        .filter(|_| !server.is_empty())?;
+    let sender =
+        sender(url, &port.map_or(server.clone(), |port| format!("{server}:{port}")), security, &from);
+    let mut visible = url.take_recipients(&["to"]);
+    if visible.is_empty() {
+        visible.push(from);
     }
+    visible.extend(split_list(&url.take(&["cc"]).unwrap_or_default()));
+    // Each hidden recipient gets a separate e-mail.
+    let hidden = split_list(&url.take(&["bcc"]).unwrap_or_default());
+    let lists = std::iter::once(visible.as_slice()).chain(hidden.chunks(1));
+    Some(lists.map(|recipients| with_recipients(sender.clone(), recipients)).collect())
+}
+
+/// The name of a server in lower case, and its port.
+fn split_port(server: &str) -> (String, Option<u16>) {
+    match server.rsplit_once(':').map(|(_, port)| port.parse()) {
+        Some(Ok(port)) => (host(server), Some(port)),
+        Some(Err(_)) | None => (server.to_lowercase(), None),
+    }
+}
+
+/// A target without recipients.
+fn sender(url: &NotificationUrl, server: &str, security: &str, from: &str) -> DraftNotificationTarget {
+    let (user, password) = url.user.as_deref().zip(url.password.as_deref()).unzip();
+    let target = target("mail").with_plain("server", server).with_plain("from", from);
+    target.with_plain("username", user).with_secret("password", password).with_plain("security", security)
+}
+
+fn with_recipients(mut target: DraftNotificationTarget, recipients: &[String]) -> DraftNotificationTarget {
+    let quoted: Vec<String> = recipients.iter().map(|recipient| quoted(recipient)).collect();
+    target.toml_values.push(("to", format!("[{}]", quoted.join(", "))));
+    target
 }

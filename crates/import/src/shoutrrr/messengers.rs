@@ -1,0 +1,168 @@
+//! Converts URLs for chats and push services.
+
+use super::url::NotificationUrl;
+use super::{UrlTargets, target};
+use crate::url::decoded;
+use std::ops::RangeInclusive;
+
+/// Shoutrrr's `discord://TOKEN@WEBHOOK`, Apprise's `discord://WEBHOOK/TOKEN`, or the URL that Discord shows.
+pub(super) fn discord(url: &mut NotificationUrl) -> UrlTargets {
+    let thread = url.take_with(&["thread", "thread_id"], |text| text.parse::<u64>().ok());
+    let thread = thread.map(|id| format!("?thread_id={id}")).unwrap_or_default();
+    let webhook = if url.scheme == "https" {
+        format!("https://{}{}{thread}", url.host, url.raw_path)
+    } else {
+        // Shoutrrr's only path selects the format of messages.
+        let token = url.path.first().filter(|path| *path != "raw").or(url.user.as_ref())?;
+        format!("https://discord.com/api/webhooks/{}/{token}{thread}", url.host)
+    };
+    (!url.host.is_empty()).then(|| vec![target("discord").with_secret("webhook_url", &*webhook)])
+}
+
+/// `gotify://SERVER/PATH/TOKEN`.
+pub(super) fn gotify(url: &mut NotificationUrl) -> UrlTargets {
+    let priority = take_priority(url, 0..=10, &[("l", 0), ("m", 3), ("n", 5), ("h", 8), ("e", 10)]);
+    let token = url.path.pop().filter(|_| !url.host.is_empty())?;
+    let (path, _) = url.raw_path.trim_end_matches('/').rsplit_once('/')?;
+    let server = format!("{}{path}", url.host);
+    let base_url = format!("{}://{server}", url.take_transport());
+    let target = target("gotify").with_plain("base_url", &*base_url).with_secret("token", &*token);
+    Some(vec![target.with_number("priority", priority)])
+}
+
+/// `ntfy://SERVER/TOPIC`, or Apprise's `ntfy://TOPIC`.
+pub(super) fn ntfy(url: &mut NotificationUrl) -> UrlTargets {
+    let words = [("mi", 1), ("l", 2), ("mo", 2), ("d", 3), ("n", 3), ("h", 4), ("e", 5), ("ma", 5), ("u", 5)];
+    let priority = take_priority(url, 1..=5, &words);
+    url.take_login();
+    let has_login = url.user.is_some() || url.password.is_some();
+    let has_path = !url.path.is_empty();
+    let mut topics = url.take_recipients(&["to"]);
+    let is_host_topic = match url.take_word("mode", &["cloud", "private"]) {
+        Some(mode) => mode == "cloud",
+        None => !has_path && (topics.is_empty() || !has_login),
+    };
+    let mut server = std::mem::take(&mut url.host);
+    // The name of a topic contains neither a dot nor a colon.
+    if server.is_empty() || (is_host_topic && !server.contains(['.', ':'])) {
+        topics.splice(..0, (!server.is_empty()).then(|| decoded(&server)));
+        "ntfy.sh".clone_into(&mut server);
+    }
+    let schemes: &[&str] = if url.scheme == "ntfy" { &["http", "https"] } else { &["https"] };
+    let schemes = [url.take_word("scheme", schemes), Some(url.take_transport())];
+    let base_url = format!("{}://{server}", if schemes.contains(&Some("http")) { "http" } else { "https" });
+    let has_token = url.take_word("auth", &["basic", "token"]) == Some("token");
+    let (user, password, token) = match (url.take(&["token"]), url.user.clone(), url.password.clone()) {
+        (None, Some(user), Some(password)) if !has_token => (Some(user), Some(password), None),
+        (token, user, password) => (None, None, token.or(password).or(user)),
+    };
+    let to_target = |topic: &String| {
+        let target = target("ntfy").with_plain("base_url", &*base_url).with_secret("topic", &**topic);
+        let target =
+            target.with_plain("username", user.as_deref()).with_secret("password", password.as_deref());
+        target.with_secret("token", token.as_deref()).with_number("priority", priority)
+    };
+    (!topics.is_empty()).then(|| topics.iter().map(to_target).collect())
+}
+
+/// Shoutrrr's `pushover://shoutrrr:TOKEN@USER?devices=A,B`, or Apprise's `pover://USER@TOKEN/DEVICE/#GROUP`.
+pub(super) fn pushover(url: &mut NotificationUrl) -> UrlTargets {
+    if url.take(&["key", "encryptionkey"]).is_some() && url.take_switch(&["e2ee"]) != Some(false) {
+        return url.refuse("requires encrypted messages, which Dynflare cannot send");
+    }
+    let priority = take_priority(url, -2..=1, &[("l", -2), ("m", -1), ("n", 0), ("h", 1)]);
+    let host = (!url.host.is_empty()).then(|| decoded(&url.host));
+    let (token, user) =
+        if url.scheme == "pover" { (host?, url.user.take()?) } else { (url.password.take()?, host?) };
+    let mut recipients = url.take_recipients(&["devices", "to"]);
+    recipients.retain(|name| name != "ALL_DEVICES");
+    let (groups, devices): (Vec<_>, Vec<_>) = recipients.into_iter().partition(|name| name.starts_with('#'));
+    let to_target = |key: &str| {
+        target("pushover")
+            .with_secret("token", &*token)
+            .with_secret("user_key", key)
+            .with_number("priority", priority)
+    };
+    let devices = (!devices.is_empty()).then(|| devices.join(","));
+    let own = (devices.is_some() || groups.is_empty())
+        .then(|| to_target(&user).with_plain("device", devices.as_deref()));
+    Some(own.into_iter().chain(groups.iter().map(|group| to_target(&group[1..]))).collect())
+}
+
+/// Shoutrrr's `slack://hook:A-B-C@CHANNEL`, Apprise's `slack://A/B/C/CHANNEL`, or the URL that Slack shows.
+pub(super) fn slack(url: &mut NotificationUrl) -> UrlTargets {
+    let host = decoded(&url.host);
+    let path = if url.scheme == "https" {
+        url.path.clear();
+        url.raw_path.clone()
+    } else {
+        let token =
+            url.password.take().filter(|_| url.user.as_deref() == Some("hook")).or(url.take(&["token"]));
+        let parts: Vec<String> = if let Some(token) = token {
+            url.path.extend(
+                (url.user.as_deref() == Some("hook") && host != "webhook").then(|| format!("+{host}")),
+            );
+            token.split(['-', '/', ',']).map(str::to_owned).collect()
+        } else {
+            std::iter::once(host).chain(url.path.drain(..url.path.len().min(2))).collect()
+        };
+        // Bots and workflows have other APIs.
+        let is_webhook = url.take(&["mode"]).is_none_or(|mode| mode.eq_ignore_ascii_case("hook"));
+        if !is_webhook
+            || parts.len() != 3
+            || parts[0].starts_with("xo")
+            || parts.concat().contains(['#', '+', '@'])
+        {
+            return None;
+        }
+        format!("/services/{}", parts.join("/"))
+    };
+    let webhook = target("slack").with_secret("webhook_url", &*format!("https://hooks.slack.com{path}"));
+    let channels = url.take_recipients(&["to"]);
+    if channels.iter().any(|channel| channel.contains(':') || channel.rfind('@') > Some(0)) {
+        return url
+            .refuse("names a thread or an e-mail address, but only channels and user names are supported");
+    }
+    let to_target = |channel: &String| {
+        let channel = match channel.strip_prefix('+') {
+            Some(id) => id.to_owned(),
+            None if channel.starts_with(['#', '@']) => channel.clone(),
+            None => format!("#{channel}"),
+        };
+        webhook.clone().with_plain("channel", &*channel)
+    };
+    Some(if channels.is_empty() { vec![webhook] } else { channels.iter().map(to_target).collect() })
+}
+
+/// Shoutrrr's `telegram://TOKEN@telegram?chats=ID,@NAME`, or Apprise's `tgram://TOKEN/ID/NAME`. A chat can end with
+/// `:TOPIC`.
+pub(super) fn telegram(url: &mut NotificationUrl) -> UrlTargets {
+    let login = [&url.user, &url.password].into_iter().flatten().cloned().collect::<Vec<_>>().join(":");
+    let token = [decoded(&url.host), login].into_iter().find(|text| text.contains(':'))?;
+    let token = token.strip_prefix("bot").unwrap_or(&token);
+    let default_topic =
+        url.take_with(&["thread", "topic"], |text| text.parse().ok().filter(|topic| *topic > 0));
+    let to_target = |chat: &String| {
+        let (chat, topic) = match chat.split_once(':') {
+            Some((chat, topic)) => (chat, Some(topic.parse().ok()?)),
+            None => (chat.as_str(), default_topic),
+        };
+        let prefix = if chat.starts_with('@') || chat.parse::<i64>().is_ok() { "" } else { "@" };
+        let target =
+            target("telegram").with_secret("token", token).with_plain("chat_id", &*format!("{prefix}{chat}"));
+        Some(target.with_number("thread_id", topic))
+    };
+    url.take_recipients(&["channels", "chats", "to"]).iter().map(to_target).collect()
+}
+
+/// Takes the priority: a number in the range, or a word that begins with one of these texts.
+fn take_priority(
+    url: &mut NotificationUrl,
+    range: RangeInclusive<i32>,
+    words: &[(&str, i32)],
+) -> Option<i32> {
+    url.take_with(&["priority"], |text| {
+        let word = words.iter().find(|(start, _)| text.to_lowercase().starts_with(start));
+        word.map(|(_, number)| *number).or(text.parse().ok()).filter(|number| range.contains(number))
+    })
+}
