@@ -148,10 +148,23 @@ fn value(value: &str) -> Markup {
     html! { code.value.address { @for part in value.split_inclusive(':') { (part) wbr; } } }
 }
 
-/// A sentence with its commands and URLs, which are in backquotes or begin with `https://`.
+/// A sentence with its commands and URLs, which are in backquotes or begin with `https://`. A reply of the other side is
+/// in double quotes, and stays plain text. It can contain such quotes itself, so it extends to the last one.
 pub fn prose(sentence: &str) -> Markup {
+    let sentence = text(sentence);
+    let mut is_code = false;
+    let opening = sentence.find(|character: char| {
+        is_code ^= character == '`';
+        character == '"' && !is_code
+    });
+    let (before, rest) = sentence.split_at(opening.unwrap_or(sentence.len()));
+    let (reply, after) = rest.split_at(rest.rfind('"').filter(|at| *at > 0).unwrap_or(rest.len()));
+    html! { (commands(before)) (reply) (commands(after)) }
+}
+
+fn commands(text: &str) -> Markup {
     html! {
-        @for (index, part) in text(&adapt_commands(sentence)).split('`').enumerate() {
+        @for (index, part) in adapt_commands(text).split('`').enumerate() {
             @if index % 2 == 1 { code { (part) } } @else { (links(part)) }
         }
     }

@@ -223,6 +223,17 @@ fn records_with_the_same_error_are_one_problem_with_a_solution() {
 }
 
 #[test]
+fn the_reply_of_a_provider_is_plain_text() {
+    let reply = "<b>Locked</b>\") see `billing` at https://elsewhere.example/pay";
+    let cause = Some(format!("`token` was rejected (HTTP 403 \"{reply}\"); see https://example.org/help"));
+    let page = shown(&checked(vec![RecordStatus { cause, ..failing("a") }]), &[]);
+    let expected = "<code>token</code> was rejected (HTTP 403 &quot;&lt;b&gt;Locked&lt;/b&gt;&quot;) see `billing` at \
+                    https://elsewhere.example/pay&quot;); see <a href=\"https://example.org/help\">";
+    assert!(page.contains(expected), "{page}");
+    assert_eq!(prose("write `a = \"b\"`").into_string(), "write <code>a = &quot;b&quot;</code>");
+}
+
+#[test]
 fn a_warning_is_shown_with_its_solution_and_is_never_green() {
     let page = shown(&checked(vec![RecordStatus { proxied: true, ..warned(false) }]), &[]);
     assert_eq!(headline(&page), ("bad".to_owned(), "Updated with a warning".to_owned()));
