@@ -182,6 +182,29 @@ fn prints_one_json_value_for_every_kind() {
     }
 }
 
+#[test]
+fn names_the_arguments_that_the_service_does_not_use() {
+    let words = ["--record", "home.example.com", "--panel", "3", "--cloudflare-api-token", "s3cret"];
+    let ran = dynflare(&[&["generate", "cron"], &words[..]].concat());
+    let warning = "warning: the service does not use `records`, `panel` and the credentials from the command line\n  \
+                   hint: it only reads its configuration file; add the values there\n";
+    assert_eq!((ran.status.code(), text(&ran.stderr).as_str()), (Some(0), warning));
+}
+
+#[cfg(unix)]
+#[test]
+fn openrc_gets_each_path_as_one_unchanged_word() {
+    for path in ["/opt/my tools $(echo x)/dynflare", "/opt/a   b/it's `x` \\ \"y\";/*"] {
+        let script = text(&dynflare(&["--config", path, "generate", "openrc", "--program", path]).stdout);
+        // OpenRC starts the program in the same way.
+        let start = format!("{script}\neval printf '%s\\\\n' $command -- $command_args");
+        let ran =
+            std::process::Command::new("/bin/sh").args(["-c", &start]).output().expect("there is a shell");
+        let expected = [path, "--", "run", "--config", path, "--state-dir", "/var/lib/dynflare"];
+        assert_eq!(text(&ran.stdout).lines().collect::<Vec<_>>(), expected, "{script}");
+    }
+}
+
 #[cfg(unix)]
 #[test]
 fn the_init_scripts_have_valid_syntax_with_every_path() {

@@ -4,7 +4,7 @@ use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat};
 use dynflare_command::output::Output;
 use dynflare_config::{Environment, belongs_to_other_client, default_config_paths, systemd_credentials};
-use dynflare_net::suggest::did_you_mean;
+use dynflare_net::suggest::{self, did_you_mean};
 use dynflare_net::xml;
 use dynflare_report::human::error_text;
 use dynflare_report::shell;
@@ -137,11 +137,17 @@ pub(crate) fn with_config(id: &str, text: &str, config: &Path) -> String {
     match id {
         "cron" => with_arguments(text, &format!("--config {}", shell::quote_for_crontab(&config))),
         "launchd" => text.replace(SERVICE_CONFIG, &xml::escaped(&config)),
-        "openrc" => text.replace(SERVICE_CONFIG, &quote_in_string(&shell::quote(&config))),
+        "openrc" => text.replace(SERVICE_CONFIG, &quote_in_string(&quote_for_eval(&config))),
         "procd" => text.replace(SERVICE_CONFIG, &shell::quote(&config)),
         "windows" => text.replace(WINDOWS_CONFIG, &xml::escaped(&config)),
         _ => text.to_owned(),
     }
+}
+
+/// Quotes a word in a variable that `openrc-run` expands without quotes and passes to `eval`. That would join consecutive
+/// spaces, so an empty text separates them.
+fn quote_for_eval(word: &str) -> String {
+    shell::quote(word).replace("  ", " '' ").replace("  ", " '' ")
 }
 
 /// Escapes a text inside the double quotes of a shell script.
@@ -247,7 +253,8 @@ impl DeploymentKind {
         let program = match self.id {
             "cron" => shell::quote_for_crontab(program),
             "launchd" | "windows" => xml::escaped(program),
-            "openrc" | "procd" => shell::quote(program),
+            "openrc" => shell::quote(&quote_for_eval(program)),
+            "procd" => shell::quote(program),
             "systemd" if self.install_command(program).is_some() => INSTALLED_PROGRAM.to_owned(),
             "systemd" => exec_start_program(program),
             _ => DEFAULT_PROGRAM.to_owned(),
@@ -371,6 +378,16 @@ pub fn run(arguments: &Args, invocation: &Invocation, environment: &Environment,
             "nothing was written",
         );
         return output.fail(&text, Exit::Usage);
+    }
+    let credentials = invocation.arguments.has_credentials().then_some("the credentials".to_owned());
+    let settings = invocation.arguments.values().map(|(key, _)| format!("`{key}`"));
+    let unused: Vec<String> = settings.chain(credentials).collect();
+    if !unused.is_empty() {
+        output.error(&format!(
+            "warning: the service does not use {} from the command line\n  \
+             hint: it only reads its configuration file; add the values there",
+            suggest::list(&unused, "and")
+        ));
     }
     let mut files = arguments.kind.files_for(&program);
     if let Some((_, config)) = &selected_config {
