@@ -446,9 +446,9 @@ fn arguments(global: Global, names: Vec<String>) -> ConfigArguments {
     arguments.set_values("owner", "--owner", list(global.owner));
     arguments.set_values("state_dir", "--state-dir", list(global.state_dir));
     arguments.set_values("ca_file", "--ca-file", global.ca_file);
-    arguments.set_cloudflare("token", "--cloudflare-api-token", global.cloudflare_api_token);
-    arguments.set_cloudflare("email", "--cloudflare-email", global.cloudflare_email);
-    arguments.set_cloudflare("key", "--cloudflare-api-key", global.cloudflare_api_key);
+    arguments.set_credential("--cloudflare-api-token", global.cloudflare_api_token);
+    arguments.set_credential("--cloudflare-email", global.cloudflare_email);
+    arguments.set_credential("--cloudflare-api-key", global.cloudflare_api_key);
     arguments
 }
 

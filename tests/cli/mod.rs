@@ -11,6 +11,7 @@ mod browser_setup;
 mod clock;
 mod completions;
 #[cfg(unix)]
+mod configuration_check;
 mod crontab;
 #[cfg(unix)]
 mod daemon;

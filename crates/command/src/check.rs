@@ -1,11 +1,11 @@
 //! `dynflare check` and `dynflare config`: check the configuration, and show its effective settings.
 
 use crate::exit::Exit;
-use crate::failure::report_errors;
+use crate::failure::{print_notices, report_errors};
 use crate::options::OutputFormat;
 use crate::output::Output;
 use crate::table::table;
-use dynflare_config::{EffectiveSetting, ServeSettings, Settings};
+use dynflare_config::{EffectiveSetting, ServeSettings, Settings, Severity};
 use dynflare_core::name::DomainName;
 use dynflare_report::shell::adapt_commands;
 use dynflare_report::words::{join_and, pluralize};
@@ -17,7 +17,10 @@ const MAX_LISTED_SOURCES: usize = 5;
 
 /// Reports that the configuration is valid, with a summary.
 pub fn print_summary(settings: &Settings, output: &Output) -> Exit {
-    let errors = settings.serve.as_ref().map(ServeSettings::missing_addresses).unwrap_or_default();
+    let (mut errors, notes): (Vec<_>, Vec<_>) =
+        settings.check_files().into_iter().partition(|problem| problem.severity == Severity::Error);
+    print_notices(&notes, output);
+    errors.extend(settings.serve.iter().flat_map(ServeSettings::missing_addresses));
     if !errors.is_empty() {
         return report_errors(&errors, output.format);
     }

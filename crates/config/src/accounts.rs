@@ -9,69 +9,63 @@ use super::diagnostic::{ConfigNotice, Diagnostic};
 use super::environment::Environment;
 use super::key::{ConfigKey, key_names};
 use super::layers::{ConfigTable, Credentials, Layers};
-use super::secret::{SecretReference, SecretReferenceFormat};
-use super::update_url::CustomUpdateUrlAccount;
+use super::secret::SecretReference;
 use super::value::{ConfigValue, LocatedValue};
 use super::{cloudflare, custom_api, exec, fields, rfc2136, update_url};
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest;
-use dynflare_provider::ProviderAccount;
+use dynflare_provider::AccountSettings;
 use dynflare_provider::registry::{self, ProviderInfo};
 use std::borrow::Cow;
 
-const PROXY: ConfigKey =
+pub(super) const PROXY: ConfigKey =
     ConfigKey::plain("proxy", "proxy for this account, or `none` (default: the setting `proxy`)");
-const REFRESH_AFTER: ConfigKey =
+pub(super) const REFRESH_AFTER: ConfigKey =
     ConfigKey::plain("refresh_after", "time after which unchanged records are written again, 1h to 365d");
-const TYPE: ConfigKey =
+pub(super) const TYPE: ConfigKey =
     ConfigKey::plain("type", "ID of the provider; required if the table has another name");
 
 /// The keys that accounts at most providers have.
 pub const ACCOUNT_KEYS: &[ConfigKey] = &[fields::KEYS[0], PROXY, REFRESH_AFTER, TYPE];
 
 /// The keys of an account, and the function that reads them.
-struct AccountFormat {
-    keys: &'static [ConfigKey],
+pub(super) struct AccountFormat {
+    pub(super) keys: &'static [ConfigKey],
     /// The keys that are read for all accounts alike.
-    common_keys: &'static [ConfigKey],
-    read: fn(&mut AccountReader<'_>) -> Option<AccountSettings>,
+    pub(super) common_keys: &'static [ConfigKey],
+    /// The credentials that only exist as variables.
+    pub(super) variable_keys: &'static [ConfigKey],
+    /// The tables that contain all secrets, if the other keys cannot refer to any.
+    #[cfg_attr(not(feature = "setup"), expect(dead_code, reason = "only the setup moves secrets"))]
+    pub(super) secret_tables: Option<&'static [&'static str]>,
+    pub(super) read: fn(&mut AccountReader<'_>) -> Option<AccountSettings>,
 }
 
 /// The format of accounts that consist of the fields in their provider's definition.
-const FIELDS: AccountFormat =
-    AccountFormat { keys: fields::KEYS, common_keys: &[PROXY, REFRESH_AFTER, TYPE], read: fields::read };
+pub(super) const FIELDS: AccountFormat = AccountFormat {
+    keys: fields::KEYS,
+    common_keys: &[PROXY, REFRESH_AFTER, TYPE],
+    variable_keys: &[],
+    secret_tables: None,
+    read: fields::read,
+};
 
 /// The providers whose accounts have a format of their own.
-const FORMATS: &[(&ProviderInfo, AccountFormat)] = &[
-    (
-        &dynflare_provider::cloudflare::INFO,
-        AccountFormat { keys: cloudflare::KEYS, common_keys: &[PROXY, TYPE], read: cloudflare::read },
-    ),
-    (
-        &dynflare_provider::exec::INFO,
-        AccountFormat { keys: exec::KEYS, common_keys: &[REFRESH_AFTER, TYPE], read: exec::read },
-    ),
-    (
-        &dynflare_provider::update_url::OWN,
-        AccountFormat { keys: update_url::KEYS, read: update_url::read, ..FIELDS },
-    ),
-    (
-        &dynflare_provider::custom_api::INFO,
-        AccountFormat { keys: custom_api::KEYS, read: custom_api::read, ..FIELDS },
-    ),
-    (
-        &dynflare_provider::rfc2136::INFO,
-        AccountFormat { keys: rfc2136::KEYS, common_keys: &[PROXY, TYPE], read: rfc2136::read },
-    ),
-];
+const FORMATS: &[(&ProviderInfo, AccountFormat)] =
+    &[cloudflare::FORMAT, exec::FORMAT, update_url::FORMAT, custom_api::FORMAT, rfc2136::FORMAT];
 
-fn format_of(provider: &ProviderInfo) -> &'static AccountFormat {
-    FORMATS.iter().find(|(info, _)| info.id == provider.id).map_or(&FIELDS, |(_, format)| format)
+pub(super) fn format_of(provider: &str) -> &'static AccountFormat {
+    FORMATS.iter().find(|(info, _)| info.id == provider).map_or(&FIELDS, |(_, format)| format)
+}
+
+/// Whether the usual accounts have this key.
+pub(super) fn is_account_key(name: &str) -> bool {
+    [cloudflare::KEYS, rfc2136::KEYS, ACCOUNT_KEYS].into_iter().flatten().any(|key| key.name == name)
 }
 
 /// The keys of an account at this provider, except for the provider's fields. Sorted.
 pub fn account_keys(provider: &ProviderInfo) -> Vec<ConfigKey> {
-    let format = format_of(provider);
+    let format = format_of(provider.id);
     let mut keys = [format.keys, format.common_keys].concat();
     keys.sort_by_key(|key| key.name);
     keys
@@ -95,8 +89,9 @@ pub(super) fn all_keys() -> impl Iterator<Item = &'static ConfigKey> {
 
 /// The keys that have environment variables, each with its built-in account. Sorted by variable.
 pub(super) fn variable_keys() -> Vec<(&'static str, &'static ConfigKey)> {
-    let keys = FORMATS.iter().flat_map(|(info, format)| format.keys.iter().map(|key| (info.id, key)));
-    let keys = keys.chain([(dynflare_provider::cloudflare::INFO.id, &cloudflare::SECRET)]);
+    let keys = FORMATS
+        .iter()
+        .flat_map(|(info, format)| format.keys.iter().chain(format.variable_keys).map(|key| (info.id, key)));
     let mut keys: Vec<_> = keys.filter(|(_, key)| !key.variables.is_empty()).collect();
     keys.sort_by_key(|(_, key)| key.variables);
     keys
@@ -110,23 +105,6 @@ pub(super) fn key_variables() -> impl Iterator<Item = &'static str> {
 /// The identifiers of the built-in providers, sorted.
 pub(super) fn built_in() -> Vec<&'static str> {
     registry::all().into_iter().map(|info| info.id).collect()
-}
-
-/// The settings of one account, with its secrets.
-#[derive(Clone, Debug)]
-pub enum AccountSettings {
-    /// Cloudflare.
-    Cloudflare(dynflare_provider::cloudflare::CloudflareSettings),
-    /// A program of the user.
-    Exec(dynflare_provider::exec::ExecProviderSettings),
-    /// An HTTP API that the user describes.
-    Http(Box<dynflare_provider::custom_api::settings::CustomApiSettings>),
-    /// A server that supports DNS UPDATE.
-    Rfc2136(dynflare_provider::rfc2136::settings::Rfc2136Settings),
-    /// An update URL that the user describes.
-    CustomUpdateUrl(Box<CustomUpdateUrlAccount>),
-    /// Any other provider, whose settings are simple fields.
-    Fields(ProviderAccount),
 }
 
 /// The sources from which an account is read, and the results.
@@ -176,10 +154,17 @@ pub(super) fn provider_of(name: &str, layers: &Layers) -> Result<&'static str, D
     }
 }
 
+impl Layers {
+    /// The provider of an account, if it is known.
+    pub(super) fn provider(&self, account: &str) -> Option<&'static ProviderInfo> {
+        registry::find(provider_of(account, self).ok()?)
+    }
+}
+
 impl<'r> AccountReader<'r> {
     /// Checks the table. If the account is used, also reads its secrets and opens it.
     pub(super) fn read(&mut self) -> Option<AccountSettings> {
-        (format_of(self.provider).read)(self)
+        (format_of(self.provider.id).read)(self)
     }
 
     /// Whether the file has a table for the account.
@@ -244,15 +229,9 @@ pub(super) fn parse_secret_reference(
 ) -> Result<SecretReference, Diagnostic> {
     let noun = noun.into();
     let text = match &value.value {
-        ConfigValue::Secret(text) => text.clone(),
-        ConfigValue::Text(text) | ConfigValue::Untyped(text) => Secret::new(text.as_str()),
-        ConfigValue::Integer(_)
-        | ConfigValue::Boolean(_)
-        | ConfigValue::List(_)
-        | ConfigValue::Table(_)
-        | ConfigValue::Unsupported(_) => {
-            return Err(Diagnostic::error(format!("{noun} must be a string"), &value.location));
-        }
+        ConfigValue::Secret(text) => text.expose(),
+        ConfigValue::Text(text) | ConfigValue::Untyped(text) => text,
+        _ => return Err(Diagnostic::error(format!("{noun} must be a string"), &value.location)),
     };
-    Ok(SecretReference { text, kind: SecretReferenceFormat::Value, location: value.location.clone(), noun })
+    Ok(SecretReference::new(text, value.location.clone(), noun))
 }

@@ -16,15 +16,18 @@
 //! If there are both a token and a key, the one from the higher layer is used. In the same layer, the token
 //! is used.
 
-use super::accounts::{AccountReader, AccountSettings, parse_credential};
+use super::accounts::{AccountFormat, AccountReader, FIELDS, PROXY, TYPE, parse_credential};
 use super::diagnostic::{ConfigNotice, Diagnostic};
 use super::key::{ConfigKey, declare_keys};
 use super::origin::ConfigLocation;
+use super::pasted;
 use super::secret::SecretReference;
 use super::value::LocatedValue;
 use dynflare_net::BaseUrl;
 use dynflare_net::secret::Secret;
-use dynflare_provider::cloudflare::{CloudflareCredential, CloudflareSettings};
+use dynflare_provider::AccountSettings;
+use dynflare_provider::cloudflare::{CloudflareCredential, CloudflareSettings, INFO};
+use dynflare_provider::registry::ProviderInfo;
 
 declare_keys! {
     pub(super) const KEYS;
@@ -37,6 +40,7 @@ declare_keys! {
     }
     email: SecretReference {
         parse: |value| value.text().and(parse_credential(value, EMAIL_NOUN)),
+        argument: "--cloudflare-email",
         variables: ["CLOUDFLARE_EMAIL", "CF_API_EMAIL"],
         noun: EMAIL_NOUN,
         description: "e-mail address of the user that `key` belongs to",
@@ -44,6 +48,7 @@ declare_keys! {
     key: SecretReference {
         parse: |value| parse_credential(value, KEY_NOUN),
         visibility: Secret,
+        argument: "--cloudflare-api-key",
         variables: ["CLOUDFLARE_API_KEY", "CF_API_KEY"],
         noun: "the key",
         description: "global API key (a secret); an API token is safer",
@@ -51,6 +56,7 @@ declare_keys! {
     token: SecretReference {
         parse: |value| parse_credential(value, TOKEN_NOUN),
         visibility: Secret,
+        argument: "--cloudflare-api-token",
         variables: [
             "CLOUDFLARE_API_TOKEN", "CF_API_TOKEN", "CF_DNS_API_TOKEN", "CLOUDFLARE_DNS_API_TOKEN", "CLOUDFLARE_TOKEN",
         ],
@@ -60,7 +66,7 @@ declare_keys! {
 }
 
 /// The credential that only exists as a variable.
-pub(super) const SECRET: ConfigKey = ConfigKey {
+const SECRET: ConfigKey = ConfigKey {
     variables: &["CLOUDFLARE_API_SECRET"],
     noun: "the secret",
     ..ConfigKey::plain("secret", "global API key, if `CLOUDFLARE_API_KEY` contains the e-mail address")
@@ -98,7 +104,12 @@ struct CredentialParts {
     key: Option<Part>,
 }
 
-pub(super) fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
+pub(super) const FORMAT: (&ProviderInfo, AccountFormat) = (
+    &INFO,
+    AccountFormat { keys: KEYS, common_keys: &[PROXY, TYPE], variable_keys: &[SECRET], read, ..FIELDS },
+);
+
+fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
     let values = CloudflareTable::read(account.table, account.errors);
     if !account.is_used {
         return None;
@@ -270,6 +281,10 @@ fn check_token(token: Part) -> Result<Secret, Diagnostic> {
             "create a token with Zone.DNS:Edit (https://dash.cloudflare.com/profile/api-tokens), or set \
              CLOUDFLARE_EMAIL and CLOUDFLARE_API_KEY",
         ));
+    }
+    if !text.is_ascii() {
+        let error = Diagnostic::error("the token contains characters that are not ASCII", &token.location);
+        return Err(error.with_optional_hint(pasted::lookalike_hint(text)));
     }
     if text.starts_with('/') || text.starts_with("./") {
         let message = "this is a path, not a token";

@@ -2,7 +2,7 @@
 
 use super::environment::Environment;
 use super::origin::{ConfigInput, Origin};
-use super::secret::{SecretReference, SecretReferenceFormat};
+use super::secret::SecretReference;
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -18,14 +18,7 @@ pub(super) fn describe(sources: &CredentialSources) -> Option<String> {
 impl SecretReference {
     /// Where the user sets this secret. Never contains the secret itself.
     pub(super) fn source(&self, environment: &Environment) -> String {
-        let text = self.text.expose().trim();
-        let (kind, target) = match self.kind {
-            SecretReferenceFormat::Path => ("file", text),
-            SecretReferenceFormat::Value | SecretReferenceFormat::Header => {
-                text.split_once(':').unwrap_or_default()
-            }
-        };
-        let target = target.trim();
+        let (kind, target) = self.target().unwrap_or_default();
         match kind {
             "file" => {
                 let path = self.resolve(target, environment);

@@ -1,6 +1,6 @@
 //! An account at an HTTP API that the user describes.
 
-use super::accounts::{AccountReader, AccountSettings, parse_secret_reference};
+use super::accounts::{AccountFormat, AccountReader, FIELDS, parse_secret_reference};
 use super::diagnostic::Diagnostic;
 use super::key::declare_keys;
 use super::layers::{ConfigTable, with_key_name};
@@ -11,10 +11,12 @@ use dynflare_net::BaseUrl;
 use dynflare_net::http::Method;
 use dynflare_net::http::header::HeaderName;
 use dynflare_net::suggest;
+use dynflare_provider::AccountSettings;
 use dynflare_provider::custom_api::settings::{
     CustomApiReadRequest, CustomApiRequest, CustomApiSettings, SuccessCondition,
 };
 use dynflare_provider::custom_api::template::{CustomApiTemplate, WORDS};
+use dynflare_provider::registry::ProviderInfo;
 use std::collections::BTreeMap;
 
 declare_keys! {
@@ -67,7 +69,12 @@ const METHODS: &[(&str, Method)] = &[
     ("PUT", Method::PUT),
 ];
 
-pub(super) fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
+pub(super) const FORMAT: (&ProviderInfo, AccountFormat) = (
+    &dynflare_provider::custom_api::INFO,
+    AccountFormat { keys: KEYS, secret_tables: Some(&["secrets"]), read, ..FIELDS },
+);
+
+fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
     let table = account.table;
     if !account.has_table() {
         let message = "the provider `http` requires a table `[providers.NAME]`";

@@ -48,15 +48,7 @@ pub type ConfigNotice = Diagnostic;
 impl Diagnostic {
     /// An error with a location.
     pub fn error(message: impl Into<String>, location: &ConfigLocation) -> Self {
-        Self {
-            severity: Severity::Error,
-            message: mask::mask_message(&message.into()),
-            location: Some(location.clone()),
-            label: None,
-            hint: None,
-            exposes_secret: false,
-            precedes_changes: false,
-        }
+        Self { location: Some(location.clone()), ..Self::without_location(message) }
     }
 
     /// The error for a feature that this program was built without.
@@ -84,15 +76,13 @@ impl Diagnostic {
 
     /// A note.
     pub fn new_note(message: impl Into<String>, location: Option<&ConfigLocation>) -> Self {
-        Self {
-            severity: Severity::Note,
-            message: mask::mask_message(&message.into()),
-            location: location.cloned(),
-            label: None,
-            hint: None,
-            exposes_secret: false,
-            precedes_changes: false,
-        }
+        Self { severity: Severity::Note, location: location.cloned(), ..Self::without_location(message) }
+    }
+
+    /// Sets the location, if there is one.
+    #[must_use]
+    pub(super) fn at(self, location: Option<&ConfigLocation>) -> Self {
+        Self { location: location.cloned(), ..self }
     }
 
     /// Marks the diagnostic as a secret that other users can read.

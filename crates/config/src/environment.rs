@@ -9,11 +9,11 @@ use super::discovery;
 use super::general::KEYS;
 use super::key;
 use super::layers::Layers;
-use super::mask;
+use super::leftover_variables;
+use super::options::OPTIONS;
 use super::origin::{ConfigInput, ConfigLocation, ConfigText};
 use super::secret::{SecretReference, SecretReferenceFormat};
 use super::value::LocatedValue;
-use dynflare_net::secret::Secret;
 use dynflare_net::suggest;
 use dynflare_provider::registry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -174,17 +174,13 @@ pub(super) fn read(
         let names = row.variables.iter().copied().chain([variable.as_str()]);
         let mut previous: Option<&str> = None;
         for (name, value) in names.filter_map(|name| Some((name, environment.get(name)?))) {
-            let text =
-                ConfigText::hiding(ConfigInput::Variable(name.into()), value, mask::secret_ranges(value));
-            let location = ConfigLocation::new(&text, 0..value.len());
+            let value = LocatedValue::from_input(ConfigInput::Variable(name.into()), value);
             // `ca_file` collects the values of all variables. Every other setting has a single value.
             if let Some(previous) = previous.filter(|_| row.name != "ca_file") {
-                notes.push(ConfigNotice::new_note(
-                    format!("${previous} is ignored because ${name} is set"),
-                    Some(&location),
-                ));
+                let message = format!("${previous} is ignored because ${name} is set");
+                notes.push(ConfigNotice::new_note(message, Some(&value.location)));
             }
-            layers.add_value(row.name, LocatedValue::new_untyped(value, location));
+            layers.add_value(row.name, value);
             previous = Some(name);
         }
     }
@@ -221,13 +217,8 @@ pub(super) fn credential<'n>(
             let location = ConfigText::secret_location(ConfigInput::Variable(name.as_str().into()));
             match &selected {
                 None => {
-                    let reference = SecretReference {
-                        text: Secret::new(value),
-                        kind,
-                        location,
-                        noun: noun.to_owned().into(),
-                    };
-                    selected = Some((name, reference));
+                    let reference = SecretReference::new(value, location, noun.to_owned());
+                    selected = Some((name, SecretReference { kind, ..reference }));
                 }
                 Some((first_name, reference))
                     if reference.kind == SecretReferenceFormat::Value
@@ -266,16 +257,18 @@ fn unknown(environment: &Environment, errors: &mut Vec<Diagnostic>) {
         if is_known(name) || is_service_link(name, environment) {
             continue;
         }
-        let hint = suggest::nearest(name, known_names.iter().map(String::as_str))
-            .map(|word| format!("did you mean ${word}?"));
-        let text = ConfigText::new(ConfigInput::Variable(name.as_str().into()), name);
-        let error = Diagnostic::error(
-            format!("unknown variable ${name}"),
-            &ConfigLocation::new(&text, 0..name.len()),
+        let suffix = &name[key::PREFIX.len()..];
+        let option = OPTIONS.iter().find(|option| option.key.eq_ignore_ascii_case(suffix));
+        let nearest = || suggest::nearest(name, known_names.iter().map(String::as_str));
+        let hint = (leftover_variables::replacement(suffix).map(str::to_owned))
+            .or_else(|| Some(format!("add the option `?{}=…` to each name", option?.key)))
+            .or_else(|| Some(format!("did you mean ${}?", nearest()?)))
+            .unwrap_or_else(|| "run `dynflare config` to list all settings".to_owned());
+        let location = ConfigLocation::new(
+            &ConfigText::new(ConfigInput::Variable(name.as_str().into()), name),
+            0..name.len(),
         );
-        errors.push(error.with_optional_hint(
-            hint.or_else(|| Some("run `dynflare config` to list all settings".to_owned())),
-        ));
+        errors.push(Diagnostic::error(format!("unknown variable ${name}"), &location).with_hint(hint));
     }
 }
 

@@ -1,13 +1,15 @@
 //! An account that runs a program of the user.
 
-use super::accounts::{AccountReader, AccountSettings};
+use super::accounts::{AccountFormat, AccountReader, FIELDS, REFRESH_AFTER, TYPE};
 use super::diagnostic::Diagnostic;
 use super::key::declare_keys;
 use super::origin::ConfigLocation;
 use super::relative_path::relative_path_notice;
 use super::sources::all_credential_variables;
 use super::value::LocatedValue;
-use dynflare_provider::exec::ExecProviderSettings;
+use dynflare_provider::AccountSettings;
+use dynflare_provider::exec::{ExecProviderSettings, INFO};
+use dynflare_provider::registry::ProviderInfo;
 use std::path::Path;
 use std::time::Duration;
 
@@ -33,7 +35,18 @@ declare_keys! {
 /// An example for hints.
 const COMMAND_EXAMPLE: &str = "`command = [\"/usr/local/bin/my-dns\", \"--zone-file\", \"/etc/zone\"]`";
 
-pub(super) fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
+pub(super) const FORMAT: (&ProviderInfo, AccountFormat) = (
+    &INFO,
+    AccountFormat {
+        keys: KEYS,
+        common_keys: &[REFRESH_AFTER, TYPE],
+        secret_tables: Some(&[]),
+        read,
+        ..FIELDS
+    },
+);
+
+fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
     let ExecTable { command, timeout } = ExecTable::read(account.table, account.errors);
     if !account.is_used {
         return None;

@@ -1,7 +1,7 @@
 //! An account that only consists of fields, which the provider's definition lists. The values come from its
 //! table or from variables.
 
-use super::accounts::{AccountReader, AccountSettings, parse_credential};
+use super::accounts::{AccountReader, parse_credential};
 use super::cluster::{SERVICE_ACCOUNT, server_url};
 use super::diagnostic::Diagnostic;
 use super::environment;
@@ -10,9 +10,8 @@ use super::origin::{ConfigInput, ConfigText};
 use super::secret::{SecretReference, SecretReferenceFormat};
 use super::value::LocatedValue;
 use dynflare_net::BaseUrl;
-use dynflare_net::secret::Secret;
 use dynflare_provider::registry::{AccountField, FieldRequirement, FieldVisibility};
-use dynflare_provider::{ProviderAccount, rest, update_url};
+use dynflare_provider::{AccountSettings, ProviderAccount, rest, update_url};
 use std::collections::BTreeMap;
 
 declare_keys! {
@@ -78,21 +77,13 @@ fn cluster_default(field: &AccountField, account: &AccountReader<'_>) -> Option<
         return None;
     }
     let location = ConfigText::secret_location(ConfigInput::Variable("KUBERNETES_SERVICE_HOST".into()));
-    let reference = |text: String, kind| {
-        Some(SecretReference {
-            text: Secret::new(text),
-            kind,
-            location: location.clone(),
-            noun: noun(field).into(),
-        })
+    let (text, kind) = match field.key {
+        "ca_file" => (format!("{SERVICE_ACCOUNT}/ca.crt"), SecretReferenceFormat::Value),
+        "namespace" | "token" => (format!("{SERVICE_ACCOUNT}/{}", field.key), SecretReferenceFormat::Path),
+        "server" => (server, SecretReferenceFormat::Value),
+        _ => return None,
     };
-    match field.key {
-        "ca_file" => reference(format!("{SERVICE_ACCOUNT}/ca.crt"), SecretReferenceFormat::Value),
-        "namespace" => reference(format!("{SERVICE_ACCOUNT}/namespace"), SecretReferenceFormat::Path),
-        "server" => reference(server, SecretReferenceFormat::Value),
-        "token" => reference(format!("{SERVICE_ACCOUNT}/token"), SecretReferenceFormat::Path),
-        _ => None,
-    }
+    Some(SecretReference { kind, ..SecretReference::new(&text, location, noun(field)) })
 }
 
 /// The name of a field in messages.

@@ -5,6 +5,7 @@ use super::diagnostic::{ConfigNotice, Diagnostic};
 use super::environment::Environment;
 use super::layers::Layers;
 use super::origin::{ConfigInput, ConfigLocation, ConfigText};
+use super::paths::expand_home;
 use super::secret::{io_error_text, is_readable_by_all};
 use dynflare_core::encoding::decode_text;
 use dynflare_report::shell::chmod_command;
@@ -51,17 +52,15 @@ impl ConfigFilePath {
 
 /// Finds the file: `--config`, `$DYNFLARE_CONFIG`, or the first default path that exists.
 pub(super) fn find(argument: Option<&Path>, environment: &Environment) -> ConfigFilePath {
-    let explicit = |input: ConfigInput, path: &str| {
-        let text = ConfigText::new(input, path);
-        ConfigFilePath::Explicit(ConfigLocation::new(&text, 0..path.len()), PathBuf::from(path))
-    };
-    if let Some(path) = argument {
-        let path_text = path.to_string_lossy();
-        let text = ConfigText::new(ConfigInput::Argument("--config".into()), &path_text);
-        return ConfigFilePath::Explicit(ConfigLocation::new(&text, 0..path_text.len()), path.to_owned());
-    }
-    if let Some(path) = environment.get("DYNFLARE_CONFIG") {
-        return explicit(ConfigInput::Variable("DYNFLARE_CONFIG".into()), path);
+    let variable = environment.get("DYNFLARE_CONFIG").map(Path::new);
+    let explicit = argument.map(|path| (ConfigInput::Argument("--config".into()), path));
+    if let Some((input, path)) =
+        explicit.or(variable.map(|path| (ConfigInput::Variable("DYNFLARE_CONFIG".into()), path)))
+    {
+        let text = path.to_string_lossy();
+        let expanded = path.to_str().and_then(|text| expand_home(text, environment));
+        let location = ConfigLocation::new(&ConfigText::new(input, &text), 0..text.len());
+        return ConfigFilePath::Explicit(location, expanded.map_or_else(|| path.to_owned(), PathBuf::from));
     }
     // An inaccessible system-wide file counts as existing, so that the problem is reported. An inaccessible
     // file in a home directory is ignored.

@@ -22,7 +22,7 @@ pub struct ConfigKey {
     pub visibility: FieldVisibility,
     /// The environment variables that are not named after the key, in order of priority.
     pub variables: &'static [&'static str],
-    /// The long argument of a setting outside of tables, if there is one.
+    /// The long argument that sets it, if there is one.
     pub argument: Option<&'static str>,
     /// The heading in the reference for a setting outside of tables.
     pub group: &'static str,
@@ -70,7 +70,7 @@ pub(super) fn key_names(keys: &[ConfigKey]) -> Vec<&'static str> {
 /// | `key: T { read: …, description: … }` | `T`, from an expression that can use the fields above |
 /// | `key { description: … }` | none: other code reads the value |
 ///
-/// `visibility`, `variables` and `noun` can precede the description; see [`ConfigKey`].
+/// `visibility`, `argument`, `variables` and `noun` can precede the description; see [`ConfigKey`].
 macro_rules! declare_keys {
     (
         $(#[$keys_attribute:meta])* $keys_visibility:vis const $keys:ident;
@@ -111,12 +111,14 @@ macro_rules! declare_keys {
     };
     (
         @key $key:ident $(parse: $parse:expr,)? $(read: $read:expr,)? $(default: $default:literal,)?
-        $(visibility: $visibility:ident,)? $(variables: $variables:expr, noun: $noun:expr,)?
+        $(visibility: $visibility:ident,)? $(argument: $argument:literal,)?
+        $(variables: $variables:expr, noun: $noun:expr,)?
         description: $description:literal $(,)?
     ) => {
         $crate::ConfigKey {
             $(default: Some($default),)?
             $(visibility: dynflare_provider::registry::FieldVisibility::$visibility,)?
+            $(argument: Some($argument),)?
             $(variables: &$variables, noun: $noun,)?
             ..$crate::ConfigKey::plain(stringify!($key), $description)
         }

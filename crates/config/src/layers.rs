@@ -3,21 +3,22 @@
 //! Each layer adds its values here, in this order. Every value is checked, even if a higher layer overrides
 //! it. Otherwise, an error in the file would only show up when the variable is removed.
 
+use super::accounts;
 use super::diagnostic::{ConfigNotice, Diagnostic};
 use super::general::find_setting;
-use super::mask;
 use super::origin::{ConfigInput, ConfigLocation, ConfigText, Origin, Setting};
-use super::secret::{SecretReference, SecretReferenceFormat};
+use super::secret::SecretReference;
 use super::value::{ConfigValue, LocatedValue};
+use dynflare_core::record_notation::{RecordNotation, split_options};
 use dynflare_net::secret::Secret;
-use dynflare_provider::cloudflare;
+use dynflare_provider::registry::FieldVisibility;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// Values by key, lowest layer first.
 #[derive(Debug, Default)]
 pub(super) struct Layers {
-    values: Vec<(&'static str, LocatedValue)>,
+    pub(super) values: Vec<(&'static str, LocatedValue)>,
     /// Whether the file has a syntax error, so that its values may be incomplete.
     pub(super) has_syntax_error: bool,
     /// Whether the file has an unknown key or table that may contain the credentials of an account.
@@ -114,7 +115,7 @@ pub(super) fn with_key_name(key: &str, error: Diagnostic) -> Diagnostic {
 pub struct ConfigArguments {
     config: Option<PathBuf>,
     values: Vec<(&'static str, &'static str, Vec<String>)>,
-    credentials: Vec<(&'static str, &'static str, Secret)>,
+    credentials: Vec<(&'static str, Secret)>,
 }
 
 impl ConfigArguments {
@@ -123,27 +124,28 @@ impl ConfigArguments {
         self.config = path;
     }
 
-    pub(super) fn config(&self) -> Option<&Path> {
-        self.config.as_deref()
-    }
-
     /// Sets the values of an argument, which is named with its dashes. Without values, nothing changes.
     ///
     /// `key` is the setting's key in the file.
     pub fn set_values(&mut self, key: &'static str, argument: &'static str, values: Vec<String>) {
+        let values = if key == "records" {
+            values.iter().flat_map(|text| split_records(text)).collect()
+        } else {
+            values
+        };
         if !values.is_empty() {
             self.values.push((key, argument, values));
         }
     }
 
-    /// Sets a credential of the Cloudflare account: `token`, `email` or `key`.
-    pub fn set_cloudflare(&mut self, field: &'static str, argument: &'static str, value: Option<Secret>) {
-        self.credentials.extend(value.map(|value| (field, argument, value)));
+    /// Sets the value of an argument that the key of an account declares.
+    pub fn set_credential(&mut self, argument: &'static str, value: Option<Secret>) {
+        self.credentials.extend(value.map(|value| (argument, value)));
     }
 
     /// The path of the file (`--config`), if it is given.
     pub fn file(&self) -> Option<&Path> {
-        self.config()
+        self.config.as_deref()
     }
 
     /// Whether the command line contains a credential.
@@ -180,53 +182,46 @@ impl ConfigArguments {
     pub(super) fn add_to_layers(&self, layers: &mut Layers, notes: &mut Vec<ConfigNotice>) {
         for (key, argument, values) in &self.values {
             let Some(row) = find_setting(key) else { continue };
-            let to_located = |value: &String| {
-                let text = ConfigText::hiding(
-                    ConfigInput::Argument((*argument).into()),
-                    value,
-                    mask::secret_ranges(value),
-                );
-                LocatedValue::new_untyped(value.as_str(), ConfigLocation::new(&text, 0..value.len()))
-            };
+            let to_located =
+                |value: &String| LocatedValue::from_input(ConfigInput::Argument((*argument).into()), value);
             let mut items: Vec<LocatedValue> = values.iter().map(to_located).collect();
+            let location = items[0].location.clone();
+            let combine = |items| LocatedValue { value: ConfigValue::List(items), location };
             let combined = match (*key, items.len()) {
-                // A record, a source or a path is a single value, even if it contains commas.
+                // The options of a record, a source and a path can contain commas.
                 ("ca_file" | "pool" | "records", _) => combine(items),
                 (_, 1) => items.remove(0),
                 _ => combine(items.iter().flat_map(|item| item.items().unwrap_or_default()).collect()),
             };
             layers.add_value(row.name, combined);
         }
-        for (field, argument, value) in &self.credentials {
+        for (argument, value) in &self.credentials {
+            let declared =
+                accounts::variable_keys().into_iter().find(|(_, key)| key.argument == Some(argument));
+            let (account, key) = declared.expect("invariant: a key declares each argument");
             let location = ConfigText::secret_location(ConfigInput::Argument((*argument).into()));
-            let noun = match *field {
-                "email" => "the e-mail address",
-                "token" => "the token",
-                _ => "the key",
-            };
-            let reference = SecretReference {
-                text: value.clone(),
-                kind: SecretReferenceFormat::Value,
-                location,
-                noun: noun.into(),
-            };
-            if *field != "email" {
-                let message = format!("every user on this machine can see {noun} on the command line");
-                let hint = "set CLOUDFLARE_API_TOKEN, or use a configuration file";
-                notes.push(ConfigNotice::new_note(message, Some(&reference.location)).with_hint(hint));
+            if key.visibility == FieldVisibility::Secret {
+                let message = format!("every user on this machine can see {} on the command line", key.noun);
+                let hint = format!("set {}, or use a configuration file", key.variables[0]);
+                notes.push(ConfigNotice::new_note(message, Some(&location)).with_hint(hint));
             }
-            layers.credentials.entry(cloudflare::INFO.id).or_default().arguments.insert(field, reference);
+            let reference = SecretReference::new(value.expose(), location, key.noun);
+            layers.credentials.entry(account).or_default().arguments.insert(key.name, reference);
         }
     }
 }
 
-fn combine(items: Vec<LocatedValue>) -> LocatedValue {
-    let location = items.first().map(|item| item.location.clone());
-    let location = location.unwrap_or_else(|| {
-        let text = ConfigText::new(ConfigInput::Argument("".into()), "");
-        ConfigLocation::new(&text, 0..0)
-    });
-    LocatedValue { value: ConfigValue::List(items), location }
+/// Splits an argument at the commas before its options, if all parts are records.
+fn split_records(text: &str) -> Vec<String> {
+    let names = split_options(text).0;
+    let mut records: Vec<String> = names.split(',').map(|name| name.trim().to_owned()).collect();
+    let count = records.len();
+    records[count - 1].push_str(&text[names.len()..]);
+    records.retain(|record| !record.is_empty());
+    let is_list = count > 1
+        && !records.is_empty()
+        && records.iter().all(|record| RecordNotation::parse(record).is_some());
+    if is_list { records } else { vec![text.to_owned()] }
 }
 
 /// The origin of a value from a variable of the system.

@@ -1,6 +1,6 @@
 //! Converts the layers to settings: reads and checks all values, and collects all errors.
 
-use super::accounts::{self, AccountReader, AccountSettings};
+use super::accounts::{self, AccountReader};
 use super::cluster;
 use super::credential_source;
 use super::default_paths;
@@ -10,8 +10,11 @@ use super::environment::{self, Environment};
 use super::file::{self, ConfigFilePath};
 use super::general::GeneralSettings;
 use super::layers::{ConfigArguments, ConfigTable, Layers, variable_origin, with_key_name};
+use super::leftover_variables;
 use super::notify::UnreadableSecretPolicy;
 use super::origin::{ConfigLocation, Origin, Setting};
+use super::pasted;
+use super::paths::{self, NamedFile};
 use super::privacy::AllowedOperators;
 use super::proxies::ProxySettings;
 use super::record_policy;
@@ -25,7 +28,7 @@ use super::uplinks;
 use super::value::{ConfigValue, LocatedValue};
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::quorum::QuorumRules;
-use dynflare_provider::registry;
+use dynflare_provider::{AccountSettings, registry};
 use dynflare_source::router::events::RouterEventMode;
 use dynflare_source::{Source, time_limits};
 use std::collections::{BTreeMap, BTreeSet};
@@ -95,13 +98,12 @@ pub fn load(
 ) -> Result<(Settings, Vec<ConfigNotice>), Vec<Diagnostic>> {
     let environment = &environment.with_cleared_opened_files();
     let mut loader = SettingsLoader::default();
-    let config_path = file::find(arguments.config(), environment);
+    let config_path = file::find(arguments.file(), environment);
     if let Some(path) = config_path.path() {
         environment.note_opened_file(path);
     }
     loader.read_file(&config_path);
-    environment::read(environment, &mut loader.layers, &mut loader.errors, &mut loader.notes);
-    arguments.add_to_layers(&mut loader.layers, &mut loader.notes);
+    loader.read_upper_layers(environment, arguments);
     let (mut settings, notes) = loader.settings(environment, secrets)?;
     settings.config_file =
         config_path.path().map(Path::to_owned).ok_or_else(|| file::default_config_paths(environment));
@@ -119,8 +121,7 @@ pub fn load_text(
     let mut loader = SettingsLoader::default();
     let name = path.to_string_lossy().into();
     let _literal = file::parse_file(&name, text, &mut loader.layers, &mut loader.errors, &mut loader.notes);
-    environment::read(environment, &mut loader.layers, &mut loader.errors, &mut loader.notes);
-    arguments.add_to_layers(&mut loader.layers, &mut loader.notes);
+    loader.read_upper_layers(environment, arguments);
     loader.settings(environment, secrets)
 }
 
@@ -131,9 +132,8 @@ pub fn state_dir(
     arguments: &ConfigArguments,
 ) -> (Setting<Option<PathBuf>>, Vec<Diagnostic>) {
     let mut loader = SettingsLoader::default();
-    loader.read_file(&file::find(arguments.config(), environment));
-    environment::read(environment, &mut loader.layers, &mut loader.errors, &mut loader.notes);
-    arguments.add_to_layers(&mut loader.layers, &mut loader.notes);
+    loader.read_file(&file::find(arguments.file(), environment));
+    loader.read_upper_layers(environment, arguments);
     let directory = loader.state_dir(environment);
     (directory, loader.errors)
 }
@@ -191,6 +191,7 @@ struct SettingsLoader {
     layers: Layers,
     errors: Vec<Diagnostic>,
     notes: Vec<ConfigNotice>,
+    named_files: Vec<NamedFile>,
     /// Whether the system service uses the same configuration file.
     uses_system_config: bool,
 }
@@ -199,6 +200,13 @@ impl SettingsLoader {
     fn read_file(&mut self, config_path: &ConfigFilePath) {
         self.uses_system_config = config_path.path() == Some(Path::new(default_paths::SYSTEM_CONFIG));
         file::read_config(config_path, &mut self.layers, &mut self.errors, &mut self.notes);
+    }
+
+    /// Adds the layers above the file.
+    fn read_upper_layers(&mut self, environment: &Environment, arguments: &ConfigArguments) {
+        environment::read(environment, &mut self.layers, &mut self.errors, &mut self.notes);
+        arguments.add_to_layers(&mut self.layers, &mut self.notes);
+        self.named_files = paths::complete(&mut self.layers, environment, &mut self.errors);
     }
 
     fn settings(
@@ -231,29 +239,15 @@ impl SettingsLoader {
         );
         self.errors.extend(record_sources.assign(&mut records));
         let proxies = ProxySettings::read(&self.layers, environment, &mut self.errors, &mut self.notes);
-        let notify = {
-            secrets_reader.environment = secrets.includes_notifications().then_some(environment);
-            file::add_notification_tables(
-                &mut self.layers,
-                secrets.unreadable_policy(),
-                &mut secrets_reader,
-                &mut self.errors,
-            );
-            let mut targets = super::notify::read(
-                &self.layers,
-                secrets.unreadable_policy(),
-                &mut secrets_reader,
-                &mut self.errors,
-            );
-            for target in targets.values_mut() {
-                target.proxies.get_or_insert_with(|| proxies.for_notifications());
-            }
-            targets
-        };
-        let serve = {
-            secrets_reader.environment = secrets.includes_serve().then_some(environment);
-            super::serve::read(&self.layers, &mut secrets_reader, &mut self.errors)
-        };
+        secrets_reader.environment = secrets.includes_notifications().then_some(environment);
+        let policy = secrets.unreadable_policy();
+        file::add_notification_tables(&mut self.layers, policy, &mut secrets_reader, &mut self.errors);
+        let mut notify = super::notify::read(&self.layers, policy, &mut secrets_reader, &mut self.errors);
+        for target in notify.values_mut() {
+            target.proxies.get_or_insert_with(|| proxies.for_notifications());
+        }
+        secrets_reader.environment = secrets.includes_serve().then_some(environment);
+        let serve = super::serve::read(&self.layers, &mut secrets_reader, &mut self.errors);
         self.notes.append(&mut secrets_reader.notes);
         let rules = match (&allowed, panel.value, quorum.value) {
             (Some(_), None, None) => self.rules((Some(1), Some(1)), &general),
@@ -288,7 +282,10 @@ impl SettingsLoader {
         let examples = records.split_off(configured);
         let max_deletions = general.max_deletions.value;
         let discovery = discovery.map(|table| self.discovery_settings(table, examples, max_deletions));
+        let leftovers = leftover_variables::notices(environment, &self.layers);
         let mut settings = Settings {
+            has_leftover_variables: !leftovers.is_empty(),
+            named_files: std::mem::take(&mut self.named_files),
             general,
             records,
             paused: Vec::new(),
@@ -319,9 +316,16 @@ impl SettingsLoader {
         settings.rows = effective::rows(&settings, &self.layers);
         settings.paused = settings.records.extract_if(.., |record| record.is_paused).collect();
         if self.errors.is_empty() {
-            return Ok((settings, self.notes));
+            return Ok((settings, [self.notes, leftovers].concat()));
         }
         let mut errors = sorted(self.errors);
+        for error in errors.iter_mut().filter(|error| error.hint.is_none()) {
+            let text = error
+                .location
+                .as_ref()
+                .map(|location| &location.config_text().shown()[location.shown_range()]);
+            error.hint = text.and_then(pasted::lookalike_hint);
+        }
         environment.explain_removed_variables(&mut errors);
         Err(errors)
     }
@@ -351,10 +355,7 @@ impl SettingsLoader {
             .and_then(|rules| rules.with_timeouts(times))
             .unwrap_or_else(|error| {
                 let location = self.layers.location("quorum").or_else(|| self.layers.location("panel"));
-                self.errors.push(match location {
-                    Some(location) => Diagnostic::error(error.to_string(), location),
-                    None => Diagnostic::without_location(error.to_string()),
-                });
+                self.errors.push(Diagnostic::without_location(error.to_string()).at(location));
                 QuorumRules::default()
             })
     }

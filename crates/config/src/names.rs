@@ -1,6 +1,7 @@
 //! Converts names in any script, as users write them, to DNS names. No other module does this conversion.
 
 use super::diagnostic::Diagnostic;
+use super::pasted;
 use super::value::LocatedValue;
 use dynflare_core::name::{DomainName, DomainNameError};
 use dynflare_net::idn;
@@ -38,6 +39,10 @@ pub(super) fn parse_hostnames(value: &LocatedValue) -> Result<Vec<String>, Diagn
 
 /// Converts a name to ASCII.
 pub(super) fn to_ascii(text: &str) -> Result<Cow<'_, str>, String> {
+    // UTS #46 would accept dashes and quotes, and the result would be another name.
+    if let Some(character) = pasted::describe_lookalike(text) {
+        return Err(format!("`{text}` contains {character}"));
+    }
     idn::to_ascii(text).ok_or_else(|| {
         format!("`{text}` contains characters that are not allowed in an internationalised name (UTS #46)")
     })

@@ -9,13 +9,14 @@ use super::proxies::parse_override;
 use super::secret_reader::SecretReader;
 use super::sources::all_credential_variables;
 use super::value::{ConfigValue, LocatedValue};
+use dynflare_net::secret::Secret;
 use dynflare_net::suggest;
 use dynflare_notify::NotificationSettings;
 use dynflare_notify::kinds::{
     self, ChannelField, ChannelFieldCheck, ChannelFieldKind, ChannelFieldRequirement, ChannelKind,
     ChannelPurpose, ChannelTransport, KINDS,
 };
-use dynflare_notify::settings::{self, NewsKind};
+use dynflare_notify::settings::{ChannelFieldValue, NewsKind};
 use std::collections::BTreeMap;
 
 /// The keys that all targets have. `proxy` has no effect on programs, so they do not have it.
@@ -144,12 +145,12 @@ fn read_value(
     table: &ConfigTable,
     reader: &mut SecretReader<'_>,
     errors: &mut Vec<Diagnostic>,
-) -> Result<settings::ChannelFieldValue, Diagnostic> {
+) -> Result<ChannelFieldValue, Diagnostic> {
     let parse_text = |text: &str, check: ChannelFieldCheck, item: &LocatedValue| {
         check(text).map(|()| text.to_owned()).map_err(|reason| Diagnostic::error(reason, &item.location))
     };
     Ok(match field.kind {
-        ChannelFieldKind::Text(check) => settings::ChannelFieldValue::Text(match &located.value {
+        ChannelFieldKind::Text(check) => ChannelFieldValue::Text(match &located.value {
             // The number of a chat needs no quotes.
             ConfigValue::Integer(number) => parse_text(&number.to_string(), check, located)?,
             _ => parse_text(located.text()?.trim(), check, located)?,
@@ -160,14 +161,14 @@ fn read_value(
                 check(secret.expose()).map_err(|reason| Diagnostic::error(reason, &located.location))?;
                 reader.secrets.extend(secret_parts(secret.expose()));
             }
-            settings::ChannelFieldValue::Secret(secret)
+            ChannelFieldValue::Secret(secret)
         }
-        ChannelFieldKind::List(check) => settings::ChannelFieldValue::List(
-            located.non_empty_list(|item| parse_text(item.text()?, check, item))?,
-        ),
+        ChannelFieldKind::List(check) => {
+            ChannelFieldValue::List(located.non_empty_list(|item| parse_text(item.text()?, check, item))?)
+        }
         ChannelFieldKind::Number(min, max) => match located.value {
             ConfigValue::Integer(number) if (min..=max).contains(&number) => {
-                settings::ChannelFieldValue::Number(number)
+                ChannelFieldValue::Number(number)
             }
             _ => {
                 let message = format!("expected a whole number from {min} to {max}");
@@ -176,21 +177,19 @@ fn read_value(
         },
         ChannelFieldKind::Words(words) => {
             let words: Vec<(&str, &str)> = words.iter().map(|word| (*word, *word)).collect();
-            settings::ChannelFieldValue::Text(located.one_of(&words)?.to_owned())
+            ChannelFieldValue::Text(located.one_of(&words)?.to_owned())
         }
-        ChannelFieldKind::Headers => settings::ChannelFieldValue::Headers(reader.headers(table, errors)),
-        ChannelFieldKind::Duration(min, max) => {
-            settings::ChannelFieldValue::Duration(located.duration(min..=max)?)
-        }
+        ChannelFieldKind::Headers => ChannelFieldValue::Headers(reader.headers(table, errors)),
+        ChannelFieldKind::Duration(min, max) => ChannelFieldValue::Duration(located.duration(min..=max)?),
     })
 }
 
 /// The secret parts of a secret URL, which may appear alone in an error: its longer path segments and query
 /// values.
-fn secret_parts(secret: &str) -> impl Iterator<Item = dynflare_net::secret::Secret> {
+fn secret_parts(secret: &str) -> impl Iterator<Item = Secret> {
     let path = secret.split_once("://").and_then(|(_, rest)| rest.split_once('/')).map(|(_, path)| path);
     let parts = path.unwrap_or_default().split(['/', '?', '&', '=']);
-    parts.filter(|part| part.len() >= MIN_SECRET_LENGTH).map(dynflare_net::secret::Secret::new)
+    parts.filter(|part| part.len() >= MIN_SECRET_LENGTH).map(Secret::new)
 }
 
 /// Shorter parts are words such as `services`, not keys.

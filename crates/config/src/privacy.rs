@@ -131,10 +131,7 @@ impl AllowedOperators {
                 self.provider_source().map(|id| format!(", or `{id}`")).unwrap_or_default()
             );
             let location = layers.location("pool").or(self.location.as_ref());
-            errors.push(match location {
-                Some(location) => Diagnostic::error(message, location).with_hint(hint),
-                None => Diagnostic::without_location(message).with_hint(hint),
-            });
+            errors.push(Diagnostic::without_location(message).at(location).with_hint(hint));
         }
     }
 

@@ -122,6 +122,14 @@ impl ProxySettings {
 
 /// Parses a proxy, or `none`.
 pub(super) fn parse_proxy(value: &LocatedValue) -> Result<Option<Proxy>, Diagnostic> {
+    if value.boolean().is_ok()
+        || LocatedValue::new_untyped(value.text()?, value.location.clone()).boolean().is_ok()
+    {
+        let hint = "write the URL of an HTTP or SOCKS proxy, or `none`; for Cloudflare's proxy, add `?proxied=true` to a name";
+        return Err(
+            Diagnostic::error("expected a proxy, not `true` or `false`", &value.location).with_hint(hint)
+        );
+    }
     if value.text()?.trim() == "none" { Ok(None) } else { value.parse().map(Some) }
 }
 

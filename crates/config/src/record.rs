@@ -224,9 +224,18 @@ fn format_error(record: &str, location: &ConfigLocation) -> Diagnostic {
         ("", _) => ("the record is empty".to_owned(), NAME_HINT),
         (_, 1) => ("this is not a complete name".to_owned(), NAME_HINT),
         (text, _) if text.contains("://") => ("this is a web address, not a name".to_owned(), NAME_HINT),
+        (text, _) if has_port(text) => {
+            ("a DNS record has no port".to_owned(), "remove the colon and the port")
+        }
         (_, count) => (format!("expected four fields separated by colons, found {count}"), FORMAT_HINT),
     };
     Diagnostic::error(message, &location.part(0..record.len())).with_hint(hint)
+}
+
+/// Whether a text ends like `home.example.org:8123`, or with a path after that.
+fn has_port(text: &str) -> bool {
+    let server = text.split('/').next().unwrap_or_default();
+    server.rsplit_once(':').is_some_and(|(name, port)| is_full_name(name) && port.parse::<u16>().is_ok())
 }
 
 fn read_zone(text: &str, location: &ConfigLocation) -> Result<Option<DomainName>, Diagnostic> {

@@ -3,7 +3,7 @@
 //! The key is a single text, in the format of `tsig-keygen` or `nsupdate -y`, or it consists of three
 //! settings. No message contains any part of it: if the order is wrong, each part may be the secret.
 
-use super::accounts::{AccountReader, AccountSettings, parse_credential};
+use super::accounts::{AccountFormat, AccountReader, FIELDS, PROXY, TYPE, parse_credential};
 use super::diagnostic::{ConfigNotice, Diagnostic};
 use super::key::declare_keys;
 use super::layers::ConfigTable;
@@ -12,6 +12,8 @@ use super::secret::SecretReference;
 use super::value::LocatedValue;
 use dynflare_net::secret::Secret;
 use dynflare_presentation::TsigAlgorithm;
+use dynflare_provider::AccountSettings;
+use dynflare_provider::registry::ProviderInfo;
 use dynflare_provider::rfc2136::settings::{Rfc2136Server, Rfc2136Settings, Rfc2136Transport, TsigKey};
 
 declare_keys! {
@@ -77,7 +79,12 @@ const ALGORITHMS: &[(&str, TsigAlgorithm)] = &[
     ("hmac-sha512", TsigAlgorithm::Sha512),
 ];
 
-pub(super) fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
+pub(super) const FORMAT: (&ProviderInfo, AccountFormat) = (
+    &dynflare_provider::rfc2136::INFO,
+    AccountFormat { keys: KEYS, common_keys: &[PROXY, TYPE], read, ..FIELDS },
+);
+
+fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
     let values = Rfc2136Table::read(account.table, account.errors);
     account.errors.extend(check_key_parts(account.table));
     if !account.is_used {

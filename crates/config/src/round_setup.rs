@@ -1,6 +1,6 @@
 //! Creates what a round needs from the settings: adapters, sources, network and saved state.
 
-use crate::{AccountSettings, ProviderCallRoute, Settings};
+use crate::{ProviderCallRoute, Settings};
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::desired::AgreedAddresses;
 use dynflare_core::quorum::QuorumTimeouts;
@@ -17,10 +17,7 @@ use dynflare_engine::state_file::{self, LoadedState, StateFile};
 use dynflare_engine::{now, seed};
 use dynflare_net::{Network, NetworkSettings};
 use dynflare_provider::push::PushFamilyScope;
-use dynflare_provider::{
-    Adapter, RequestBudgets, cloudflare::Cloudflare, custom_api, exec::ExecAdapter, rest, rfc2136::Rfc2136,
-    update_url, update_url::UpdateUrlAdapter,
-};
+use dynflare_provider::{Adapter, RequestBudgets};
 use dynflare_source::interface::local_network::LocalNetwork;
 use dynflare_source::{AddressFilters, Source};
 use std::collections::BTreeMap;
@@ -84,26 +81,8 @@ pub fn open(
 ) -> Option<Adapter> {
     let extra_time = settings.general.deadline.value.saturating_sub(QuorumTimeouts::default().deadline);
     let network = &network.with_proxies(settings.proxies.for_account(account)).with_extra_time(extra_time);
-    Some(match settings.accounts.get(account)? {
-        AccountSettings::Cloudflare(settings) => {
-            Adapter::Records(Arc::new(Cloudflare::with_budgets(settings.clone(), network, budgets)))
-        }
-        AccountSettings::Exec(settings) => Adapter::RrSets(Arc::new(ExecAdapter::new(settings.clone()))),
-        AccountSettings::Http(settings) => custom_api::open(settings, network),
-        AccountSettings::Rfc2136(settings) => {
-            let adapter = Rfc2136::new(settings.clone(), network);
-            Adapter::RrSets(Arc::new(adapter.expect("the configuration has checked server and key")))
-        }
-        AccountSettings::CustomUpdateUrl(custom) => {
-            let adapter = UpdateUrlAdapter::new(custom.definition.clone(), &custom.account, network);
-            Adapter::Push(Arc::new(adapter.expect("the configuration has checked the account")))
-        }
-        AccountSettings::Fields(account) => {
-            let opened = update_url::open(account, network).and_then(Result::ok);
-            let opened = opened.or_else(|| rest::open(account, network, budgets, now));
-            opened.expect("the configuration accepts only complete accounts of known providers")
-        }
-    })
+    let adapter = settings.accounts.get(account)?.open(network, budgets, now);
+    Some(adapter.expect("the configuration only accepts valid accounts"))
 }
 
 /// The setup of detections. `saved_state` contains the past results of the sources.

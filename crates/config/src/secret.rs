@@ -9,6 +9,8 @@ use super::default_paths;
 use super::diagnostic::{ConfigNotice, Diagnostic};
 use super::environment::Environment;
 use super::origin::{ConfigInput, ConfigLocation, ConfigText};
+use super::pasted;
+use super::paths::{beside_config, expand_home};
 use super::relative_path::relative_path_notice;
 use super::rfc2136::parse_key_clause;
 use dynflare_core::encoding::{UNREADABLE, decode_text};
@@ -55,6 +57,12 @@ pub(super) enum SecretReferenceFormat {
     Path,
 }
 
+/// The kind of a reference, such as `file`, and its target. `None` if the text is the secret itself.
+pub(super) fn split_reference(text: &str) -> Option<(&str, &str)> {
+    let (kind, target) = text.trim().split_once(':')?;
+    matches!(kind, "cmd" | "credential" | "env" | "file").then_some((kind, target.trim()))
+}
+
 /// Reads the secret that an argument refers to. A literal secret is an error, because every user of the
 /// machine could see it.
 pub fn secret_from_argument(
@@ -62,10 +70,8 @@ pub fn secret_from_argument(
     text: &str,
     environment: &Environment,
 ) -> Result<(Secret, Vec<ConfigNotice>), Diagnostic> {
-    let is_reference =
-        ["file:", "env:", "cmd:", "credential:"].iter().any(|kind| text.trim().starts_with(kind));
     let input = ConfigInput::Argument(argument.into());
-    if !is_reference {
+    if split_reference(text).is_none() {
         let message = format!(
             "`{argument}` requires a reference, because every user on this machine can see arguments"
         );
@@ -73,14 +79,7 @@ pub fn secret_from_argument(
         return Err(error.with_hint(format!("use `{argument} file:PATH`, `env:NAME` or `credential:NAME`")));
     }
     let location = ConfigLocation::new(&ConfigText::new(input, text), 0..text.len());
-    let reference = SecretReference {
-        text: Secret::new(text),
-        kind: SecretReferenceFormat::Value,
-        location,
-        noun: "the key".into(),
-    };
-    let mut notes = Vec::new();
-    reference.read(environment, &mut notes).map(|secret| (secret, notes))
+    SecretReference::new(text, location, "the key").read_with_notes(environment)
 }
 
 /// Reads a secret from the user's input, which may also be a reference. Returns notes about what was removed
@@ -91,14 +90,7 @@ pub fn secret_from_prompt_answer(
     environment: &Environment,
 ) -> Result<(Secret, Vec<ConfigNotice>), Diagnostic> {
     let location = ConfigText::secret_location(ConfigInput::Argument(from.into()));
-    let reference = SecretReference {
-        text: text.clone(),
-        kind: SecretReferenceFormat::Value,
-        location,
-        noun: noun.into(),
-    };
-    let mut notes = Vec::new();
-    reference.read(environment, &mut notes).map(|secret| (secret, notes))
+    SecretReference::new(text.expose(), location, noun).read_with_notes(environment)
 }
 
 /// Reads a secret from the first of these variables that is set. With the suffix `_FILE`, a variable contains
@@ -122,6 +114,26 @@ pub fn secret_from_variables(
 }
 
 impl SecretReference {
+    /// A secret or a reference in the usual format.
+    pub(super) fn new(text: &str, location: ConfigLocation, noun: impl Into<Cow<'static, str>>) -> Self {
+        Self { text: Secret::new(text), kind: SecretReferenceFormat::Value, location, noun: noun.into() }
+    }
+
+    /// Like [`split_reference`], for all formats.
+    pub(super) fn target(&self) -> Option<(&str, &str)> {
+        let text = self.text.expose();
+        if self.kind == SecretReferenceFormat::Path {
+            Some(("file", text.trim()))
+        } else {
+            split_reference(text)
+        }
+    }
+
+    fn read_with_notes(&self, environment: &Environment) -> Result<(Secret, Vec<ConfigNotice>), Diagnostic> {
+        let mut notes = Vec::new();
+        self.read(environment, &mut notes).map(|secret| (secret, notes))
+    }
+
     /// Reads the secret, and removes what does not belong to it.
     pub(super) fn read(
         &self,
@@ -138,17 +150,7 @@ impl SecretReference {
         environment: &Environment,
         notes: &mut Vec<ConfigNotice>,
     ) -> Result<Secret, Diagnostic> {
-        let text = self.text.expose().trim();
-        let (kind, target) = match (self.kind, text.split_once(':')) {
-            (SecretReferenceFormat::Path, _) => ("file", text),
-            (
-                SecretReferenceFormat::Value | SecretReferenceFormat::Header,
-                Some((kind @ ("file" | "env" | "cmd" | "credential"), target)),
-            ) => (kind, target.trim()),
-            (SecretReferenceFormat::Value | SecretReferenceFormat::Header, Some(_) | None) => {
-                return Ok(self.text.clone());
-            }
-        };
+        let Some((kind, target)) = self.target() else { return Ok(self.text.clone()) };
         if target.is_empty() {
             return Err(self.error(&format!("nothing follows `{kind}:`")));
         }
@@ -160,6 +162,7 @@ impl SecretReference {
                     .with_hint("set it for this command, or save the secret in a file and use `file:PATH`")),
             },
             "cmd" => {
+                let target = &expand_home(target, environment).unwrap_or_else(|| target.to_owned());
                 let program = Path::new(target.split_whitespace().next().unwrap_or_default());
                 // A name without a slash is searched in `PATH`.
                 if program.components().count() > 1 {
@@ -226,13 +229,7 @@ impl SecretReference {
     /// Resolves a path: `~/` is the home directory, and a relative path in the file is relative to the file's
     /// directory.
     pub(super) fn resolve(&self, path: &str, environment: &Environment) -> PathBuf {
-        if let (Some(relative), Some(home)) = (path.strip_prefix("~/"), environment.get("HOME")) {
-            return Path::new(home).join(relative);
-        }
-        match &self.location.config_text().input {
-            ConfigInput::File(file) => Path::new(file.as_ref()).parent().unwrap_or(Path::new("")).join(path),
-            ConfigInput::Variable(_) | ConfigInput::Argument(_) => PathBuf::from(path),
-        }
+        beside_config(expand_home(path, environment).as_deref().unwrap_or(path), &self.location)
     }
 
     fn file(
@@ -347,9 +344,14 @@ impl SecretReference {
         if status.success() { Ok(text) } else { Err(to_error(format!("failed ({status})"))) }
     }
 
-    /// Removes what was copied by mistake: spaces, line breaks, a byte order mark, quotes, `Bearer `.
+    /// Removes what was copied by mistake: spaces, line breaks, invisible characters, quotes, `Bearer `.
     fn clean(&self, text: &str, notes: &mut Vec<ConfigNotice>) -> Result<Secret, Diagnostic> {
-        let (clean, removed) = strip_decoration(text, self.kind);
+        let visible = pasted::without_invisible(text);
+        let (clean, mut removed) = strip_decoration(&visible, self.kind);
+        if visible != text {
+            let is_mark = text.strip_prefix('\u{feff}') == Some(&visible);
+            removed.insert(0, if is_mark { "a byte order mark" } else { "invisible characters" });
+        }
         if clean.is_empty() {
             return Err(Diagnostic::error(format!("{} is empty", self.noun), &self.location));
         }
@@ -364,6 +366,12 @@ impl SecretReference {
         if !removed.is_empty() {
             let message = format!("removed {} from {}", removed.join(" and "), self.noun);
             notes.push(ConfigNotice::new_note(message, Some(&self.location)));
+        }
+        // A password may really contain it.
+        if let Some(character) = pasted::describe_lookalike(clean) {
+            let notice =
+                ConfigNotice::new_note(format!("{} contains {character}", self.noun), Some(&self.location));
+            notes.push(notice.with_hint("if it is rejected, copy it again from where it was created"));
         }
         Ok(Secret::new(clean))
     }
@@ -393,20 +401,13 @@ fn strip_decoration(text: &str, kind: SecretReferenceFormat) -> (&str, Vec<&'sta
     let mut clean = text;
     loop {
         let previous = clean;
-        if let Some(remaining) = clean.strip_prefix('\u{feff}') {
-            note_removed("a byte order mark");
-            clean = remaining;
-        }
         if clean.trim() != clean {
             note_removed(if clean.trim_matches(' ') == clean.trim() { "spaces" } else { "line breaks" });
             clean = clean.trim();
         }
-        for quote in ['"', '\''] {
-            let unquoted = clean.strip_prefix(quote).and_then(|remaining| remaining.strip_suffix(quote));
-            if let Some(unquoted) = unquoted {
-                note_removed("quotes");
-                clean = unquoted;
-            }
+        if let Some(unquoted) = pasted::unquoted(clean) {
+            note_removed("quotes");
+            clean = unquoted;
         }
         if let Some((word, remaining)) = clean.split_once(' ')
             && kind != SecretReferenceFormat::Header

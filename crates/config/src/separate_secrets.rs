@@ -1,7 +1,7 @@
 //! Moves the secrets of a configuration to files of their own, so that every user may read the rest. The system service
 //! needs this: systemd passes the secrets to it, and it reads the configuration again whenever that changes.
 
-use super::accounts::{self, AccountSettings};
+use super::accounts;
 use super::diagnostic::{ConfigNotice, Diagnostic};
 use super::editor::ConfigEditor;
 use super::environment::Environment;
@@ -11,9 +11,8 @@ use super::mask;
 use super::origin::{ConfigInput, ConfigLocation, ConfigText};
 use super::secret::{SecretReference, SecretReferenceFormat, secret_from_variables};
 use dynflare_net::secret::Secret;
-use dynflare_provider::cloudflare::CloudflareCredential;
+use dynflare_provider::AccountSettings;
 use dynflare_provider::registry::FieldVisibility;
-use dynflare_provider::{custom_api, exec, update_url};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
@@ -226,10 +225,8 @@ fn is_secret((section, kind): (&str, &str), path: &[&str], text: &str) -> bool {
     if text.trim().is_empty() || text.trim_start().starts_with("cmd:") {
         return false;
     }
-    match (section, kind) {
-        ("providers", _) if kind == exec::INFO.id => false,
-        ("providers", _) if kind == update_url::OWN.id => is_in("credentials"),
-        ("providers", _) if kind == custom_api::INFO.id => is_in("secrets"),
+    match (section, accounts::format_of(kind).secret_tables) {
+        ("providers", Some(tables)) => tables.iter().any(|table| is_in(table)),
         // Passwords and tokens of its accounts are hashes.
         ("serve", _) => matches!(key, "eab_key" | "echo_key" | "key"),
         ("notify" | "providers" | "sources", _) => {
@@ -254,36 +251,18 @@ fn unfiled_credentials(
     settings: &AccountSettings,
     environment: &Environment,
 ) -> Vec<UnfiledCredential> {
-    match settings {
-        AccountSettings::Cloudflare(settings) => match &settings.credential {
-            CloudflareCredential::Token(token) => vec![("token", token.clone(), FieldVisibility::Secret)],
-            CloudflareCredential::GlobalKey { email, key } => vec![
-                ("email", Secret::new(email.as_str()), FieldVisibility::Plain),
-                ("key", key.clone(), FieldVisibility::Secret),
-            ],
-        },
-        AccountSettings::Fields(account) => {
-            let visibility = |key: &str| {
-                let field = account.provider.fields.iter().find(|field| field.key == key);
-                field.map_or(FieldVisibility::Secret, |field| field.visibility)
-            };
-            account.fields.iter().map(|(key, value)| (*key, value.clone(), visibility(key))).collect()
-        }
-        AccountSettings::Exec(_)
-        | AccountSettings::Http(_)
-        | AccountSettings::Rfc2136(_)
-        | AccountSettings::CustomUpdateUrl(_) => {
-            let keys = accounts::variable_keys().into_iter().filter(|(account, _)| *account == name);
-            let value = |(_, key): (&str, &ConfigKey)| {
-                let names: Vec<String> = key.variables.iter().map(|name| (*name).to_owned()).collect();
-                let (secret, _) = secret_from_variables(&names, key.noun, environment)?.ok()?;
-                let visibility =
-                    if mask::is_text_key(key.name) { FieldVisibility::Plain } else { key.visibility };
-                Some((key.name, secret, visibility))
-            };
-            keys.filter_map(value).collect()
-        }
+    let fields = settings.fields();
+    if !fields.is_empty() {
+        return fields;
     }
+    let keys = accounts::variable_keys().into_iter().filter(|(account, _)| *account == name);
+    let value = |(_, key): (&str, &ConfigKey)| {
+        let names: Vec<String> = key.variables.iter().map(|name| (*name).to_owned()).collect();
+        let (secret, _) = secret_from_variables(&names, key.noun, environment)?.ok()?;
+        let visibility = if mask::is_text_key(key.name) { FieldVisibility::Plain } else { key.visibility };
+        Some((key.name, secret, visibility))
+    };
+    keys.filter_map(value).collect()
 }
 
 #[cfg(test)]

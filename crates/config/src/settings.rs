@@ -1,12 +1,12 @@
 //! The settings for the rest of the program: parsed, checked, and with their origins.
 
-use super::accounts::AccountSettings;
 use super::diagnostic::Diagnostic;
 use super::discovery::DiscoverySettings;
 use super::effective::EffectiveSetting;
 use super::general::GeneralSettings;
 use super::mask;
 use super::origin::Setting;
+use super::paths::NamedFile;
 use super::proxies::ProxySettings;
 use super::record::RecordSettings;
 use super::record_sources::RecordSources;
@@ -17,7 +17,7 @@ use dynflare_core::desired::OwnerMark;
 use dynflare_core::quorum::QuorumRules;
 use dynflare_core::safety::SafetyLimits;
 use dynflare_net::secret::Secret;
-use dynflare_provider::{cloudflare, rfc2136};
+use dynflare_provider::AccountSettings;
 use dynflare_source::Source;
 use dynflare_source::router::events::RouterEventMode;
 use std::collections::BTreeMap;
@@ -73,6 +73,10 @@ pub struct Settings {
     pub(super) config_file: Result<PathBuf, Vec<PathBuf>>,
     /// The configuration file and the files with secrets, as far as they were read.
     pub(super) files: Vec<PathBuf>,
+    /// All files that the configuration names.
+    pub(super) named_files: Vec<NamedFile>,
+    /// Whether variables of another client are set.
+    pub(super) has_leftover_variables: bool,
     /// The secrets of sources and notification targets.
     pub(super) other_secrets: Vec<Secret>,
     pub(super) rows: Vec<EffectiveSetting>,
@@ -81,23 +85,7 @@ pub struct Settings {
 impl Settings {
     /// Every secret that was read, so that it can be masked in all output.
     pub fn secrets(&self) -> Vec<Secret> {
-        let account_secrets = |account: &AccountSettings| match account {
-            AccountSettings::Cloudflare(cloudflare::CloudflareSettings { credential, .. }) => {
-                match credential {
-                    cloudflare::CloudflareCredential::Token(token) => vec![token.clone()],
-                    cloudflare::CloudflareCredential::GlobalKey { email: _, key } => vec![key.clone()],
-                }
-            }
-            AccountSettings::Rfc2136(rfc2136::settings::Rfc2136Settings { key, .. }) => {
-                key.iter().map(|key| key.secret.clone()).collect()
-            }
-            // An external program manages its own secrets.
-            AccountSettings::Exec(_) => Vec::new(),
-            AccountSettings::CustomUpdateUrl(custom) => custom.secrets(),
-            AccountSettings::Fields(account) => account.secrets(),
-            AccountSettings::Http(settings) => settings.secrets.values().cloned().collect(),
-        };
-        let from_accounts = self.accounts.values().flat_map(account_secrets);
+        let from_accounts = self.accounts.values().flat_map(AccountSettings::secrets);
         // Sources are identified by their URLs, and a path may contain a key.
         let from_sources = self.pool.value.iter().flat_map(|source| mask::secret_like_words(&source.id));
         from_accounts
@@ -121,6 +109,11 @@ impl Settings {
     /// The files with the addresses of sources that records or labels name.
     pub fn source_files(&self) -> &[PathBuf] {
         &self.record_sources.files
+    }
+
+    /// Opens every file that the configuration names, and returns the problems.
+    pub fn check_files(&self) -> Vec<Diagnostic> {
+        self.named_files.iter().filter_map(NamedFile::check).collect()
     }
 
     /// The safety limits, with the address blocks of `allow` and `deny`.
@@ -147,6 +140,9 @@ impl Settings {
     /// The error if no records are configured.
     pub fn no_records(&self) -> Diagnostic {
         let hint = match &self.config_file {
+            Err(_) if self.has_leftover_variables => {
+                "replace the variables of the other client, or convert its Compose file with `dynflare import FILE`"
+            }
             Ok(_) => "add `records = [\"home.example.org\"]` with your own name below `version = 1`",
             Err(_) if cfg!(feature = "setup") => {
                 "run `dynflare init` to create one, or add a name to the command, such as `home.example.org`"

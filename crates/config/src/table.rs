@@ -4,7 +4,7 @@
 use super::diagnostic::Diagnostic;
 use super::file::unknown;
 use super::layers::{ConfigTable, with_key_name};
-use super::origin::{ConfigInput, ConfigLocation, ConfigText, Setting};
+use super::origin::{ConfigInput, ConfigLocation, Setting};
 use super::value::LocatedValue;
 
 impl ConfigTable {
@@ -88,7 +88,6 @@ pub(super) fn parse_default<T>(
     parse: impl FnOnce(&LocatedValue) -> Result<T, Diagnostic>,
 ) -> T {
     let text = if default == "none" { "" } else { default };
-    let location =
-        ConfigLocation::new(&ConfigText::new(ConfigInput::Argument(key.into()), text), 0..text.len());
-    parse(&LocatedValue::new_untyped(text, location)).expect("invariant: every default is valid")
+    parse(&LocatedValue::from_input(ConfigInput::Argument(key.into()), text))
+        .expect("invariant: every default is valid")
 }

@@ -9,10 +9,12 @@ use std::time::Duration;
 
 mod encodings;
 mod large;
+mod leftover_variables;
 mod mistakes;
 mod name_only;
 #[cfg(feature = "setup")]
 mod other_client;
+mod pasted;
 mod schedule;
 mod secrets;
 mod syntax;

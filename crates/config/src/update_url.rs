@@ -4,7 +4,7 @@
 //! built-in table needs. `credentials` contains the values instead of descriptions. This module converts the
 //! table to a definition.
 
-use super::accounts::{AccountReader, AccountSettings, parse_credential};
+use super::accounts::{AccountFormat, AccountReader, FIELDS, parse_credential};
 use super::diagnostic::Diagnostic;
 use super::key::declare_keys;
 use super::layers::ConfigTable;
@@ -12,10 +12,10 @@ use super::mask;
 use super::table::read_value;
 use super::value::{ConfigValue, LocatedValue};
 use dynflare_net::BaseUrl;
-use dynflare_net::secret::Secret;
 use dynflare_net::suggest;
-use dynflare_provider::ProviderAccount;
+use dynflare_provider::registry::ProviderInfo;
 use dynflare_provider::update_url::{self, DefinitionError, UpdateUrlDefinition};
+use dynflare_provider::{AccountSettings, ProviderAccount};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
 
@@ -74,25 +74,10 @@ declare_keys! {
     }
 }
 
-/// An account with the definition of its provider.
-#[derive(Clone, Debug)]
-pub struct CustomUpdateUrlAccount {
-    /// The format of the requests.
-    pub definition: UpdateUrlDefinition,
-    /// The account with its credentials.
-    pub account: ProviderAccount,
-}
+pub(super) const FORMAT: (&ProviderInfo, AccountFormat) =
+    (&update_url::OWN, AccountFormat { keys: KEYS, secret_tables: Some(&["credentials"]), read, ..FIELDS });
 
-impl CustomUpdateUrlAccount {
-    /// The credentials that are secret.
-    pub fn secrets(&self) -> Vec<Secret> {
-        let is_secret =
-            |key: &str| self.definition.fields.iter().all(|field| field.key != key || field.secret);
-        self.account.fields.iter().filter(|(key, _)| is_secret(key)).map(|(_, value)| value.clone()).collect()
-    }
-}
-
-pub(super) fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
+fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
     let (name, table) = (account.name, account.table);
     if !account.has_table() {
         let message = format!("the provider `{name}` requires a table that describes its requests");
@@ -125,7 +110,7 @@ pub(super) fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
         account.errors.push(Diagnostic::error(format!("the account `{name}`: {error}"), &table.location));
         return None;
     }
-    Some(AccountSettings::CustomUpdateUrl(Box::new(CustomUpdateUrlAccount { definition, account: settings })))
+    Some(AccountSettings::CustomUpdateUrl(Box::new((definition, settings))))
 }
 
 fn parse_credentials(value: &LocatedValue) -> Result<Vec<(String, LocatedValue)>, Diagnostic> {

@@ -6,8 +6,10 @@
 //! expected type and the location.
 
 use super::diagnostic::Diagnostic;
-use super::origin::ConfigLocation;
+use super::origin::{ConfigInput, ConfigLocation, ConfigText};
+use super::{mask, pasted};
 use dynflare_net::secret::Secret;
+use dynflare_report::time_format::parse_duration;
 use std::fmt::Display;
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
@@ -63,6 +65,14 @@ impl LocatedValue {
         Self { value: ConfigValue::Untyped(text.into()), location }
     }
 
+    /// The value of a variable or an argument.
+    pub(super) fn from_input(input: ConfigInput, text: &str) -> Self {
+        let text = pasted::without_invisible(text);
+        let masked = ConfigText::hiding(input, &text, mask::secret_ranges(&text));
+        let location = ConfigLocation::new(&masked, 0..text.len());
+        Self::new_untyped(text, location)
+    }
+
     fn type_error(&self, expected: &str) -> Diagnostic {
         Diagnostic::error(format!("expected {expected}, found {}", self.value.type_name()), &self.location)
     }
@@ -71,12 +81,7 @@ impl LocatedValue {
     pub(super) fn text(&self) -> Result<&str, Diagnostic> {
         match &self.value {
             ConfigValue::Untyped(text) | ConfigValue::Text(text) => Ok(text),
-            ConfigValue::Integer(_)
-            | ConfigValue::Boolean(_)
-            | ConfigValue::List(_)
-            | ConfigValue::Table(_)
-            | ConfigValue::Secret(_)
-            | ConfigValue::Unsupported(_) => Err(self.type_error("a string")),
+            _ => Err(self.type_error("a string")),
         }
     }
 
@@ -87,14 +92,7 @@ impl LocatedValue {
                 Diagnostic::error(format!("expected a whole number, found `{}`", text.trim()), &self.location)
             })?,
             ConfigValue::Integer(number) => *number,
-            ConfigValue::Text(_)
-            | ConfigValue::Boolean(_)
-            | ConfigValue::List(_)
-            | ConfigValue::Table(_)
-            | ConfigValue::Secret(_)
-            | ConfigValue::Unsupported(_) => {
-                return Err(self.type_error("a whole number"));
-            }
+            _ => return Err(self.type_error("a whole number")),
         };
         u32::try_from(number).ok().filter(|number| range.contains(number)).ok_or_else(|| {
             let message =
@@ -115,16 +113,11 @@ impl LocatedValue {
                     &self.location,
                 )),
             },
-            ConfigValue::Text(_)
-            | ConfigValue::Integer(_)
-            | ConfigValue::List(_)
-            | ConfigValue::Table(_)
-            | ConfigValue::Secret(_)
-            | ConfigValue::Unsupported(_) => Err(self.type_error("`true` or `false`")),
+            _ => Err(self.type_error("`true` or `false`")),
         }
     }
 
-    /// A duration such as `10s`, `500ms` or `2m`, within `range`.
+    /// A duration such as `10s`, `500ms` or `1h30m`, within `range`.
     pub(super) fn duration(&self, range: RangeInclusive<Duration>) -> Result<Duration, Diagnostic> {
         let text = match &self.value {
             ConfigValue::Untyped(text) | ConfigValue::Text(text) => text.trim(),
@@ -133,28 +126,11 @@ impl LocatedValue {
                 return Err(Diagnostic::error(message, &self.location)
                     .with_hint(format!("write the unit: \"{number}s\"")));
             }
-            ConfigValue::Boolean(_)
-            | ConfigValue::List(_)
-            | ConfigValue::Table(_)
-            | ConfigValue::Secret(_)
-            | ConfigValue::Unsupported(_) => {
-                return Err(self.type_error("a duration such as \"10s\""));
-            }
+            _ => return Err(self.type_error("a duration such as \"10s\"")),
         };
-        let digits = text.bytes().take_while(u8::is_ascii_digit).count();
-        let (number, unit) = text.split_at(digits);
-        let milliseconds = match unit.trim() {
-            "ms" => Some(1),
-            "s" => Some(1_000),
-            "m" | "min" => Some(60_000),
-            "h" => Some(3_600_000),
-            "d" => Some(86_400_000),
-            _ => None,
-        };
-        let duration = number.parse::<u64>().ok().zip(milliseconds).and_then(|(n, unit)| n.checked_mul(unit));
-        let Some(duration) = duration.map(Duration::from_millis) else {
+        let Some(duration) = parse_duration(text) else {
             let message = format!("expected a duration such as `10s`, `500ms` or `2m`, found `{text}`");
-            let hint = (digits > 0 && unit.is_empty()).then(|| format!("write the unit: `{number}s`"));
+            let hint = text.parse::<u64>().is_ok().then(|| format!("write the unit: `{text}s`"));
             return Err(Diagnostic::error(message, &self.location).with_optional_hint(hint));
         };
         if range.contains(&duration) {
@@ -231,11 +207,7 @@ impl LocatedValue {
             ConfigValue::List(items) => Ok(items.clone()),
             ConfigValue::Text(_) => Ok(vec![self.clone()]),
             ConfigValue::Untyped(text) => Ok(split_list(text, &self.location)),
-            ConfigValue::Integer(_)
-            | ConfigValue::Boolean(_)
-            | ConfigValue::Table(_)
-            | ConfigValue::Secret(_)
-            | ConfigValue::Unsupported(_) => Err(self.type_error("an array of strings")),
+            _ => Err(self.type_error("an array of strings")),
         }
     }
 }

@@ -7,7 +7,6 @@ use dynflare_net::Network;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
 use dynflare_report::status::Confirmation;
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::task::{AbortHandle, JoinSet};
@@ -93,7 +92,8 @@ pub fn confirmation_request(
 ) -> Option<Result<ConfirmationRequest, Confirmation>> {
     let RecordOutcome::Changed(_, effect) = &event.outcome else { return None };
     let (Some(zone), true) = (&event.zone, settings.general.confirm.value) else { return None };
-    let is_dns = settings.accounts.get(&event.account).is_none_or(answers_by_dns);
+    let account = settings.accounts.get(&event.account);
+    let is_dns = account.is_none_or(AccountSettings::has_dns_records);
     // Name servers return the addresses of the proxy.
     if event.is_proxied() == Some(true) || !is_dns {
         return Some(Err(Confirmation::by_api()));
@@ -101,7 +101,8 @@ pub fn confirmation_request(
     let desired = event.desired.as_ref().map(|desired| desired.values.clone());
     let values = desired.unwrap_or_else(|| effect.added.clone());
     let removed_values = effect.removed.iter().filter(|value| !values.contains(value)).cloned().collect();
-    let extra_servers = settings.accounts.get(&event.account).and_then(server).into_iter().collect();
+    // The server that received the update may not be listed in the zone's NS records.
+    let extra_servers = account.and_then(|account| account.name_server()?.address()).into_iter().collect();
     let request = ConfirmationRequest {
         zone: zone.clone(),
         key: event.key.clone(),
@@ -110,30 +111,6 @@ pub fn confirmation_request(
         extra_servers,
     };
     Some(Ok(request))
-}
-
-/// Whether DNS queries can show what was written to this account.
-fn answers_by_dns(account: &AccountSettings) -> bool {
-    match account {
-        AccountSettings::Fields(account) => account.provider.has_dns_records(),
-        AccountSettings::Cloudflare(_)
-        | AccountSettings::Exec(_)
-        | AccountSettings::Http(_)
-        | AccountSettings::CustomUpdateUrl(_)
-        | AccountSettings::Rfc2136(_) => true,
-    }
-}
-
-/// The server that received the update. It may not be listed in the zone's NS records.
-fn server(account: &AccountSettings) -> Option<SocketAddr> {
-    match account {
-        AccountSettings::Rfc2136(settings) => settings.address(),
-        AccountSettings::Cloudflare(_)
-        | AccountSettings::Exec(_)
-        | AccountSettings::Fields(_)
-        | AccountSettings::Http(_)
-        | AccountSettings::CustomUpdateUrl(_) => None,
-    }
 }
 
 #[cfg(test)]

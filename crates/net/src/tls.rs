@@ -158,7 +158,7 @@ pub fn count_system_authorities() -> usize {
 }
 
 /// Reads the certificates of a PEM file. The error is the end of a sentence.
-pub(crate) fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
+pub fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
     let text = std::fs::read(path).map_err(|error| os_error_text(&error))?;
     match CertificateDer::pem_slice_iter(&text).collect::<Result<Vec<_>, _>>() {
         Ok(certificates) if certificates.is_empty() => {

@@ -11,6 +11,7 @@
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
 mod account;
+mod account_settings;
 mod budgets;
 pub mod cloudflare;
 pub mod custom_api;
@@ -27,6 +28,7 @@ pub mod update_url;
 mod wrong_zone;
 
 pub use account::ProviderAccount;
+pub use account_settings::AccountSettings;
 pub use budgets::{RequestBudgets, RequestRate};
 pub use permissions::CredentialPermissions;
 pub use push::PushAdapter;

@@ -4,6 +4,7 @@ use dynflare_core::quantity::format_rounded_duration;
 use jiff::civil::{Date, DateTime};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, fmt::strtime};
+use std::time::Duration;
 
 /// A time zone for formatting and parsing.
 #[derive(Clone, Debug)]
@@ -44,8 +45,8 @@ impl TimeFormatter {
     /// `2026-11-23 05:49` or `2026-11-23T05:49:08Z`. The error is the end of a sentence.
     pub fn parse_past(&self, text: &str, now: u64) -> Result<u64, String> {
         let text = text.trim();
-        if let Some(seconds) = parse_duration(text) {
-            return Ok(now.saturating_sub(seconds));
+        if let Some(duration) = parse_duration(text) {
+            return Ok(now.saturating_sub(duration.as_secs()));
         }
         let at = match text.parse::<Timestamp>() {
             Ok(timestamp) => Some(timestamp),
@@ -66,19 +67,28 @@ impl TimeFormatter {
     }
 }
 
-/// Parses `90s`, `30m`, `2h`, `7d` or `4w` to seconds.
-fn parse_duration(text: &str) -> Option<u64> {
-    let digits = text.bytes().take_while(u8::is_ascii_digit).count();
-    let (number, unit) = text.split_at(digits);
-    let unit = match unit.trim() {
-        "s" => 1,
-        "m" | "min" => 60,
-        "h" => 3600,
-        "d" => 86_400,
-        "w" => 7 * 86_400,
-        _ => return None,
-    };
-    number.parse::<u64>().ok()?.checked_mul(unit)
+/// Parses numbers with units, such as `90s`, `1h30m`, `1.5h` or `2 weeks`.
+pub fn parse_duration(text: &str) -> Option<Duration> {
+    let (mut rest, mut duration) = (text.trim(), Duration::ZERO);
+    loop {
+        let (number, after) = rest.split_at(rest.find(|c: char| !c.is_ascii_digit() && c != '.')?);
+        let after = after.trim_start();
+        let (unit, after) = after.split_at(after.find(|c: char| !c.is_alphabetic()).unwrap_or(after.len()));
+        let seconds = match unit {
+            "ms" => 0.001,
+            "s" | "sec" | "second" | "seconds" => 1.0,
+            "m" | "min" | "minute" | "minutes" => 60.0,
+            "h" | "hour" | "hours" => 3600.0,
+            "d" | "day" | "days" => 86_400.0,
+            "w" | "week" | "weeks" => 604_800.0,
+            _ => return None,
+        };
+        let part = Duration::try_from_secs_f64(number.parse::<f64>().ok()? * seconds).ok()?;
+        (rest, duration) = (after.trim_start(), duration.checked_add(part)?);
+        if rest.is_empty() {
+            return Some(duration);
+        }
+    }
 }
 
 /// Formats a past time: `3 minutes ago`, or `just now` if it is not in the past.

@@ -6,6 +6,7 @@ use super::tables::How;
 use crate::cli::lab::{Lab, TOKEN};
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::port;
+use dynflare_testkit::tls::CertificateAuthority;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
@@ -133,6 +134,10 @@ impl Home {
     /// Checks a configuration with `dynflare check`. A partial one is added to the configuration of the page.
     pub(crate) async fn takes(&self, block: &Block) -> Result<(), String> {
         self.secrets(&block.text);
+        for path in block.text.split("ca_file = \"/").skip(1).filter_map(|rest| rest.split('"').next()) {
+            fs::copy(CertificateAuthority::new().file(), self.folder.join(path))
+                .expect("the file can be written");
+        }
         let has = |key: &str| block.text.contains(key);
         let is_whole = ["records = ", "[[records]]", "[serve"].into_iter().any(has)
             || (has("[discovery]") && has("[providers."));

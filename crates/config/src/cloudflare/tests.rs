@@ -12,8 +12,8 @@ fn outcome(environment: &[(&str, &str)], arguments: &[(&'static str, &'static st
     assert!(environment.len() < all.len());
     all[1..=environment.len()].copy_from_slice(environment);
     let mut config_arguments = ConfigArguments::default();
-    for (part, argument, value) in arguments {
-        config_arguments.set_cloudflare(part, argument, Some(Secret::new(*value)));
+    for (_, argument, value) in arguments {
+        config_arguments.set_credential(argument, Some(Secret::new(*value)));
     }
     match load(&Environment::from(all), &config_arguments, SecretsToRead::ReadRecords) {
         Ok((settings, notes)) => {

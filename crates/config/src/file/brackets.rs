@@ -3,7 +3,6 @@
 //! The parser only notices that a list is not closed where the next setting makes no sense as an item, which can be many
 //! lines later. This module finds the place where the list begins.
 
-use super::syntax::text_length;
 use std::ops::Range;
 
 /// A mistake with brackets.
@@ -84,7 +83,7 @@ pub(super) fn find_bracket_error(text: &str, noticed: usize) -> Option<BracketEr
 }
 
 /// The length of the string at the start of this text, or `None` if it does not end.
-fn string_length(text: &str) -> Option<usize> {
+pub(super) fn string_length(text: &str) -> Option<usize> {
     let quote = &text[..1];
     let quotes = quote.repeat(3);
     match text.strip_prefix(&quotes) {
@@ -148,4 +147,23 @@ fn begins_setting(line: &str, bracket: char, previous: char) -> bool {
     let is_assignment = rest.len() < name.len() && rest.trim_start().starts_with('=');
     // The lines of a table in braces are assignments, too, but with commas between them.
     is_assignment && (bracket == '[' || !matches!(previous, ',' | '{'))
+}
+
+/// The length of a text up to the end of its closing quote. A backslash escapes the next character, except between
+/// single quotes. Only a text between triple quotes can have several lines.
+fn text_length(text: &str, end: &str) -> Option<usize> {
+    let mut is_escaped = false;
+    for (position, character) in text.char_indices() {
+        if end.len() == 1 && matches!(character, '\n' | '\r') {
+            return None;
+        }
+        if is_escaped {
+            is_escaped = false;
+        } else if character == '\\' && end.starts_with('"') {
+            is_escaped = true;
+        } else if text[position..].starts_with(end) {
+            return Some(position + end.len());
+        }
+    }
+    None
 }

@@ -5,7 +5,7 @@
 //! values.
 
 use super::syntax;
-use crate::accounts::{account_key_names, account_keys};
+use crate::accounts::{account_key_names, is_account_key};
 use crate::diagnostic::Diagnostic;
 use crate::general::{KEYS, find_setting};
 use crate::key::{ConfigKey, key_names};
@@ -13,6 +13,8 @@ use crate::layers::{ConfigTable, Layers};
 use crate::mask;
 use crate::options::OPTIONS;
 use crate::origin::{ConfigInput, ConfigLocation, ConfigText};
+use crate::pasted;
+use crate::secret::split_reference;
 use crate::source_settings::SOURCE_KEYS;
 use crate::uplinks::UPLINK_KEYS;
 use crate::value::{ConfigValue, LocatedValue};
@@ -20,7 +22,6 @@ use dynflare_core::encoding::UNREADABLE;
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest;
 use dynflare_provider::registry::{self, AdapterKind};
-use dynflare_provider::{cloudflare, rfc2136};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
@@ -317,18 +318,19 @@ impl DocumentReader<'_> {
         let mut location = self.source.location(span.clone());
         let value = match value.get_ref() {
             DeValue::String(text) if is_harmless => {
+                let text = pasted::without_invisible(text);
                 // The exact location of a string is between its quotes, unless it contains escapes.
                 let inner_span = span.start + 1..(span.end.saturating_sub(1)).max(span.start + 1);
-                if self.text.get(inner_span.clone()) == Some(text.as_ref()) {
+                if self.text.get(inner_span.clone()) == Some(text.as_str()) {
                     location = self.source.literal_location(inner_span);
                 }
-                if has_login(text) {
+                if has_login(&text) {
                     self.literal_secret.get_or_insert_with(|| location.clone());
                 }
-                ConfigValue::Text(text.clone().into_owned())
+                ConfigValue::Text(text)
             }
             DeValue::String(text) => {
-                if !["file:", "env:", "cmd:", "credential:"].iter().any(|kind| text.starts_with(kind)) {
+                if split_reference(text).is_none() {
                     self.literal_secret.get_or_insert_with(|| location.clone());
                 }
                 ConfigValue::Secret(Secret::new(text.clone().into_owned()))
@@ -348,11 +350,6 @@ impl DocumentReader<'_> {
         };
         LocatedValue { value, location }
     }
-}
-
-/// Whether the usual accounts have this key.
-fn is_account_key(name: &str) -> bool {
-    [cloudflare::INFO, rfc2136::INFO].iter().flat_map(account_keys).any(|key| key.name == name)
 }
 
 fn top_level() -> Vec<&'static str> {

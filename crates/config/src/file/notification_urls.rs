@@ -5,6 +5,7 @@ use crate::diagnostic::{ConfigNotice, Diagnostic, Severity};
 use crate::layers::Layers;
 use crate::notify::UnreadableSecretPolicy;
 use crate::origin::{ConfigLocation, ConfigText, MASK};
+use crate::pasted;
 use crate::secret_reader::SecretReader;
 use dynflare_import::notification_tables;
 
@@ -26,7 +27,8 @@ pub(crate) fn add_notification_tables(
         }
         Err(error) => return errors.push(error),
     };
-    let tables = match notification_tables(urls.expose()) {
+    let urls = pasted::without_invisible(urls.expose());
+    let tables = match notification_tables(pasted::unquoted(urls.trim()).unwrap_or(&urls)) {
         Ok(tables) => tables,
         Err(reason) => return errors.push(Diagnostic::error(reason, &reference.location)),
     };
@@ -40,6 +42,9 @@ pub(crate) fn add_notification_tables(
             .expect("there are more names than targets");
         let document = format!("version = 1\n[notify.{name}]\n{}", table.toml);
         parse_document(&document, &source, layers, errors);
+        let notice =
+            |remark| ConfigNotice::new_note(format!("`{name}`: {remark}"), Some(&reference.location));
+        secrets.notes.extend(table.remarks.iter().map(notice));
     }
 }
 
@@ -78,6 +83,20 @@ mod tests {
         };
         assert_eq!(settings.notify.keys().collect::<Vec<_>>(), ["ntfy", "ntfy-2", "telegram"]);
         assert_eq!([topic("ntfy"), topic("ntfy-2")], ["from-the-file", "from-the-variable"]);
+    }
+
+    #[test]
+    fn pasted_urls_work_and_ignored_parameters_are_named() {
+        let urls = "“ntfy://alerts?click=s3cret&priority=high tgram://1:a/2?topic=7 pover://u@t/phone slack://a/b/c/d\u{200b}”";
+        let environment = Environment::from([("DYNFLARE_NOTIFY", urls)]);
+        let loaded = load(&environment, &ConfigArguments::default(), SecretsToRead::Notifications);
+        let (settings, notes) = loaded.map_err(|errors| shown(&errors)).expect("valid URLs");
+        assert_eq!(settings.notify["ntfy"].values["priority"], ChannelFieldValue::Number(4));
+        assert_eq!(settings.notify["telegram"].values["thread_id"], ChannelFieldValue::Number(7));
+        assert_eq!(settings.notify["slack"].values["channel"], ChannelFieldValue::Text("#d".to_owned()));
+        let notes: Vec<String> = notes.iter().map(Diagnostic::sentence).collect();
+        let note = "$DYNFLARE_NOTIFY: `ntfy`: the parameter `click` of the `ntfy://` URL is not supported, and is ignored";
+        assert_eq!(notes, [note]);
     }
 
     #[test]

@@ -1,8 +1,9 @@
 //! Errors of the TOML parser in words for people who do not know TOML.
 
-use super::brackets::find_bracket_error;
+use super::brackets::{find_bracket_error, string_length};
 use crate::diagnostic::Diagnostic;
 use crate::origin::ConfigLocation;
+use crate::pasted;
 use std::ops::Range;
 
 const MISSING_COMMA: &str = "a comma is missing before this item";
@@ -49,18 +50,20 @@ pub(super) fn to_diagnostic(
 ) -> Diagnostic {
     let line_start = text[..position.start].rfind('\n').map_or(0, |at| at + 1);
     let line = text[line_start..].lines().next().unwrap_or_default();
+    let to_error =
+        |message: &str, range| Diagnostic::error(format!("invalid syntax: {message}"), &to_location(range));
+    if line.trim_start().starts_with("```") || line.trim_start().starts_with("~~~") {
+        let error = to_error("this line is a code fence of Markdown", line_start..line_start + line.len());
+        return error.with_hint("remove the lines with ``` or ~~~, which only mark an example");
+    }
     // The parser only notices the missing quote where the rest of the text makes no sense.
     let open_text = unclosed_text(text).filter(|open| open.start <= position.start);
     if open_text.is_none()
         && let Some(error) = find_bracket_error(text, position.start)
     {
-        let message = format!("invalid syntax: {}", error.message);
-        return Diagnostic::error(message, &to_location(error.range)).with_hint(error.hint);
+        return to_error(error.message, error.range).with_hint(error.hint);
     }
-    let (line, location) = match &open_text {
-        Some(open) => (&text[open.clone()], to_location(open.clone())),
-        None => (line, to_location(position)),
-    };
+    let (line, range) = open_text.clone().map_or((line, position), |open| (&text[open.clone()], open));
     // Users need not know the kinds of strings in TOML.
     let parser_message = parser_message.replace("basic string", "string").replace("literal string", "string");
     let known = SYNTAX_ERRORS.iter().find(|(start, ..)| parser_message.starts_with(start));
@@ -83,12 +86,14 @@ pub(super) fn to_diagnostic(
         known.map_or((parser_message.as_str(), GENERAL_HINT), |(_, message, hint)| (*message, *hint))
     };
     // Word processors and web pages replace straight quotes.
-    let hint = if line.contains(['“', '”', '„', '‘', '’']) {
+    let has_curly_quotes = line.contains(['“', '”', '„', '‘', '’']);
+    let hint = if has_curly_quotes {
         "replace the curly quotes in this line with straight ones (`\"`)"
     } else {
         hint
     };
-    Diagnostic::error(format!("invalid syntax: {message}"), &location).with_hint(hint)
+    let lookalike = pasted::lookalike_hint(line.split('#').next().unwrap_or_default());
+    to_error(message, range).with_hint(hint).with_optional_hint(lookalike.filter(|_| !has_curly_quotes))
 }
 
 /// The message and the hint for a text without its closing quote.
@@ -104,38 +109,13 @@ fn unclosed_text(text: &str) -> Option<Range<usize>> {
         let start = position + found;
         let rest = &text[start..];
         let line_length = || rest.find(['\n', '\r']).unwrap_or(rest.len());
-        let quote = &rest[..1];
-        let length = if quote == "#" {
-            line_length()
-        } else if rest.starts_with(&quote.repeat(3)) {
+        let length = match rest.starts_with('#').then(line_length).or_else(|| string_length(rest)) {
+            Some(length) => length,
             // This text can have several lines. If it never ends, the parser reports that.
-            3 + text_length(&rest[3..], &quote.repeat(3))?
-        } else {
-            match text_length(&rest[1..], quote) {
-                Some(length) => 1 + length,
-                None => return Some(start..start + rest[..line_length()].trim_end().len()),
-            }
+            None if rest.starts_with("\"\"\"") || rest.starts_with("'''") => return None,
+            None => return Some(start..start + rest[..line_length()].trim_end().len()),
         };
         position = start + length;
-    }
-    None
-}
-
-/// The length of a text up to the end of its closing quote. A backslash escapes the next character, except between
-/// single quotes. Only a text between triple quotes can have several lines.
-pub(super) fn text_length(text: &str, end: &str) -> Option<usize> {
-    let mut is_escaped = false;
-    for (position, character) in text.char_indices() {
-        if end.len() == 1 && matches!(character, '\n' | '\r') {
-            return None;
-        }
-        if is_escaped {
-            is_escaped = false;
-        } else if character == '\\' && end.starts_with('"') {
-            is_escaped = true;
-        } else if text[position..].starts_with(end) {
-            return Some(position + end.len());
-        }
     }
     None
 }

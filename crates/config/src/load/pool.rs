@@ -72,10 +72,7 @@ impl SettingsLoader {
     fn refuse_pool(&mut self, message: String, hint: String) {
         let location = sources::pool_location(&self.layers).or_else(|| self.layers.location("quorum"));
         let location = location.or_else(|| self.layers.location("panel"));
-        self.errors.push(match location {
-            Some(location) => Diagnostic::error(message, location).with_hint(hint),
-            None => Diagnostic::without_location(message).with_hint(hint),
-        });
+        self.errors.push(Diagnostic::without_location(message).at(location).with_hint(hint));
     }
 }
 

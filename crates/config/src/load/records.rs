@@ -11,8 +11,8 @@ use crate::value::{ConfigValue, LocatedValue};
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_net::suggest;
-use dynflare_provider::update_url::CredentialReach;
-use dynflare_provider::{registry, update_url};
+use dynflare_provider::registry::{AttributeKind, ProviderInfo};
+use dynflare_provider::update_url::{self, CredentialReach};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The hints for a record that was split at a comma.
@@ -66,16 +66,20 @@ impl SettingsLoader {
         records
     }
 
+    /// The first record of each account, with its provider.
+    fn first_records<'r>(
+        &self,
+        records: &'r [RecordSettings],
+    ) -> Vec<(&'r RecordSettings, &'static ProviderInfo)> {
+        let mut accounts = BTreeSet::new();
+        let first = records.iter().filter(|record| accounts.insert(&record.account));
+        first.filter_map(|record| Some((record, self.layers.provider(&record.account)?))).collect()
+    }
+
     /// Notes, once for each account, that `owner` has no effect because the provider has no comments.
     fn note_unmarked(&mut self, records: &[RecordSettings]) {
-        let mut reported = BTreeSet::new();
-        for record in records {
-            let info = accounts::provider_of(&record.account, &self.layers).ok().and_then(registry::find);
-            let without_comments =
-                info.filter(|info| !info.attributes.contains(&registry::AttributeKind::Comment));
-            let Some(info) = without_comments.filter(|_| reported.insert(record.account.as_str())) else {
-                continue;
-            };
+        let first = self.first_records(records).into_iter();
+        for (record, info) in first.filter(|(_, info)| !info.supports(AttributeKind::Comment)) {
             let message = format!(
                 "`owner` has no effect at {}, because its records have no comments: another instance that manages {} \
                  would replace the address",
@@ -133,8 +137,7 @@ impl SettingsLoader {
             }
         }
         self.check_credentials(&unique);
-        self.note_closed_providers(&unique);
-        self.note_provider_warnings(&unique);
+        self.note_provider_problems(&unique);
         self.note_nested_names(&unique);
         *records = unique;
     }
@@ -184,28 +187,16 @@ impl SettingsLoader {
         }
     }
 
-    /// Notes, once for each account, that its provider was shut down.
-    fn note_closed_providers(&mut self, records: &[RecordSettings]) {
-        let mut reported = BTreeSet::new();
-        for record in records {
-            let provider = accounts::provider_of(&record.account, &self.layers).ok().and_then(registry::find);
-            let Some((info, date)) = provider.and_then(|info| Some((info, info.closed()?))) else { continue };
-            if reported.insert(record.account.as_str()) {
+    /// Notes, once for each account, that its provider was shut down, and what can go wrong there.
+    fn note_provider_problems(&mut self, records: &[RecordSettings]) {
+        for (record, info) in self.first_records(records) {
+            if let Some(date) = info.closed() {
                 let message =
                     format!("{} was shut down on {date}: {} cannot be updated", info.name, record.key());
                 let hint = "move the name to another provider, or remove the record";
                 self.notes.push(ConfigNotice::new_note(message, Some(&record.location)).with_hint(hint));
             }
-        }
-    }
-
-    /// Notes, once for each account, what can go wrong at its provider.
-    fn note_provider_warnings(&mut self, records: &[RecordSettings]) {
-        let mut reported = BTreeSet::new();
-        for record in records {
-            let provider = accounts::provider_of(&record.account, &self.layers).ok().and_then(registry::find);
-            let Some(warning) = provider.and_then(|info| info.warning) else { continue };
-            if reported.insert(record.account.as_str()) {
+            if let Some(warning) = info.warning {
                 self.notes.push(ConfigNotice::new_note(warning, Some(&record.location)).before_changes());
             }
         }

@@ -110,14 +110,8 @@ fn add_credential_source(finding: &mut Finding, source: &str) {
 
 /// The accounts whose signatures include the time (TSIG, RFC 8945 §5.2.3).
 pub(super) fn signed_accounts(settings: &Settings) -> Vec<String> {
-    let is_signed = |account: &AccountSettings| match account {
-        AccountSettings::Rfc2136(settings) => settings.key.is_some(),
-        // Only the adapters of the other accounts know whether they sign messages.
-        AccountSettings::Cloudflare(_)
-        | AccountSettings::Exec(_)
-        | AccountSettings::Http(_)
-        | AccountSettings::CustomUpdateUrl(_)
-        | AccountSettings::Fields(_) => false,
-    };
+    // Only the adapters of the other accounts know whether they sign messages.
+    let is_signed =
+        |account: &AccountSettings| account.name_server().is_some_and(|server| server.key.is_some());
     settings.accounts.iter().filter(|(_, account)| is_signed(account)).map(|(name, _)| name.clone()).collect()
 }

@@ -1,0 +1,83 @@
+//! The variables of other clients' containers. They remain when a user only changes the name of the image, and have no
+//! effect on Dynflare.
+
+use super::diagnostic::ConfigNotice;
+use super::environment::Environment;
+use super::layers::Layers;
+use super::sources::all_credential_variables;
+
+/// Variables that affect records, addresses or notifications, separated by spaces, with their replacement.
+const VARIABLES: &[(&str, &str)] = &[
+    ("DOMAINS", "list the names in RECORDS"),
+    ("IP4_DOMAINS", "list each name in RECORDS, as in `ACCOUNT:auto:A:home.example.org`"),
+    ("IP6_DOMAINS", "list each name in RECORDS, as in `ACCOUNT:auto:AAAA:home.example.org`"),
+    ("ZONE ZONE_FILE SUBDOMAIN SUBDOMAIN_FILE SUBDOMAINS", "list the complete names in RECORDS"),
+    ("WAF_LISTS", "add a record for each list; see `dynflare providers cloudflare-list`"),
+    ("PROXIED", "add `?proxied=true` to each name that Cloudflare's proxy must hide"),
+    ("TTL", "add an option such as `?ttl=300` to each name"),
+    ("RECORD_COMMENT", "add the option `?comment=…` to each name"),
+    ("MANAGED_RECORDS_COMMENT_REGEX", "set DYNFLARE_OWNER if several instances update the same name"),
+    (
+        "RRTYPE UPDATE_IP",
+        "a name gets A and AAAA records, unless you write it like `ACCOUNT:auto:A:home.example.org`",
+    ),
+    (
+        "IP4_PROVIDER IP4_POLICY IP6_PROVIDER IP6_POLICY",
+        "list your own address sources in DYNFLARE_POOL; a name gets A and AAAA records, unless you write it like \
+         `ACCOUNT:auto:A:home.example.org`",
+    ),
+    (
+        "CUSTOM_LOOKUP_CMD PUBLICIP_FETCHERS PUBLICIP_DNS_PROVIDERS PUBLICIP_HTTP_PROVIDERS PUBLICIPV4_HTTP_PROVIDERS \
+         PUBLICIPV6_HTTP_PROVIDERS",
+        "list your address sources in DYNFLARE_POOL",
+    ),
+    ("IP6_DEFAULT_PREFIX_LEN", "use the options `host_id` and `prefix_len` of a record"),
+    (
+        "DELETE_ON_STOP DELETE_ON_FAILURE",
+        "set DYNFLARE_ON_STOP or DYNFLARE_ON_NO_ADDRESS to `delete`, if you need that",
+    ),
+    ("UPDATE_CRON", "set DYNFLARE_INTERVAL or DYNFLARE_SCHEDULE"),
+    ("DETECTION_TIMEOUT", "set DYNFLARE_DEADLINE"),
+    ("SHOUTRRR SHOUTRRR_FILE SHOUTRRR_ADDRESSES", "list the URLs in DYNFLARE_NOTIFY"),
+    (
+        "HEALTHCHECKS HEALTH_HEALTHCHECKSIO_UUID",
+        "add a table `[notify.healthchecks]` to the configuration file",
+    ),
+    ("UPTIMEKUMA", "add a table `[notify.kuma]` to the configuration file"),
+];
+
+/// The same for names that many other programs use. They only count together with another variable.
+const COMMON_VARIABLES: &[(&str, &str)] = &[
+    ("CONFIG", "convert it with `dynflare import`"),
+    ("API_KEY API_KEY_FILE", "set CLOUDFLARE_API_TOKEN, or CLOUDFLARE_EMAIL and CLOUDFLARE_API_KEY"),
+    ("TOKEN", "set the variable of your provider, such as DUCKDNS_TOKEN"),
+    ("INTERFACE", "set DYNFLARE_POOL, as in `interface:eth0`"),
+    ("CRON PERIOD", "set DYNFLARE_INTERVAL or DYNFLARE_SCHEDULE"),
+];
+
+/// What to do instead of setting this variable.
+pub(super) fn replacement(name: &str) -> Option<&'static str> {
+    let mut rows = VARIABLES.iter().chain(COMMON_VARIABLES);
+    rows.find(|(names, _)| names.split(' ').any(|known| known == name)).map(|(_, hint)| *hint)
+}
+
+/// A note for each of these variables that is set, unless the configuration refers to it with `env:`.
+pub(super) fn notices(environment: &Environment, layers: &Layers) -> Vec<ConfigNotice> {
+    let find_set = |rows: &'static [(&str, &str)]| {
+        rows.iter().flat_map(|(names, _)| names.split(' ')).filter(|name| environment.get(name).is_some())
+    };
+    let mut names: Vec<&str> = find_set(VARIABLES).collect();
+    // ddns-updater has all its records in this variable.
+    if names.is_empty() && !environment.get("CONFIG").is_some_and(|json| json.contains("\"settings\"")) {
+        return Vec::new();
+    }
+    names.extend(find_set(COMMON_VARIABLES));
+    let used = all_credential_variables(layers);
+    let notice = |name: &str| {
+        let message = format!("${name} is a variable of another client, and Dynflare ignores it");
+        ConfigNotice::new_note(message, None)
+            .with_optional_hint(replacement(name).map(str::to_owned))
+            .before_changes()
+    };
+    names.into_iter().filter(|name| !used.iter().any(|used| used == name)).map(notice).collect()
+}

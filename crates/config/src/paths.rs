@@ -1,0 +1,169 @@
+//! The paths in all layers and tables: replaces `~` with the home directory before they are read, and lists the files for
+//! the configuration check.
+
+use super::diagnostic::{ConfigNotice, Diagnostic};
+use super::environment::Environment;
+use super::layers::Layers;
+use super::origin::{ConfigInput, ConfigLocation};
+use super::pasted;
+use super::secret::io_error_text;
+use super::value::{ConfigValue, LocatedValue};
+use std::fs::File;
+use std::path::{Path, PathBuf};
+
+/// Replaces the home directory at the start of a path, like a shell. `None` if that directory is unknown.
+pub(super) fn expand_home(path: &str, environment: &Environment) -> Option<String> {
+    let (first, rest) = path.split_at(path.find(std::path::is_separator).unwrap_or(path.len()));
+    match first {
+        "~" | "$HOME" | "${HOME}" => {
+            Some(environment.get("HOME").or(environment.get("USERPROFILE"))?.to_owned() + rest)
+        }
+        _ if first.starts_with('~') => None,
+        _ => Some(path.to_owned()),
+    }
+}
+
+/// Resolves a path that is relative to the configuration file, if it is in one.
+pub(super) fn beside_config(path: &str, location: &ConfigLocation) -> PathBuf {
+    match &location.config_text().input {
+        ConfigInput::File(file) => Path::new(file.as_ref()).parent().unwrap_or(Path::new("")).join(path),
+        ConfigInput::Variable(_) | ConfigInput::Argument(_) => PathBuf::from(path),
+    }
+}
+
+/// A file that the configuration names.
+#[derive(Clone, Debug)]
+pub(super) struct NamedFile {
+    key: String,
+    path: PathBuf,
+    location: ConfigLocation,
+}
+
+impl NamedFile {
+    /// Opens the file. Certificates are needed at once, so their problems are errors. The others may be created later.
+    pub(super) fn check(&self) -> Option<Diagnostic> {
+        let Self { key, path, location } = self;
+        if key == "ca_file" {
+            let reason = dynflare_net::tls::read_certificates(path).err()?;
+            let message = format!("`{key}`: cannot use `{}`: {reason}", path.display());
+            let hint = "use a PEM file with at least one certificate";
+            return Some(Diagnostic::error(message, location).with_hint(hint));
+        }
+        // A program need not be readable, and opening a pipe would wait.
+        let opened = path.metadata().and_then(|metadata| {
+            if key == "command" || !metadata.is_file() { Ok(()) } else { File::open(path).map(drop) }
+        });
+        let message = format!("`{key}`: cannot open `{}`: {}", path.display(), io_error_text(&opened.err()?));
+        Some(if key.starts_with("certificate") {
+            Diagnostic::error(message, location)
+        } else {
+            ConfigNotice::new_note(message, Some(location))
+        })
+    }
+}
+
+/// Completes the paths in the layers, and returns the files among them.
+pub(super) fn complete(
+    layers: &mut Layers,
+    environment: &Environment,
+    errors: &mut Vec<Diagnostic>,
+) -> Vec<NamedFile> {
+    let mut visitor = PathVisitor { environment, errors, section: "", files: Vec::new() };
+    for (key, value) in &mut layers.values {
+        visitor.value(key, value);
+    }
+    let named = [
+        ("notify", &mut layers.notify),
+        ("providers", &mut layers.providers),
+        ("sources", &mut layers.sources),
+    ];
+    let named = named
+        .into_iter()
+        .flat_map(|(section, tables)| tables.values_mut().map(move |table| (section, table)));
+    let single = [("discovery", &mut layers.discovery), ("serve", &mut layers.serve)];
+    let single = single.into_iter().filter_map(|(section, table)| Some((section, table.as_mut()?)));
+    for (section, table) in named.chain(single) {
+        visitor.section = section;
+        visitor.entries(&mut table.entries);
+    }
+    visitor.files
+}
+
+struct PathVisitor<'a> {
+    environment: &'a Environment,
+    errors: &'a mut Vec<Diagnostic>,
+    /// The first part of the current table's name.
+    section: &'static str,
+    files: Vec<NamedFile>,
+}
+
+impl PathVisitor<'_> {
+    fn entries(&mut self, entries: &mut [(LocatedValue, LocatedValue)]) {
+        for (key, value) in entries {
+            self.value(key.text().unwrap_or_default(), value);
+        }
+    }
+
+    fn value(&mut self, key: &str, LocatedValue { value, location }: &mut LocatedValue) {
+        match value {
+            ConfigValue::Table(entries) => self.entries(entries),
+            ConfigValue::List(items) => {
+                // In the arguments of a program such as `ssh`, `~` can be another directory.
+                let count = if key == "command" { 1 } else { items.len() };
+                items.iter_mut().take(count).for_each(|item| self.value(key, item));
+            }
+            ConfigValue::Untyped(text) | ConfigValue::Text(text) => {
+                let items: Vec<&str> = if key == "pool" { text.split(',').collect() } else { vec![text] };
+                let items: Vec<String> =
+                    items.into_iter().map(|item| self.text(key, item, location)).collect();
+                if items.join(",") != *text {
+                    (*text, *location) = (items.join(","), location.clone().into_indivisible());
+                }
+            }
+            // The secrets of accounts and sources that are not used are never read.
+            ConfigValue::Secret(secret) => {
+                let path = secret.expose().trim().strip_prefix("file:");
+                if let Some(path) = path.and_then(|path| expand_home(path.trim(), self.environment)) {
+                    self.note_file(key, beside_config(&path, location), location);
+                }
+            }
+            ConfigValue::Integer(_) | ConfigValue::Boolean(_) | ConfigValue::Unsupported(_) => {}
+        }
+    }
+
+    /// Returns a text with its complete path, if it contains one.
+    fn text(&mut self, key: &str, text: &str, location: &ConfigLocation) -> String {
+        let (prefix, written) = match (key, text.trim_start().split_once(':')) {
+            ("pool" | "spec", Some((kind @ ("command" | "file"), path))) => (format!("{kind}:"), path),
+            ("ca_file" | "certificate" | "certificate_key" | "command" | "docker" | "state_dir", _) => {
+                (String::new(), text)
+            }
+            _ => return text.to_owned(),
+        };
+        let is_program = key == "command" || prefix == "command:";
+        let is_quoted = !is_program && pasted::unquoted(written).is_some();
+        let Some(path) = expand_home(written, self.environment).filter(|_| !is_quoted) else {
+            let reason = if is_quoted { "the path is in quotes" } else { "this home directory is unknown" };
+            let error = Diagnostic::error(format!("`{key}`: {reason}"), location);
+            self.errors.push(error.with_hint("write only the complete path"));
+            return text.to_owned();
+        };
+        if is_program {
+            // The command of a source includes its arguments. A name without a slash is searched in `PATH`.
+            let has_arguments = matches!(self.section, "" | "sources");
+            let program = path.split(|c| has_arguments && c == ' ').next().unwrap_or_default();
+            if program.contains(std::path::is_separator) {
+                self.note_file("command", program.into(), location);
+            }
+        } else if self.section == "serve" {
+            self.note_file(key, beside_config(&path, location), location);
+        } else if !matches!(key, "docker" | "state_dir") {
+            self.note_file(key, PathBuf::from(&path), location);
+        }
+        if path == written { text.to_owned() } else { prefix + &path }
+    }
+
+    fn note_file(&mut self, key: &str, path: PathBuf, location: &ConfigLocation) {
+        self.files.push(NamedFile { key: key.to_owned(), path, location: location.clone() });
+    }
+}

@@ -1,0 +1,63 @@
+//! Tests of the variables that remain from another client's container.
+
+use super::*;
+
+const TOKEN: (&str, &str) = ("CLOUDFLARE_API_TOKEN", "test-token");
+
+/// The variables that the notes name.
+fn named(notes: &[ConfigNotice]) -> Vec<&str> {
+    notes.iter().filter_map(|note| note.message.strip_prefix('$')?.split(' ').next()).collect()
+}
+
+#[test]
+fn swapping_only_the_image_names_each_variable_and_its_replacement() {
+    let (settings, notes) = good(from_world([
+        TOKEN,
+        ("DOMAINS", "home.example.com,www.example.com"),
+        ("PROXIED", "true"),
+        ("IP6_PROVIDER", "none"),
+    ]));
+    assert_eq!(named(&notes), ["DOMAINS", "PROXIED", "IP6_PROVIDER"]);
+    assert_eq!(notes[0].hint.as_deref(), Some("list the names in RECORDS"));
+    assert!(settings.no_records().hint.is_some_and(|hint| hint.starts_with("replace the variables")));
+    let oznu = [("API_KEY", "s3cret"), ("ZONE", "example.com"), ("SUBDOMAIN", "home"), ("RRTYPE", "AAAA")];
+    let (_, notes) = good(from_world(oznu));
+    assert_eq!(named(&notes), ["ZONE", "SUBDOMAIN", "RRTYPE", "API_KEY"]);
+    assert!(!format!("{notes:?}").contains("s3cret"));
+    let (_, notes) = good(from_world([("CONFIG", "{\"settings\": []}"), ("PERIOD", "5m")]));
+    assert_eq!(named(&notes), ["CONFIG", "PERIOD"]);
+}
+
+#[test]
+fn a_variable_that_would_have_changed_a_record_is_reported_before_any_change() {
+    let (_, notes) =
+        good(from_world([TOKEN, ("RECORDS", "home.example.com"), ("PROXIED", "true"), ("TTL", "300")]));
+    assert_eq!(named(&notes), ["PROXIED", "TTL"]);
+    assert!(notes.iter().all(|note| note.precedes_changes));
+    assert!(notes[0].hint.as_ref().is_some_and(|hint| hint.contains("`?proxied=true`")), "{notes:?}");
+}
+
+#[test]
+fn variables_of_other_programs_and_referenced_ones_are_not_reported() {
+    assert_eq!(good(from_world([("TOKEN", "a"), ("API_KEY", "b"), ("CONFIG", "debug")])).1, []);
+    let file = "version = 1\n[notify.healthchecks]\nping_url = \"env:HEALTHCHECKS\"\n";
+    let world = [("HEALTHCHECKS", "https://example.org/ping")];
+    assert_eq!(good(Case { file, world, arguments: &[], secrets: SecretsToRead::None }.load()).1, []);
+}
+
+#[test]
+fn cloudflares_proxy_is_not_mistaken_for_an_http_proxy() {
+    for (name, value, hint) in [
+        ("DYNFLARE_PROXIED", "true", "`?proxied=true`"),
+        ("DYNFLARE_PROXY", "true", "`?proxied=true`"),
+        ("DYNFLARE_PROXY", "Off", "or `none`"),
+        ("DYNFLARE_TAGS", "a", "`?tags=…`"),
+        ("DYNFLARE_DOMAINS", "home.example.com", "in RECORDS"),
+    ] {
+        let errors = from_world([(name, value)]).expect_err(name);
+        assert!(errors[0].hint.as_ref().is_some_and(|text| text.contains(hint)), "{errors:?}");
+    }
+    for line in ["proxy = true", "proxy = \"yes\"", "[providers.cloudflare]\nproxy = \"false\""] {
+        assert!(rendered(&format!("version = 1\n{line}\n")).contains("`?proxied=true`"), "{line}");
+    }
+}

@@ -1,0 +1,171 @@
+//! Tests of values as people type and paste them: they work, or the message names the cause.
+
+use super::*;
+
+fn with_arguments(arguments: &[(&'static str, &'static str, &str)]) -> Loaded {
+    Case { file: "", world: [("HOME", "/home/me")], arguments, secrets: SecretsToRead::None }.load()
+}
+
+fn with_token(token: &str) -> Loaded {
+    from_world([("RECORDS", "home.example.com"), ("CLOUDFLARE_API_TOKEN", token)])
+}
+
+fn first_error(loaded: Loaded) -> String {
+    loaded.expect_err("an error")[0].to_string()
+}
+
+#[test]
+fn a_duration_can_have_several_units() {
+    for (text, seconds) in
+        [("1h30m", 5400), ("5m0s", 300), ("1h 30min", 5400), ("1.5h", 5400), ("2 days", 172_800)]
+    {
+        let (settings, _) = good(from_world([("DYNFLARE_AUDIT_INTERVAL", text)]));
+        assert_eq!(settings.general.audit_interval.value, Duration::from_secs(seconds), "{text}");
+    }
+    let (settings, _) = good(with_arguments(&[("deadline", "--deadline", "1m30s\u{200b}")]));
+    assert_eq!(settings.general.deadline.value, Duration::from_secs(90));
+    for text in ["1h30", "h", "1h-30m", "1M", "1..5h"] {
+        let error = first_error(from_world([("DYNFLARE_AUDIT_INTERVAL", text)]));
+        assert!(error.contains("expected a duration such as"), "{text}: {error}");
+    }
+}
+
+#[test]
+fn quotes_and_invisible_characters_are_removed_from_a_token() {
+    for (token, removed) in [
+        ("“test-token”", "quotes"),
+        ("„test-token“", "quotes"),
+        ("«test-token»", "quotes"),
+        ("`test-token`", "quotes"),
+        ("```\ntest-token\n```", "quotes and line breaks"),
+        ("test-token\u{200b}", "invisible characters"),
+        ("\u{200e}‘test\u{ad}-to\u{200d}ken’", "invisible characters and quotes"),
+    ] {
+        let (settings, notes) = good(with_token(token));
+        assert_eq!(settings.secrets()[0].expose(), "test-token", "{token}");
+        assert_eq!(notes[0].message, format!("removed {removed} from the token"));
+    }
+}
+
+#[test]
+fn a_typographic_character_inside_a_value_is_named() {
+    let dash = "a typographic dash (U+2013)";
+    let error = first_error(with_token("s3cret–token"));
+    assert!(error.contains(dash) && !error.contains("s3cret"), "{error}");
+    let (settings, notes) =
+        good(from_world([("RECORDS", "a.duckdns.org"), ("DUCKDNS_TOKEN", "s3cret–token")]));
+    assert_eq!(settings.secrets()[0].expose(), "s3cret–token");
+    assert!(notes.iter().any(|note| note.message == format!("`token` contains {dash}")), "{notes:?}");
+    assert!(first_error(with_arguments(&[("records", "--record", "my–home.example.org")])).contains(dash));
+    for (key, value) in [("records", "“home.example.org”"), ("rule", "“majority”"), ("panel", "“3”")]
+    {
+        let error = first_error(with_arguments(&[(key, "--argument", value)]));
+        assert!(error.contains("a typographic quote (U+201C)") || error.contains("did you mean"), "{error}");
+    }
+}
+
+#[test]
+fn invisible_characters_in_the_file_are_removed_or_named() {
+    let (settings, _) = good(from_file("version = 1\nstate_dir = \"/state\u{200b}\"\n"));
+    assert_eq!(settings.state_dir.value, Some(PathBuf::from("/state")));
+    for line in ["\u{200b}panel = 3", "panel = 3\u{2060}", "owner = \"a\"\u{200e}"] {
+        let error = rendered(&format!("version = 1\n{line}\n"));
+        assert!(error.contains("contains an invisible character (U+20"), "{error}");
+    }
+}
+
+#[test]
+fn a_code_fence_is_named() {
+    let settings = "version = 1\nrecords = [\"home.example.com\"]\n\n[providers.cloudflare]\ntoken = \"a\"\n";
+    for text in
+        [format!("```toml\n{settings}```\n"), format!("{settings}```"), format!("~~~\n{settings}~~~\n")]
+    {
+        let error = first_error(from_file(&text));
+        assert!(error.starts_with("error: invalid syntax: this line is a code fence"), "{error}");
+    }
+}
+
+#[test]
+fn an_argument_can_contain_several_names() {
+    for (text, expected) in [
+        ("a.example.org,b.example.org", ["a.example.org", "b.example.org"].as_slice()),
+        ("a.example.org, b.example.org?tags=x,y", &["a.example.org", "b.example.org?tags=x,y"]),
+        ("a.example.org,", &["a.example.org"]),
+        ("a.example.org?tags=x.y,b.example.org", &["a.example.org?tags=x.y,b.example.org"]),
+    ] {
+        let (settings, _) = good(with_arguments(&[("records", "command line", text)]));
+        let mut texts: Vec<&str> = settings.records.iter().map(|record| record.text.as_str()).collect();
+        texts.dedup();
+        assert_eq!(texts, expected);
+    }
+    let error = first_error(with_arguments(&[("records", "--record", "cloudflare:example.org:A,AAAA:home")]));
+    assert!(error.contains("combine types with a plus"), "{error}");
+}
+
+#[test]
+fn a_name_with_a_port_is_explained() {
+    for text in ["home.example.org:8123", "home.example.org:8123/lovelace", "cloudflare:home.example.org:443"]
+    {
+        let error = first_error(with_arguments(&[("records", "--record", text)]));
+        assert!(error.starts_with("error: a DNS record has no port"), "{error}");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn every_path_can_begin_with_the_home_directory() {
+    let file = "version = 1\nrecords = [\"exec:example.org:A:home\"]\nstate_dir = \"~/state\"\nca_file = [\"$HOME/ca.pem\"]\n\
+                pool = [\"file:~/address\"]\nquorum = 1\n[providers.exec]\ncommand = [\"~/bin/update\", \"~/remote\"]\n";
+    let world = [("HOME", "/home/me")];
+    let (settings, notes) = good(Case { file, world, arguments: &[], secrets: SecretsToRead::All }.load());
+    assert_eq!(notes, []);
+    assert_eq!(settings.state_dir.value, Some(PathBuf::from("/home/me/state")));
+    assert_eq!(settings.ca_files[0].value, Path::new("/home/me/ca.pem"));
+    assert_eq!(settings.pool.value[0].id, "file:/home/me/address");
+    let AccountSettings::Exec(exec) = &settings.accounts["exec"] else { panic!("{settings:?}") };
+    assert_eq!(exec.command, ["/home/me/bin/update", "~/remote"]);
+
+    let home = Scratch::new("home");
+    home.file("own.toml", "version = 1\nstate_dir = \"~\"\n");
+    let environment =
+        Environment::from([("HOME", &*home.0.to_string_lossy()), ("DYNFLARE_CONFIG", "~/own.toml")]);
+    assert_eq!(state_dir(&environment, &ConfigArguments::default()).0.value.as_ref(), Some(&home.0));
+}
+
+#[test]
+fn a_path_that_would_create_a_strange_directory_is_refused() {
+    let unknown = "error: `state_dir`: this home directory is unknown";
+    assert!(first_error(from_world([("DYNFLARE_STATE_DIR", "~/state")])).starts_with(unknown));
+    assert!(first_error(with_arguments(&[("state_dir", "--state-dir", "~you/state")])).starts_with(unknown));
+    for path in ["\"/state\"", "“/state”"] {
+        let error = first_error(from_world([("DYNFLARE_STATE_DIR", path)]));
+        assert!(error.starts_with("error: `state_dir`: the path is in quotes"), "{error}");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn the_check_opens_every_named_file() {
+    let directory = Scratch::new("named-files");
+    let (page, token) =
+        (directory.file("own-ca.pem", "<html>404 Not Found</html>"), directory.file("token", "a"));
+    let file = format!(
+        "version = 1\npanel = 2\nca_file = [\"{}\", \"/nonexistent/ca.pem\"]\npool = [\"file:/nonexistent/ip\", \"command:/bin/sh x\"]\n\
+         [notify.program]\ncommand = [\"/nonexistent/notify\"]\n[providers.cloudflare]\ntoken = \"file:/nonexistent/token\"\n\
+         [providers.duckdns]\ntoken = \"file:{}\"\n",
+        page.display(),
+        token.display()
+    );
+    let problems = good(from_file(&file)).0.check_files();
+    let expected = [
+        (Severity::Error, "no certificate in PEM format"),
+        (Severity::Error, "/nonexistent/ca.pem"),
+        (Severity::Note, "`pool`: cannot open `/nonexistent/ip`"),
+        (Severity::Note, "`command`: cannot open `/nonexistent/notify`"),
+        (Severity::Note, "`token`: cannot open `/nonexistent/token`"),
+    ];
+    assert_eq!(problems.len(), expected.len(), "{problems:?}");
+    for (problem, (severity, text)) in problems.iter().zip(expected) {
+        assert!(problem.severity == severity && problem.message.contains(text), "{problem}");
+    }
+}

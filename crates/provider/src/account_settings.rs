@@ -1,0 +1,112 @@
+//! The settings of an account at any provider. Only this module distinguishes their kinds.
+
+use crate::cloudflare::{Cloudflare, CloudflareCredential, CloudflareSettings};
+use crate::custom_api::{self, settings::CustomApiSettings};
+use crate::exec::{ExecAdapter, ExecProviderSettings};
+use crate::registry::FieldVisibility;
+use crate::rfc2136::{Rfc2136, settings::Rfc2136Settings};
+use crate::update_url::{self, UpdateUrlAdapter, UpdateUrlDefinition};
+use crate::{Adapter, ProviderAccount, RequestBudgets, rest};
+use dynflare_net::Network;
+use dynflare_net::secret::Secret;
+use std::sync::Arc;
+
+/// The settings of one account, with its secrets.
+#[derive(Clone, Debug)]
+pub enum AccountSettings {
+    /// Cloudflare.
+    Cloudflare(CloudflareSettings),
+    /// A program of the user.
+    Exec(ExecProviderSettings),
+    /// An HTTP API that the user describes.
+    Http(Box<CustomApiSettings>),
+    /// A server that supports DNS UPDATE.
+    Rfc2136(Rfc2136Settings),
+    /// An update URL that the user describes, with the credentials.
+    CustomUpdateUrl(Box<(UpdateUrlDefinition, ProviderAccount)>),
+    /// Any other provider, whose settings are simple fields.
+    Fields(ProviderAccount),
+}
+
+impl AccountSettings {
+    /// Creates the adapter, which sends nothing until its first call. `clock` returns seconds since 1970-01-01 UTC.
+    /// `None` if the settings are invalid.
+    pub fn open(&self, network: &Network, budgets: &RequestBudgets, clock: fn() -> u64) -> Option<Adapter> {
+        Some(match self {
+            Self::Cloudflare(settings) => {
+                Adapter::Records(Arc::new(Cloudflare::with_budgets(settings.clone(), network, budgets)))
+            }
+            Self::Exec(settings) => Adapter::RrSets(Arc::new(ExecAdapter::new(settings.clone()))),
+            Self::Http(settings) => custom_api::open(settings, network),
+            Self::Rfc2136(settings) => {
+                Adapter::RrSets(Arc::new(Rfc2136::new(settings.clone(), network).ok()?))
+            }
+            Self::CustomUpdateUrl(custom) => {
+                let (definition, account) = &**custom;
+                Adapter::Push(Arc::new(UpdateUrlAdapter::new(definition.clone(), account, network).ok()?))
+            }
+            Self::Fields(account) => match update_url::open(account, network) {
+                Some(opened) => opened.ok()?,
+                None => rest::open(account, network, budgets, clock)?,
+            },
+        })
+    }
+
+    /// The values of the account by their keys, if it only consists of texts. Otherwise, the list is empty.
+    pub fn fields(&self) -> Vec<(&'static str, Secret, FieldVisibility)> {
+        match self {
+            Self::Cloudflare(settings) => match &settings.credential {
+                CloudflareCredential::Token(token) => vec![("token", token.clone(), FieldVisibility::Secret)],
+                CloudflareCredential::GlobalKey { email, key } => vec![
+                    ("email", Secret::new(email.as_str()), FieldVisibility::Plain),
+                    ("key", key.clone(), FieldVisibility::Secret),
+                ],
+            },
+            Self::Fields(account) => {
+                let visibility = |key: &str| {
+                    let field = account.provider.fields.iter().find(|field| field.key == key);
+                    field.map_or(FieldVisibility::Secret, |field| field.visibility)
+                };
+                account.fields.iter().map(|(key, value)| (*key, value.clone(), visibility(key))).collect()
+            }
+            Self::Exec(_) | Self::Http(_) | Self::Rfc2136(_) | Self::CustomUpdateUrl(_) => Vec::new(),
+        }
+    }
+
+    /// All secrets, so that they can be masked.
+    pub fn secrets(&self) -> Vec<Secret> {
+        match self {
+            Self::Http(settings) => settings.secrets.values().cloned().collect(),
+            Self::Rfc2136(settings) => settings.key.iter().map(|key| key.secret.clone()).collect(),
+            Self::CustomUpdateUrl(custom) => {
+                let (definition, account) = &**custom;
+                let is_secret =
+                    |key: &str| definition.fields.iter().all(|field| field.key != key || field.secret);
+                account
+                    .fields
+                    .iter()
+                    .filter(|(key, _)| is_secret(key))
+                    .map(|(_, value)| value.clone())
+                    .collect()
+            }
+            // An external program has no fields, and manages its own secrets.
+            Self::Cloudflare(_) | Self::Exec(_) | Self::Fields(_) => {
+                let secret = self
+                    .fields()
+                    .into_iter()
+                    .filter(|(.., visibility)| *visibility == FieldVisibility::Secret);
+                secret.map(|(_, value, _)| value).collect()
+            }
+        }
+    }
+
+    /// Whether DNS queries can show what was written to the account.
+    pub fn has_dns_records(&self) -> bool {
+        !matches!(self, Self::Fields(account) if !account.provider.has_dns_records())
+    }
+
+    /// The settings of the name server, if the account is at one that supports DNS UPDATE.
+    pub fn name_server(&self) -> Option<&Rfc2136Settings> {
+        if let Self::Rfc2136(settings) = self { Some(settings) } else { None }
+    }
+}
