@@ -4,6 +4,7 @@
 //! together with the other layers. The spellings of the original program (`-dry`, `-cloudflare-email`,
 //! `-cloudflare-api-key`) are converted first. Nothing here prints or ends the process.
 
+use super::help;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 use dynflare_command::options::{Invocation, OutputFormat, StepMode, Verbosity};
@@ -22,21 +23,11 @@ pub struct ParsedArguments {
     pub invocation: Invocation,
 }
 
-/// The end of `dynflare --help`.
-const EXAMPLES: &str = "\
-Examples:
-  Update a name without a configuration file:
-    CLOUDFLARE_API_TOKEN=… dynflare home.example.org
-  Show pending changes:
-    dynflare plan
-  Keep the records up to date:
-    dynflare run";
-
 /// Dynamic DNS client that updates records only when several services agree on your IP address
 #[derive(Debug, Parser)]
 #[command(name = "dynflare", version, max_term_width = 100)]
 #[command(override_usage = "dynflare [OPTIONS] [NAME]...\n       dynflare [OPTIONS] COMMAND")]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = help::EXAMPLES)]
 struct CommandLine {
     #[command(subcommand)]
     command: Option<CliCommand>,
@@ -51,6 +42,27 @@ struct CommandLine {
     reason = "there is only one instance, and its size depends on the features"
 )]
 pub enum CliCommand {
+    /// Add names, and update them at once
+    #[cfg(feature = "setup")]
+    #[command(
+        after_help = "Examples:\n  sudo dynflare add nas.example.org\n  sudo dynflare add 'lan.example.org?source=interface:eth0'"
+    )]
+    Add(dynflare_setup::manage::AddArgs),
+    /// Change the options of a name, or pause it
+    #[cfg(feature = "setup")]
+    #[command(
+        after_help = "Examples:\n  sudo dynflare set nas.example.org proxied=true\n  sudo dynflare set nas.example.org paused=true"
+    )]
+    Set(dynflare_setup::manage::SetArgs),
+    /// Remove names, with or without their DNS records
+    #[cfg(feature = "setup")]
+    Remove(dynflare_setup::manage::RemoveArgs),
+    /// Replace the token or the password of an account
+    #[cfg(feature = "setup")]
+    Login(dynflare_setup::manage::LoginArgs),
+    /// Turn on changes in the browser, with a password
+    #[cfg(feature = "setup")]
+    Page(dynflare_setup::manage::page::Args),
     /// Update the records once (default)
     Update(crate::cli::update::Args),
     /// Run as a daemon and keep the records up to date
@@ -68,7 +80,7 @@ pub enum CliCommand {
     Check,
     /// List the services that report your address, with their past results
     Sources,
-    /// Test your notification settings
+    /// Add and test notifications
     Notify {
         /// What to do
         #[command(subcommand)]
@@ -94,7 +106,7 @@ pub enum CliCommand {
     #[cfg(feature = "setup")]
     #[command(after_help = "Example:\n  dynflare import /etc/ddclient.conf --output dynflare.toml")]
     Import(dynflare_setup::import::ImportArgs),
-    /// Create a configuration file interactively, or from options
+    /// Set up a name and the service, with a few questions
     #[cfg(feature = "setup")]
     #[command(
         after_help = "Example without questions:\n  dynflare init --provider cloudflare --token-file token --zone example.org --name home"
@@ -137,6 +149,13 @@ pub enum CliCommand {
 /// The commands of `dynflare notify`.
 #[derive(Clone, Debug, PartialEq, Eq, Subcommand)]
 pub enum NotifyCommand {
+    /// Add a notification target, and send a test message to it
+    #[cfg(feature = "setup")]
+    #[command(after_help = "Example:\n  sudo dynflare notify add ntfy://A-SECRET-TOPIC")]
+    Add {
+        /// A notification URL; every user of this machine can see arguments [default: asks for it]
+        url: Option<String>,
+    },
     /// Send a test message to your notification targets and show the results
     Test {
         /// Only test these targets
@@ -224,15 +243,20 @@ fn secret(text: &str) -> Result<Secret, Infallible> {
 
 /// The Cargo feature that brings a command, for commands that small builds lack.
 const FEATURES: &[(&str, &str)] = &[
+    ("add", "setup"),
     ("completions", "setup"),
     ("demo", "serve"),
     ("doctor", "setup"),
     ("generate", "setup"),
     ("import", "setup"),
     ("init", "setup"),
+    ("login", "setup"),
     ("man", "setup"),
+    ("page", "setup"),
+    ("remove", "setup"),
     ("serve", "serve"),
     ("service", "setup"),
+    ("set", "setup"),
 ];
 
 /// Replaces "unrecognized subcommand" by what to do if this build lacks the command, or if the word is half a name.
@@ -241,6 +265,13 @@ fn early_exit(error: clap::Error, first_word: &OsStr) -> EarlyExit {
         return EarlyExit(error);
     };
     let mut clap_command = clap_command();
+    if let Some(advice) =
+        help::advice(word).filter(|_| first_word == word.as_str() || first_word == "service")
+    {
+        return EarlyExit(
+            clap_command.error(error.kind(), format!("there is no command `{word}`; {advice}")),
+        );
+    }
     match FEATURES.iter().find(|(command, _)| command == word) {
         // `notify serve` is a mistake in every build.
         Some((command, feature)) if clap_command.find_subcommand(command).is_none() => {
@@ -297,7 +328,13 @@ pub fn requested_format(words: &[OsString]) -> OutputFormat {
 pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<ParsedArguments, EarlyExit> {
     let words = rewrite_legacy_arguments(words);
     let first_word = words.get(1).cloned().unwrap_or_default();
-    let (line, names) = parse_words(words).map_err(|error| early_exit(error, &first_word))?;
+    let (line, names) = parse_words(clap_command(), words.clone()).map_err(|error| match error.kind() {
+        // Only the help needs the definition that takes longer to create.
+        ErrorKind::DisplayHelp => {
+            EarlyExit(parse_words(help::guided(clap_command()), words).err().unwrap_or(error))
+        }
+        _ => early_exit(error, &first_word),
+    })?;
     let global = line.global;
     let command = match (line.command, global.print) {
         (Some(command), false) => command,
@@ -336,7 +373,7 @@ const COMMANDS_WITH_NAMES: [&str; 8] =
 /// Adds the names of `service install` to the records.
 #[cfg(feature = "setup")]
 fn with_names_of_service(mut global: Global, command: &CliCommand) -> Global {
-    if let CliCommand::Service { command: dynflare_setup::service::ServiceCommand::Install { names } } =
+    if let CliCommand::Service { command: dynflare_setup::service::ServiceCommand::Install { names, .. } } =
         command
     {
         global.record.splice(..0, names.iter().cloned());
@@ -357,9 +394,10 @@ pub fn clap_command() -> clap::Command {
 }
 
 /// Parses the words. Also returns the names among them.
-fn parse_words(mut words: Vec<OsString>) -> Result<(CommandLine, Vec<String>), clap::Error> {
-    // Creating the definition takes longer than parsing, so it is reused.
-    let mut command = clap_command();
+fn parse_words(
+    mut command: clap::Command,
+    mut words: Vec<OsString>,
+) -> Result<(CommandLine, Vec<String>), clap::Error> {
     let mut parse = |words: &[OsString]| {
         let matches = command.try_get_matches_from_mut(words)?;
         let names = names(&matches);

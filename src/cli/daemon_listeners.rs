@@ -104,7 +104,10 @@ impl StatusPageListeners {
     /// continues and tries again later.
     pub(super) fn reconfigure(&mut self, settings: &Settings) {
         self.data.allowed_hosts.set(&settings.general.listen_names.value);
-        let addresses = &settings.general.listen.value;
+        if let Some(tasks) = &self.data.tasks {
+            tasks.reconfigure(settings);
+        }
+        let addresses = &settings.page_addresses();
         if !addresses.is_empty() {
             self.load_history(settings);
         }
@@ -114,9 +117,13 @@ impl StatusPageListeners {
                 continue;
             }
             if !address.ip().to_canonical().is_loopback() {
-                (self.log)(format!(
-                    "the status pages at {address} have no authentication: anyone who can connect can read them"
-                ));
+                let risk = match settings.page_password {
+                    Some(_) => {
+                        "are not encrypted: only enter passwords and credentials in a network that you trust"
+                    }
+                    None => "have no authentication: anyone who can connect can read them",
+                };
+                (self.log)(format!("the status pages at {address} {risk}"));
             }
             let listener =
                 PageListener { address: *address, data: self.data.clone(), log: Arc::clone(&self.log) };

@@ -22,6 +22,9 @@ use std::path::Path;
 /// The options of `dynflare history`.
 #[derive(clap::Args, Clone, Debug, PartialEq, Eq)]
 pub struct Args {
+    /// Only show events of these names
+    #[arg(value_name = "NAME")]
+    pub only: Vec<String>,
     /// Only show events since this time: 2h, 7d, 2026-11-23, "2026-11-23 05:49"
     #[arg(long, value_name = "TIME")]
     pub since: Option<String>,
@@ -64,7 +67,7 @@ pub(super) async fn run(
             // The sort is stable: without events, the configured directory counts.
             histories.sort_by_key(|(_, history)| Reverse(history.events.last().map(|event| event.at)));
             let (folder, history) = &histories[0];
-            let filter = Filter { since, names: &arguments.names };
+            let filter = Filter { since, names: &[arguments.only.as_slice(), &arguments.names].concat() };
             show(history, &filter, verbosity, (folder, output));
             if output.format == OutputFormat::Text && verbosity > Verbosity::Quiet {
                 let mut status = status::current(&folders, folder, settings).await;

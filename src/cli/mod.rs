@@ -7,6 +7,7 @@ pub mod args;
 pub mod completions;
 mod daemon_listeners;
 mod detect;
+mod help;
 mod history;
 mod kick;
 #[cfg(feature = "setup")]
@@ -38,7 +39,9 @@ use dynflare_serve::{command as serve, demo};
 #[cfg(feature = "setup")]
 pub use dynflare_setup::import;
 #[cfg(feature = "setup")]
-use dynflare_setup::{doctor, generate, init, service};
+use dynflare_setup::manage::{self, EditCommand};
+#[cfg(feature = "setup")]
+use dynflare_setup::{doctor, generate, init, service, terminal::TerminalSession};
 use exit::Exit;
 use std::ffi::OsString;
 use std::io::{self};
@@ -90,7 +93,25 @@ fn dispatch(command: &CliCommand, invocation: &Invocation, environment: &Environ
     let with_config = |secrets, run: &dyn Fn(&Settings, &Output) -> Exit| {
         with_settings(is_service(command), invocation, environment, (format, secrets), run)
     };
+    #[cfg(feature = "setup")]
+    let edit = |command| {
+        block_on(format, manage::run(command, &TerminalSession::new(invocation, environment, &plain)))
+    };
     match command {
+        #[cfg(feature = "setup")]
+        CliCommand::Add(arguments) => edit(EditCommand::Add(arguments)),
+        #[cfg(feature = "setup")]
+        CliCommand::Set(arguments) => edit(EditCommand::Set(arguments)),
+        #[cfg(feature = "setup")]
+        CliCommand::Remove(arguments) => edit(EditCommand::Remove(arguments)),
+        #[cfg(feature = "setup")]
+        CliCommand::Login(arguments) => edit(EditCommand::Login(arguments)),
+        #[cfg(feature = "setup")]
+        CliCommand::Page(arguments) => edit(EditCommand::Page(arguments)),
+        #[cfg(feature = "setup")]
+        CliCommand::Notify { command: args::NotifyCommand::Add { url } } => {
+            edit(EditCommand::AddNotification(url.as_deref()))
+        }
         CliCommand::Update(arguments) => round(update_command, *arguments, invocation, environment),
         CliCommand::Plan => {
             round(update::RoundCommand::Plan, update::Args::default(), invocation, environment)
@@ -124,7 +145,7 @@ fn dispatch(command: &CliCommand, invocation: &Invocation, environment: &Environ
         CliCommand::Run(_) => {
             install_early_handlers();
             #[cfg(feature = "setup")]
-            if let Some(exit) = init::set_up_if_requested(invocation, environment, &plain) {
+            if let Some(exit) = init::prepare_first_start(invocation, environment, &plain) {
                 return exit;
             }
             with_config(SecretsToRead::Run, &|settings, output| {
@@ -138,10 +159,10 @@ fn dispatch(command: &CliCommand, invocation: &Invocation, environment: &Environ
             block_on(format, init::run(arguments, invocation, environment, &plain))
         }
         CliCommand::Status(arguments) => {
-            let output = Output { detail: Output::detail_level(invocation.verbosity), ..plain };
+            let output = Output { detail: Output::detail_level(invocation.verbosity), ..plain.clone() };
             let records = || status::configured_records(environment, &invocation.arguments);
             let state_dirs = StateDirs::find(environment, &invocation.arguments);
-            block_on(format, status::run(*arguments, &state_dirs, records, &output))
+            block_on(format, status::run(arguments, &state_dirs, records, &output))
         }
         CliCommand::Kick => {
             block_on(format, kick::run(&StateDirs::find(environment, &invocation.arguments), &plain))
@@ -162,7 +183,7 @@ fn dispatch(command: &CliCommand, invocation: &Invocation, environment: &Environ
         }
         #[cfg(feature = "setup")]
         CliCommand::Service { command } => {
-            let output = Output { detail: Output::detail_level(invocation.verbosity), ..plain };
+            let output = Output { detail: Output::detail_level(invocation.verbosity), ..plain.clone() };
             block_on(format, service::run(command, invocation, environment, &output))
         }
         #[cfg(feature = "setup")]
@@ -199,8 +220,24 @@ fn round(
         SecretsToRead::ReadRecords
     };
     with_notices(invocation, environment, (format, secrets), |settings, notices, output| {
-        block_on(format, update::run(settings, command, arguments, notices, output))
+        let reminder = (command == update::RoundCommand::Update).then(|| reminder(settings, invocation));
+        let notices = [notices, reminder.flatten().as_slice()].concat();
+        block_on(format, update::run(settings, command, arguments, &notices, output))
     })
+}
+
+/// Tells a user who has typed a name that nothing keeps it up to date.
+#[cfg(feature = "setup")]
+fn reminder(settings: &Settings, invocation: &Invocation) -> Option<ConfigNotice> {
+    let is_typed = invocation.verbosity > Verbosity::Quiet
+        && invocation.arguments.values().any(|(key, _)| key == "records");
+    is_typed.then(|| manage::reminder(settings, io::IsTerminal::is_terminal(&io::stderr())))?
+}
+
+/// This program has no command that keeps a name.
+#[cfg(not(feature = "setup"))]
+fn reminder(_: &Settings, _: &Invocation) -> Option<ConfigNotice> {
+    None
 }
 
 /// Loads the configuration, and prints its errors, or runs a command with it and prints the notices.
@@ -250,7 +287,8 @@ fn with_notices(
             notices.retain(|_| invocation.verbosity > Verbosity::Quiet);
             let serves_only =
                 secrets == SecretsToRead::All && settings.serve_zone_and_account_counts().is_some();
-            if settings.is_without_records() && secrets.requires_records() && !serves_only {
+            let may_wait = secrets == SecretsToRead::Run && !settings.has_nothing_to_run();
+            if settings.is_without_records() && secrets.requires_records() && !serves_only && !may_wait {
                 print_notices(&notices, &output);
                 return report_errors(&[settings.no_records()], format);
             }

@@ -65,7 +65,11 @@ pub(super) async fn test(names: &[String], settings: &Settings, output: &Output)
 
 /// The error if this user has no targets. Those of the system service need `sudo`.
 fn no_targets_error(service_hint: Option<String>) -> Diagnostic {
-    let instruction = "add a table such as `[notify.ntfy]` with `topic = \"…\"` to the configuration file";
+    let instruction = if cfg!(feature = "setup") {
+        "add one with `dynflare notify add ntfy://TOPIC`"
+    } else {
+        "add a table such as `[notify.ntfy]` with `topic = \"…\"` to the configuration file"
+    };
     Diagnostic::without_location("no notification targets are configured")
         .with_hint(service_hint.unwrap_or_else(|| instruction.to_owned()))
 }
@@ -92,6 +96,6 @@ mod tests {
         let hint = |service_hint: Option<&str>| no_targets_error(service_hint.map(str::to_owned)).hint;
         let service = "for the system service, run `sudo dynflare notify test`";
         assert_eq!(hint(Some(service)).as_deref(), Some(service));
-        assert!(hint(None).is_some_and(|hint| hint.starts_with("add a table such as `[notify.ntfy]`")));
+        assert!(hint(None).is_some_and(|hint| hint.contains("ntfy")));
     }
 }

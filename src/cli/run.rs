@@ -23,6 +23,8 @@ use dynflare_engine::state_file::LoadedState;
 use dynflare_net::http_server;
 use dynflare_report::event::LogEvent;
 use dynflare_report::history::History;
+#[cfg(feature = "setup")]
+use dynflare_setup::web::BrowserTasks;
 use std::cell::RefCell;
 use std::path::Path;
 use std::rc::Rc;
@@ -106,6 +108,14 @@ pub(super) async fn run(
         status: status.clone(),
         recent_events,
         allowed_hosts: status_server::status_pages::AllowedHostHeaders::default(),
+        #[cfg(feature = "setup")]
+        tasks: Some(Arc::new(BrowserTasks::new(
+            settings,
+            (environment, &invocation.arguments),
+            sender.clone(),
+        ))),
+        #[cfg(not(feature = "setup"))]
+        tasks: None,
     };
     data.allowed_hosts.set(&settings.general.listen_names.value);
     let inherited =
@@ -184,7 +194,7 @@ fn open_inherited_listeners(
 fn config_loader(invocation: &Invocation, environment: &Environment) -> daemon::ConfigLoader {
     let (arguments, environment) = (invocation.arguments.clone(), environment.clone());
     let load = move || match config::load(&environment, &arguments, SecretsToRead::Run) {
-        Ok((settings, _)) if settings.is_without_records() => Err(vec![settings.no_records()]),
+        Ok((settings, _)) if settings.has_nothing_to_run() => Err(vec![settings.no_records()]),
         result => result,
     };
     Arc::new(move || -> ConfigLoadResult {

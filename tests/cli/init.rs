@@ -56,12 +56,15 @@ async fn creates_a_working_configuration_from_arguments() {
     let token = lab.folder.file("given", &format!("{TOKEN}\n")).display().to_string();
     let ran = init(&lab, &[&ALL[..], &["--token-file", &token]].concat(), &[]).await.exits(0);
     let new = lab.folder.path().join("new");
-    assert!(ran.stdout.contains("the configuration is valid: 1 record at 1 account"), "{}", ran.stdout);
-    assert!(ran.stderr.contains("IPv4: 203.0.113.7 (reported by "), "{}", ran.stderr);
+    assert!(
+        ran.stdout.contains("the configuration is valid: 2 records (1 name) at 1 account"),
+        "{}",
+        ran.stdout
+    );
     assert_eq!(mode(&new.join("cloudflare-token")), 0o600);
     assert_eq!(fs::read_to_string(new.join("cloudflare-token")).expect("the token"), format!("{TOKEN}\n"));
     let text = fs::read_to_string(new.join("dynflare.toml")).expect("the configuration");
-    assert!(text.contains("records = [\"cloudflare:example.org:A:home\"]"), "{text}");
+    assert!(text.contains("records = [\"home.example.org\"]"), "{text}");
     assert!(text.contains("token = \"file:cloudflare-token\""), "{text}");
     for shown in [&ran.stdout, &ran.stderr, &text] {
         assert!(!shown.contains(TOKEN), "{shown}");
@@ -78,7 +81,11 @@ async fn creates_a_working_configuration_from_arguments() {
     assert_eq!(fs::read_to_string(new.join("dynflare.toml")).expect("the configuration"), text);
     let more = ["--token-file", &token, "--name", "other", "--force"];
     init(&lab, &[&ALL[..], &more].concat(), &[]).await.exits(0);
-    assert!(fs::read_to_string(new.join("dynflare.toml")).expect("the configuration").contains(":A:other\""));
+    assert!(
+        fs::read_to_string(new.join("dynflare.toml"))
+            .expect("the configuration")
+            .contains("\"other.example.org?ttl=60\"")
+    );
     assert_eq!(mode(&new.join("cloudflare-token")), 0o600);
     let backup = fs::read_to_string(new.join("dynflare.toml.backup")).expect("a copy of the previous one");
     assert_eq!(backup, text);
@@ -134,7 +141,7 @@ async fn accepts_no_secret_on_the_command_line_and_shows_none() {
         assert!(!ran.stderr.contains("cfut_onTheCommandLine"), "{}", ran.stderr);
     }
     let ran = init(&lab, &ALL, &[("CLOUDFLARE_API_TOKEN", "cfut_wrongAndShownNowhere")]).await.exits(1);
-    assert!(ran.stderr.contains("required: token (an API token with Zone.DNS:Edit"), "{}", ran.stderr);
+    assert!(ran.stderr.contains("error: cannot list the zones"), "{}", ran.stderr);
     assert!(!ran.stderr.contains("cfut_wrongAndShownNowhere"), "{}", ran.stderr);
     assert!(!lab.folder.path().join("new").exists());
 }
@@ -170,23 +177,15 @@ async fn takes_full_names_and_finds_their_zone() {
         init(&lab, &given(names), &token).await.exits(0);
         let text =
             fs::read_to_string(lab.folder.path().join("new/dynflare.toml")).expect("the configuration");
-        for record in ["cloudflare:example.org:A:home", "cloudflare:example.org:A:@"] {
+        for record in ["home.example.org", "example.org?ttl=60"] {
             assert!(text.contains(&format!("\"{record}\"")), "{text}");
         }
     }
     fs::remove_dir_all(lab.folder.path().join("new")).expect("the folder");
     for (names, expected) in [
         (&["home"][..], "error: cannot set up `home`\n  cause: it is not a full name\n"),
-        (
-            &["home.example.net"],
-            "error: cannot set up home.example.net\n  cause: the account has no zone for home.example.net; it has access to \
-             example.com, example.org\n",
-        ),
-        (
-            &["a.example.org", "a.example.com"],
-            "the names are in different zones, example.org and example.com",
-        ),
-        (&["--zone", "example.org", "a.example.com"], "error: cannot set up a.example.com\n"),
+        (&["home.example.net"], "error: cannot add home.example.net with the account `cloudflare`\n"),
+        (&["--zone", "example.org", "a.example.com"], "a.example.com"),
     ] {
         let ran = init(&lab, &given(names), &token).await.exits(2);
         assert!(ran.stderr.contains(expected), "{names:?}: {}", ran.stderr);
@@ -195,24 +194,39 @@ async fn takes_full_names_and_finds_their_zone() {
     // A name in another domain is not read as a name below the provider's own one.
     let words = ["--provider", "duckdns", "home.example.org"];
     let ran = init(&lab, &words, &[("DUCKDNS_TOKEN", "a-b-c")]).await.exits(2);
-    assert!(ran.stderr.contains("error: cannot set up home.example.org\n"), "{}", ran.stderr);
+    assert!(ran.stderr.contains("error: cannot add home.example.org\n"), "{}", ran.stderr);
 }
 
 #[tokio::test]
 async fn a_dialogue_about_a_given_name_asks_only_the_rest() {
     let lab = world().await;
+    let (server, _) = crate::cli::everyday::ntfy().await;
+    let url = format!("{}/secret-topic?scheme=http", server.base().replace("http:", "ntfy:"));
     let steps = [
-        ("? for a list): ", "cloudflare"),
         ("token (not shown): ", TOKEN),
-        ("A+AAAA [A]: ", ""),
-        ("Start Dynflare automatically with (", "none"),
+        // The server refuses the first message.
+        (NOTIFICATION.0, &url),
+        (NOTIFICATION.0, &url),
+        (PAGE.0, "correct horse"),
+        ("again: ", "correct horse"),
+        START,
     ];
-    let Some((shown, code, _)) = conversation(&lab, &steps, &["home.example.org"]).await else { return };
-    assert_eq!(code, 0, "{shown}");
-    assert!(!shown.contains("Zone (number or name)") && !shown.contains("Records to update"), "{shown}");
+    let given = ["nas.example.org", "--provider", "cloudflare"];
+    let Some((shown, code, _)) = conversation(&lab, &steps, &given).await else { return };
+    assert!(code == 0 && shown.contains("nas.example.org A: create 203.0.113.7"), "{shown}");
+    let text = fs::read_to_string(lab.folder.path().join("new/dynflare.toml")).expect("the configuration");
+    for part in ["nas.example.org?ttl=60", "page_password = \"file:page-password\"", "[notify.ntfy]"] {
+        assert!(text.contains(part), "{part}: {text}");
+    }
     with_written(&lab, "update").await.exits(0);
-    assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
+    assert_eq!(lab.cloudflare.contents("example.org", "nas.example.org", "A"), ["203.0.113.7"]);
 }
+
+/// The first question, and the last three with their shortest answers.
+const NAMES: &str = "such as home.example.org: ";
+const NOTIFICATION: (&str, &str) = ("Notification URL [none]: ", "");
+const PAGE: (&str, &str) = ("[no page]: ", "");
+const START: (&str, &str) = ("Start Dynflare automatically with [", "none");
 
 /// Creates a configuration for a name at Duck DNS, which needs no request.
 async fn duckdns(folder: &Folder, config: &str, token: &str, more: &[&str]) -> Ran {
@@ -325,12 +339,23 @@ async fn conversation(lab: &Lab, steps: &[(&str, &str)], more: &[&str]) -> Optio
     conversation_at("dumb", lab, steps, more).await
 }
 
-/// Runs a dialogue at a terminal of this type.
+/// The same at a terminal of this type.
 async fn conversation_at(
     terminal: &str,
     lab: &Lab,
     steps: &[(&str, &str)],
     more: &[&str],
+) -> Option<(String, i64, bool)> {
+    let words: Vec<String> =
+        of_world(lab).into_iter().chain(more.iter().map(|word| (*word).to_owned())).collect();
+    talk(terminal, &words, steps).await
+}
+
+/// Runs any command at a terminal of this type, and answers its questions.
+pub(crate) async fn talk(
+    terminal: &str,
+    words: &[String],
+    steps: &[(&str, &str)],
 ) -> Option<(String, i64, bool)> {
     if !installed(&[PYTHON]) {
         return None;
@@ -341,10 +366,8 @@ async fn conversation_at(
         .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cli/conversation.py"))
         .arg(json!(steps).to_string())
         .arg(env!("CARGO_BIN_EXE_dynflare"))
-        .args(of_world(lab))
-        .args(more)
+        .args(words)
         .env_clear()
-        .env("HOME", lab.folder.path())
         .env("TERM", terminal)
         .stdin(Stdio::null());
     let output = tokio::task::spawn_blocking(move || command.output().expect("python starts")).await;
@@ -359,14 +382,18 @@ async fn conversation_at(
 async fn a_dialogue_at_a_terminal_never_shows_the_token_and_creates_a_working_configuration() {
     let lab = world().await;
     let steps = [
-        ("? for a list): ", "cloudfalre"),
+        (NAMES, "home"),
+        (NAMES, "home.exmaple.org"),
+        ("? for a list)", "cloudfalre"),
         ("? for a list) [cloudflare]: ", ""),
         ("token (not shown): ", "cfut_mistypedAndShownNowhere0123456789"),
         ("token (not shown): ", TOKEN),
-        ("Zone (number or name): ", "2"),
-        ("new names are created): ", "1"),
-        ("A+AAAA [A]: ", ""),
-        ("Start Dynflare automatically with (", "none"),
+        ("other credentials [home.exmaple.org]: ", "home.example.org"),
+        ("Continue? [y/N]: ", "y"),
+        ("(ttl=60)? [y/N]: ", ""),
+        NOTIFICATION,
+        PAGE,
+        START,
     ];
     let Some((shown, code, echoes)) = conversation(&lab, &steps, &[]).await else { return };
     assert_eq!(code, 0, "{shown}");
@@ -374,11 +401,9 @@ async fn a_dialogue_at_a_terminal_never_shows_the_token_and_creates_a_working_co
     assert!(!shown.contains(TOKEN) && !shown.contains("cfut_"), "{shown}");
     for said in [
         "unknown provider `cloudfalre`; did you mean `cloudflare`?",
-        "error: cannot list the zones",
         "an API token with Zone.DNS:Edit and Zone.Zone:Read",
-        "  2  example.org\n",
-        "  1  home  A 198.51.100.4\n",
-        "IPv4: 203.0.113.7 (reported by ",
+        "it has access to example.",
+        "home.example.org A: 198.51.100.4 -> 203.0.113.7",
     ] {
         assert!(shown.contains(said), "{said:?} in {shown}");
     }
@@ -390,25 +415,26 @@ async fn a_dialogue_at_a_terminal_never_shows_the_token_and_creates_a_working_co
 async fn answers_can_be_edited_and_the_provider_can_be_searched() {
     let lab = world().await;
     for steps in [&[("DNS provider: ", "^C")][..], &[("DNS provider: ", ""), ("token (not shown): ", "^C")]] {
-        let Some((shown, code, echoes)) = conversation_at("xterm", &lab, steps, &[]).await else { return };
+        let Some((shown, code, echoes)) = conversation_at("xterm", &lab, steps, &["a.example.org"]).await
+        else {
+            return;
+        };
         assert_eq!(code, 1, "{shown}");
         assert!(echoes && shown.ends_with("cancelled; nothing was written\n"), "{shown}");
     }
     let steps = [
+        // Deletes the first letter, and inserts another one.
+        (NAMES, "xo\u{1b}[D\u{7f}\u{1b}[Cfice\u{1b}OD\u{1b}OD\u{1b}ODf\u{5}.example.org"),
         // The second of the providers whose name contains this text, and back to the first.
         ("DNS provider: ", "cloudfl\u{1b}[B\u{1b}[A"),
         ("token (not shown): ", TOKEN),
-        // Deletes the first digit.
-        ("Zone (number or name): ", "12\u{1b}[D\u{7f}"),
-        ("new names are created): ", "ofice\u{1b}OD\u{1b}OD\u{1b}ODf"),
-        ("A+AAAA [A]: ", ""),
-        ("Start Dynflare automatically with (", "wrong\u{15}none"),
+        NOTIFICATION,
+        PAGE,
+        (START.0, "wrong\u{15}none"),
     ];
     let Some((shown, code, echoes)) = conversation_at("xterm", &lab, &steps, &[]).await else { return };
     assert_eq!(code, 0, "{shown}");
     assert!(echoes && !shown.contains(TOKEN), "{shown}");
-    let text = fs::read_to_string(lab.folder.path().join("new/dynflare.toml")).expect("the configuration");
-    assert!(text.contains("office"), "{text}");
     with_written(&lab, "update").await.exits(0);
     assert_eq!(lab.cloudflare.contents("example.org", "office.example.org", "A"), ["203.0.113.7"]);
 }
@@ -418,42 +444,41 @@ async fn asks_before_all_other_questions_whether_to_overwrite_an_existing_file()
     let lab = world().await;
     let file = lab.folder.path().join("new/dynflare.toml");
     fs::create_dir_all(file.parent().expect("a folder")).expect("a folder");
-    fs::write(&file, "version = 1\n").expect("a file");
+    let text = "version = 1\nrecords = [\"old.example.org\"]\n";
+    fs::write(&file, text).expect("a file");
     let question = "dynflare.toml already exists. Overwrite it? [y/N]: ";
     let Some((shown, code, _)) = conversation(&lab, &[(question, "")], &[]).await else { return };
     assert_eq!(code, 1, "{shown}");
-    assert!(shown.contains("nothing was written") && !shown.contains("DNS provider"), "{shown}");
-    assert_eq!(fs::read_to_string(&file).expect("the file"), "version = 1\n");
+    assert!(shown.contains("no longer updates old.example.org") && !shown.contains(NAMES), "{shown}");
+    assert_eq!(fs::read_to_string(&file).expect("the file"), text);
     let steps = [
         (question, "y"),
-        ("? for a list): ", "cloudflare"),
+        (NAMES, "nas.example.org"),
         ("token (not shown): ", TOKEN),
-        ("Zone (number or name): ", "2"),
-        ("new names are created): ", "1"),
-        ("A+AAAA [A]: ", ""),
-        ("Start Dynflare automatically with (", "none"),
+        NOTIFICATION,
+        PAGE,
+        START,
     ];
-    let Some((shown, code, _)) = conversation(&lab, &steps, &[]).await else { return };
+    let Some((shown, code, _)) = conversation(&lab, &steps, &["--provider", "cloudflare"]).await else {
+        return;
+    };
     assert_eq!(code, 0, "{shown}");
-    assert!(
-        fs::read_to_string(&file).expect("the file").contains("cloudflare:example.org:A:home"),
-        "{shown}"
-    );
+    assert!(fs::read_to_string(&file).expect("the file").contains("nas.example.org"), "{shown}");
 }
 
 #[tokio::test]
 async fn ctrl_c_restores_the_terminal_and_writes_no_file() {
     let lab = world().await;
+    let name = (NAMES, "nas.example.org");
     for steps in [
-        vec![("? for a list): ", "^C")],
-        vec![("? for a list): ", "cloudflare"), ("token (not shown): ", "^C")],
-        vec![
-            ("? for a list): ", "cloudflare"),
-            ("token (not shown): ", TOKEN),
-            ("Zone (number or name): ", "^C"),
-        ],
+        vec![(NAMES, "^C")],
+        vec![name, ("token (not shown): ", "^C")],
+        vec![name, ("token (not shown): ", TOKEN), (NOTIFICATION.0, "^C")],
     ] {
-        let Some((shown, code, echoes)) = conversation(&lab, &steps, &[]).await else { return };
+        let Some((shown, code, echoes)) = conversation(&lab, &steps, &["--provider", "cloudflare"]).await
+        else {
+            return;
+        };
         assert_eq!(code, 1, "{shown}");
         assert!(echoes && shown.ends_with("cancelled; nothing was written\n"), "{shown}");
         assert!(!lab.folder.path().join("new").exists());

@@ -7,6 +7,8 @@ mod blocked_sources;
 mod breaker;
 #[cfg(unix)]
 mod browser_setup;
+#[cfg(unix)]
+mod browser_tasks;
 #[cfg(target_os = "linux")]
 mod clock;
 mod completions;
@@ -25,6 +27,8 @@ mod doctor;
 mod doctor_write;
 #[cfg(unix)]
 mod documented;
+#[cfg(unix)]
+mod everyday;
 #[cfg(target_os = "linux")]
 mod full_disk;
 mod history;
@@ -80,4 +84,6 @@ mod status;
 #[cfg(unix)]
 mod terminal;
 mod update;
+#[cfg(unix)]
+mod visitor;
 mod zones;

@@ -4,6 +4,7 @@
 
 mod commands_as_root;
 mod daemon_service;
+mod everyday;
 mod installation;
 mod own_server_guide;
 mod packages;

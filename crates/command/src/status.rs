@@ -4,6 +4,7 @@ use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::output::Output;
 use crate::state_dirs::StateDirs;
+use dynflare_config::record::full_name;
 use dynflare_config::{self as config, Environment, RecordSettings, SecretsToRead, Settings};
 use dynflare_engine::state_file::{self, LoadedState, StateFileWarning};
 use dynflare_report::history;
@@ -20,14 +21,34 @@ pub const STOPPED_SERVICE_HINT: &str =
     "`sudo dynflare service logs` shows the reason, and `sudo dynflare service install` starts it again";
 
 /// The options of `dynflare status`.
-#[derive(clap::Args, Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(clap::Args, Clone, Debug, Default, PartialEq, Eq)]
 pub struct Args {
+    /// Only show these names
+    #[arg(value_name = "NAME", conflicts_with_all = ["check", "alive"])]
+    pub names: Vec<String>,
     /// Only report whether the daemon is healthy (exit code 0) or not (1)
     #[arg(long)]
     pub check: bool,
     /// Only report whether a daemon is running (exit code 0) or not (1), even if updates fail
     #[arg(long, conflicts_with = "check")]
     pub alive: bool,
+}
+
+impl Args {
+    fn includes(&self, name: &str) -> bool {
+        self.names.is_empty() || self.names.iter().any(|wanted| full_name(wanted) == name)
+    }
+
+    /// The status with only the requested names. The error is the exit code if it lacks one of them.
+    fn select(&self, mut status: DaemonStatus, output: &Output) -> Result<DaemonStatus, Exit> {
+        status.records.retain(|record| self.includes(&record.record.name));
+        let is_missing =
+            |name: &&String| status.records.iter().all(|record| record.record.name != full_name(name));
+        let Some(name) = self.names.iter().find(is_missing) else { return Ok(status) };
+        let text =
+            format!("error: Dynflare does not update {name}\n  hint: to add it, run `dynflare add {name}`");
+        Err(output.fail(&text, Exit::Usage))
+    }
 }
 
 /// The configured records, if the configuration can be loaded.
@@ -61,7 +82,7 @@ pub async fn current(folders: &StateDirs, last_run: &Path, settings: &Settings) 
 /// Prints the status of the first daemon that answers. `configured` returns the configured records: without a
 /// daemon, only the configuration lists them all.
 pub async fn run(
-    arguments: Args,
+    arguments: &Args,
     folders: &StateDirs,
     configured: impl FnOnce() -> Option<ConfiguredRecords>,
     output: &Output,
@@ -70,7 +91,10 @@ pub async fn run(
     for folder in &folders.all {
         match query_status(folder).await {
             Ok(_) if arguments.alive => return report_alive(Ok(()), output),
-            Ok(status) => return show(arguments, status, folder, output),
+            Ok(status) => {
+                let selected = arguments.select(status, output);
+                return selected.map_or_else(|exit| exit, |status| show(arguments, status, folder, output));
+            }
             Err(error) => reasons.push(error),
         }
     }
@@ -112,16 +136,25 @@ pub async fn run(
             if folders.hide_running_service() && output.detail < DetailLevel::Verbose {
                 return Exit::Success;
             }
-            output.blocks(&text::last_run_blocks(&last_run.status(), now, output.detail, &reason));
+            match arguments.select(last_run.status(), output) {
+                Ok(status) => output.blocks(&text::last_run_blocks(&status, now, output.detail, &reason)),
+                Err(exit) => return exit,
+            }
             let has_advice = folders.service_hint("status").is_some() || !folders.mistakes.is_empty();
             if last_run.at.is_none() && !has_advice {
                 output.error(&format!("hint: {}", first_step(configured.as_ref())));
             }
         }
-        OutputFormat::Json => output.json(&json!({
-            "running": false, "why": reason, "last_run": last_run.at, "records": last_run.records.to_json(),
-            "exit": Exit::Success.code(),
-        })),
+        OutputFormat::Json => {
+            let mut records = last_run.records.to_json();
+            if let Some(records) = records.as_array_mut() {
+                records.retain(|record| arguments.includes(record["name"].as_str().unwrap_or_default()));
+            }
+            output.json(&json!({
+                "running": false, "why": reason, "last_run": last_run.at, "records": records,
+                "exit": Exit::Success.code(),
+            }));
+        }
     }
     if let Some(warning) = &last_run.warning {
         output.error(&format!("note: {warning}"));
@@ -156,7 +189,7 @@ fn report_alive(result: Result<(), &str>, output: &Output) -> Exit {
     exit
 }
 
-fn show(arguments: Args, mut status: DaemonStatus, folder: &Path, output: &Output) -> Exit {
+fn show(arguments: &Args, mut status: DaemonStatus, folder: &Path, output: &Output) -> Exit {
     let now = dynflare_engine::now();
     let health = status.health(now);
     let exit = if arguments.check && health.is_err() { Exit::Failed } else { Exit::Success };

@@ -3,11 +3,12 @@
 //! A path consists of the keys from the top of the file, such as `["providers", "cloudflare", "token"]`. The editor does
 //! not check the settings: callers load the result before they save it.
 
-use super::record::full_name;
-use dynflare_core::record_notation::{RecordNotation, split_options};
+mod records;
+
 use std::fmt;
+use toml_edit::visit::Visit;
 use toml_edit::visit_mut::{self, VisitMut};
-use toml_edit::{Array, Decor, DocumentMut, Item, RawString, Table, TableLike, Value};
+use toml_edit::{Array, Decor, DocumentMut, Formatted, Item, RawString, Table, TableLike, Value};
 
 /// The indentation of the items of a new list.
 const INDENT: &str = "  ";
@@ -68,8 +69,22 @@ impl ConfigEditor {
 
     /// Adds a table of another file at the end, with the comments in it. Nothing changes if there is no such table.
     pub fn copy_table(&mut self, other: &Self, path: &[&str]) {
-        if let Some(Ok(table)) = other.get(path).cloned().map(Item::into_table) {
-            self.append_table(path, table);
+        self.copy_table_to(other, path, path);
+    }
+
+    /// The same with another path in this file.
+    pub fn copy_table_to(&mut self, other: &Self, from: &[&str], to: &[&str]) {
+        if let Some(Ok(table)) = other.get(from).cloned().map(Item::into_table) {
+            self.append_table(to, table);
+        }
+    }
+
+    /// Removes a value or a table, with the comments above it.
+    pub fn remove(&mut self, path: &[&str]) {
+        if self.get(path).is_some()
+            && let Some((table, key)) = self.parent(path)
+        {
+            table.remove(key);
         }
     }
 
@@ -85,37 +100,25 @@ impl ConfigEditor {
         self.comment(path, text);
     }
 
-    /// Adds the records whose names the file does not have, and the options of the others. Returns the records that have
-    /// changed the file. `None` if `records` has the wrong type.
-    pub fn add_records(&mut self, records: &[String]) -> Option<Vec<String>> {
-        let mut list = match self.get(&["records"]) {
-            None => Array::new(),
-            Some(Item::Value(Value::Array(list))) => list.clone(),
-            Some(record) => Array::from_iter([record.as_str()?]),
-        };
-        let names: Vec<String> = list.iter().filter_map(Value::as_str).map(full_name).collect();
-        let mut added = Vec::new();
-        for record in records {
-            let is_changed = match split_options(record) {
-                (_, "") => names.contains(&full_name(record)).then_some(false),
-                _ => set_options(&mut list, record),
-            };
-            if is_changed.is_none() {
-                push_item(&mut list, record);
-            }
-            if is_changed != Some(false) {
-                added.push(record.clone());
-            }
-        }
-        if !added.is_empty() {
-            self.set(&["records"], list);
-        }
-        Some(added)
+    /// All values that are strings.
+    pub fn strings(&self) -> Vec<String> {
+        let mut strings = StringCollector(Vec::new());
+        strings.visit_document(&self.document);
+        strings.0
     }
 
     /// Replaces the strings for which the function returns another one.
     pub fn replace_strings(&mut self, replace: impl Fn(&str) -> Option<String>) {
         StringReplacer(replace).visit_document_mut(&mut self.document);
+    }
+
+    /// The same for the value at a path.
+    pub fn replace_strings_in(&mut self, path: &[&str], replace: impl Fn(&str) -> Option<String>) {
+        if self.get(path).is_some()
+            && let Some(item) = self.parent(path).and_then(|(table, key)| table.get_mut(key))
+        {
+            StringReplacer(replace).visit_item_mut(item);
+        }
     }
 
     fn append_table(&mut self, path: &[&str], mut table: Table) {
@@ -183,60 +186,16 @@ impl fmt::Display for ConfigEditor {
     }
 }
 
-/// Sets the options of a record in the items that stand for the same records. Returns whether one has changed, or `None`
-/// if there is no such item.
-fn set_options(list: &mut Array, record: &str) -> Option<bool> {
-    let ((head, options), name) = (split_options(record), full_name(record));
-    let types = |text: &str| Some(RecordNotation::parse(text)?.zone_and_types?.1.text.to_ascii_uppercase());
-    // A name without a type stands for its address records.
-    let has_addresses =
-        |text: &str| types(text).is_none_or(|types| types.split('+').all(|one| matches!(one, "A" | "AAAA")));
-    let is_same = |text: &str| {
-        split_options(text).0 == head
-            || (types(record).is_none() && full_name(text) == name && has_addresses(text))
-    };
-    let key = |option: &str| option.split('=').next().unwrap_or_default().to_owned();
-    let keys: Vec<String> = options.split('&').map(key).collect();
-    let mut is_changed = None;
-    for item in list.iter_mut() {
-        let Some(text) = item.as_str().filter(|text| is_same(text)) else { continue };
-        let (item_head, previous) = split_options(text);
-        let kept = previous.split('&').filter(|option| !option.is_empty() && !keys.contains(&key(option)));
-        let new = format!("{item_head}?{}", kept.chain([options]).collect::<Vec<_>>().join("&"));
-        is_changed = is_changed.max(Some(new != text));
-        let decor = item.decor().clone();
-        *item = new.into();
-        *item.decor_mut() = decor;
-    }
-    is_changed
-}
-
-/// Appends an item to a list, on a line of its own if the last one has one.
-fn push_item(list: &mut Array, text: &str) {
-    let mut item = Value::from(text);
-    // The spaces and comments before the closing bracket.
-    let mut end = text_of(Some(list.trailing())).to_owned();
-    let has_comma = list.trailing_comma();
-    let mut indent = None;
-    if let Some(decor) = list.iter_mut().last().map(Value::decor_mut) {
-        indent = text_of(decor.prefix()).rsplit_once('\n').map(|(_, indent)| indent.to_owned());
-        if !has_comma {
-            end.insert_str(0, text_of(decor.suffix()));
-            decor.set_suffix("");
-        }
-    }
-    if let (Some(indent), Some(line_end)) = (indent, end.find('\n')) {
-        // A comment behind the last item stays there.
-        let comment: String = end.drain(..line_end).collect();
-        item.decor_mut().set_prefix(format!("{comment}\n{indent}"));
-        list.set_trailing_comma(true);
-    }
-    list.push_formatted(item);
-    list.set_trailing(end);
-}
-
 fn text_of(raw: Option<&RawString>) -> &str {
     raw.and_then(RawString::as_str).unwrap_or_default()
+}
+
+struct StringCollector(Vec<String>);
+
+impl Visit<'_> for StringCollector {
+    fn visit_string(&mut self, text: &Formatted<String>) {
+        self.0.push(text.value().clone());
+    }
 }
 
 struct StringReplacer<F>(F);

@@ -134,6 +134,9 @@ pub(super) fn rows(settings: &Settings, layers: &Layers) -> Vec<EffectiveSetting
             &settings.state_dir.origin,
         ),
     ]);
+    let password = settings.page_password.as_ref();
+    let (shown, origin) = password.map_or(("none", &Origin::Default), |password| (MASK, &password.origin));
+    rows.push(EffectiveSetting::new("page_password", shown.to_owned(), origin));
     rows.sort_by(|first, second| first.name.cmp(&second.name));
     for (name, table) in &layers.providers {
         rows.extend(table_rows(&format!("providers.{name}"), table));

@@ -174,7 +174,13 @@ pub(super) fn read(
         let names = row.variables.iter().copied().chain([variable.as_str()]);
         let mut previous: Option<&str> = None;
         for (name, value) in names.filter_map(|name| Some((name, environment.get(name)?))) {
-            let value = LocatedValue::from_input(ConfigInput::Variable(name.into()), value);
+            let input = ConfigInput::Variable(name.into());
+            let value = match row.visibility {
+                registry::FieldVisibility::Plain => LocatedValue::from_input(input, value),
+                registry::FieldVisibility::Secret => {
+                    LocatedValue::new_untyped(value, ConfigText::secret_location(input))
+                }
+            };
             // `ca_file` collects the values of all variables. Every other setting has a single value.
             if let Some(previous) = previous.filter(|_| row.name != "ca_file") {
                 let message = format!("${previous} is ignored because ${name} is set");

@@ -118,6 +118,11 @@ pub(super) fn read_config(
     }
 }
 
+/// The text of a configuration file, or the reason why it cannot be read.
+pub fn read_config_text(path: &Path) -> Result<String, String> {
+    load(path).map(|(text, _)| text)
+}
+
 /// Reads the file. Also returns whether every user can read it.
 pub(super) fn load(path: &Path) -> Result<(String, bool), String> {
     let file = std::fs::File::open(path).map_err(|error| io_error_text(&error))?;

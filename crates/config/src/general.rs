@@ -17,6 +17,7 @@ use super::value::LocatedValue;
 use dynflare_core::address::Prefix;
 use dynflare_core::quorum::VotingRule;
 use dynflare_core::record_policy::CleanupPolicy;
+use dynflare_provider::registry::FieldVisibility;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -30,6 +31,7 @@ macro_rules! declare_settings {
             default: $default:literal,
             $(argument: $argument:literal,)?
             $(variable: $variable:literal,)?
+            $(visibility: $visibility:ident,)?
             description: $description:literal,
         }
     )*)*) => {
@@ -39,6 +41,7 @@ macro_rules! declare_settings {
             default: Some($default),
             $(argument: Some($argument),)?
             $(variables: &[$variable],)?
+            $(visibility: FieldVisibility::$visibility,)?
             ..ConfigKey::plain(stringify!($key), $description)
         },)*)*];
 
@@ -203,13 +206,19 @@ declare_settings! {
         default: "none",
         argument: "--listen",
         description: "address of the status page, such as `127.0.0.1:9153`; also serves /healthz, /metrics and \
-            /status; plain HTTP without authentication",
+            /status; plain HTTP, and without `page_password` no login",
     }
     listen_names: Vec<String> {
         parse: names::parse_hostnames,
         default: "none",
         description: "host names of the status page in addition to IP addresses and `localhost`, such as \
             `[\"nas.example.org\"]`; other names are rejected to prevent DNS rebinding",
+    }
+    page_password {
+        default: "none",
+        visibility: Secret,
+        description: "turns on changes in the browser: the hash that `dynflare page` saves, or the password itself (a \
+            secret); without `listen`, the page is at port 9153 for devices in your own network",
     }
 
     "Proxy":

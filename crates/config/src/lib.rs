@@ -78,13 +78,13 @@ pub use effective::EffectiveSetting;
 pub use environment::{Environment, SETUP_LISTEN};
 #[cfg(feature = "setup")]
 pub use file::belongs_to_other_client;
-pub use file::default_config_paths;
+pub use file::{default_config_paths, read_config_text};
 pub use general::{GeneralSettings, KEYS};
 pub use inherited::{InheritedSocket, inherited};
 pub use key::ConfigKey;
 pub use layers::ConfigArguments;
 pub use load::{FuzzInputKind, fuzz};
-pub use load::{SecretsToRead, load, load_text, state_dir};
+pub use load::{MIN_PASSWORD_LENGTH, SecretsToRead, config_path, load, load_text, service_notice, state_dir};
 pub use options::{OPTIONS, RecordOption};
 pub use origin::{Origin, Setting};
 pub use privacy::AddressDisclosure;

@@ -28,6 +28,7 @@ use super::uplinks;
 use super::value::{ConfigValue, LocatedValue};
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::quorum::QuorumRules;
+use dynflare_net::secret::Secret;
 use dynflare_provider::{AccountSettings, registry};
 use dynflare_source::router::events::RouterEventMode;
 use dynflare_source::{Source, time_limits};
@@ -41,6 +42,9 @@ mod records;
 
 /// The maximum for panel and quorum. There are fewer operators than that.
 const MAX_OPERATORS: u32 = 99;
+
+/// The minimum number of characters in the password of the page.
+pub const MIN_PASSWORD_LENGTH: usize = 8;
 
 /// Which secrets are read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,11 +107,34 @@ pub fn load(
         environment.note_opened_file(path);
     }
     loader.read_file(&config_path);
+    loader.notes.extend(service_notice(environment, arguments));
     loader.read_upper_layers(environment, arguments);
     let (mut settings, notes) = loader.settings(environment, secrets)?;
     settings.config_file =
         config_path.path().map(Path::to_owned).ok_or_else(|| file::default_config_paths(environment));
     Ok((settings, notes))
+}
+
+/// The path of the configuration file that is in effect, if there is one.
+pub fn config_path(environment: &Environment, arguments: &ConfigArguments) -> Option<PathBuf> {
+    file::find(arguments.config(), environment).path().map(Path::to_owned)
+}
+
+/// The note for a user whose own configuration is used, although the installed service has another one.
+pub fn service_notice(environment: &Environment, arguments: &ConfigArguments) -> Option<ConfigNotice> {
+    let ConfigFilePath::Default(path) = file::find(arguments.config(), environment) else { return None };
+    let service = Path::new(default_paths::SYSTEM_CONFIG);
+    let has_service =
+        || service.exists() && Path::new(default_paths::SERVICE_STATE_DIR).symlink_metadata().is_ok();
+    (path != service && has_service()).then(|| {
+        let message =
+            format!("this command uses {}, but the service uses {}", path.display(), service.display());
+        let hint = format!(
+            "to move your names there, run `sudo dynflare service install --config {}`, and delete that file",
+            path.display()
+        );
+        ConfigNotice::new_note(message, None).with_hint(hint)
+    })
 }
 
 /// Loads a configuration from a text, as if it were the file `path`.
@@ -118,7 +145,8 @@ pub fn load_text(
     secrets: SecretsToRead,
 ) -> Result<(Settings, Vec<ConfigNotice>), Vec<Diagnostic>> {
     let environment = &environment.with_cleared_opened_files();
-    let mut loader = SettingsLoader::default();
+    let uses_system_config = path == Path::new(default_paths::SYSTEM_CONFIG);
+    let mut loader = SettingsLoader { uses_system_config, ..SettingsLoader::default() };
     let name = path.to_string_lossy().into();
     let _literal = file::parse_file(&name, text, &mut loader.layers, &mut loader.errors, &mut loader.notes);
     loader.read_upper_layers(environment, arguments);
@@ -248,6 +276,9 @@ impl SettingsLoader {
         }
         secrets_reader.environment = secrets.includes_serve().then_some(environment);
         let serve = super::serve::read(&self.layers, &mut secrets_reader, &mut self.errors);
+        secrets_reader.environment =
+            matches!(secrets, SecretsToRead::All | SecretsToRead::Run).then_some(environment);
+        let page_password = self.page_password(&mut secrets_reader);
         self.notes.append(&mut secrets_reader.notes);
         let rules = match (&allowed, panel.value, quorum.value) {
             (Some(_), None, None) => self.rules((Some(1), Some(1)), &general),
@@ -303,6 +334,11 @@ impl SettingsLoader {
             panel: Setting { value: rules.panel_size(), origin: panel.origin },
             quorum: Setting { value: rules.quorum(), origin: quorum.origin },
             router_events,
+            page_password,
+            has_record_list: self
+                .layers
+                .location("records")
+                .is_some_and(|list| matches!(list.origin(), Origin::File { .. })),
             config_file: Err(Vec::new()),
             // All secrets are read by now, so the list is complete.
             files: environment.opened_files(),
@@ -337,6 +373,23 @@ impl SettingsLoader {
         read: impl Fn(&LocatedValue) -> Result<T, Diagnostic>,
     ) -> Setting<T> {
         self.layers.setting(key, default, read, &mut self.errors)
+    }
+
+    fn page_password(&mut self, secrets: &mut SecretReader<'_>) -> Option<Setting<Secret>> {
+        let value = self.layers.values("page_password").last()?;
+        let password =
+            secrets.read(value, "the password of the page").map_err(|error| self.errors.push(error)).ok()?;
+        if password.expose().chars().count() < MIN_PASSWORD_LENGTH {
+            let message =
+                format!("the password of the page must have at least {MIN_PASSWORD_LENGTH} characters");
+            self.errors.push(Diagnostic::error(message, &value.location));
+        }
+        if !cfg!(feature = "setup") {
+            let message =
+                "this program was built without changes in the browser; use a build with the feature `setup`";
+            self.errors.push(Diagnostic::error(message, &value.location));
+        }
+        Some(Setting::at(password, &value.location))
     }
 
     fn router_events(&mut self, pool: &[Source]) -> Setting<RouterEventMode> {

@@ -112,6 +112,9 @@ pub fn separate_secrets(path: &Path, environment: &Environment) -> Result<Separa
         multi_line_strings: Vec::new(),
     };
     for (section, value) in document.get_ref() {
+        if let Some(text) = value.get_ref().as_str().filter(|_| mask::is_secret(section.get_ref())) {
+            separator.secret(&[section.get_ref()], text, value.span());
+        }
         let DeValue::Table(tables) = value.get_ref() else { continue };
         for (name, value) in tables {
             let account_kind = match value.get_ref() {

@@ -21,8 +21,11 @@ use dynflare_provider::AccountSettings;
 use dynflare_source::Source;
 use dynflare_source::router::events::RouterEventMode;
 use std::collections::BTreeMap;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::Arc;
+
+const DEFAULT_PAGE_ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 9153);
 
 /// The effective configuration.
 #[derive(Clone, Debug)]
@@ -69,6 +72,10 @@ pub struct Settings {
     pub schedule: Setting<Schedule>,
     /// The sources that records and labels can name.
     pub(super) record_sources: RecordSources,
+    /// The password for changes in the browser, or its hash.
+    pub page_password: Option<Setting<Secret>>,
+    /// Whether the file has the list `records`, which can be empty.
+    pub(super) has_record_list: bool,
     /// The configuration file, or the paths that were tried if there is none.
     pub(super) config_file: Result<PathBuf, Vec<PathBuf>>,
     /// The configuration file and the files with secrets, as far as they were read.
@@ -137,12 +144,26 @@ impl Settings {
         self.records.is_empty() && self.paused.is_empty() && self.discovery.is_none()
     }
 
+    /// Whether a daemon would be useless. It waits for names if the last one was removed, or if the browser can add one.
+    pub fn has_nothing_to_run(&self) -> bool {
+        self.is_without_records() && !self.has_record_list && self.page_password.is_none()
+    }
+
+    /// The addresses of the status page. A password alone also opens it.
+    pub fn page_addresses(&self) -> Vec<SocketAddr> {
+        match (self.general.listen.value.as_slice(), &self.page_password) {
+            ([], Some(_)) => vec![DEFAULT_PAGE_ADDRESS],
+            (addresses, _) => addresses.to_vec(),
+        }
+    }
+
     /// The error if no records are configured.
     pub fn no_records(&self) -> Diagnostic {
         let hint = match &self.config_file {
             Err(_) if self.has_leftover_variables => {
                 "replace the variables of the other client, or convert its Compose file with `dynflare import FILE`"
             }
+            Ok(_) if cfg!(feature = "setup") => "run `dynflare add home.example.org` with your own name",
             Ok(_) => "add `records = [\"home.example.org\"]` with your own name below `version = 1`",
             Err(_) if cfg!(feature = "setup") => {
                 "run `dynflare init` to create one, or add a name to the command, such as `home.example.org`"

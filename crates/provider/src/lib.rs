@@ -18,6 +18,7 @@ pub mod custom_api;
 pub mod exec;
 mod info;
 mod join_all;
+pub mod name_servers;
 pub mod permissions;
 pub mod push;
 pub mod registry;

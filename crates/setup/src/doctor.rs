@@ -120,12 +120,17 @@ pub async fn run(
             Finding::new(FindingLevel::Error, FindingSubject::Service, "the service is not running");
         findings.push(finding.hint(status::STOPPED_SERVICE_HINT));
     }
+    if other_instances::runs_replaced_program() {
+        let message = "the program was replaced, but the service still runs the previous one";
+        let finding = Finding::new(FindingLevel::Warning, FindingSubject::Service, message);
+        findings.push(finding.hint("run `sudo dynflare service install`"));
+    }
     if folders.have_installed_service() {
         let to_finding = |other: OtherInstance| {
             Finding::new(FindingLevel::Warning, FindingSubject::OtherClients, other.message())
-                .hint(other.hint)
+                .hint(other.hint())
         };
-        let others = other_instances::find(invocation.is_command);
+        let others = other_instances::find(invocation.is_command, &other_instances::service_names());
         let is_contradicted = |finding: &Finding| {
             finding.subject == FindingSubject::OtherClients && finding.level == FindingLevel::Ok
         };

@@ -1,4 +1,5 @@
-//! The commands that set up Dynflare and find problems: `init`, `import`, `service`, `generate` and `doctor`.
+//! The commands that set up Dynflare and find problems: `init`, `add` and the other changes, also in the browser,
+//! `import`, `service`, `generate` and `doctor`.
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
@@ -6,10 +7,16 @@
 
 mod argument_settings;
 pub mod doctor;
+mod edit;
 pub mod findings;
 pub mod generate;
 pub mod import;
 pub mod init;
+pub mod manage;
 mod other_instances;
 mod output_file;
+mod prompt;
+mod providers;
 pub mod service;
+pub mod terminal;
+pub mod web;

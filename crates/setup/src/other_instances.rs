@@ -1,6 +1,10 @@
 //! Finds other ways in which this machine runs Dynflare next to the installed service: crontabs and daemons that were
 //! started by hand. They would update the same records.
 
+use crate::generate::SERVICE_CONFIG;
+use dynflare_config::ConfigEditor;
+use dynflare_config::record::full_name;
+use dynflare_core::name::DomainName;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -15,50 +19,105 @@ const UPDATING_COMMANDS: [&str; 2] = ["run", "update"];
 pub(crate) struct OtherInstance {
     /// Such as "the crontab of ada".
     pub(crate) name: String,
-    pub(crate) hint: String,
+    /// How to end it.
+    pub(crate) removal: String,
+    /// The names on its command line that the service does not update.
+    own_names: Vec<String>,
 }
 
 impl OtherInstance {
     /// The problem, as a sentence.
     pub(crate) fn message(&self) -> String {
-        format!("{} also updates records, which the service already does", self.name)
+        if self.own_names.is_empty() {
+            return format!("{} also updates records, which the service already does", self.name);
+        }
+        format!("{} updates {}, which the service does not", self.name, self.own_names.join(", "))
+    }
+
+    /// What to do, so that only the service updates records and no name is lost.
+    pub(crate) fn hint(&self) -> String {
+        if self.own_names.is_empty() {
+            return self.removal.clone();
+        }
+        format!(
+            "to move this to the service, run `sudo dynflare add {}`; then {}",
+            self.own_names.join(" "),
+            self.removal
+        )
     }
 }
 
+/// The names in a configuration.
+pub(crate) fn names_in(file: &ConfigEditor) -> Vec<String> {
+    file.records().iter().map(|record| full_name(record)).collect()
+}
+
+/// The names that the service updates.
+pub(crate) fn service_names() -> Vec<String> {
+    names_in(
+        &fs::read_to_string(SERVICE_CONFIG)
+            .ok()
+            .and_then(|text| ConfigEditor::parse(&text))
+            .unwrap_or_default(),
+    )
+}
+
 /// The other instances that this user can see. `is_command` recognizes the names of commands.
-pub(crate) fn find(is_command: fn(&str) -> bool) -> Vec<OtherInstance> {
-    let mut found = Vec::new();
-    for path in std::iter::once(PathBuf::from("/etc/crontab")).chain(files("/etc/cron.d")) {
-        if is_crontab_with_updates(&path, is_command) {
+pub(crate) fn find(is_command: fn(&str) -> bool, service_names: &[String]) -> Vec<OtherInstance> {
+    let system_crontabs =
+        std::iter::once(PathBuf::from("/etc/crontab")).chain(files("/etc/cron.d")).map(|path| {
             let name = path.display().to_string();
-            found.push(OtherInstance { hint: format!("remove the line with `dynflare` in {name}"), name });
-        }
-    }
-    for path in USER_CRONTABS.into_iter().flat_map(files) {
-        if is_crontab_with_updates(&path, is_command) {
-            let user = path.file_name().unwrap_or_default().to_string_lossy();
-            found.push(OtherInstance {
-                name: format!("the crontab of {user}"),
-                hint: format!("run `sudo crontab -u {user} -e`, and remove the line with `dynflare`"),
-            });
-        }
-    }
-    found.extend(other_daemons().map(|id| OtherInstance {
+            (format!("remove the line with `dynflare` in {name}"), name, path)
+        });
+    let user_crontabs = USER_CRONTABS.into_iter().flat_map(files).map(|path| {
+        let user = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let removal = format!("run `sudo crontab -u {user} -e`, and remove the line with `dynflare`");
+        (removal, format!("the crontab of {user}"), path)
+    });
+    let crontabs = system_crontabs.chain(user_crontabs).filter_map(|(removal, name, path)| {
+        let text = String::from_utf8_lossy(&fs::read(path).ok()?).into_owned();
+        let lines: Vec<&str> = text.lines().filter(|line| updates_records(line, is_command)).collect();
+        let names = lines.iter().flat_map(|line| names_in_line(line));
+        let own_names = names.filter(|name| !service_names.contains(name)).collect();
+        (!lines.is_empty()).then_some(OtherInstance { name, removal, own_names })
+    });
+    let daemons = other_daemons().map(|id| OtherInstance {
         name: format!("another daemon (process {id})"),
-        hint: format!("run `sudo kill {id}`, unless it is for other records"),
-    }));
-    found
+        removal: format!("run `sudo kill {id}`, unless it is for other records"),
+        own_names: Vec::new(),
+    });
+    crontabs.chain(daemons).collect()
+}
+
+/// The names that a line of a crontab updates: its arguments, and those in `RECORDS` and in the file of `--config`.
+fn names_in_line(line: &str) -> Vec<String> {
+    let words: Vec<&str> = line.split_whitespace().map(|word| word.trim_matches(['"', '\''])).collect();
+    let mut names = Vec::new();
+    for pair in words.windows(2) {
+        let word = pair[1].strip_prefix("RECORDS=").unwrap_or(pair[1]).trim_matches(['"', '\'']);
+        if matches!(pair[0], "--config" | "-c") {
+            names.extend(
+                fs::read_to_string(word)
+                    .ok()
+                    .and_then(|text| ConfigEditor::parse(&text))
+                    .iter()
+                    .flat_map(names_in),
+            );
+        } else if !pair[0].starts_with("--") || matches!(pair[0], "--record" | "--quiet" | "--json") {
+            let is_name = |name: &String| name.contains('.') && DomainName::parse(name).is_ok();
+            names.extend(
+                word.split(',').filter(|_| pair[0] != ">" && pair[0] != ">>").map(full_name).filter(is_name),
+            );
+        }
+    }
+    // The names become part of a command, and any user can write a crontab.
+    names.retain(|name| DomainName::parse(name).is_ok());
+    names
 }
 
 fn files(directory: &str) -> impl Iterator<Item = PathBuf> {
     let entries = fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
     entries.filter(|path| path.is_file())
-}
-
-fn is_crontab_with_updates(path: &Path, is_command: fn(&str) -> bool) -> bool {
-    fs::read(path).is_ok_and(|text| {
-        String::from_utf8_lossy(&text).lines().any(|line| updates_records(line, is_command))
-    })
 }
 
 /// Whether a line of a crontab updates records.
@@ -90,6 +149,14 @@ fn other_daemons() -> impl Iterator<Item = u32> {
     })
 }
 
+/// Whether the systemd service runs a program whose file was replaced. Only root can see this.
+pub(crate) fn runs_replaced_program() -> bool {
+    let processes =
+        fs::read_to_string("/sys/fs/cgroup/system.slice/dynflare.service/cgroup.procs").unwrap_or_default();
+    let mut programs = processes.lines().filter_map(|id| fs::read_link(format!("/proc/{id}/exe")).ok());
+    programs.any(|program| program.to_string_lossy().ends_with("/dynflare (deleted)"))
+}
+
 /// Whether this is the command line of a daemon. Its words end with a null character (proc(5)).
 fn is_daemon(command_line: &str) -> bool {
     let mut words = command_line.split('\0');
@@ -100,6 +167,12 @@ fn is_daemon(command_line: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn finds_the_names_in_a_line() {
+        let line = "*/5 * * * * A=~/b.c RECORDS=a.org,cf:b.org:A:c /opt/d.e/dynflare --state-dir f.g 'h.org?ttl=60' > i.log";
+        assert_eq!(names_in_line(line), ["a.org", "c.b.org", "h.org"]);
+    }
 
     #[test]
     fn recognizes_commands_that_update_records() {

@@ -38,6 +38,11 @@ pub(crate) struct WrittenFiles {
 }
 
 impl WrittenFiles {
+    /// Deletes the copy of a replaced file, which then cannot be restored.
+    pub(crate) fn delete_backup_of(&mut self, path: &Path) {
+        self.backups.retain(|(replaced, backup)| replaced != path || fs::remove_file(backup).is_err());
+    }
+
     /// Restores the replaced files, and removes the new ones.
     pub(crate) fn undo(&self) {
         // Errors are ignored: the caller already reports the first one, and the copies are kept.
@@ -48,6 +53,28 @@ impl WrittenFiles {
             let _gone = fs::remove_file(path);
         }
     }
+}
+
+/// Whether this process may do everything.
+pub(crate) fn is_root() -> bool {
+    #[cfg(unix)]
+    return rustix::process::geteuid().is_root();
+    #[cfg(not(unix))]
+    false
+}
+
+/// Fails if a file, or the one to which it is a link, cannot be replaced or created.
+pub(crate) fn check_writable(path: &Path) -> io::Result<()> {
+    let path = path.canonicalize().or_else(|_| std::path::absolute(path))?;
+    #[cfg(unix)]
+    for existing in path.ancestors().filter(|path| path.exists()).take(if path.exists() { 2 } else { 1 }) {
+        rustix::fs::access(existing, rustix::fs::Access::WRITE_OK)?;
+    }
+    // Root can write such a file, but another program manages it.
+    if fs::metadata(&path).is_ok_and(|metadata| metadata.permissions().readonly()) {
+        return Err(io::ErrorKind::ReadOnlyFilesystem.into());
+    }
+    Ok(())
 }
 
 /// The first of these files that already exists.
@@ -120,12 +147,31 @@ fn back_up(file: &FileToWrite) -> io::Result<Option<PathBuf>> {
     Ok(Some(backup))
 }
 
-/// Replaces a file in one step.
+/// Replaces a file in one step. A link stays, and so do the owner and, unless the file is secret, the permissions.
 pub(crate) fn replace(file: &FileToWrite) -> io::Result<()> {
-    let name = file.path.file_name().unwrap_or_default().to_string_lossy();
-    let temporary = file.path.with_file_name(format!(".{name}.{}", std::process::id()));
-    fill(&temporary, file)?;
-    fs::rename(&temporary, &file.path).inspect_err(|_| {
+    let path = file.path.canonicalize().unwrap_or_else(|_| file.path.clone());
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let temporary = path.with_file_name(format!(".{name}.{}", std::process::id()));
+    let previous = fs::metadata(&path).ok();
+    // An existing file can contain secrets, so its replacement is private until it has the same permissions.
+    let mode = if previous.is_some() { FileMode::Secret } else { file.mode };
+    fill(&temporary, &FileToWrite { mode, ..file.clone() })?;
+    let finish = || {
+        #[cfg(unix)]
+        {
+            use std::os::unix::fs::{MetadataExt as _, lchown};
+            let owner = previous.as_ref().map(|previous| (previous.uid(), previous.gid()));
+            if let Some((user, group)) = owner.or_else(|| dynflare_net::atomic_file::foreign_owner(&path)) {
+                // Only root can do this. The files of other users already have their owner.
+                lchown(&temporary, Some(user), Some(group)).ok();
+            }
+        }
+        if let Some(previous) = previous.as_ref().filter(|_| file.mode == FileMode::Usual) {
+            fs::set_permissions(&temporary, previous.permissions())?;
+        }
+        fs::rename(&temporary, &path)
+    };
+    finish().inspect_err(|_| {
         let _gone = fs::remove_file(&temporary);
     })
 }

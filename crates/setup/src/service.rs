@@ -9,6 +9,8 @@ mod extension;
 #[cfg(unix)]
 mod files;
 #[cfg(unix)]
+mod from_setup;
+#[cfg(unix)]
 mod init_system;
 #[cfg(unix)]
 mod install;
@@ -23,7 +25,7 @@ use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
 use dynflare_config::Environment;
 use dynflare_report::human::error_text;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// The commands of `dynflare service`.
 #[derive(clap::Subcommand, Clone, Debug, PartialEq, Eq)]
@@ -36,6 +38,9 @@ pub enum ServiceCommand {
         /// Names to update, such as home.example.org [default: the configured records]
         #[arg(value_name = "NAME")]
         names: Vec<String>,
+        /// Do not ask before an existing record gets another address
+        #[arg(short, long)]
+        yes: bool,
     },
     /// Stop and remove the service; configuration and state are kept
     Uninstall {
@@ -64,15 +69,20 @@ pub(crate) fn init_system_kind() -> Option<&'static str> {
     None
 }
 
-/// Installs the service with a new configuration. `sudo` asks other users than root for their password. If the service
-/// cannot start with it, `written` is undone.
-pub(crate) fn install_new_config(config: &Path, written: &WrittenFiles, output: &Output) -> Exit {
-    #[cfg(unix)]
-    return commands::install_new_config(config, written, output);
-    #[cfg(not(unix))]
-    {
-        let _ = (config, written, output);
-        Exit::Success
+/// A configuration that `dynflare init` has written for the service.
+#[cfg_attr(not(unix), expect(dead_code, reason = "no init system of this system is supported"))]
+pub(crate) struct NewServiceConfig {
+    path: PathBuf,
+    /// What is undone if the service cannot start with it.
+    written: WrittenFiles,
+    /// The files that are deleted once the service has its copies.
+    obsolete: Vec<PathBuf>,
+}
+
+impl NewServiceConfig {
+    pub(crate) fn new(path: PathBuf, written: WrittenFiles, mut obsolete: Vec<PathBuf>) -> Self {
+        obsolete.retain(|_| path != Path::new(crate::generate::SERVICE_CONFIG));
+        Self { path, written, obsolete }
     }
 }
 
@@ -80,30 +90,39 @@ pub(crate) fn install_new_config(config: &Path, written: &WrittenFiles, output: 
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(not(unix), expect(dead_code, reason = "no init system of this system is supported"))]
 pub(crate) enum ServiceInstallation {
-    /// The service is running. These notes say which configuration it uses.
-    Done { notes: String },
+    /// The service is running.
+    Done,
     /// Nothing, because only this command may install the service.
     Command(String),
-    /// It has failed with these errors. The command tries again.
-    Failed { errors: String, command: String },
-    /// It has failed with these errors, and the service has its previous configuration again.
-    Restored { errors: String },
+    /// It has failed with these errors, which end with what the user has now.
+    Failed { errors: String },
 }
 
-/// Installs the service with a new configuration if no password is necessary. Returns `None` if this system has no
-/// supported init system.
-#[cfg_attr(not(unix), expect(clippy::unused_async, reason = "no init system of this system is supported"))]
-pub(crate) async fn install_without_password(
-    config: &Path,
-    written: &WrittenFiles,
-    output: &Output,
-) -> Option<ServiceInstallation> {
-    #[cfg(unix)]
-    return Some(commands::install_without_password(config, written, output).await);
-    #[cfg(not(unix))]
-    {
-        let _ = (config, written, output);
+#[cfg(unix)]
+pub(crate) use from_setup::{add_names, apply_saved_config, install_new_config, install_without_password};
+#[cfg(not(unix))]
+pub(crate) use unsupported::{add_names, apply_saved_config, install_new_config, install_without_password};
+
+/// The same functions for systems without a supported init system, where the setup never offers a service.
+#[cfg(not(unix))]
+mod unsupported {
+    use super::{Exit, NewServiceConfig, Output, ServiceInstallation, WrittenFiles};
+    use crate::edit::draft::ConfigDraft;
+
+    pub(crate) fn add_names(_: &[String], _: &Output) -> Exit {
+        Exit::Failed
+    }
+
+    pub(crate) fn apply_saved_config(_: &ConfigDraft, _: &WrittenFiles, _: &Output) -> Option<String> {
         None
+    }
+
+    pub(crate) fn install_new_config(_: &NewServiceConfig, _: &Output) -> Exit {
+        Exit::Failed
+    }
+
+    pub(crate) fn install_without_password(_: &NewServiceConfig, _: &Output) -> ServiceInstallation {
+        ServiceInstallation::Failed { errors: "this system has no supported init system".to_owned() }
     }
 }
 

@@ -8,7 +8,6 @@ fn parse(text: &str) -> ConfigEditor {
 
 #[test]
 fn adds_a_record_and_keeps_comments_and_format() {
-    let record = ["b.example.org".to_owned()];
     for (before, after) in [
         ("records = [\"a.org\"] # mine\n", "records = [\"a.org\", \"b.example.org\"] # mine\n"),
         ("records = [\"a.org\",]\n", "records = [\"a.org\", \"b.example.org\",]\n"),
@@ -16,11 +15,6 @@ fn adds_a_record_and_keeps_comments_and_format() {
         ("version = 1 # x\n\n[x]\n", "version = 1 # x\nrecords = [\"b.example.org\"]\n\n[x]\n"),
         ("version = 1", "version = 1\nrecords = [\"b.example.org\"]\n"),
         ("records = [ 'a.org' ]\r\n# x\r\n", "records = [ 'a.org', \"b.example.org\" ]\r\n# x\r\n"),
-        (
-            "records = [\"cf:example.org:A:b.example.org\"]\n",
-            "records = [\"cf:example.org:A:b.example.org\"]\n",
-        ),
-        ("records = [\"cf:b.example.org\"]\n", "records = [\"cf:b.example.org\"]\n"),
         (
             "records = [\n    \"a.org\" # home\n    # the end\n]\n",
             "records = [\n    \"a.org\", # home\n    \"b.example.org\",\n    # the end\n]\n",
@@ -31,32 +25,40 @@ fn adds_a_record_and_keeps_comments_and_format() {
         ),
         ("records = [\n  \"a.org\"]\n", "records = [\n  \"a.org\", \"b.example.org\"]\n"),
         ("records = \"a.org\"\n", "records = [\"a.org\", \"b.example.org\"]\n"),
-        ("records = [\"cf:example.org:A:b\"]\n", "records = [\"cf:example.org:A:b\"]\n"),
+        (
+            "[[records]]\nrecord = 'a.org'\n",
+            "[[records]]\nrecord = 'a.org'\n\n[[records]]\nrecord = \"b.example.org\"\n",
+        ),
     ] {
         let mut file = parse(before);
-        let added = file.add_records(&record).expect("a place for it");
-        assert_eq!((file.to_string().as_str(), added.is_empty()), (after, before == after));
+        file.add_record("b.example.org");
+        assert_eq!(file.to_string(), after);
     }
-    assert_eq!(parse("records = 5\n").add_records(&record), None);
     assert!(ConfigEditor::parse("[x\n").is_none());
 }
 
 #[test]
-fn sets_the_options_of_a_name_that_the_file_has() {
-    let record = ["b.example.org?proxied=true".to_owned()];
+fn removes_a_record_with_its_comment_and_keeps_the_others() {
     for (before, after) in [
-        (r#"["b.example.org"] # mine"#, r#"["b.example.org?proxied=true"] # mine"#),
-        (r#"["b.example.org?proxied=true"]"#, r#"["b.example.org?proxied=true"]"#),
-        (r#"["cf:example.org:A:b?proxied=false&ttl=60"]"#, r#"["cf:example.org:A:b?ttl=60&proxied=true"]"#),
+        ("['b', 'a'] # x", "['a'] # x"),
+        ("['a', 'b', 'c']", "['a', 'c']"),
+        ("['a', { record = 'b', ttl = 1 }]", "['a']"),
+        ("'b'", "[]"),
         (
-            r#"["cf:example.org:TXT:b?content=x"]"#,
-            r#"["cf:example.org:TXT:b?content=x", "b.example.org?proxied=true"]"#,
+            "[\n  'a', # A\n  # All:\n  'b', # B\n  # C:\n  'c',\n]",
+            "[\n  'a', # A\n  # All:\n  # C:\n  'c',\n]",
         ),
+        ("[\n  'a', # A\n  'b' # B\n]", "[\n  'a' # A\n]"),
+        ("[\n  'a', # A\n  'b', # B\n]", "[\n  'a', # A\n]"),
+        ("[ # All\n  'b', # B\n]", "[ # All\n]"),
     ] {
         let mut file = parse(&format!("records = {before}\n"));
-        let added = file.add_records(&record).expect("a list");
-        assert_eq!((file.to_string(), added.is_empty()), (format!("records = {after}\n"), before == after));
+        file.remove_records(|text| text == "b");
+        assert_eq!(file.to_string(), format!("records = {after}\n"));
     }
+    let mut file = parse("version = 1\n[[records]]\nrecord = 'b'\n");
+    file.remove_records(|text| text == "b");
+    assert_eq!(file.to_string(), "version = 1\nrecords = []\n");
 }
 
 #[test]

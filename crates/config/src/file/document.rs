@@ -170,7 +170,7 @@ impl DocumentReader<'_> {
                 "discovery" => self.layers.discovery = self.table(name, location, value),
                 _ => {
                     if let Some(row) = find_setting(name) {
-                        let value = self.value(value, true);
+                        let value = self.value(value, !mask::is_secret(name));
                         self.layers.add_value(row.name, value);
                         continue;
                     }

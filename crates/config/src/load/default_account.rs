@@ -58,7 +58,12 @@ impl SettingsLoader {
         let mut names: BTreeSet<&str> = self.layers.providers.keys().map(String::as_str).collect();
         // A file with accounts must mean the same everywhere, whichever variables other programs need.
         if names.is_empty() || !is_in_file {
-            names.extend(self.accounts_from_variables(environment));
+            let from_variables = self.accounts_from_variables(environment);
+            // Credentials next to a name on the command line are meant for it, whichever accounts the file has.
+            if names.len() > 1 && !from_variables.is_empty() {
+                names.clear();
+            }
+            names.extend(from_variables);
         }
         // Some services, such as Cloudflare's lists, have the same variables as their provider's DNS.
         let finds_zones = |name: &&str| {

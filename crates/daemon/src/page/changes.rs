@@ -1,7 +1,7 @@
 //! The last changes and incidents. Events of several records with the same cause are one entry.
 
 use super::{PageContent, capitalize, prose, text, time, value};
-use dynflare_core::quantity::pluralize;
+use dynflare_core::quantity::{format_rounded_duration, pluralize};
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, HistoryEventKind, RecordIdentity};
 use maud::{Markup, html};
 
@@ -11,6 +11,9 @@ const MAX_ENTRIES: usize = 8;
 /// How many seconds after the first event others belong to the same entry. A provider that does not respond is
 /// updated later.
 const MAX_DELAY: u64 = 3600;
+
+/// How many seconds the events of one check can be apart.
+const ONE_CHECK: u64 = 60;
 
 /// Events of the same kind for several records.
 #[derive(Clone, Debug)]
@@ -22,13 +25,35 @@ struct Entry<'a> {
     from: &'a [String],
 }
 
-/// The last changes of values and options.
-pub(super) fn render_changes(page: PageContent<'_>) -> Markup {
+/// The last changes of values and options, each with the time for which its values stayed.
+pub(super) fn render_timeline(page: PageContent<'_>) -> Markup {
     let entries = group_events(page.events, |event| event.details.kind() == HistoryEventKind::Changed);
+    let is_new_value =
+        |entry: &&Entry<'_>| matches!(entry.event.details, HistoryEventDetails::Changed { .. });
+    let duration = |index: usize| {
+        let entry = Some(&entries[index]).filter(is_new_value)?;
+        let mut later = entries[..index].iter().rev().filter(is_new_value);
+        let next = later.find(|later| later.records.iter().any(|record| entry.records.contains(record)))?;
+        Some(format_rounded_duration(next.event.at.saturating_sub(entry.event.at)))
+    };
     html! {
         section #changes aria-labelledby="changes-title" {
             h2 #changes-title { "Last changes" }
-            @if entries.is_empty() { p.quiet { "No changes yet" } } @else { (render_table(page, &entries, "changes-title")) }
+            @if entries.is_empty() { p.quiet { "No changes yet" } } @else {
+                ol.timeline.card {
+                    @for (index, entry) in entries.iter().take(MAX_ENTRIES).enumerate() {
+                        li {
+                            span.quiet { (time(page, entry.event.at)) } " "
+                            span.event { (render_event(entry)) } " "
+                            span.quiet {
+                                (format_records(entry))
+                                @if let Some(duration) = duration(index) { ", stayed for " (duration) }
+                            }
+                        }
+                    }
+                }
+                @if entries.len() > MAX_ENTRIES { p.quiet { (prose("Older entries: `dynflare history`")) } }
+            }
         }
     }
 }
@@ -40,7 +65,7 @@ pub(super) fn render_incidents(page: PageContent<'_>) -> Markup {
         @if !entries.is_empty() {
             details #incidents {
                 summary #incidents-title { "Past problems" }
-                (render_table(page, &entries, "incidents-title"))
+                (render_table(page, &entries))
             }
         }
     }
@@ -50,9 +75,12 @@ pub(super) fn render_incidents(page: PageContent<'_>) -> Markup {
 fn group_events(events: &[HistoryEvent], is_included: fn(&HistoryEvent) -> bool) -> Vec<Entry<'_>> {
     let mut entries: Vec<Entry<'_>> = Vec::new();
     for event in events.iter().filter(|event| is_included(event)) {
+        // A value that is set later than the change itself is another event, such as a name that was added.
+        let is_first_value = matches!(&event.details, HistoryEventDetails::Changed { from: None, .. });
+        let delay = if is_first_value { ONE_CHECK } else { MAX_DELAY };
         // The same record can only have the same event again after another one.
         let is_same = |entry: &&mut Entry<'_>| {
-            event.at.saturating_sub(entry.event.at) <= MAX_DELAY
+            event.at.saturating_sub(entry.event.at) <= delay
                 && is_same_kind(&entry.event.details, &event.details)
                 && !entry.records.contains(&event.record.as_ref())
         };
@@ -90,9 +118,9 @@ fn is_same_kind(one: &HistoryEventDetails, other: &HistoryEventDetails) -> bool 
     }
 }
 
-fn render_table(page: PageContent<'_>, entries: &[Entry<'_>], title: &str) -> Markup {
+fn render_table(page: PageContent<'_>, entries: &[Entry<'_>]) -> Markup {
     html! {
-        table role="table" aria-labelledby=(title) {
+        table role="table" aria-labelledby="incidents-title" {
             thead role="rowgroup" {
                 tr role="row" {
                     th.time role="columnheader" scope="col" { "Time" }

@@ -71,6 +71,11 @@ pub struct PageContent<'a> {
 
 /// The HTML document.
 pub fn document(page: PageContent<'_>) -> String {
+    document_with_tasks(page, None)
+}
+
+/// The same for a user who may change the configuration, if there is a `toolbar` with the links to the tasks.
+pub(crate) fn document_with_tasks(page: PageContent<'_>, toolbar: Option<&Markup>) -> String {
     let problems = problems::find_problems(page);
     let state = OverallStatus::new(page.status, problems.len());
     let markup = html! {
@@ -92,12 +97,13 @@ pub fn document(page: PageContent<'_>) -> String {
                     p.live #live role="status" {}
                     noscript { p.live { "As of " (time(page, page.now)) " · " a href="" { "Reload" } } }
                 }
+                @if let Some(toolbar) = toolbar { (toolbar) }
                 main #main tabindex="-1" {
                     (overview::render_overview(page, state, &problems))
                     (problems::render_problems(page, &problems))
                     @if state != OverallStatus::Starting {
-                        (records::render_records(page))
-                        (changes::render_changes(page))
+                        (records::render_records(page, toolbar.is_some()))
+                        (changes::render_timeline(page))
                         (details::render_details(page))
                     }
                 }

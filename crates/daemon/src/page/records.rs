@@ -2,13 +2,14 @@
 
 use super::icon::StatusIcon;
 use super::{PageContent, ago, capitalize, text, value};
+use dynflare_net::encoding::percent;
 use dynflare_report::status::confirmation_text;
 use dynflare_report::status::{RecordCondition, RecordStatus};
 use dynflare_report::words;
 use maud::{Markup, html};
 
-/// The complete section.
-pub(super) fn render_records(page: PageContent<'_>) -> Markup {
+/// The complete section. `has_links` leads from each name to the page that changes it.
+pub(super) fn render_records(page: PageContent<'_>, has_links: bool) -> Markup {
     let (skipped, active): (Vec<_>, Vec<_>) = page
         .status
         .shown_records()
@@ -35,9 +36,10 @@ pub(super) fn render_records(page: PageContent<'_>) -> Markup {
                             th.changed role="columnheader" scope="col" { "Last change" }
                         }
                     }
-                    tbody role="rowgroup" { @for record in active { (render_row(page, record, !has_one_account)) } }
+                    tbody role="rowgroup" { @for record in active { (render_row(page, record, !has_one_account, has_links)) } }
                 }
             }
+            @if page.status.records.is_empty() { p.quiet { "There are no names yet." } }
             @if !skipped.is_empty() {
                 p.quiet { "Skipped (no address): " (shorten_list(&skipped.into_iter().map(format_name).collect::<Vec<_>>())) }
             }
@@ -45,12 +47,15 @@ pub(super) fn render_records(page: PageContent<'_>) -> Markup {
     }
 }
 
-fn render_row(page: PageContent<'_>, record: &RecordStatus, with_account: bool) -> Markup {
+fn render_row(page: PageContent<'_>, record: &RecordStatus, with_account: bool, has_link: bool) -> Markup {
     let (icon, state) = describe_state(record);
     html! {
         tr role="row" {
             th.name role="rowheader" scope="row" {
-                (text(&record.record.name))
+                @if has_link && record.service.is_none() {
+                    @let selector = format!("{}:{}", record.record.account, record.record.name);
+                    a href={ "name?name=" (percent(&selector)) } { (text(&record.record.name)) }
+                } @else { (text(&record.record.name)) }
                 @if let Some(source) = &record.source { " " small.quiet { "from " (text(source)) } }
                 @if let Some(service) = &record.service { " " small.quiet { (text(&service.title)) } }
             }

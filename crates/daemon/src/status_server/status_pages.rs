@@ -1,11 +1,12 @@
 //! The daemon's status pages: `/healthz` for health checks, `/metrics` for Prometheus, `/status` for other
 //! programs, and `/` for browsers.
 //!
-//! They show the current status and cannot change anything. There is no authentication, so the listener
-//! should only be reachable from this machine. To prevent DNS rebinding, a request is only accepted if its
+//! They show the current status and cannot change anything. The login and the pages for changes belong to
+//! [`PageTasks`], which sees each request first. To prevent DNS rebinding, a request is only accepted if its
 //! `Host` is an IP address, `localhost` or a name from the configuration.
 
 use crate::status_server::metrics;
+use dynflare_config::Settings;
 use dynflare_net::http_server::host_header::{host_name, is_address_or_localhost};
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::http_server::metrics::MetricsFormat;
@@ -13,11 +14,12 @@ use dynflare_net::http_server::{
     EventualResponse, HttpService, IncomingRequest, ServerResponse, header_values,
 };
 use dynflare_report::status::DaemonStatus;
+use maud::Markup;
 use serde_json::json;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::{Arc, PoisonError, RwLock};
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
@@ -30,6 +32,34 @@ pub struct StatusPageData {
     pub recent_events: Arc<crate::page::RecentEvents>,
     /// The accepted host names besides `localhost`.
     pub allowed_hosts: AllowedHostHeaders,
+    /// The pages for changes, if this program has them.
+    pub tasks: Option<Arc<dyn PageTasks>>,
+}
+
+/// The limits for pages with forms, whose response can wait for a detection and several requests to a provider.
+pub fn form_limits() -> HttpServerLimits {
+    let (response_timeout, connection_timeout) = (Duration::from_secs(150), Duration::from_secs(180));
+    HttpServerLimits { response_timeout, connection_timeout, ..HttpServerLimits::for_status_pages() }
+}
+
+/// The login, and the pages that change the configuration.
+pub trait PageTasks: std::fmt::Debug + Send + Sync {
+    /// Applies new settings.
+    fn reconfigure(&self, settings: &Settings);
+
+    /// Like [`HttpService::max_form_size`].
+    fn max_form_size(&self, path: &str) -> Option<usize>;
+
+    /// Decides who answers a request whose host name is accepted.
+    fn route<'a>(&'a self, request: &'a IncomingRequest<'a>) -> PageRoute<'a>;
+}
+
+/// Who answers a request.
+pub enum PageRoute<'a> {
+    /// [`PageTasks`], with this response.
+    Answer(EventualResponse<'a>),
+    /// The status pages. A user who is logged in also sees these links to the tasks.
+    Status(Option<Markup>),
 }
 
 /// The host names that a listener accepts. Clones share them.
@@ -50,7 +80,12 @@ impl AllowedHostHeaders {
 
 impl From<watch::Receiver<Arc<DaemonStatus>>> for StatusPageData {
     fn from(status: watch::Receiver<Arc<DaemonStatus>>) -> Self {
-        Self { status, recent_events: Arc::default(), allowed_hosts: AllowedHostHeaders::default() }
+        Self {
+            status,
+            recent_events: Arc::default(),
+            allowed_hosts: AllowedHostHeaders::default(),
+            tasks: None,
+        }
     }
 }
 
@@ -69,7 +104,7 @@ pub async fn bind(address: SocketAddr, data: impl Into<StatusPageData>) -> io::R
 
 /// Serves the pages at an open listener, such as one from socket activation. Needs a tokio runtime.
 pub fn serve_on_listener(listener: TcpListener, data: impl Into<StatusPageData>) -> io::Result<HttpServer> {
-    let limits = HttpServerLimits::for_status_pages();
+    let limits = form_limits();
     let pages = StatusPageService {
         data: data.into(),
         watchers: Arc::new(tokio::sync::Semaphore::new(limits.connections / 2)),
@@ -91,11 +126,11 @@ impl StatusPageService {
         })
     }
 
-    fn reply(&self, request: &IncomingRequest<'_>) -> ServerResponse {
+    fn reply(&self, request: &IncomingRequest<'_>, toolbar: Option<&Markup>) -> ServerResponse {
         let status = Arc::clone(&self.data.status.borrow());
         let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
         match request.path {
-            "/" => status_page(&self.data, &status, now),
+            "/" => status_page(&self.data, &status, toolbar, now),
             "/healthz" => health(&status, now),
             "/status" => {
                 let text =
@@ -121,28 +156,47 @@ impl HttpService for StatusPageService {
         if let Some(response) = self.reject_foreign_host(request) {
             return response.into();
         }
+        let toolbar = match self.data.tasks.as_ref().map(|tasks| tasks.route(request)) {
+            Some(PageRoute::Answer(response)) => return response,
+            Some(PageRoute::Status(toolbar)) => toolbar,
+            None => None,
+        };
         if request.path == crate::page::EVENTS {
             return super::page_events::answer(request, &self.data.status, &self.watchers);
         }
-        self.reply(request).into()
+        self.reply(request, toolbar.as_ref()).into()
     }
 
     fn begins_with_proxy_header(&self, _: SocketAddr) -> bool {
         false
     }
+
+    fn max_form_size(&self, path: &str) -> Option<usize> {
+        self.data.tasks.as_ref()?.max_form_size(path)
+    }
 }
 
 /// The page for browsers. Its headers forbid scripts of other sites, and prevent other sites from embedding
 /// it.
-fn status_page(data: &StatusPageData, status: &DaemonStatus, now: u64) -> ServerResponse {
-    use crate::page::{POLICY, PageContent, document};
+fn status_page(
+    data: &StatusPageData,
+    status: &DaemonStatus,
+    toolbar: Option<&Markup>,
+    now: u64,
+) -> ServerResponse {
+    use crate::page::{POLICY, PageContent, document_with_tasks};
     use hyper::header::{CONTENT_SECURITY_POLICY, HeaderName, HeaderValue, REFERRER_POLICY};
     let events = data.recent_events.to_vec();
     let mut status = status.clone();
     status.add_earlier_changes(&events);
     let time_formatter = crate::page::TimeFormatter::local();
-    let text = document(PageContent { status: &status, events: &events, now, clock: &time_formatter });
-    let policy = HeaderValue::from_str(&POLICY).expect("invariant: the policy is ASCII");
+    let text = document_with_tasks(
+        PageContent { status: &status, events: &events, now, clock: &time_formatter },
+        toolbar,
+    );
+    let policy = toolbar
+        .map_or_else(|| POLICY.clone(), |_| POLICY.replace("form-action 'none'", "form-action 'self'"));
+    let policy = HeaderValue::from_str(&policy).expect("invariant: the policy is ASCII");
     let same_origin = HeaderValue::from_static("same-origin");
     ServerResponse::new(200, "text/html; charset=utf-8", text)
         .with_header(CONTENT_SECURITY_POLICY, policy)

@@ -16,7 +16,7 @@ impl Confirmer {
     /// Asks all name servers for the records of a name. Some of them receive changes late, so an answer with `values`
     /// takes precedence. `None` if no server returns a record before the deadline.
     pub async fn look_up(&self, key: &RrSetKey, values: &[String], deadline: Instant) -> Option<RrSet> {
-        let servers = timeout_at(deadline, self.servers_for(key.name.clone())).await.ok()??;
+        let (_, servers) = timeout_at(deadline, self.find_zone(key.name.clone())).await.ok()??;
         let binding = self.network.socket_binding();
         let mut answers = JoinSet::new();
         for (server, _) in servers {
@@ -67,13 +67,13 @@ impl Confirmer {
         None
     }
 
-    /// The servers of the closest zone that contains the name. Records at write-only providers often have no configured
-    /// zone.
-    async fn servers_for(&self, name: DomainName) -> Option<Vec<(SocketAddr, String)>> {
+    /// The closest zone that contains the name, and its servers with their names. Records at write-only providers often
+    /// have no configured zone.
+    pub async fn find_zone(&self, name: DomainName) -> Option<(DomainName, Vec<(SocketAddr, String)>)> {
         let mut finder = self.finder(name);
         loop {
             match finder.search().await {
-                ServerSearchOutcome::Found(servers) => return Some(servers),
+                ServerSearchOutcome::Found(servers) => return Some((finder.zone, servers)),
                 ServerSearchOutcome::NoServers(_) => finder.zone = finder.zone.parent()?,
                 ServerSearchOutcome::Failed(_) => return None,
             }

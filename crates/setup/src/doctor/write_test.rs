@@ -6,7 +6,8 @@
 
 use super::scratch_record::{ADDRESSES, ScratchRecord};
 use crate::findings::{Finding, FindingLevel, FindingSubject};
-use crate::init::{prompt, wait_for_interrupt};
+use crate::prompt;
+use crate::terminal::wait_for_interrupt;
 use dynflare_command::exit::Exit;
 use dynflare_command::output::Output;
 use dynflare_command::progress;

@@ -3,8 +3,7 @@
 //! If the program will not be able to read the user's files (a service with its own user, a container), the
 //! directory also contains the secrets, and a configuration that refers to them in the way of that system.
 
-use super::dialogue::Dialogue;
-use super::draft::{self, InitContext};
+use crate::edit::draft::ConfigDraft;
 use crate::generate::{
     self, EXAMPLE_SECRET, SERVICE_CONFIG, SERVICE_CONFIG_DIR, absolute_path, with_credentials,
 };
@@ -40,29 +39,24 @@ pub(super) struct DeploymentFiles {
     pub(super) next_steps: String,
 }
 
-/// Creates the files for a kind of deployment, next to the configuration at `path`.
-pub(super) fn generate_files(
-    kind: &str,
-    dialogue: &Dialogue,
-    context: &InitContext,
-    path: &Path,
-) -> DeploymentFiles {
+/// Creates the files for a kind of deployment, next to the configuration.
+pub(super) fn generate_files(kind: &str, draft: &ConfigDraft) -> DeploymentFiles {
+    let (path, secrets) = (&draft.path, &draft.secrets);
     // `dynflare-systemd` next to `dynflare.toml`: each configuration has its own directory.
     let stem = path.file_stem().unwrap_or_default().to_string_lossy();
     let folder = path.with_file_name(format!("{stem}-{kind}"));
     let delivery = secret_delivery(kind);
-    let secrets = draft::secrets(dialogue);
     let names: Vec<String> = secrets.iter().map(|(name, _)| name.clone()).collect();
     let mut files = Vec::new();
     if delivery != SecretDelivery::Nothing {
-        for (name, secret) in &secrets {
+        for (name, secret) in secrets {
             files.push(FileToWrite {
                 path: folder.join(name),
-                text: format!("{secret}\n"),
+                text: format!("{}\n", secret.expose()),
                 mode: FileMode::Secret,
             });
         }
-        let text = draft::text(dialogue, context, |name| match delivery {
+        let text = draft.text_with_references(|name| match delivery {
             SecretDelivery::Credential => format!("credential:{name}"),
             SecretDelivery::Directory(directory) => format!("file:{directory}/{name}"),
             SecretDelivery::Nothing => format!("file:{name}"),

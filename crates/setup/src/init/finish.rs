@@ -1,118 +1,95 @@
-//! The end of the interactive setup: checks the answers, writes the files, and loads the new configuration as
-//! a later start of the program does.
+//! The end of the setup: writes the files, and loads the new configuration as a later start of the program does.
 
-use super::deployment::DeploymentFiles;
+use super::choices::{NOTHING_WRITTEN, SetupChoices, StartMethod};
+use super::deployment::{self, DeploymentFiles};
 use super::missing_settings::missing_settings;
-use super::{InitError, InitSession, NOTHING_WRITTEN, deployment, draft, lookup};
-use crate::generate;
+use crate::edit::EditError;
+use crate::edit::draft::{self, ConfigDraft};
 use crate::output_file::{self, FileToWrite, OverwriteProtection, WrittenFiles};
-use crate::service::ServiceInstallation;
+use crate::service::NewServiceConfig;
+use crate::terminal::TerminalSession;
 use dynflare_command::check;
 use dynflare_command::exit::Exit;
+use dynflare_command::failure::print_notices;
 use dynflare_command::file_mode::FileMode;
 use dynflare_command::options::{OutputFormat, StepMode};
-use dynflare_config::{self as config, ConfigArguments, Diagnostic, SecretsToRead};
-use dynflare_report::human::error_text;
+use dynflare_command::output::Output;
+use dynflare_config::{self as config, ConfigArguments, SecretsToRead};
 use dynflare_report::shell;
 use serde_json::json;
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The error for a file that already exists.
-pub(super) fn file_exists_error(path: &Path) -> String {
-    error_text(
-        &format!("cannot write {}", path.display()),
-        "it already exists",
-        Some(
-            "choose another file with `--config FILE`, or replace it with `--force`, which saves a copy of it",
-        ),
-        NOTHING_WRITTEN,
-    )
-}
-
-/// The error for an invalid configuration.
-pub(super) fn config_error(errors: &[Diagnostic]) -> InitError {
-    let messages: Vec<String> = errors.iter().map(lookup::render_without_location).collect();
-    InitError::Failed(format!("{}\n{NOTHING_WRITTEN}", messages.join("\n")), Exit::Usage)
+pub(super) fn file_exists_error(path: &Path) -> EditError {
+    let hint = "add names with `dynflare add NAME`, choose another file with `--config FILE`, or replace it with \
+                `--force`, which saves a copy of it";
+    EditError::usage(&format!("cannot write {}", path.display()), "it already exists", Some(hint))
 }
 
 /// The result of the setup.
 pub(super) struct SetupResult {
-    pub(super) exit: Exit,
     /// What the user can do next.
     pub(super) next_steps: String,
-    /// The service, if the setup in the browser has installed it.
-    pub(super) service: Option<ServiceInstallation>,
-    pub(super) written: WrittenFiles,
-    /// What the previous configuration contained and the new one does not.
-    pub(super) warning: Option<String>,
+    /// The configuration with which the service must be installed.
+    pub(super) service: Option<NewServiceConfig>,
+    /// What the user should know.
+    pub(super) notes: Vec<String>,
 }
 
-/// Checks the answers, writes the files, checks the written configuration and prints the results.
-pub(super) fn write(session: &InitSession<'_>) -> Result<SetupResult, InitError> {
-    draft::load_settings(&session.dialogue, &session.context).map_err(|errors| config_error(&errors))?;
-    let Some(path) = &session.dialogue.file else { return Err(config_error(&[])) };
-    let (files, deployment) = all_files(session, path);
-    if session.steps == StepMode::Show {
-        let exit = show(session, &files);
-        let (next_steps, written) = (NOTHING_WRITTEN.to_owned(), WrittenFiles::default());
-        return Ok(SetupResult { exit, next_steps, service: None, written, warning: None });
+/// Writes the files, checks the written configuration and prints the results.
+pub(super) fn write(
+    choices: &SetupChoices,
+    starts_daemon: bool,
+    terminal: &TerminalSession<'_>,
+) -> Result<SetupResult, EditError> {
+    let (draft, output) = (&choices.edit.draft, terminal.output);
+    draft.settings(SecretsToRead::All)?;
+    let (files, deployment) = all_files(choices);
+    if terminal.invocation.steps == StepMode::Show {
+        show(draft, &files, output);
+        return Ok(SetupResult { next_steps: NOTHING_WRITTEN.to_owned(), service: None, notes: Vec::new() });
     }
-    let protection = OverwriteProtection::from_force(session.overwrites());
-    if let (OverwriteProtection::On, Some(existing)) = (protection, output_file::find_existing(&files)) {
-        return Err(InitError::Failed(file_exists_error(existing), Exit::Usage));
+    if let Some(existing) = find_existing(choices, terminal) {
+        return Err(file_exists_error(&existing));
     }
-    let written = output_file::write(&files, protection).map_err(|(path, error)| {
-        let text = error_text(
-            &format!("cannot write {}", path.display()),
-            &error.to_string(),
-            None,
-            NOTHING_WRITTEN,
-        );
-        InitError::Failed(text, Exit::Failed)
-    })?;
+    let written = draft::write(&files, OverwriteProtection::Off)?;
     // Loads only the written files, as a later start of the program does.
     let mut arguments = ConfigArguments::default();
-    arguments.set_config(Some(path.clone()));
-    let (settings, notices) = config::load(&session.context.environment, &arguments, SecretsToRead::All)
-        .map_err(|errors| {
+    arguments.set_config(Some(draft.path.clone()));
+    let (settings, notices) =
+        config::load(&draft.environment, &arguments, SecretsToRead::All).map_err(|errors| {
             written.undo();
-            config_error(&errors)
+            EditError::in_draft(errors)
         })?;
-    for notice in &notices {
-        session.print_message(&notice.render(config::ColourMode::Never));
+    print_notices(&notices, output);
+    let next_steps = match deployment {
+        // A daemon that is started by hand would update the same records.
+        Some(deployment) => deployment.next_steps,
+        None if starts_daemon => "Dynflare starts now and keeps the records up to date.".to_owned(),
+        None => manual_steps(draft),
+    };
+    report_written(draft, &files, (&written, &next_steps), output);
+    let mut notes: Vec<String> = choices.edit.notes.iter().map(|note| format!("note: {note}")).collect();
+    notes.extend(missing_settings_warning(draft, &written));
+    terminal.say(&notes.join("\n"));
+    let service = matches!(choices.start, StartMethod::Service(_)).then(|| {
+        // The service gets a copy. Only a file that the user has named is kept next to it.
+        let own_files = files.iter().map(|file| file.path.clone());
+        let obsolete = own_files.filter(|_| terminal.invocation.arguments.file().is_none()).collect();
+        NewServiceConfig::new(draft.path.clone(), written, obsolete)
+    });
+    if output.format == OutputFormat::Text && service.is_none() {
+        check::print_summary(&settings, output);
+        output.line(&format!("\n{next_steps}"));
     }
-    // A daemon that is started by hand would update the same records.
-    let next = deployment.map_or_else(|| next(session, path), |deployment| deployment.next_steps);
-    report_written(session, &files, &written, &next);
-    let warning = missing_settings_warning(session, path, &written);
-    if let Some(warning) = &warning {
-        session.print_message(warning);
-    }
-    if session.output.format == OutputFormat::Text {
-        check::print_summary(&settings, session.output);
-        if !session.installs_service {
-            session.output.line(&format!("\n{next}"));
-        }
-    }
-    Ok(SetupResult { exit: Exit::Success, next_steps: next, service: None, written, warning })
+    Ok(SetupResult { next_steps, service, notes })
 }
 
 /// Names the settings of the replaced configuration that the new one does not have.
-fn missing_settings_warning(
-    session: &InitSession<'_>,
-    path: &Path,
-    written: &WrittenFiles,
-) -> Option<String> {
-    let service_config = Path::new(generate::SERVICE_CONFIG);
-    if session.installs_service && path != service_config && service_config.exists() {
-        // The service keeps its own configuration, and only gets what is new.
-        return None;
-    }
-    let (_, backup) = written.backups.iter().find(|(replaced, _)| replaced == path)?;
-    let [previous, new] = [backup, path].map(|path| fs::read_to_string(path).unwrap_or_default());
-    let missing = missing_settings(&previous, &new);
+fn missing_settings_warning(draft: &ConfigDraft, written: &WrittenFiles) -> Option<String> {
+    let (_, backup) = written.backups.iter().find(|(replaced, _)| *replaced == draft.path)?;
+    let missing = missing_settings(draft.previous_text(), &draft.file.to_string());
     (!missing.is_empty()).then(|| {
         format!(
             "warning: the new configuration does not contain {} from the previous one\n  hint: copy what you still need from {}",
@@ -122,110 +99,84 @@ fn missing_settings_warning(
     })
 }
 
-/// The first file to write that already exists.
-pub(super) fn find_existing(session: &InitSession<'_>) -> Option<PathBuf> {
-    let (files, _) = all_files(session, session.dialogue.file.as_ref()?);
-    output_file::find_existing(&files).map(Path::to_owned)
+/// The first file that would be replaced without the user's consent.
+pub(super) fn find_existing(choices: &SetupChoices, terminal: &TerminalSession<'_>) -> Option<PathBuf> {
+    let (mut files, _) = all_files(choices);
+    // A secret keeps its name if its file has the same content.
+    files.retain(|file| {
+        file.mode != FileMode::Secret || std::fs::read_to_string(&file.path).ok().as_ref() != Some(&file.text)
+    });
+    let is_protected = !choices.overwrites && terminal.invocation.steps == StepMode::Apply;
+    output_file::find_existing(&files).filter(|_| is_protected).map(Path::to_owned)
 }
 
 /// The files of the configuration, and those to start Dynflare automatically.
-fn all_files(session: &InitSession<'_>, path: &Path) -> (Vec<FileToWrite>, Option<DeploymentFiles>) {
-    let mut files = files(session, path);
-    let deployment = session
-        .dialogue
-        .deployment_kind
-        .get()
-        .map(|kind| deployment::generate_files(kind, &session.dialogue, &session.context, path));
-    files.extend(deployment.iter().flat_map(|deployment| deployment.files.clone()));
-    (files, deployment)
+fn all_files(choices: &SetupChoices) -> (Vec<FileToWrite>, Option<DeploymentFiles>) {
+    let mut files = choices.edit.draft.files();
+    let StartMethod::Files(kind) = choices.start else { return (files, None) };
+    let deployment = deployment::generate_files(kind, &choices.edit.draft);
+    files.extend(deployment.files.clone());
+    (files, Some(deployment))
 }
 
-/// The secrets and the configuration, in this order, so that the configuration never refers to missing files.
-fn files(session: &InitSession<'_>, path: &Path) -> Vec<FileToWrite> {
-    let mut files = Vec::new();
-    for (default_name, secret) in draft::secrets(&session.dialogue) {
-        let path = path.with_file_name(secret_name(path, &default_name));
-        files.push(FileToWrite { path, text: format!("{secret}\n"), mode: FileMode::Secret });
-    }
-    let text = draft::text(&session.dialogue, &session.context, |default_name| {
-        format!("file:{}", secret_name(path, default_name))
-    });
-    files.push(FileToWrite { path: PathBuf::from(path), text, mode: FileMode::Usual });
-    files
-}
-
-/// The name of a secret's file next to a configuration: the usual name, with a number if another
-/// configuration uses that file.
-fn secret_name(configuration: &Path, default_name: &str) -> String {
-    // Files that the replaced configuration refers to can be reused.
-    let replaced = fs::read_to_string(configuration).unwrap_or_default();
-    let is_ours = |name: &String| {
-        let is_free = configuration.with_file_name(name).symlink_metadata().is_err();
-        is_free || ["file", "credential"].iter().any(|kind| replaced.contains(&format!("\"{kind}:{name}\"")))
-    };
-    let numbered = (2_u32..).map(|number| format!("{default_name}-{number}"));
-    let mut names = std::iter::once(default_name.to_owned()).chain(numbered);
-    names.find(is_ours).expect("there is always a free number")
+fn paths(files: &[FileToWrite]) -> Vec<String> {
+    files.iter().map(|file| file.path.display().to_string()).collect()
 }
 
 /// Prints the files that would be written.
-fn show(session: &InitSession<'_>, files: &[FileToWrite]) -> Exit {
+fn show(draft: &ConfigDraft, files: &[FileToWrite], output: &Output) {
     let texts = files.iter().filter(|file| file.mode == FileMode::Usual);
-    match session.output.format {
-        OutputFormat::Json => session.output.json(&json!({
-            "files": files.iter().map(|file| file.path.display().to_string()).collect::<Vec<_>>(),
+    match output.format {
+        OutputFormat::Json => output.json(&json!({
+            "files": paths(files),
             "texts": texts
                 .map(|file| (file.path.display().to_string(), file.text.as_str()))
                 .collect::<BTreeMap<_, _>>(),
-            "records": session.dialogue.records(),
+            "records": draft.file.records(),
             "exit": Exit::Success.code(),
         })),
         OutputFormat::Text => {
             for file in texts {
-                session.output.line(&format!("### {}\n{}", file.path.display(), file.text));
+                output.line(&format!("### {}\n{}", file.path.display(), file.text));
             }
-            session.output.line(NOTHING_WRITTEN);
+            output.line(NOTHING_WRITTEN);
         }
     }
-    Exit::Success
 }
 
-fn report_written(session: &InitSession<'_>, files: &[FileToWrite], written: &WrittenFiles, next: &str) {
-    match session.output.format {
-        OutputFormat::Json => session.output.json(&json!({
-            "written": files.iter().map(|file| file.path.display().to_string()).collect::<Vec<_>>(),
+fn report_written(
+    draft: &ConfigDraft,
+    files: &[FileToWrite],
+    (written, next): (&WrittenFiles, &str),
+    output: &Output,
+) {
+    match output.format {
+        OutputFormat::Json => output.json(&json!({
+            "written": paths(files),
             "backups": written.backups.iter().map(|(_, backup)| backup.display().to_string()).collect::<Vec<_>>(),
-            "records": session.dialogue.records(),
+            "records": draft.file.records(),
             "next": next,
             "exit": Exit::Success.code(),
         })),
         OutputFormat::Text => {
             for file in files {
                 let mode = if file.mode == FileMode::Secret { " (only you can read it)" } else { "" };
-                session.output.line(&format!("wrote {}{mode}", file.path.display()));
+                output.line(&format!("wrote {}{mode}", file.path.display()));
             }
             for (path, backup) in &written.backups {
-                session.output.line(&format!(
-                    "saved the previous {} as {}",
-                    path.display(),
-                    backup.display()
-                ));
+                output.line(&format!("saved the previous {} as {}", path.display(), backup.display()));
             }
         }
     }
 }
 
-/// The next steps for the user.
-fn next(session: &InitSession<'_>, path: &Path) -> String {
-    if session.arguments.starts_daemon {
-        return "Dynflare starts now and keeps the records up to date.".to_owned();
-    }
-    let default_path =
-        config::default_config_paths(&session.context.environment).into_iter().find(|path| path.exists());
-    let program = if default_path.as_deref() == Some(path) {
+/// The next steps for a user who starts Dynflare by hand.
+fn manual_steps(draft: &ConfigDraft) -> String {
+    let default_path = config::config_path(&draft.environment, &ConfigArguments::default());
+    let program = if default_path.as_ref() == Some(&draft.path) {
         "dynflare".to_owned()
     } else {
-        format!("dynflare --config {}", shell::quote_path(path))
+        format!("dynflare --config {}", shell::quote_path(&draft.path))
     };
     format!(
         "Next steps:\n  {program} plan      show pending changes\n  {program} update    apply them once\n  \

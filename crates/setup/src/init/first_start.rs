@@ -1,9 +1,12 @@
-//! The setup in the browser before the first start of a daemon, for new containers.
+//! Creates the configuration of a daemon that has none, for new containers: an empty one if the page has a password, or
+//! with the setup in the browser.
 //!
-//! It must be requested with a variable. A daemon that has run before never starts it: if its configuration is
+//! Both must be requested with a variable. A daemon that has run before does neither: if its configuration is
 //! missing, the user has to restore it.
 
-use super::{Args, NOTHING_WRITTEN};
+use super::Args;
+use super::choices::NOTHING_WRITTEN;
+use crate::edit::draft::{ConfigDraft, RECORDS_VARIABLES};
 use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
@@ -15,8 +18,8 @@ use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-/// Runs the setup if it is requested and there is no configuration. Returns the exit code if the daemon cannot start.
-pub fn set_up_if_requested(
+/// Creates the configuration if that is requested and there is none. Returns the exit code if the daemon cannot start.
+pub fn prepare_first_start(
     invocation: &Invocation,
     environment: &Environment,
     output: &Output,
@@ -25,9 +28,13 @@ pub fn set_up_if_requested(
         Ok(request) => request?,
         Err(text) => return Some(output.fail(&text, Exit::Usage)),
     };
+    if listen.is_none() {
+        let saved = ConfigDraft::new(path, environment, &invocation.arguments).save();
+        return saved.err().map(|error| error.report(NOTHING_WRITTEN, output));
+    }
     let arguments = Args {
         browser: true,
-        listen: Some(listen),
+        listen,
         generate: Some("none".to_owned()),
         starts_daemon: true,
         ..Args::default()
@@ -38,13 +45,16 @@ pub fn set_up_if_requested(
     (exit != Exit::Success).then_some(exit)
 }
 
-/// The address for the form and the path of the new configuration, if the setup is requested and necessary.
+/// The address for the setup in the browser and the path of the new configuration, if one is requested and necessary.
 fn find_request(
     invocation: &Invocation,
     environment: &Environment,
-) -> Result<Option<(SocketAddr, PathBuf)>, String> {
-    let Some(address) = environment.get(SETUP_LISTEN) else { return Ok(None) };
-    let has_records = ["RECORDS", "DYNFLARE_RECORDS"].iter().any(|name| environment.get(name).is_some())
+) -> Result<Option<(Option<SocketAddr>, PathBuf)>, String> {
+    let address = environment.get(SETUP_LISTEN);
+    if address.or(environment.get("DYNFLARE_PAGE_PASSWORD")).is_none() {
+        return Ok(None);
+    }
+    let has_records = RECORDS_VARIABLES.iter().any(|name| environment.get(name).is_some())
         || invocation.arguments.values().any(|(key, _)| key == "records");
     let given = invocation.arguments.file().or_else(|| environment.get("DYNFLARE_CONFIG").map(Path::new));
     let paths = given.map_or_else(|| default_config_paths(environment), |path| vec![path.to_owned()]);
@@ -55,7 +65,7 @@ fn find_request(
         return Ok(None);
     }
     let fail = |cause: &str, hint: &str| {
-        Err(error_text("cannot start the setup in the browser", cause, Some(hint), NOTHING_WRITTEN))
+        Err(error_text("cannot create a configuration", cause, Some(hint), NOTHING_WRITTEN))
     };
     let Some(path) = paths.into_iter().next() else {
         return fail(
@@ -72,7 +82,7 @@ fn find_request(
         );
         return fail(&cause, "restore the configuration, or create a new one with `dynflare init`");
     }
-    match address.parse::<SocketAddr>() {
+    match address.map(str::parse::<SocketAddr>).transpose() {
         Ok(address) => Ok(Some((address, path))),
         Err(_) => fail(
             &format!("${SETUP_LISTEN} is not an address with a port"),

@@ -1,10 +1,10 @@
 //! Runs the commands with the init system of this system.
 
-use super::files::CreatedFiles;
 use super::init_system::{InitSystem, succeeds};
-use super::{ServiceCommand, ServiceInstallation, install, secrets, uninstall};
+use super::{ServiceCommand, configuration, install, secrets, uninstall};
 use crate::generate::{SERVICE_CONFIG, absolute_path};
-use crate::output_file::WrittenFiles;
+use crate::output_file::is_root;
+use crate::terminal::{TerminalSession, until_interrupted};
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
@@ -17,7 +17,7 @@ use dynflare_report::shell;
 use serde_json::json;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
@@ -38,8 +38,12 @@ pub(super) async fn run(
         return output.fail(&format!("error: only root can do this; run: {command}"), Exit::Failed);
     }
     match command {
-        ServiceCommand::Install { .. } => {
-            if let Err(exit) = install::run(init_system, invocation, environment, output) {
+        ServiceCommand::Install { yes, .. } => {
+            let terminal = TerminalSession::new(invocation, environment, output);
+            let change = until_interrupted(Box::pin(configuration::change(&terminal, *yes))).await;
+            let change = change.map_err(|error| error.report("the service was not changed", output));
+            if let Err(exit) = change.and_then(|change| install::run(init_system, change, invocation, output))
+            {
                 return exit;
             }
             if invocation.steps == StepMode::Apply && output.format == OutputFormat::Text {
@@ -48,7 +52,7 @@ pub(super) async fn run(
             }
             Exit::Success
         }
-        ServiceCommand::Refresh => secrets::refresh(init_system, invocation, output),
+        ServiceCommand::Refresh => secrets::refresh(init_system, output),
         ServiceCommand::Uninstall { purge } => {
             uninstall::run(init_system, *purge, (invocation, environment), output)
         }
@@ -57,117 +61,12 @@ pub(super) async fn run(
     }
 }
 
-/// The words of `service install` with this configuration, and the command line with `sudo` if it is necessary.
-fn install_command(config: &Path) -> (Vec<String>, String) {
-    let mut words = vec![program()];
-    words.extend(["service", "install", "--config"].map(str::to_owned));
-    words.push(absolute_path(config).display().to_string());
-    if !is_root() {
-        words.insert(0, "sudo".to_owned());
-    }
-    let line = words.iter().map(|word| shell::quote(word)).collect::<Vec<_>>().join(" ");
-    (words, line)
-}
-
-/// Lets `service uninstall --purge` also delete the files that the setup has written as root.
-fn adopt(written: &WrittenFiles, output: &Output) {
-    let _lock = secrets::lock();
-    let adopted = InitSystem::find()
-        .filter(|_| is_root())
-        .map(|init_system| CreatedFiles::load(init_system).and_then(|mut created| created.adopt(written)));
-    if let Some(Err(error)) = adopted {
-        output.error(&format!("note: `service uninstall --purge` will keep the new files: {error}"));
-    }
-}
-
-/// Restores the previous configuration of the service, which cannot start with the new one. Returns what happened, or
-/// `None` if the service had no other configuration.
-fn restore_config(config: &Path, written: &WrittenFiles) -> Option<&'static str> {
-    let is_replaced = config == Path::new(SERVICE_CONFIG) && !written.backups.is_empty();
-    is_replaced.then(|| {
-        written.undo();
-        let (words, _) = install_command(config);
-        let output = Command::new(&words[0]).args(&words[1..]).stdin(Stdio::null()).output();
-        if output.is_ok_and(|output| output.status.success()) {
-            "the previous configuration was restored, and the service is running with it"
-        } else {
-            "the previous configuration was restored, but the service does not start; `sudo dynflare service logs` may show \
-             the reason"
-        }
-    })
-}
-
-/// Runs `service install` as root with this configuration, unless `sudo` would ask for a password.
-pub(super) async fn install_without_password(
-    config: &Path,
-    written: &WrittenFiles,
-    output: &Output,
-) -> ServiceInstallation {
-    let (mut words, command) = install_command(config);
-    // With `--json`, the setup has already printed its only value.
-    let print = |text: &str| {
-        if output.format == OutputFormat::Text && !text.is_empty() {
-            output.line(text);
-        }
-    };
-    if !is_root() {
-        if !succeeds(&["sudo", "--non-interactive", "true"]) {
-            print(&format!("\nTo install the service, run: {command}"));
-            return ServiceInstallation::Command(command);
-        }
-        words.insert(1, "--non-interactive".to_owned());
-    }
-    print(&format!("\nInstalling the service: {command}"));
-    let ended = tokio::process::Command::new(&words[0]).args(&words[1..]).stdin(Stdio::null()).output().await;
-    let errors = match ended {
-        Ok(ended) => {
-            let [text, errors] = [&ended.stdout, &ended.stderr]
-                .map(|text| String::from_utf8_lossy(text).trim_end().to_owned());
-            print(&text);
-            if !errors.is_empty() {
-                output.error(&errors);
-            }
-            if ended.status.success() {
-                adopt(written, output);
-                return ServiceInstallation::Done { notes: errors };
-            }
-            errors
-        }
-        Err(error) => format!("error: cannot start {}: {error}", words[0]),
-    };
-    if let Some(restored) = restore_config(config, written) {
-        output.error(restored);
-        return ServiceInstallation::Restored { errors: format!("{errors}\n{restored}") };
-    }
-    ServiceInstallation::Failed { errors, command }
-}
-
-/// Runs `service install` as root with this configuration.
-pub(super) fn install_new_config(config: &Path, written: &WrittenFiles, output: &Output) -> Exit {
-    let (words, line) = install_command(config);
-    output.line(&format!("\nInstalling the service: {line}"));
-    // The program has reported its errors.
-    if Command::new(&words[0]).args(&words[1..]).status().is_ok_and(|status| status.success()) {
-        adopt(written, output);
-        return Exit::Success;
-    }
-    let not_installed = || {
-        format!("the configuration is complete, but the service is not installed; to try again, run: {line}")
-    };
-    output.error(&restore_config(config, written).map_or_else(not_installed, str::to_owned));
-    Exit::Failed
-}
-
 /// How to call this program with `sudo`, which only searches system directories.
-fn program() -> String {
+pub(super) fn program() -> String {
     let program = std::env::current_exe().unwrap_or_default();
     let is_in_path =
         ["/usr/bin", "/usr/local/bin"].iter().any(|path| program.parent() == Some(Path::new(path)));
     if is_in_path { "dynflare".to_owned() } else { program.display().to_string() }
-}
-
-fn is_root() -> bool {
-    rustix::process::geteuid().is_root()
 }
 
 /// The same command with `sudo`. Variables are named, but their values are not shown.
@@ -228,7 +127,7 @@ async fn show_records(init_system: &InitSystem, output: &Output) -> Exit {
     arguments.set_config(Some(PathBuf::from(SERVICE_CONFIG)));
     let state_dirs = StateDirs::of(&Setting::from_default(Some(state_dir(init_system))));
     let records = || status::configured_records(&Environment::default(), &arguments);
-    status::run(status::Args { check: false, alive: false }, &state_dirs, records, output).await
+    status::run(&status::Args::default(), &state_dirs, records, output).await
 }
 
 async fn show_status(init_system: &InitSystem, output: &Output) -> Exit {
@@ -267,6 +166,9 @@ fn show_log(init_system: &InitSystem, follow: bool, output: &Output) -> Exit {
     let (program, arguments) =
         init_system.show_log.split_first().expect("invariant: a command has a first word");
     let follow_argument = follow.then_some(init_system.follow_argument);
+    if !is_root() {
+        output.error("hint: if there are no messages, run `sudo dynflare service logs`");
+    }
     let error = Command::new(program).args(follow_argument).args(arguments).exec();
     output.fail(&error_text(&format!("cannot start {program}"), &error.to_string(), None, ""), Exit::Failed)
 }

@@ -1,17 +1,22 @@
 //! The configuration of the service: an existing one is kept. Otherwise, it is created from the user's configuration, or
 //! from names and credentials on the command line. Secrets get files of their own, which only root can read.
 
-use super::extension::extend;
-use super::files::{CreatedFiles, InstalledFile, SECRET};
+use super::extension::{add_secrets, extend};
+use super::files::{InstalledFile, SECRET};
 use super::init_system::InitSystem;
 use crate::argument_settings::set_arguments;
+use crate::edit::EditError;
+use crate::edit::draft::ConfigDraft;
+use crate::edit::prepared::PreparedEdit;
 use crate::generate::{SERVICE_CONFIG, SERVICE_CONFIG_DIR, absolute_path};
+use crate::providers;
+use crate::terminal::TerminalSession;
+use dynflare_command::file_mode::FileMode;
 use dynflare_command::options::Invocation;
 use dynflare_config::{
     self as config, ConfigArguments, ConfigNotice, Diagnostic, Environment, SecretsToRead, SeparatedConfig,
     Settings, default_config_paths, separate_secrets, systemd_credentials,
 };
-use dynflare_net::secret::Secret;
 use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -42,168 +47,86 @@ enum ConfigSource {
     CommandLine,
 }
 
-/// Finds or creates the configuration of the service, and checks it. Nothing is written.
-pub(super) fn prepare(
-    init_system: &InitSystem,
-    created: &CreatedFiles,
-    invocation: &Invocation,
-    environment: &Environment,
-) -> Result<ServiceConfig, Vec<Diagnostic>> {
-    let source = find_source(invocation, environment)?;
+/// The arguments that select the configuration of the service.
+fn service_arguments() -> ConfigArguments {
+    let mut arguments = ConfigArguments::default();
+    arguments.set_config(Some(PathBuf::from(SERVICE_CONFIG)));
+    arguments
+}
+
+/// Creates the configuration of the service, or adds what the command names to the existing one. Nothing is written.
+/// `None` if the existing one is used as it is.
+pub(super) async fn change(
+    terminal: &TerminalSession<'_>,
+    is_confirmed: bool,
+) -> Result<(Option<ConfigDraft>, Vec<String>), EditError> {
+    let (invocation, environment) = (terminal.invocation, terminal.environment);
+    let source = find_source(invocation, environment).map_err(EditError::Invalid)?;
     let mut notes = ignored_settings(&source, invocation, environment);
-    let installed = fs::read(SERVICE_CONFIG).ok().map(|text| String::from_utf8_lossy(&text).into_owned());
-    let new = match &source {
-        ConfigSource::Installed => return installed_config(init_system, notes),
-        ConfigSource::File(path) => from_file(path, environment)?,
-        ConfigSource::CommandLine => match from_command_line(&invocation.arguments, environment) {
-            // The saved credentials are enough for further names.
-            Err(_) if installed.is_some() => SeparatedConfig::default(),
-            new => new?,
-        },
-    };
-    let text = new.file.to_string();
-    if let Some(installed) = installed.filter(|installed| *installed != text) {
-        let change = ConfigChange { source: &source, installed: &installed, new: &new, created };
-        return change.apply(init_system, (invocation, environment), notes);
-    }
-    check(&new, &mut notes)?;
-    let is_new = !Path::new(SERVICE_CONFIG).exists();
-    let directory = Path::new(SERVICE_CONFIG_DIR);
-    let mut config = ServiceConfig { notes, ..ServiceConfig::default() };
-    // The secrets come first, so that the configuration never refers to missing files.
-    for (name, secret) in &new.secrets {
-        let path = directory.join(name);
-        config.files.push(secret_file(&path, secret, created)?);
-        config.credentials.push((name.clone(), path));
-    }
-    if let (ConfigSource::File(path), true) = (&source, is_new) {
-        config.notes.push(format!(
-            "the service uses a copy of {}; to change its settings, edit {SERVICE_CONFIG}",
-            path.display()
-        ));
-    }
-    config.files.push(InstalledFile::new(SERVICE_CONFIG, text, 0o644));
-    Ok(config)
-}
-
-/// A change to the existing configuration of the service.
-struct ConfigChange<'c> {
-    source: &'c ConfigSource,
-    installed: &'c str,
-    new: &'c SeparatedConfig,
-    created: &'c CreatedFiles,
-}
-
-impl ConfigChange<'_> {
-    /// Adds what is missing to the existing configuration, and keeps everything else in it.
-    fn apply(
-        &self,
-        init_system: &InitSystem,
-        (invocation, environment): (&Invocation, &Environment),
-        mut notes: Vec<String>,
-    ) -> Result<ServiceConfig, Vec<Diagnostic>> {
-        if let ConfigSource::File(path) = self.source
-            && invocation.arguments.file().is_none()
-        {
+    let exists = Path::new(SERVICE_CONFIG).exists();
+    let (new, records) = match &source {
+        ConfigSource::File(path) if exists && invocation.arguments.file().is_none() => {
+            let path = path.display();
             notes.push(format!(
-                "the service uses {SERVICE_CONFIG}; to add the names in {0}, add `--config {0}`",
-                path.display()
+                "the service uses {SERVICE_CONFIG}; to add the names in {path}, add `--config {path}`"
             ));
-            return installed_config(init_system, notes);
+            return Ok((None, notes));
         }
-        let records = self.records((invocation, environment))?;
-        let extension = extend(self.installed, &records, self.new).ok_or_else(|| {
-            let message = format!("cannot add {} to {SERVICE_CONFIG}", records.join(", "));
-            vec![
-                Diagnostic::without_location(message)
-                    .with_hint("correct this file first; `dynflare check` shows its errors"),
-            ]
-        })?;
-        check_extension(&extension.config)?;
-        let mut config = installed_config(init_system, notes)?;
-        for (name, secret) in &extension.config.secrets {
-            let path = Path::new(SERVICE_CONFIG_DIR).join(name);
-            config.files.push(secret_file(&path, secret, self.created)?);
-            config.credentials.push((name.clone(), path));
-        }
-        for (path, secret) in &extension.replaced {
-            if self.replaces(path) {
-                config.files.push(InstalledFile::new(path, format!("{}\n", secret.expose()), SECRET));
-            } else {
-                let path = path.display();
-                config.notes.push(format!("kept the secret in {path}; to change it, save the new one there"));
-            }
-        }
-        if extension.added.is_empty() {
-            config
-                .notes
-                .push(format!("kept the existing {SERVICE_CONFIG}, which already contains these names"));
-            return Ok(config);
-        }
-        let existing = InstalledFile::read(Path::new(SERVICE_CONFIG));
-        let mut file = existing.map_err(|error| {
-            vec![Diagnostic::without_location(format!("cannot read {SERVICE_CONFIG}: {error}"))]
-        })?;
-        file.content = extension.config.file.to_string().into_bytes();
-        config.files.push(file);
-        let added = extension.added.join(", ");
-        config.notes.push(format!("added {added} to {SERVICE_CONFIG}, and kept everything else in it"));
-        Ok(config)
-    }
-
-    /// The records that the user wants, as written.
-    fn records(
-        &self,
-        (invocation, environment): (&Invocation, &Environment),
-    ) -> Result<Vec<String>, Vec<Diagnostic>> {
-        let mut arguments = invocation.arguments.clone();
-        let (path, text) = match self.source {
-            ConfigSource::File(path) => {
-                arguments = arguments.without_file_and_records();
-                (path.as_path(), self.new.file.to_string())
-            }
-            ConfigSource::Installed | ConfigSource::CommandLine => {
-                (Path::new(SERVICE_CONFIG), "version = 1\n".to_owned())
-            }
-        };
-        let (settings, _) = config::load_text(environment, &arguments, (path, &text), SecretsToRead::None)?;
-        Ok(record_texts(&settings))
-    }
-
-    /// Whether the new secret is used in place of that in an existing file: the user has just entered it.
-    fn replaces(&self, path: &Path) -> bool {
-        let time = |path: &Path| fs::metadata(path).and_then(|metadata| metadata.modified()).ok();
-        match self.source {
-            ConfigSource::File(new) => time(new) > time(path),
-            ConfigSource::Installed | ConfigSource::CommandLine => self.created.contains(path),
+        ConfigSource::File(path) => from_file(path, environment),
+        ConfigSource::Installed | ConfigSource::CommandLine => {
+            from_command_line(&invocation.arguments, environment, exists)
         }
     }
+    .map_err(EditError::Invalid)?;
+    if exists && records.is_empty() && new.secrets.is_empty() {
+        return Ok((None, notes));
+    }
+    let mut draft = ConfigDraft::open(&Environment::default(), &service_arguments())?;
+    if !exists {
+        notes.push(format!(
+            "the service uses {SERVICE_CONFIG}; change it with `sudo dynflare add`, `set` and `remove`"
+        ));
+        if let ConfigSource::File(_) = source {
+            let mut file = new.file.clone();
+            add_secrets(&mut draft, &mut file, &new);
+            draft.file = file;
+            return Ok((Some(draft), notes));
+        }
+        set_arguments(&mut draft.file, &invocation.arguments.without_file_and_records());
+    } else if has_additions() && new.secrets.is_empty() && draft.load(SecretsToRead::ReadRecords).is_err() {
+        // The user's own additions pass credentials that only the service has, so the names cannot be tested.
+        let known = draft.file.records();
+        records
+            .iter()
+            .filter(|record| !known.contains(record))
+            .for_each(|record| draft.file.add_record(record));
+        return Ok((Some(draft), notes));
+    }
+    let mut edit = extend(draft, &new, records, terminal).await?;
+    terminal.review_before_start(&mut edit, is_confirmed).await?;
+    let PreparedEdit { draft, notes: more, .. } = edit;
+    Ok((Some(draft), [notes, more].concat()))
 }
 
-/// Loads the extended configuration as the service will.
-fn check_extension(extended: &SeparatedConfig) -> Result<(), Vec<Diagnostic>> {
-    let (text, environment) = extended.with_secrets_in_variables();
-    let file = (Path::new(SERVICE_CONFIG), text.as_str());
-    match config::load_text(&environment, &ConfigArguments::default(), file, SecretsToRead::Run) {
-        // The user's own additions may set variables and pass credentials that only the service has.
-        Err(errors) if !has_additions() => Err(errors),
-        Ok(_) | Err(_) => Ok(()),
+/// The files of a draft, and the copies of the secrets that it replaces.
+fn changed_files(draft: &ConfigDraft) -> Vec<InstalledFile> {
+    let mut files = Vec::new();
+    for file in draft.files() {
+        match (InstalledFile::read(&file.path), file.mode) {
+            (Ok(mut existing), FileMode::Usual) => {
+                existing.content = file.text.into_bytes();
+                files.push(existing);
+            }
+            (Err(_), FileMode::Usual) => files.push(InstalledFile::new(file.path, file.text, 0o644)),
+            (existing, FileMode::Secret) => {
+                let replaced = existing.ok().filter(|existing| existing.content != file.text.as_bytes());
+                let backup = format!("{}.backup", file.path.display());
+                files.extend(replaced.map(|replaced| InstalledFile::new(backup, replaced.content, SECRET)));
+                files.push(InstalledFile::new(file.path, file.text, SECRET));
+            }
+        }
     }
-}
-
-/// The file for a new secret, unless the user has a file with this name.
-fn secret_file(
-    path: &Path,
-    secret: &Secret,
-    created: &CreatedFiles,
-) -> Result<InstalledFile, Vec<Diagnostic>> {
-    let file = InstalledFile::new(path, format!("{}\n", secret.expose()), SECRET);
-    let is_foreign = path.symlink_metadata().is_ok() && !created.contains(path);
-    if is_foreign && !file.is_up_to_date() {
-        let message = format!("cannot save a secret in {}: the file already exists", path.display());
-        return Err(vec![Diagnostic::without_location(message).with_hint("rename the existing file")]);
-    }
-    Ok(file)
+    files
 }
 
 fn find_source(invocation: &Invocation, environment: &Environment) -> Result<ConfigSource, Vec<Diagnostic>> {
@@ -274,32 +197,46 @@ fn ignored_settings(
     variables.chain(arguments).map(note).collect()
 }
 
-fn from_file(path: &Path, environment: &Environment) -> Result<SeparatedConfig, Vec<Diagnostic>> {
+/// The configuration in a file, and its records.
+fn from_file(
+    path: &Path,
+    environment: &Environment,
+) -> Result<(SeparatedConfig, Vec<String>), Vec<Diagnostic>> {
     let mut arguments = ConfigArguments::default();
     arguments.set_config(Some(path.to_owned()));
     // Reports errors with their locations.
     let (settings, _) = config::load(environment, &arguments, SecretsToRead::Run)?;
     let mut new = separate_secrets(path, environment)?;
     new.add_accounts(&settings.accounts, environment);
-    Ok(new)
+    Ok((new, record_texts(&settings)))
 }
 
+/// The accounts in arguments and variables, and the records there. With an `installed` configuration, both are optional.
 fn from_command_line(
     arguments: &ConfigArguments,
     environment: &Environment,
-) -> Result<SeparatedConfig, Vec<Diagnostic>> {
-    let empty = (Path::new(SERVICE_CONFIG), "version = 1\n");
-    let (settings, _) = config::load_text(environment, arguments, empty, SecretsToRead::Run)?;
+    installed: bool,
+) -> Result<(SeparatedConfig, Vec<String>), Vec<Diagnostic>> {
+    let load = |arguments: &ConfigArguments, secrets| {
+        config::load_text(environment, arguments, (Path::new(SERVICE_CONFIG), "version = 1\n"), secrets)
+    };
+    let mut arguments = arguments.clone();
+    let written = arguments.values().find(|(key, _)| *key == "records").map(|(_, records)| records.to_vec());
+    // A record can name an account that only the installed configuration has.
+    let records = written
+        .map_or_else(|| load(&arguments, SecretsToRead::None).map(|(found, _)| record_texts(&found)), Ok)?;
+    if records.is_empty() {
+        // Only the accounts of records are read.
+        let example = providers::in_variables(environment).first().map(|info| info.example_record());
+        arguments.set_values("records", "--record", example.into_iter().collect());
+    }
     let mut new = SeparatedConfig::default();
-    new.file.set(&["version"], 1);
-    new.file.comment(
-        &["version"],
-        "Dynflare updates these records with this machine's public address. Created by `dynflare service install`.",
-    );
-    new.file.set_lines(&["records"], &record_texts(&settings));
-    set_arguments(&mut new.file, &arguments.without_file_and_records());
-    new.add_accounts(&settings.accounts, environment);
-    Ok(new)
+    match load(&arguments, SecretsToRead::Run) {
+        Ok((settings, _)) => new.add_accounts(&settings.accounts, environment),
+        Err(_) if installed && providers::in_variables(environment).is_empty() => {}
+        Err(errors) => return Err(errors),
+    }
+    Ok((new, crate::edit::add::split_records(records.iter().map(String::as_str))))
 }
 
 /// The records as the user has written them.
@@ -309,28 +246,20 @@ fn record_texts(settings: &Settings) -> Vec<String> {
     settings.all_records().map(|record| &record.text).filter(|text| seen.insert(*text)).cloned().collect()
 }
 
-/// Loads the new configuration as the service will, without the user's variables.
-fn check(new: &SeparatedConfig, notes: &mut Vec<String>) -> Result<(), Vec<Diagnostic>> {
-    let (text, environment) = new.with_secrets_in_variables();
-    let file = (Path::new(SERVICE_CONFIG), text.as_str());
-    let (settings, notices) =
-        config::load_text(&environment, &ConfigArguments::default(), file, SecretsToRead::Run)?;
-    notes.extend(notices.iter().map(ConfigNotice::sentence));
-    has_records(&settings)
-}
-
-fn has_records(settings: &Settings) -> Result<(), Vec<Diagnostic>> {
-    if settings.is_without_records() { Err(vec![settings.no_records()]) } else { Ok(()) }
-}
-
-/// The existing configuration of the service.
-fn installed_config(init_system: &InitSystem, notes: Vec<String>) -> Result<ServiceConfig, Vec<Diagnostic>> {
-    let mut config = ServiceConfig { notes, ..ServiceConfig::default() };
-    let mut arguments = ConfigArguments::default();
-    arguments.set_config(Some(PathBuf::from(SERVICE_CONFIG)));
-    let files: Vec<PathBuf> = match config::load(&Environment::default(), &arguments, SecretsToRead::Run) {
+/// Checks the configuration of the service, or the draft that replaces it, as the service will load it.
+pub(super) fn prepare(
+    init_system: &InitSystem,
+    draft: Option<&ConfigDraft>,
+) -> Result<ServiceConfig, Vec<Diagnostic>> {
+    let mut config =
+        ServiceConfig { files: draft.map(changed_files).unwrap_or_default(), ..ServiceConfig::default() };
+    let loaded = match draft {
+        Some(draft) => draft.load(SecretsToRead::Run),
+        None => config::load(&Environment::default(), &service_arguments(), SecretsToRead::Run),
+    };
+    let mut files: BTreeSet<PathBuf> = match loaded {
+        Ok((settings, _)) if settings.has_nothing_to_run() => return Err(vec![settings.no_records()]),
         Ok((settings, notices)) => {
-            has_records(&settings)?;
             config.notes.extend(notices.iter().map(ConfigNotice::sentence));
             let is_authority = |path: &PathBuf| settings.ca_files.iter().any(|file| file.value == *path);
             settings.files().into_iter().filter(|path| !is_authority(path)).collect()
@@ -342,6 +271,9 @@ fn installed_config(init_system: &InitSystem, notes: Vec<String>) -> Result<Serv
         }
         Err(errors) => return Err(errors),
     };
+    files.extend(
+        draft.iter().flat_map(|draft| draft.secrets.iter().map(|(name, _)| draft.path.with_file_name(name))),
+    );
     if !init_system.has_own_user() {
         return Ok(config);
     }

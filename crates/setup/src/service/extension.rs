@@ -1,105 +1,126 @@
-//! Adds names, accounts and credentials to the installed configuration of the service. Everything else in it is kept,
-//! including comments.
+//! Adds names, accounts and credentials to the configuration of the service. Everything else in it is kept, and so is
+//! every secret that works.
 
-use crate::generate::SERVICE_CONFIG_DIR;
+use crate::edit::add::{self, AddError, AddOptions, name_default_account};
+use crate::edit::draft::{ConfigDraft, numbered};
+use crate::edit::file_edit::{copy_connection_settings, provider_of, selects};
+use crate::edit::prepared::PreparedEdit;
+use crate::edit::{EditError, tasks};
+use crate::terminal::TerminalSession;
+use dynflare_command::options::StepMode;
+use dynflare_config::record::full_name;
 use dynflare_config::{ConfigEditor, SeparatedConfig};
+use dynflare_core::record_notation::split_options;
 use dynflare_net::secret::Secret;
+use std::collections::BTreeMap;
 use std::fs;
-use std::path::{Path, PathBuf};
-use toml_edit::Item;
 
-/// The sections whose tables can be added.
-const SECTIONS: [&str; 2] = ["providers", "notify"];
-
-/// What to change in the installed configuration.
-#[derive(Debug)]
-pub(super) struct ConfigExtension {
-    /// The configuration, and the secrets of the added tables.
-    pub(super) config: SeparatedConfig,
-    /// The added names and tables.
-    pub(super) added: Vec<String>,
-    /// The files whose secret is different, and the new one.
-    pub(super) replaced: Vec<(PathBuf, Secret)>,
-}
-
-/// Extends the text of the installed configuration. Returns `None` if it is not a configuration.
-pub(super) fn extend(installed: &str, records: &[String], new: &SeparatedConfig) -> Option<ConfigExtension> {
-    let mut file = ConfigEditor::parse(installed)?;
-    let has_tables = |section: &&str| file.get(&[section]).is_none_or(Item::is_table_like);
-    if file.get(&["version"]).is_none() || !SECTIONS.iter().all(has_tables) {
-        return None;
-    }
-    let mut added = file.add_records(records)?;
-    let (mut copied, mut replaced) = (ConfigEditor::default(), Vec::new());
-    for section in SECTIONS {
-        for name in new.file.keys(&[section]) {
-            let table = [section, name];
-            if file.get(&table).is_some() {
-                let keys = new.file.keys(&table).into_iter();
-                replaced.extend(keys.filter_map(|key| changed_secret(&file, new, &[section, name, key])));
-            } else {
-                file.copy_table(&new.file, &table);
-                copied.copy_table(&new.file, &table);
-                added.push(format!("`[{section}.{name}]`"));
+/// Adds the records, and the accounts and notification targets of `new`.
+pub(super) async fn extend(
+    draft: ConfigDraft,
+    new: &SeparatedConfig,
+    mut records: Vec<String>,
+    terminal: &TerminalSession<'_>,
+) -> Result<PreparedEdit, EditError> {
+    let (existing, mut edit) = (draft.file.records(), PreparedEdit::new(draft));
+    let is_new = |record: &String| !existing.iter().any(|text| selects(&full_name(record), text));
+    for name in new.file.keys(&["providers"]) {
+        let table = ["providers", name];
+        if edit.draft.file.get(&table).is_some() {
+            let replaced = replace_credentials(&mut edit, new, name, terminal).await;
+            // Credentials that cannot update the names of the account can be those for the new names.
+            if replaced.is_ok() || !records.iter().any(is_new) {
+                replaced?;
+                continue;
+            }
+        }
+        name_default_account(&mut edit)?;
+        let is_free = |name: &String| edit.draft.file.get(&["providers", name]).is_none();
+        let account = numbered(name).find(is_free).unwrap_or_default();
+        copy_table(&mut edit.draft, new, table, &account);
+        if let Some(info) = provider_of(&new.file, name).filter(|_| account != name) {
+            edit.draft.file.set(&["providers", &account, "type"], info.id);
+            copy_connection_settings(&mut edit.draft.file, name, &account);
+            edit.notes.push(format!("kept the credentials of `{name}`, and added the account `{account}`"));
+        }
+        for record in records.iter_mut().filter(|record| is_new(record)) {
+            let is_bare = !split_options(record).0.contains(':');
+            if let Some(rest) = record.strip_prefix(&format!("{name}:")).or(is_bare.then_some(record)) {
+                *record = format!("{account}:{rest}");
             }
         }
     }
-    let copied = copied.to_string();
-    let secrets = new.secrets.iter().filter(|(name, _)| copied.contains(&format!("\"credential:{name}\"")));
-    Some(ConfigExtension {
-        config: SeparatedConfig { file, secrets: secrets.cloned().collect() },
-        added,
-        replaced,
-    })
+    for name in new.file.keys(&["notify"]) {
+        if edit.draft.file.get(&["notify", name]).is_none() {
+            copy_table(&mut edit.draft, new, ["notify", name], name);
+        } else if !new_secrets(&edit.draft, new, ["notify", name]).is_empty() {
+            edit.notes.push(format!(
+                "kept the notification target `{name}`; `dynflare notify add` adds another one"
+            ));
+        }
+    }
+    let options = AddOptions { records, accepts_untested: true, ..AddOptions::default() };
+    let added = terminal.wait("reading the records", add::prepare(edit.draft, &options)).await;
+    let mut added = added.map_err(AddError::into_error)?;
+    added.notes.extend(edit.notes);
+    Ok(added)
 }
 
-/// The file of an installed secret and the new secret, if they are different.
-fn changed_secret(
-    installed: &ConfigEditor,
+/// Uses the new secrets of an account if they can update all of its names.
+async fn replace_credentials(
+    edit: &mut PreparedEdit,
     new: &SeparatedConfig,
-    key: &[&str],
-) -> Option<(PathBuf, Secret)> {
-    let (_, secret) = new.secret(new.file.get(key)?.as_str()?)?;
-    let path = secret_path(installed.get(key)?.as_str()?)?;
-    fs::read_to_string(&path).is_ok_and(|text| text.trim() != secret.expose()).then(|| (path, secret.clone()))
+    account: &str,
+    terminal: &TerminalSession<'_>,
+) -> Result<(), EditError> {
+    let secrets = new_secrets(&edit.draft, new, ["providers", account]);
+    if secrets.is_empty() {
+        return Ok(());
+    }
+    let mut replaced = PreparedEdit::new(edit.draft.clone());
+    for (key, secret) in secrets {
+        replaced.draft.set_secret(&["providers", account, key], &format!("{account}-{key}"), secret);
+    }
+    let replaced = tasks::with_new_credentials(replaced, account).await?;
+    let tested = match terminal.invocation.steps {
+        StepMode::Apply => terminal.wait("testing the credentials", replaced.update_dns()).await,
+        StepMode::Show => terminal.plan(&replaced).await,
+    };
+    edit.notes.extend(tested?.lines.into_iter().chain([replaced.summary]));
+    edit.draft = replaced.draft;
+    Ok(())
 }
 
-/// The file of a secret to which the installed configuration refers.
-fn secret_path(reference: &str) -> Option<PathBuf> {
-    let reference = reference.trim();
-    let path = reference.strip_prefix("credential:").or_else(|| reference.strip_prefix("file:"))?;
-    Some(Path::new(SERVICE_CONFIG_DIR).join(path.trim()))
+/// The keys of a table in `new` whose secrets the service does not have in any file.
+fn new_secrets<'n>(
+    draft: &ConfigDraft,
+    new: &'n SeparatedConfig,
+    [section, name]: [&str; 2],
+) -> Vec<(&'n str, &'n Secret)> {
+    let files = draft.file.strings().into_iter().filter_map(|text| draft.secret_file_name(&text));
+    let saved: Vec<String> =
+        files.filter_map(|name| fs::read_to_string(draft.path.with_file_name(name)).ok()).collect();
+    let secret = |key| Some((key, &new.secret(new.file.get(&[section, name, key])?.as_str()?)?.1));
+    let secrets = new.file.keys(&[section, name]).into_iter().filter_map(secret);
+    secrets.filter(|(_, secret)| saved.iter().all(|text| text.trim() != secret.expose())).collect()
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+fn copy_table(draft: &mut ConfigDraft, new: &SeparatedConfig, table: [&str; 2], new_name: &str) {
+    let mut copy = ConfigEditor::default();
+    copy.copy_table(&new.file, &table);
+    add_secrets(draft, &mut copy, new);
+    draft.file.copy_table_to(&copy, &table, &[table[0], new_name]);
+}
 
-    #[test]
-    fn a_table_whose_name_is_in_quotes_is_not_added_again() {
-        let table = "[providers.\"my.account\"]\nprovider = \"cloudflare\"\n";
-        let installed = format!("version = 1\nrecords = [\"home.example.org\"]\n\n{table}");
-        let new = SeparatedConfig { file: ConfigEditor::parse(table).expect("TOML"), secrets: Vec::new() };
-        let extension = extend(&installed, &["home.example.org".to_owned()], &new).expect("a valid text");
-        assert_eq!((extension.config.file.to_string(), extension.added), (installed, Vec::new()));
+/// Gives the secrets of `new` to which `file` refers files that nothing else uses, and refers to those.
+pub(super) fn add_secrets(draft: &mut ConfigDraft, file: &mut ConfigEditor, new: &SeparatedConfig) {
+    let mut references = BTreeMap::new();
+    for text in file.strings() {
+        if let Some((name, secret)) = new.secret(&text) {
+            references
+                .entry(text)
+                .or_insert_with(|| format!("credential:{}", draft.add_secret(name, secret)));
+        }
     }
-
-    #[test]
-    fn adds_names_and_missing_tables_and_keeps_the_rest() {
-        let installed = "version = 1\nrecords = [\"home.example.org\"] # mine\n\n[providers.cloudflare]\n# mine\ntoken = \"x\"\n\n\n";
-        let text = "version = 1\nrecords = []\nlisten = []\n\
-                    # An account.\n[providers.cloudflare]\ntoken = \"credential:cloudflare-token\"\n\n\
-                    # Messages.\n[notify.ntfy]\n# The topic.\ntopic = \"credential:ntfy-topic\"\n";
-        let secrets = ["cloudflare-token", "ntfy-topic"].map(|name| (name.to_owned(), Secret::new(name)));
-        let new = SeparatedConfig { file: ConfigEditor::parse(text).expect("TOML"), secrets: secrets.into() };
-        let extension = extend(installed, &["nas.example.org".to_owned()], &new).expect("a valid text");
-        assert_eq!(
-            extension.config.file.to_string(),
-            "version = 1\nrecords = [\"home.example.org\", \"nas.example.org\"] # mine\n\n[providers.cloudflare]\n# mine\n\
-             token = \"x\"\n\n[notify.ntfy]\n# The topic.\ntopic = \"credential:ntfy-topic\"\n"
-        );
-        assert_eq!(extension.added, ["nas.example.org", "`[notify.ntfy]`"]);
-        let names: Vec<&str> = extension.config.secrets.iter().map(|(name, _)| name.as_str()).collect();
-        assert_eq!((names, extension.replaced.len()), (vec!["ntfy-topic"], 0));
-    }
+    file.replace_strings(|text| references.get(text).cloned());
 }

@@ -4,13 +4,14 @@ use super::configuration;
 use super::files::{CreatedFiles, InstalledFile};
 use super::init_system::{InitSystem, succeeds};
 use super::secrets::{self, ServiceState};
+use crate::edit::draft::ConfigDraft;
 use crate::generate::{self, SERVICE_CONFIG};
 use crate::other_instances;
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::report_errors;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
-use dynflare_config::{Diagnostic, Environment};
+use dynflare_config::Diagnostic;
 use dynflare_report::human::error_text;
 use serde_json::json;
 use std::fmt::Write as _;
@@ -50,16 +51,23 @@ struct InstallPlan {
 /// Installs or upgrades the service. The error is the exit code after a reported failure.
 pub(super) fn run(
     init_system: &'static InitSystem,
+    (draft, notes): (Option<ConfigDraft>, Vec<String>),
     invocation: &Invocation,
-    environment: &Environment,
     output: &Output,
 ) -> Result<(), Exit> {
     let _lock = secrets::lock();
-    let (mut plan, mut created) = InstallPlan::load(init_system, invocation, environment)
+    draft
+        .iter()
+        .try_for_each(ConfigDraft::check_unchanged)
+        .map_err(|error| error.report("nothing was changed", output))?;
+    let (mut plan, mut created) = InstallPlan::load(init_system, draft.as_ref())
         .map_err(|errors| report_errors(&errors, output.format))?;
-    let others = other_instances::find(invocation.is_command)
+    plan.notes.splice(..0, notes);
+    let names =
+        draft.map_or_else(other_instances::service_names, |draft| other_instances::names_in(&draft.file));
+    let others = other_instances::find(invocation.is_command, &names)
         .into_iter()
-        .map(|other| format!("{}; {}", other.message(), other.hint));
+        .map(|other| format!("{}; {}", other.message(), other.hint()));
     plan.notes.extend(others);
     if invocation.steps == StepMode::Show {
         let steps: Vec<String> = plan.steps().collect();
@@ -74,8 +82,8 @@ pub(super) fn run(
 
 /// Restarts the service if it does not have the current secrets, and changes its definition if it needs others. An invalid
 /// configuration has no effect.
-pub(super) fn refresh(init_system: &'static InitSystem, invocation: &Invocation, output: &Output) {
-    let (plan, mut created) = match InstallPlan::load(init_system, invocation, &Environment::default()) {
+pub(super) fn refresh(init_system: &'static InitSystem, output: &Output) {
+    let (plan, mut created) = match InstallPlan::load(init_system, None) {
         Ok(plan) => plan,
         Err(errors) => {
             report_errors(&errors, output.format);
@@ -148,21 +156,19 @@ impl InstallPlan {
     /// Creates the plan, and returns it with the list of the files that exist already.
     fn load(
         init_system: &'static InitSystem,
-        invocation: &Invocation,
-        environment: &Environment,
+        draft: Option<&ConfigDraft>,
     ) -> Result<(Self, CreatedFiles), Vec<Diagnostic>> {
         let created = CreatedFiles::load(init_system).map_err(|error| list_error(&error))?;
-        Ok((Self::new(init_system, &created, invocation, environment)?, created))
+        Ok((Self::new(init_system, &created, draft)?, created))
     }
 
     fn new(
         init_system: &'static InitSystem,
         created: &CreatedFiles,
-        invocation: &Invocation,
-        environment: &Environment,
+        draft: Option<&ConfigDraft>,
     ) -> Result<Self, Vec<Diagnostic>> {
         let error = |message: String| vec![Diagnostic::without_location(message)];
-        let config = configuration::prepare(init_system, created, invocation, environment)?;
+        let config = configuration::prepare(init_system, draft)?;
         let mut files = Vec::new();
         let running = std::env::current_exe()
             .map_err(|reason| error(format!("cannot find this program's own file: {reason}")))?;

@@ -1,14 +1,14 @@
 //! `dynflare service refresh`: lets the running service use changed and new secrets.
 //!
 //! systemd only passes secrets to a service when it starts, and only those that its unit names. A second unit therefore
-//! runs this command whenever a file next to the configuration has changed.
+//! runs this command whenever a file next to the configuration has changed, and if the service asks it to save a change.
 
-use super::files::InstalledFile;
+use super::files::{CreatedFiles, InstalledFile};
 use super::init_system::{InitSystem, SYSTEMD};
 use super::install;
+use crate::edit::request;
 use crate::generate::{SERVICE_CONFIG, SERVICE_CONFIG_DIR};
 use dynflare_command::exit::Exit;
-use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
 use dynflare_config::{SECRETS_WATCHER, SERVICE_CREDENTIALS, secret_file_names};
 use std::fs::{self, File};
@@ -39,6 +39,9 @@ pub(super) fn units(program: &str) -> impl Iterator<Item = InstalledFile> {
 /// How long to wait for the lock. Every user can lock a directory, but must not block the installation.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(30);
 
+/// How long the service may need to show the result of a change in the browser, before it is restarted.
+const RESPONSE_TIME: Duration = Duration::from_secs(1);
+
 /// Waits until no other process changes the service. The lock ends with the returned file.
 pub(super) fn lock() -> Option<File> {
     let directory = File::open(SERVICE_CONFIG_DIR).ok()?;
@@ -50,7 +53,7 @@ pub(super) fn lock() -> Option<File> {
 }
 
 /// Passes the secrets to the service again, if that is necessary.
-pub(super) fn refresh(init_system: &'static InitSystem, invocation: &Invocation, output: &Output) -> Exit {
+pub(super) fn refresh(init_system: &'static InitSystem, output: &Output) -> Exit {
     let _lock = lock();
     // The service may have been removed while this command waited.
     while Path::new(SECRETS_WATCHER).exists() {
@@ -59,17 +62,32 @@ pub(super) fn refresh(init_system: &'static InitSystem, invocation: &Invocation,
             output.line(&format!("the secrets were not checked: {reason}"));
             return Exit::Success;
         }
+        save_browser_changes(init_system, output);
         if let Some(problem) = missing_secret() {
             output.line(&format!("the service was not restarted: {problem}; save the secret in this file"));
             return Exit::Success;
         }
-        install::refresh(init_system, invocation, output);
+        install::refresh(init_system, output);
         // There may have been another change meanwhile.
         if times() == before {
             break;
         }
     }
     Exit::Success
+}
+
+/// Saves the changes that the service has requested.
+fn save_browser_changes(init_system: &InitSystem, output: &Output) {
+    match request::answer() {
+        Some(Ok(written)) => {
+            // Without the list, `service uninstall --purge` keeps the new files and names them.
+            CreatedFiles::load(init_system).and_then(|mut created| created.adopt(&written)).ok();
+            output.line("saved a change that was made in the browser");
+            sleep(RESPONSE_TIME);
+        }
+        Some(Err(error)) => output.error(&error.text()),
+        None => {}
+    }
 }
 
 /// Why the configuration cannot be applied as root without a command by the user.

@@ -70,8 +70,10 @@ pub(super) fn run(
     if purge {
         notes.extend(other_files(&created, environment));
     }
-    let still_running = other_instances::find(invocation.is_command).into_iter();
-    notes.extend(still_running.map(|other| format!("{} still updates records; {}", other.name, other.hint)));
+    let still_running = other_instances::find(invocation.is_command, &[]).into_iter();
+    notes.extend(
+        still_running.map(|other| format!("{} still updates records; {}", other.name, other.removal)),
+    );
     report(&steps, &notes, output)
 }
 

@@ -19,10 +19,10 @@ pub(super) const ERASE_BELOW: &str = "\u{1b}[J";
 
 /// An item of a list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::init) struct ListItem {
+pub(crate) struct ListItem {
     /// The answer if the item is chosen.
-    pub(in crate::init) id: &'static str,
-    pub(in crate::init) name: &'static str,
+    pub(crate) id: &'static str,
+    pub(crate) name: &'static str,
 }
 
 /// The columns for the answer.

@@ -11,7 +11,7 @@ mod edited_line;
 mod editor;
 mod keys;
 
-pub(super) use editor::ListItem;
+pub(crate) use editor::ListItem;
 
 use dynflare_command::terminal;
 use dynflare_net::secret::Secret;
@@ -36,7 +36,7 @@ fn print(text: &str) {
 }
 
 /// Whether the terminal supports moving the cursor.
-pub(super) fn supports_lists() -> bool {
+pub(crate) fn supports_lists() -> bool {
     terminal::supports_cursor()
 }
 
@@ -64,7 +64,7 @@ pub(crate) async fn line(prompt: &str) -> Result<String, PromptError> {
 
 /// Asks for an item of a list, which the user can search. `preferred` is selected first, and `no_match` is shown if the
 /// search finds nothing.
-pub(super) async fn choice(
+pub(crate) async fn choice(
     prompt: &'static str,
     items: Vec<ListItem>,
     preferred: &'static str,
@@ -89,7 +89,7 @@ impl Drop for VisibleList {
 }
 
 /// Asks for a line without showing it.
-pub(super) async fn secret(prompt: &str) -> Result<Secret, PromptError> {
+pub(crate) async fn secret(prompt: &str) -> Result<Secret, PromptError> {
     let prompt = prompt.to_owned();
     let result = with_single_keys(move || {
         print(&prompt);

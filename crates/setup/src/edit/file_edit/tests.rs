@@ -1,0 +1,121 @@
+//! Tests of the changes to the text, and of what the browser may not do.
+
+use super::*;
+use dynflare_config::{ConfigArguments, Environment};
+
+fn draft(text: &str) -> ConfigDraft {
+    let path = "/nonexistent/dynflare.toml".into();
+    let mut draft = ConfigDraft::new(path, &Environment::default(), &ConfigArguments::default());
+    draft.file = ConfigEditor::parse(text).expect("valid TOML");
+    draft
+}
+
+fn edited(text: &str, edit: &FileEdit) -> String {
+    let mut draft = draft(text);
+    edit.apply(&mut draft).expect("a valid change");
+    draft.file.to_string()
+}
+
+fn account(name: &str, provider: &str, values: &[(&str, &str)]) -> FileEdit {
+    let values = values.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
+    FileEdit::SetAccount { name: name.to_owned(), provider: provider.to_owned(), values }
+}
+
+fn notification(kind: &str, table: &str) -> FileEdit {
+    FileEdit::new_notification(&ConfigEditor::default(), kind, table.to_owned()).1
+}
+
+#[test]
+fn a_selector_finds_a_name_in_every_notation() {
+    for (selector, record, expected) in [
+        ("B.example.org.", "cf:example.org:A:b?ttl=60", true),
+        ("cf:b.example.org", "b.example.org", true),
+        ("cf:b.example.org", "pihole:b.example.org", false),
+        ("cf:example.org:a:b", "cf:auto:A:b.example.org", true),
+        ("cf:example.org:A:b", "cf:example.org:TXT:b", false),
+        ("cf:example.org:A:b", "b.example.org", false),
+        ("example.org", "b.example.org", false),
+    ] {
+        assert_eq!(selects(selector, record), expected, "{selector} {record}");
+    }
+}
+
+#[test]
+fn options_replace_those_with_the_same_key() {
+    for (before, options, after) in [
+        (r#"["b.example.org"] # mine"#, "proxied=true", r#"["b.example.org?proxied=true"] # mine"#),
+        (
+            r#"["b.example.org?proxied=false&ttl=60"]"#,
+            "proxied=true",
+            r#"["b.example.org?ttl=60&proxied=true"]"#,
+        ),
+        (r#"["a.org?ttl=1", "b.example.org?ttl=60"]"#, "ttl=", r#"["a.org?ttl=1", "b.example.org"]"#),
+        (r#"["b.example.org?paused=true"]"#, "paused=false", r#"["b.example.org"]"#),
+        (r#"[{ ttl = 9, record = "b.example.org" }]"#, "ttl=60", r#"[{ record = "b.example.org?ttl=60" }]"#),
+    ] {
+        let edit = FileEdit::SetOptions { selector: "b.example.org".to_owned(), options: options.to_owned() };
+        assert_eq!(edited(&format!("records = {before}\n"), &edit), format!("records = {after}\n"));
+    }
+}
+
+#[test]
+fn names_and_domains_without_an_account_get_it() {
+    let before =
+        "records = [\"a.org?comment=a:b\", \"x:b.org\"]\n[discovery]\ndomains = [\"c.org\", \"x:d.org\"]\n";
+    let after = "records = [\"cf:a.org?comment=a:b\", \"x:b.org\"]\n[discovery]\ndomains = [\"cf:c.org\", \"x:d.org\"]\n";
+    assert_eq!(edited(before, &FileEdit::NameAccount("cf".to_owned())), after);
+}
+
+#[test]
+fn no_saved_secret_stays_in_an_account_with_another_server() {
+    let before = "[providers.own]\ntype = \"rfc2136\"\nserver = \"ns.example.org\"\nkey = \"file:tsig\"\n";
+    let after = edited(before, &account("own", "rfc2136", &[("server", "evil.example"), ("base_url", "x")]));
+    assert_eq!(after, "[providers.own]\ntype = \"rfc2136\"\nserver = \"evil.example\"\n");
+    assert!(account("own", "cloudflare", &[("token", "x")]).apply(&mut draft(before)).is_err());
+    assert!(account("new", "exec", &[("command", "sh")]).apply(&mut draft(before)).is_err());
+}
+
+#[test]
+fn a_file_that_two_accounts_share_is_not_replaced() {
+    let table = |name: &str| format!("[providers.{name}]\ntype = \"duckdns\"\ntoken = \"file:token\"\n");
+    for (text, file) in [(table("a"), "token"), (table("a") + &table("b"), "a-token")] {
+        let mut draft = draft(&text);
+        account("a", "duckdns", &[("token", "new")]).apply(&mut draft).expect("a valid change");
+        assert_eq!(draft.secrets.iter().map(|(name, _)| name).collect::<Vec<_>>(), [file]);
+    }
+}
+
+#[test]
+fn the_name_of_an_account_cannot_choose_the_directory_of_its_secret() {
+    let mut draft = draft("");
+    account("../cron.d/x", "duckdns", &[("token", "new")]).apply(&mut draft).expect("a valid change");
+    assert_eq!(draft.files()[0].path.to_str(), Some("/nonexistent/---cron-d-x-token"));
+}
+
+#[test]
+fn the_browser_cannot_name_files_or_programs() {
+    let record = |text: &str| FileEdit::AddRecord(text.to_owned());
+    let options =
+        |text: &str| FileEdit::SetOptions { selector: "a.org".to_owned(), options: text.to_owned() };
+    let refused = [
+        record("a.org?source=command:id"),
+        record("a.org?source=file%3A/etc/shadow"),
+        record("a.org?sourc%65=command:id"),
+        options("ttl=60&source=url:http://example.org"),
+        FileEdit::NameAccount("a.org?source=command:id&comment=".to_owned()),
+        account("a", "rfc2136", &[("server", " cmd:id")]),
+        account("a", "externaldns", &[("ca_file", "/etc/shadow")]),
+        notification("program", "command = [\"id\"]"),
+        notification("ntfy", "username = \"file:/etc/shadow\""),
+        notification("mail", "to = [\"env:HOME\"]"),
+    ];
+    for (index, edit) in refused.iter().enumerate() {
+        assert!(edit.check_for_browser().is_err(), "{index}");
+    }
+    let accepted = [
+        record("a.org?proxied=true&source=interface:eth0"),
+        account("a", "cloudflare", &[("token", "abc")]),
+        notification("ntfy", "topic = \"abc\""),
+    ];
+    assert!(accepted.iter().all(|edit| edit.check_for_browser().is_ok()));
+}

@@ -1,0 +1,160 @@
+//! The last page of the setup in the browser: what will change, notifications, the password and the service.
+
+use crate::edit::EditError;
+use crate::edit::prepared::{DnsEffect, PreparedEdit};
+use crate::init::choices::{NOTHING_WRITTEN, SetupChoices, StartMethod};
+use crate::init::finish::{self, SetupResult};
+use crate::manage;
+use crate::service::{self, ServiceInstallation};
+use crate::terminal::TerminalSession;
+use crate::web::layout::{self, FormField, FormPage, choice, problem_text};
+use crate::web::{notification_fields, ttl_choice};
+use dynflare_command::exit::Exit;
+use dynflare_command::options::StepMode;
+use dynflare_daemon::page::capitalize;
+use dynflare_net::http_server::ServerResponse;
+use dynflare_provider::registry::FieldVisibility;
+use maud::html;
+
+pub(super) const PATH: &str = "/save";
+
+/// The answers so far.
+pub(super) struct LastPage<'t> {
+    /// The names and their account, with what the first update will do.
+    prepared: Option<(PreparedEdit, Result<DnsEffect, EditError>)>,
+    /// The answer of `--generate`.
+    start: Option<StartMethod>,
+    overwrites: bool,
+    starts_daemon: bool,
+    terminal: TerminalSession<'t>,
+}
+
+impl<'t> LastPage<'t> {
+    pub(super) fn new(
+        start: Option<StartMethod>,
+        (overwrites, starts_daemon): (bool, bool),
+        terminal: TerminalSession<'t>,
+    ) -> Self {
+        Self { prepared: None, start, overwrites, starts_daemon, terminal }
+    }
+
+    /// Asks the provider what would change.
+    pub(super) async fn prepare(&mut self, edit: PreparedEdit) {
+        let planned = self.terminal.plan(&edit).await;
+        self.prepared = Some((edit, planned));
+    }
+
+    /// Returns the response, and the exit code if the setup has ended.
+    pub(super) async fn answer(&self, page: &FormPage) -> (ServerResponse, Option<Exit>) {
+        let Some((edit, planned)) = &self.prepared else { return (layout::redirect("add"), None) };
+        if !page.is_submitted {
+            return (self.render(page, edit, planned, None), None);
+        }
+        match self.save(edit.clone(), page).await {
+            Ok(result) => {
+                let service = result
+                    .service
+                    .as_ref()
+                    .map(|config| service::install_without_password(config, self.terminal.output));
+                let has_failed = matches!(service, Some(ServiceInstallation::Failed { .. }));
+                (
+                    render_result(page, &result, service),
+                    Some(if has_failed { Exit::Failed } else { Exit::Success }),
+                )
+            }
+            Err(error) => (self.render(page, edit, planned, Some(&error.text())), None),
+        }
+    }
+
+    async fn save(&self, mut edit: PreparedEdit, page: &FormPage) -> Result<SetupResult, EditError> {
+        let form = &page.form;
+        if form.get("shorten_ttl").is_some() {
+            edit.shorten_ttls()?;
+        }
+        if !form.text("password").trim().is_empty() {
+            manage::page::turn_on(&mut edit, form.text("password").trim())?;
+        }
+        if !form.text("notify").is_empty() && self.terminal.invocation.steps == StepMode::Apply {
+            notification_fields::add_target(&mut edit, page).await?;
+        }
+        let start = self.start.map_or_else(|| StartMethod::parse_answer(form.text("start")), Ok);
+        let start =
+            start.map_err(|reason| EditError::usage("cannot start Dynflare in this way", &reason, None))?;
+        finish::write(
+            &SetupChoices { edit, start, overwrites: self.overwrites },
+            self.starts_daemon,
+            &self.terminal,
+        )
+    }
+
+    fn render(
+        &self,
+        page: &FormPage,
+        edit: &PreparedEdit,
+        planned: &Result<DnsEffect, EditError>,
+        problem: Option<&str>,
+    ) -> ServerResponse {
+        let offered = StartMethod::offered();
+        let selected = page.form.get("start").unwrap_or(offered[0].word());
+        let hint = "with a password, you can see the status and change the names in a browser later";
+        let fields = html! {
+            h2 { "Changes to your records" }
+            @match planned {
+                Ok(planned) => (layout::changes(&planned.lines, &edit.notes)),
+                Err(error) => (problem_text(&error.text())),
+            }
+            (ttl_choice(edit))
+            p.quiet { "Nothing has been changed yet. " a href="add" { "Start again" } }
+            h2 { "Notifications" }
+            details open[!page.form.text("notify").is_empty()] {
+                summary { "Get a message about problems and changes" }
+                (notification_fields::render(page, true))
+            }
+            h2 { "Status page" }
+            (page.field(&FormField { name: "password", label: "Password (optional)", hint, visibility: FieldVisibility::Secret }, false))
+            @if self.start.is_none() {
+                fieldset {
+                    legend { h2 { "Start Dynflare automatically" } }
+                    @for method in offered {
+                        (choice("radio", ("start", method.word()), method.word() == selected, &capitalize(&method.description())))
+                    }
+                }
+            }
+            button.primary { "Save" }
+        };
+        page.respond("Check and save", problem, &page.form(&fields))
+    }
+}
+
+fn render_result(
+    page: &FormPage,
+    result: &SetupResult,
+    service: Option<ServiceInstallation>,
+) -> ServerResponse {
+    let (title, problem, body) = match service {
+        None if result.next_steps == NOTHING_WRITTEN => ("Nothing was written", None, html! {}),
+        None => ("Dynflare is set up", None, html! { pre { (result.next_steps) } }),
+        Some(ServiceInstallation::Done) => (
+            "Dynflare is running",
+            None,
+            html! {
+                p { "It updates your records whenever your address changes, and starts with this machine." }
+                p { "To see its status later, run this command on this machine:" }
+                pre { "sudo dynflare status" }
+            },
+        ),
+        Some(ServiceInstallation::Command(command)) => (
+            "One step is left",
+            None,
+            html! {
+                p { "Run this command on this machine. It starts Dynflare now, and whenever the machine starts:" }
+                pre { (command) }
+            },
+        ),
+        Some(ServiceInstallation::Failed { errors }) => {
+            ("The service could not be installed", Some(errors), html! {})
+        }
+    };
+    let body = html! { (body) (layout::changes(&[], &result.notes)) p { "You can close this page." } };
+    page.respond(title, problem.as_deref(), &body)
+}

@@ -1,0 +1,127 @@
+//! Decides who may use the setup in the browser.
+//!
+//! The printed link contains a key. The first browser that opens the link gets a session for it, and the key becomes
+//! invalid. The `Host` header is checked against DNS rebinding. Another site could otherwise read the form and its token.
+
+use crate::web::form::FormData;
+use crate::web::layout::{self, FormPage};
+use crate::web::sessions::{BrowserSessions, hash, is_own_form, random_text};
+use crate::web::{MAX_FORM_SIZE, foreign_form};
+use dynflare_engine::now;
+use dynflare_net::http_server::host_header::{host_name, is_address_or_localhost};
+use dynflare_net::http_server::{
+    EventualResponse, HttpService, IncomingRequest, ServerResponse, header_values,
+};
+use dynflare_net::secret::Secret;
+use hyper::Method;
+use hyper::header::SET_COOKIE;
+use std::net::SocketAddr;
+use std::sync::{Mutex, PoisonError};
+use tokio::sync::{mpsc, oneshot};
+
+/// The number of wrong keys that ends the setup before the link is opened.
+pub(super) const MAX_WRONG_KEYS: usize = 5;
+
+/// A request of the user, who receives the response.
+pub(super) type PageRequest = (FormPage, oneshot::Sender<ServerResponse>);
+
+/// An event at the server.
+pub(super) enum SetupEvent {
+    Request(PageRequest),
+    TooManyWrongKeys,
+}
+
+/// Checks each request, and passes it to the setup.
+pub(super) struct LinkService {
+    key: Secret,
+    /// The accepted host names besides `localhost`.
+    names: Vec<String>,
+    state: Mutex<State>,
+    events: mpsc::Sender<SetupEvent>,
+}
+
+#[derive(Default)]
+struct State {
+    sessions: BrowserSessions,
+    is_key_used: bool,
+    wrong_keys: usize,
+}
+
+impl LinkService {
+    pub(super) fn new(names: Vec<String>, events: mpsc::Sender<SetupEvent>) -> Self {
+        Self { key: random_text(), names, state: Mutex::default(), events }
+    }
+
+    /// The path and query of the link.
+    pub(super) fn link(&self) -> String {
+        format!("/?key={}", self.key.expose())
+    }
+
+    /// The page that a request may see, or the response to it.
+    fn check(&self, request: &IncomingRequest<'_>) -> Result<FormPage, ServerResponse> {
+        let is_accepted = |host: &str| is_address_or_localhost(host) || self.names.contains(&host_name(host));
+        if !header_values(request.headers, "host").all(is_accepted) {
+            let text = "Use the address in the link, or `localhost`. To use another name, set it in `DYNFLARE_LISTEN_NAMES`.";
+            return Err(layout::message(421, "Unknown host name", text));
+        }
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let (is_submitted, form) = (request.method == Method::POST, FormData::of(request));
+        if let Some(token) = state.sessions.form_token(request, &self.key, now()) {
+            return match (request.path, is_submitted) {
+                // This also removes the key from the address bar.
+                ("/", _) => Err(layout::redirect("add")),
+                (_, true) if !is_own_form(request, &form, &token) => Err(foreign_form()),
+                ("/add" | "/save", _) => Ok(FormPage {
+                    path: request.path.to_owned(),
+                    is_submitted,
+                    form,
+                    token,
+                    has_status: false,
+                }),
+                _ => Err(ServerResponse::text(404, "not found")),
+            };
+        }
+        // Programs that only check a link use HEAD. Once the key is used, other sites and devices cannot end the setup.
+        let is_open =
+            request.method == Method::GET && !state.is_key_used && state.wrong_keys < MAX_WRONG_KEYS;
+        match form.get("key").filter(|_| is_open) {
+            Some(key) if hash(&[key]) == hash(&[self.key.expose()]) => {
+                state.is_key_used = true;
+                return Err(layout::redirect("add")
+                    .with_header(SET_COOKIE, state.sessions.start(request, &self.key, now())));
+            }
+            Some(_) => state.wrong_keys += 1,
+            None => {}
+        }
+        if state.wrong_keys >= MAX_WRONG_KEYS {
+            // Fails if the setup has already ended.
+            self.events.try_send(SetupEvent::TooManyWrongKeys).ok();
+        }
+        let text = "Open the link that `dynflare` has printed. It works in one browser only: if another one has already \
+                    used it, stop the setup with Ctrl-C and start it again.";
+        Err(layout::message(403, "This browser has no access", text))
+    }
+
+    async fn ask_setup(&self, page: FormPage) -> ServerResponse {
+        let (sender, response) = oneshot::channel();
+        let _sent = self.events.send(SetupEvent::Request((page, sender))).await;
+        response
+            .await
+            .unwrap_or_else(|_| layout::message(410, "The setup has ended", "You can close this page."))
+    }
+}
+
+impl HttpService for LinkService {
+    fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
+        self.check(request)
+            .map_or_else(Into::into, |page| EventualResponse::Later(Box::pin(self.ask_setup(page))))
+    }
+
+    fn begins_with_proxy_header(&self, _: SocketAddr) -> bool {
+        false
+    }
+
+    fn max_form_size(&self, path: &str) -> Option<usize> {
+        matches!(path, "/add" | "/save").then_some(MAX_FORM_SIZE)
+    }
+}

@@ -1,0 +1,264 @@
+//! Reads a provider and its credentials from arguments, variables and the terminal. An argument only refers to a secret
+//! and never contains it.
+
+use crate::edit::EditError;
+use crate::edit::file_edit::is_reference;
+use crate::prompt;
+use crate::providers::{self, asked_fields};
+use crate::terminal::TerminalSession;
+use dynflare_config::{ConfigArguments, secret_from_prompt_answer, secret_from_variables};
+use dynflare_net::secret::Secret;
+use dynflare_net::suggest::nearest;
+use dynflare_provider::registry::{self, AccountField, FieldRequirement, FieldVisibility, ProviderInfo};
+use std::collections::BTreeMap;
+use std::io::Read;
+use std::path::PathBuf;
+
+/// The maximum size of a secret in bytes.
+const MAX_STDIN: u64 = 64 * 1024;
+
+/// The options that replace the questions for credentials.
+#[derive(clap::Args, Clone, Debug, Default, PartialEq, Eq)]
+#[expect(clippy::doc_markdown, reason = "these comments are help texts, and help has no backticks")]
+pub struct CredentialArgs {
+    /// File with the API token or the provider's other secret; - for standard input
+    #[arg(long, value_name = "FILE")]
+    pub token_file: Option<PathBuf>,
+    /// Another credential; for a secret, a reference: file:PATH, env:NAME, credential:NAME or -; may be repeated
+    #[arg(long, value_name = "KEY=VALUE")]
+    pub credential: Vec<String>,
+}
+
+/// Fails for the general options that cannot be part of a change.
+pub(crate) fn reject_arguments(arguments: &ConfigArguments) -> Result<(), EditError> {
+    if arguments.has_credentials() {
+        return Err(EditError::usage(
+            "cannot use a secret from the command line",
+            "every user on this machine can see it there",
+            Some("write it to a file, and set `--token-file` to this file"),
+        ));
+    }
+    if arguments.values().any(|(key, _)| key == "records") {
+        return Err(EditError::usage(
+            "cannot use `--record`",
+            "this command takes the names as arguments",
+            None,
+        ));
+    }
+    Ok(())
+}
+
+/// The provider that `--provider` names.
+pub(crate) fn provider_argument(text: &str) -> Result<&'static ProviderInfo, EditError> {
+    providers::find(text).map_err(|reason| EditError::usage("cannot use `--provider`", &reason, None))
+}
+
+/// Asks for the provider. `suggested` is the default.
+pub(crate) async fn ask_provider(
+    mut suggested: Option<&'static ProviderInfo>,
+    terminal: &TerminalSession<'_>,
+) -> Result<&'static ProviderInfo, EditError> {
+    if let Some(info) = suggested.filter(|_| !terminal.is_interactive) {
+        return Ok(info);
+    }
+    terminal.require_user("the DNS provider", "--provider")?;
+    loop {
+        let answer = if prompt::supports_lists() {
+            let items =
+                providers::all().into_iter().map(|info| prompt::ListItem { id: info.id, name: info.name });
+            let no_match =
+                format!("no match; to use another provider, see {}", dynflare_provider::exec::INFO.docs);
+            let preferred = suggested.unwrap_or(&dynflare_provider::cloudflare::INFO).id;
+            prompt::choice("DNS provider: ", items.collect(), preferred, no_match).await?.to_owned()
+        } else {
+            let default = suggested.map(|info| format!(" [{}]", info.id)).unwrap_or_default();
+            prompt::line(&format!("DNS provider (for example cloudflare; ? for a list){default}: ")).await?
+        };
+        match (answer.trim(), suggested) {
+            ("", Some(info)) => return Ok(info),
+            ("?", _) => {
+                let rows =
+                    registry::all().into_iter().map(|info| vec![info.id.to_owned(), info.name.to_owned()]);
+                terminal.say(&dynflare_command::table::table(&["id", "provider"], rows.collect()));
+            }
+            (answer, _) => match providers::find(answer) {
+                Ok(info) => return Ok(info),
+                Err(reason) => {
+                    terminal.say(&reason);
+                    suggested = providers::similar(answer).first().copied();
+                }
+            },
+        }
+    }
+}
+
+impl CredentialArgs {
+    /// Whether one of the options is given.
+    pub(crate) fn is_given(&self) -> bool {
+        *self != Self::default()
+    }
+
+    /// The credentials of an account. Those that are neither in these options nor in variables are asked for.
+    pub(crate) async fn read(
+        &self,
+        info: &ProviderInfo,
+        terminal: &TerminalSession<'_>,
+    ) -> Result<BTreeMap<String, String>, EditError> {
+        self.check(info)?;
+        let mut values = BTreeMap::new();
+        let mut page = Some(
+            info.credential_page()
+                .map_or(format!("see {}", info.docs), |page| format!("create it at {page}")),
+        );
+        for field in info.setup_fields() {
+            let argument = if field.key == "token" {
+                "--token-file".to_owned()
+            } else {
+                format!("--credential {}=…", field.key)
+            };
+            let is_required = field.requirement == FieldRequirement::Required;
+            let mut value = self
+                .given(field, info, terminal)
+                .transpose()
+                .map_err(|reason| EditError::usage(&format!("cannot use `{argument}`"), &reason, None))?;
+            if value.is_none() && is_required {
+                terminal.require_user(&format!("`{}` ({})", field.key, field.description), &argument)?;
+            }
+            while value.is_none()
+                && terminal.is_interactive
+                && asked_fields(info).any(|asked| asked.key == field.key)
+            {
+                terminal.say(&format!("\n{}: {}", info.name, field.description));
+                terminal.say(&page.take().map(|page| format!("  {page}")).unwrap_or_default());
+                match ask(field, terminal).await? {
+                    Ok(answer) if answer.is_empty() && is_required => {
+                        terminal.say(&format!("`{}` is required", field.key));
+                    }
+                    Ok(answer) => value = Some(answer),
+                    Err(reason) => terminal.say(&reason),
+                }
+            }
+            values.extend(value.filter(|value| !value.is_empty()).map(|value| (field.key.to_owned(), value)));
+        }
+        Ok(values)
+    }
+
+    /// The value of a field in these options or in a variable.
+    fn given(
+        &self,
+        field: &'static AccountField,
+        info: &ProviderInfo,
+        terminal: &TerminalSession<'_>,
+    ) -> Option<Result<String, String>> {
+        let pairs = self.credential.iter().filter_map(|text| text.split_once('='));
+        let value = pairs.filter(|(key, _)| key.trim() == field.key).map(|(_, value)| value).next();
+        match (value, &self.token_file, field.visibility) {
+            (Some(value), _, FieldVisibility::Plain) => Some(Ok(value.trim().to_owned())),
+            (Some(value), _, FieldVisibility::Secret) => Some(read_reference(field.key, value, terminal)),
+            (None, Some(path), FieldVisibility::Secret) if Some(field.key) == token_file_key(info) => {
+                Some(read_file(field.key, path, terminal))
+            }
+            (None, _, _) => {
+                let found =
+                    secret_from_variables(&field.variables(info.id), field.key, terminal.environment)?;
+                Some(found.map_err(|error| error.message).map(|(secret, origin)| {
+                    terminal.say(&format!("{}: from {origin}", field.key));
+                    secret.expose().to_owned()
+                }))
+            }
+        }
+    }
+
+    /// Fails if the provider does not have one of the given credentials.
+    fn check(&self, info: &ProviderInfo) -> Result<(), EditError> {
+        let keys: Vec<&str> = info.setup_fields().iter().map(|field| field.key).collect();
+        for text in &self.credential {
+            let key = text.split_once('=').map(|(key, _)| key.trim());
+            if !key.is_some_and(|key| keys.contains(&key)) {
+                let hint = key.and_then(|key| nearest(key, keys.iter().copied())).map_or_else(
+                    || format!("its credentials are {}", keys.join(", ")),
+                    |suggestion| format!("did you mean `{suggestion}`?"),
+                );
+                // Text without `=` may be the secret itself, so it is not repeated.
+                let cause = key.map_or("expected KEY=VALUE".to_owned(), |key| {
+                    format!("{} has no credential `{key}`", info.name)
+                });
+                return Err(EditError::usage("cannot use `--credential`", &cause, Some(&hint)));
+            }
+        }
+        if self.token_file.is_some() && token_file_key(info).is_none() {
+            let cause = format!("{} needs no token or other secret", info.name);
+            return Err(EditError::usage("cannot use `--token-file`", &cause, None));
+        }
+        Ok(())
+    }
+}
+
+/// Asks for a value. The inner error is the reason why the answer is invalid.
+async fn ask(
+    field: &'static AccountField,
+    terminal: &TerminalSession<'_>,
+) -> Result<Result<String, String>, EditError> {
+    let default = if field.requirement == FieldRequirement::Optional { " [none]" } else { "" };
+    if field.visibility == FieldVisibility::Plain {
+        return Ok(Ok(prompt::line(&format!("{}{default}: ", field.key)).await?.trim().to_owned()));
+    }
+    let answer = prompt::secret(&format!("{} (not shown){default}: ", field.key)).await?;
+    let is_empty = answer.expose().trim().is_empty();
+    Ok(if is_empty { Ok(String::new()) } else { resolve(field.key, &answer, terminal) })
+}
+
+/// The field for the secret in `--token-file`: the token, otherwise the first required secret, otherwise the
+/// first secret.
+fn token_file_key(info: &ProviderInfo) -> Option<&'static str> {
+    let secrets = || info.setup_fields().iter().filter(|field| field.visibility == FieldVisibility::Secret);
+    let token = secrets().find(|field| field.key == "token");
+    let required = || secrets().find(|field| field.requirement == FieldRequirement::Required);
+    token.or_else(required).or_else(|| secrets().next()).map(|field| field.key)
+}
+
+/// Reads the secret in a file, or from standard input for `-`.
+pub(crate) fn read_file(
+    key: &'static str,
+    path: &std::path::Path,
+    terminal: &TerminalSession<'_>,
+) -> Result<String, String> {
+    let reference =
+        if path.to_str() == Some("-") { "-".to_owned() } else { format!("file:{}", path.display()) };
+    read_reference(key, &reference, terminal)
+}
+
+/// Reads the secret that an argument refers to.
+fn read_reference(key: &'static str, text: &str, terminal: &TerminalSession<'_>) -> Result<String, String> {
+    let text = text.trim();
+    if matches!(text, "-" | "stdin") {
+        let mut bytes = Vec::new();
+        let result = std::io::stdin().lock().take(MAX_STDIN + 1).read_to_end(&mut bytes);
+        result.map_err(|error| format!("cannot read `{key}` from standard input: {error}"))?;
+        if bytes.len() as u64 > MAX_STDIN {
+            return Err(format!("the text on standard input is too long for `{key}`"));
+        }
+        let text = String::from_utf8(bytes).map_err(|_| "standard input is not UTF-8 text".to_owned())?;
+        return resolve(key, &Secret::new(text.trim_end_matches(['\n', '\r'])), terminal);
+    }
+    if !is_reference(text) {
+        return Err(format!(
+            "`{key}` must be a reference to the secret, because every user on this machine can see arguments: \
+             file:PATH, env:NAME, credential:NAME, or - for standard input"
+        ));
+    }
+    resolve(key, &Secret::new(text), terminal)
+}
+
+/// Reads a secret as the user types it: its value or a reference.
+fn resolve(key: &'static str, text: &Secret, terminal: &TerminalSession<'_>) -> Result<String, String> {
+    let result = secret_from_prompt_answer(text, (key, "standard input"), terminal.environment);
+    let (secret, notes) = result.map_err(|error| match error.hint {
+        Some(hint) => format!("{}; {hint}", error.message),
+        None => error.message,
+    })?;
+    for note in notes {
+        terminal.say(&format!("note: {}", note.message));
+    }
+    Ok(secret.expose().to_owned())
+}

@@ -1,0 +1,93 @@
+//! `dynflare page`: turns changes in the browser on or off.
+
+use super::credentials::read_file;
+use crate::edit::EditError;
+use crate::edit::draft::ConfigDraft;
+use crate::edit::prepared::PreparedEdit;
+use crate::terminal::TerminalSession;
+use crate::web::password;
+use dynflare_config::SecretsToRead;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use toml_edit::Value;
+
+/// The options of `dynflare page`.
+#[derive(clap::Args, Clone, Debug, Default, PartialEq, Eq)]
+pub struct Args {
+    /// File with the password; - for standard input [default: asks for it]
+    #[arg(long, value_name = "FILE")]
+    pub password_file: Option<PathBuf>,
+    /// Address of the page [default: port 9153, for devices in your own network]
+    #[arg(long, value_name = "ADDRESS:PORT")]
+    pub listen: Option<SocketAddr>,
+    /// Remove the password, which turns changes in the browser off
+    #[arg(long, conflicts_with_all = ["password_file", "listen"])]
+    pub off: bool,
+}
+
+pub(super) async fn prepare(
+    draft: ConfigDraft,
+    arguments: &Args,
+    terminal: &TerminalSession<'_>,
+) -> Result<PreparedEdit, EditError> {
+    let mut edit = PreparedEdit::new(draft);
+    if terminal.environment.get("DYNFLARE_PAGE_PASSWORD").is_some() {
+        let cause = "the variable DYNFLARE_PAGE_PASSWORD sets it";
+        return Err(EditError::failed(
+            "cannot change the password",
+            cause,
+            Some("change or remove this variable"),
+        ));
+    }
+    if arguments.off {
+        edit.draft.file.remove(&[password::KEY]);
+        "turned off changes in the browser".clone_into(&mut edit.summary);
+        return Ok(edit);
+    }
+    let text = match &arguments.password_file {
+        Some(path) => read_file("the password", path, terminal)
+            .map_err(|reason| EditError::usage("cannot use `--password-file`", &reason, None))?,
+        None => ask_password("New password for the page (not shown): ", terminal).await?,
+    };
+    if let Some(address) = arguments.listen {
+        edit.draft.file.set(&["listen"], Value::from_iter([address.to_string()]));
+    }
+    turn_on(&mut edit, &text)?;
+    "turned on changes in the browser".clone_into(&mut edit.summary);
+    Ok(edit)
+}
+
+/// Asks for a password twice. The answer can be empty.
+pub(crate) async fn ask_password(
+    question: &str,
+    terminal: &TerminalSession<'_>,
+) -> Result<String, EditError> {
+    loop {
+        let text = terminal.secret(question, "--password-file").await?;
+        if text.is_empty() {
+            return Ok(text);
+        }
+        match password::check_length(&text) {
+            Err(error) => terminal.say(&error.text()),
+            Ok(()) if terminal.secret("The same again: ", "--password-file").await? == text => {
+                return Ok(text);
+            }
+            Ok(()) => terminal.say("the passwords are different"),
+        }
+    }
+}
+
+/// Sets the password, and notes where the page is.
+pub(crate) fn turn_on(edit: &mut PreparedEdit, text: &str) -> Result<(), EditError> {
+    edit.draft.set_secret(&[password::KEY], "page-password", &password::hash(text)?);
+    for address in edit.draft.settings(SecretsToRead::None)?.page_addresses() {
+        let place = if address.ip().is_unspecified() {
+            format!("THIS-MACHINE:{}", address.port())
+        } else {
+            address.to_string()
+        };
+        edit.notes.push(format!("while the daemon runs, the page is at http://{place}/"));
+        edit.notes.extend((!address.ip().is_loopback()).then(|| password::NO_ENCRYPTION.to_owned()));
+    }
+    Ok(())
+}

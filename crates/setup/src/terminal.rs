@@ -1,0 +1,193 @@
+//! The questions of a command that changes the configuration, and what happens without a terminal.
+
+use crate::edit::EditError;
+use crate::edit::prepared::{DnsEffect, PreparedEdit};
+use crate::prompt::{self, PromptError};
+use dynflare_command::exit::Exit;
+use dynflare_command::options::{Invocation, StepMode};
+use dynflare_command::output::Output;
+use dynflare_command::progress;
+use dynflare_config::Environment;
+use dynflare_config::record::full_name;
+use dynflare_core::quantity::format_rounded_duration;
+use dynflare_report::human::error_text;
+
+/// The input and the output of a command.
+#[derive(Clone, Copy, Debug)]
+pub struct TerminalSession<'t> {
+    pub(crate) invocation: &'t Invocation,
+    pub(crate) environment: &'t Environment,
+    pub(crate) output: &'t Output,
+    /// Whether a user can answer questions.
+    pub(crate) is_interactive: bool,
+}
+
+impl From<PromptError> for EditError {
+    fn from(error: PromptError) -> Self {
+        match error {
+            PromptError::Cancelled => Self::Cancelled,
+            PromptError::Failed(reason) => Self::failed("cannot read from this terminal", &reason, None),
+        }
+    }
+}
+
+impl<'t> TerminalSession<'t> {
+    /// Asks questions if the program runs at a terminal.
+    pub fn new(invocation: &'t Invocation, environment: &'t Environment, output: &'t Output) -> Self {
+        Self { invocation, environment, output, is_interactive: prompt::is_interactive() }
+    }
+
+    /// Prints a message between the questions.
+    pub(crate) fn say(&self, text: &str) {
+        if !text.is_empty() {
+            self.output.error(text);
+        }
+    }
+
+    /// Shows what the program does while the user waits.
+    pub(crate) async fn wait<T>(&self, message: &str, work: impl Future<Output = T>) -> T {
+        progress::show_while(message, self.output, Box::pin(work)).await
+    }
+
+    /// Fails if no user can answer. `argument` answers in scripts.
+    pub(crate) fn require_user(&self, subject: &str, argument: &str) -> Result<(), EditError> {
+        if self.is_interactive {
+            return Ok(());
+        }
+        let hint = format!("set it with `{argument}`");
+        Err(EditError::usage(
+            &format!("{subject} is missing"),
+            "there is no terminal to ask for it",
+            Some(&hint),
+        ))
+    }
+
+    /// Asks for a text that is not shown.
+    pub(crate) async fn secret(&self, question: &str, argument: &str) -> Result<String, EditError> {
+        self.require_user("an answer", argument)?;
+        Ok(prompt::secret(question).await?.expose().trim().to_owned())
+    }
+
+    /// Asks a question whose default answer is no.
+    pub(crate) async fn confirm(&self, question: &str) -> Result<bool, EditError> {
+        let answer = prompt::line(&format!("{question} [y/N]: ")).await?;
+        Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
+    }
+
+    /// Asks the providers what the change would do.
+    pub(crate) async fn plan(&self, edit: &PreparedEdit) -> Result<DnsEffect, EditError> {
+        self.wait("detecting the address and reading the records", edit.plan()).await
+    }
+
+    /// Tests a change, and asks before it redirects a record unless that `is_confirmed`. Then offers shorter TTLs.
+    pub(crate) async fn review(
+        &self,
+        edit: &mut PreparedEdit,
+        is_confirmed: bool,
+    ) -> Result<DnsEffect, EditError> {
+        let planned = self.plan(edit).await?;
+        let may_ask = !is_confirmed && self.invocation.steps == StepMode::Apply;
+        if planned.is_destructive && may_ask {
+            self.say(&planned.lines.join("\n"));
+            if !self.is_interactive {
+                let cause = "an existing record would get another address";
+                let text = error_text("cannot continue", cause, Some("add `--yes` to allow it"), "");
+                return Err(EditError::Failed(text, Exit::Usage));
+            }
+            if !self.confirm("This replaces the address of an existing record. Continue?").await? {
+                return Err(EditError::Cancelled);
+            }
+        }
+        let Some((_, _, ttl)) = edit.long_ttls.first().cloned() else { return Ok(planned) };
+        if may_ask && self.is_interactive {
+            self.say(&describe_long_ttls(edit).join("\n"));
+            if self.confirm(&format!("Shorten this to {ttl} s (ttl={ttl})?")).await? {
+                edit.shorten_ttls()?;
+            }
+        } else {
+            note_long_ttls(edit);
+        }
+        Ok(planned)
+    }
+
+    /// The same for a change that a daemon applies later. Scripts are not asked, and the user may ignore errors.
+    pub(crate) async fn review_before_start(
+        &self,
+        edit: &mut PreparedEdit,
+        is_confirmed: bool,
+    ) -> Result<(), EditError> {
+        if !self.is_interactive {
+            note_long_ttls(edit);
+            return Ok(());
+        }
+        match self.review(edit, is_confirmed).await {
+            Ok(planned) if planned.is_destructive && !is_confirmed => {}
+            Ok(planned) => self.say(&planned.lines.join("\n")),
+            Err(EditError::Cancelled) => return Err(EditError::Cancelled),
+            Err(error) => {
+                self.say(&error.text());
+                if !self.confirm("The names cannot be updated now. Continue anyway?").await? {
+                    return Err(EditError::Cancelled);
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Tells a user who is not asked how to shorten long TTLs.
+fn note_long_ttls(edit: &mut PreparedEdit) {
+    for (sentence, (selector, _, ttl)) in describe_long_ttls(edit).into_iter().zip(&edit.long_ttls) {
+        edit.notes.push(format!(
+            "{sentence}; to shorten this, run `dynflare set {} ttl={ttl}`",
+            full_name(selector)
+        ));
+    }
+}
+
+/// What a long TTL means, for each name that has one.
+pub(crate) fn describe_long_ttls(edit: &PreparedEdit) -> Vec<String> {
+    let describe = |(selector, ttl, _): &(String, u32, u32)| {
+        let time = format_rounded_duration(u64::from(*ttl));
+        format!("visitors of {} keep an old address for up to {time}", full_name(selector))
+    };
+    edit.long_ttls.iter().map(describe).collect()
+}
+
+/// Runs the questions until SIGINT, SIGTERM or SIGHUP. The handlers stay installed, so that these signals cannot
+/// interrupt the changes that follow.
+pub(crate) async fn until_interrupted<T>(
+    work: impl Future<Output = Result<T, EditError>>,
+) -> Result<T, EditError> {
+    let interrupt = wait_for_interrupt();
+    tokio::select! {
+        biased;
+        result = work => result,
+        () = interrupt => Err(EditError::Cancelled),
+    }
+}
+
+/// Completes on SIGINT, SIGTERM or SIGHUP. The handlers are installed by the call, not by the first poll, so
+/// that Ctrl-C at the first question is not missed.
+#[cfg(unix)]
+pub(crate) fn wait_for_interrupt() -> impl Future<Output = ()> {
+    use tokio::signal::unix::{SignalKind, signal};
+    let streams = [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()].map(signal);
+    async {
+        let [Ok(mut interrupt), Ok(mut terminate), Ok(mut hangup)] = streams else {
+            return std::future::pending().await;
+        };
+        tokio::select! {
+            _ = interrupt.recv() => {}
+            _ = terminate.recv() => {}
+            _ = hangup.recv() => {}
+        }
+    }
+}
+
+#[cfg(not(unix))]
+pub(crate) async fn wait_for_interrupt() {
+    if tokio::signal::ctrl_c().await.is_err() {
+        std::future::pending::<()>().await;
+    }
+}

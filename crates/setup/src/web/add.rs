@@ -1,0 +1,195 @@
+//! The pages that add names: the names, and if no account can update them, a provider and its credentials.
+//!
+//! Each form repeats the earlier answers in hidden fields, so the server keeps nothing between them.
+
+use super::layout::{FormField, FormPage, choice, hidden, label};
+use crate::edit::EditError;
+use crate::edit::add::{self, AddError, AddOptions, NewAccount, split_records};
+use crate::edit::draft::ConfigDraft;
+use crate::edit::file_edit::is_reference;
+use crate::edit::prepared::PreparedEdit;
+use crate::providers::{self, asked_fields};
+use dynflare_config::{Environment, secret_from_prompt_answer};
+use dynflare_net::http_server::ServerResponse;
+use dynflare_net::secret::Secret;
+use dynflare_provider::name_servers::COMMON;
+use dynflare_provider::registry::{self, FieldRequirement, FieldVisibility, ProviderInfo};
+use maud::{Markup, html};
+use std::collections::BTreeMap;
+
+/// The fields of the first page.
+const NAME_FIELDS: [&str; 3] = ["names", "proxied", "types"];
+
+/// Returns the change, or the page with the next question. `options` has the answers from the command line.
+pub(crate) async fn answer(
+    draft: ConfigDraft,
+    mut options: AddOptions,
+    page: &FormPage,
+) -> Result<PreparedEdit, ServerResponse> {
+    let form = &page.form;
+    let is_proxied = form.get("proxied").is_some();
+    let with_proxy = |name: String| match (is_proxied, name.contains('?')) {
+        (false, _) => name,
+        (true, has_options) => format!("{name}{}proxied=true", if has_options { '&' } else { '?' }),
+    };
+    options.records =
+        split_records(form.text("names").split_whitespace()).into_iter().map(with_proxy).collect();
+    options.types = ["A", "AAAA"]
+        .into_iter()
+        .find(|types| *types == form.text("types"))
+        .map(str::to_owned)
+        .or(options.types);
+    if !page.is_submitted || options.records.is_empty() {
+        return Err(names_page(page, None));
+    }
+    if form.get("other").is_some() {
+        return Err(provider_page(page, None));
+    }
+    if let Some(text) = form.get("provider") {
+        let info = providers::find(text).map_err(|reason| provider_page(page, Some(&reason)))?;
+        if form.get("has_credentials").is_none() {
+            return Err(credentials_page(page, info, None));
+        }
+        let values = read_credentials(page, "", info)
+            .map_err(|error| credentials_page(page, info, Some(&error.text())))?;
+        (options.provider, options.account) = (Some(info), Some(NewAccount { info, values }));
+    }
+    let (name, refusals) = match add::prepare(draft.clone(), &options).await {
+        Ok(edit) => return Ok(edit),
+        Err(AddError::NoAccount(name, refusals)) => (name, refusals),
+        Err(AddError::Other(error)) => return Err(names_page(page, Some(&error.text()))),
+    };
+    let problem = refusals.last().map(|refusal| refusal.error.text());
+    let provider = match options.account.map(|account| account.info).or(options.provider) {
+        Some(info) => Some(info),
+        None => add::suggest_provider(&draft, &name).await,
+    };
+    Err(match provider {
+        Some(info) => credentials_page(page, info, problem.as_deref()),
+        None => provider_page(page, problem.as_deref()),
+    })
+}
+
+fn names_field(page: &FormPage, has_focus: bool) -> Markup {
+    let hint = "the full name, such as `home.example.org`; separate several names with commas";
+    page.field(
+        &FormField { name: "names", label: "Name", hint, visibility: FieldVisibility::Plain },
+        has_focus,
+    )
+}
+
+fn names_page(page: &FormPage, problem: Option<&str>) -> ServerResponse {
+    let types = [("", "IPv4, and IPv6 if this machine has it"), ("A", "Only IPv4"), ("AAAA", "Only IPv6")];
+    let fields = html! {
+        (names_field(page, true))
+        (choice("checkbox", ("proxied", "true"), page.form.get("proxied").is_some(), "Hide my address behind Cloudflare's proxy"))
+        details {
+            summary { "Choose between IPv4 and IPv6" }
+            fieldset {
+                legend.unseen { "Addresses to publish" }
+                @for (value, text) in types { (choice("radio", ("types", value), value == page.form.text("types"), text)) }
+            }
+        }
+        button.primary { "Continue" }
+    };
+    page.respond("Which name should point to this machine?", problem, &page.form(&fields))
+}
+
+/// The answers of the first page. The name stays visible, because a typing error in it can be why no account has it.
+fn earlier_answers(page: &FormPage) -> Markup {
+    html! {
+        (names_field(page, false))
+        @for name in &NAME_FIELDS[1..] { @if let Some(value) = page.form.get(name) { (hidden(name, value)) } }
+    }
+}
+
+fn provider_page(page: &FormPage, problem: Option<&str>) -> ServerResponse {
+    let mut all = providers::all();
+    all.sort_by_key(|info| info.name.to_lowercase());
+    let mut offered = providers::similar(page.form.text("provider"));
+    if offered.is_empty() || page.form.text("provider").is_empty() || page.form.get("other").is_some() {
+        offered = COMMON.into_iter().filter_map(registry::find).collect();
+    }
+    let fields = html! {
+        (earlier_answers(page))
+        div.field {
+            label for="provider" { "DNS provider" }
+            p.quiet #provider-hint { "The company where you manage the domain's DNS records. Choose it below, or type a few letters." }
+            input type="text" #provider name="provider" list="providers" autofocus autocomplete="off"
+                autocapitalize="none" spellcheck="false" aria-describedby="provider-hint";
+            datalist #providers { @for info in &all { option value=(info.name) {} } }
+        }
+        // The first button is the one that the Enter key presses.
+        button.primary { "Continue" }
+        div.buttons { @for info in offered { button.secondary name="provider" value=(info.id) { (info.name) } } }
+        details {
+            summary { "Show all " (all.len()) " providers" }
+            ul.choices { @for info in &all { li { button.link name="provider" value=(info.id) { (info.name) } } } }
+        }
+    };
+    page.respond("Who manages this domain?", problem, &page.form(&fields))
+}
+
+fn credentials_page(page: &FormPage, info: &ProviderInfo, problem: Option<&str>) -> ServerResponse {
+    let fields = html! {
+        (earlier_answers(page))
+        (hidden("provider", info.id))
+        (hidden("has_credentials", "true"))
+        (credential_fields(page, "", info, true))
+        button.primary { "Check and continue" }
+        p { button.link name="other" value="true" { "Choose another provider" } }
+    };
+    page.respond(&format!("Access to {}", info.name), problem, &page.form(&fields))
+}
+
+/// The fields of an account. Their names start with `prefix`.
+pub(super) fn credential_fields(
+    page: &FormPage,
+    prefix: &str,
+    info: &ProviderInfo,
+    has_focus: bool,
+) -> Markup {
+    let (url, action) =
+        info.credential_page().map_or((info.docs, "Read where to find"), |page| (page, "Create"));
+    html! {
+        p {
+            (action) " the credentials at " a href=(url) target="_blank" rel="noreferrer" { (info.name) " (new tab)" }
+            ", then copy them here."
+        }
+        @for (index, field) in asked_fields(info).enumerate() {
+            @let label = label(field.key, field.requirement == FieldRequirement::Required);
+            @let name = format!("{prefix}{}", field.key);
+            (page.field(&FormField { name: &name, label: &label, hint: field.description, visibility: field.visibility }, has_focus && index == 0))
+        }
+    }
+}
+
+/// The values of [`credential_fields`], without what was copied by mistake.
+pub(super) fn read_credentials(
+    page: &FormPage,
+    prefix: &str,
+    info: &ProviderInfo,
+) -> Result<BTreeMap<String, String>, EditError> {
+    let mut values = BTreeMap::new();
+    for field in asked_fields(info) {
+        let mut value = page.form.text(&format!("{prefix}{}", field.key)).trim().to_owned();
+        let error = |cause: &str| EditError::usage(&format!("cannot use `{}`", field.key), cause, None);
+        if is_reference(&value) {
+            return Err(error("enter the value itself, not a file or a program"));
+        }
+        if value.is_empty() && field.requirement == FieldRequirement::Required {
+            return Err(error("it is empty"));
+        }
+        if !value.is_empty() && field.visibility == FieldVisibility::Secret {
+            let cleaned = secret_from_prompt_answer(
+                &Secret::new(value),
+                (field.key, "the form"),
+                &Environment::default(),
+            );
+            let (secret, _) = cleaned.map_err(|invalid| error(&invalid.message))?;
+            value = String::from(secret.expose());
+        }
+        values.extend((!value.is_empty()).then(|| (field.key.to_owned(), value)));
+    }
+    Ok(values)
+}

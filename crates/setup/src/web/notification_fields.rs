@@ -1,0 +1,141 @@
+//! The fields for a new notification target.
+
+use super::layout::{FormField, FormPage, choice, label};
+use crate::edit::prepared::PreparedEdit;
+use crate::edit::{EditError, tasks};
+use dynflare_config::{ConfigEditor, SecretsToRead};
+use dynflare_daemon::page::capitalize;
+use dynflare_notify::kinds::{
+    ChannelField, ChannelFieldKind, ChannelFieldRequirement, ChannelKind, ChannelTransport, KINDS,
+};
+use maud::{Markup, html};
+use toml_edit::Value;
+
+/// The optional fields that the form has, by kind. The others have good defaults.
+const OPTIONAL_FIELDS: &[(&str, &[&str])] = &[
+    ("mail", &["username", "password"]),
+    ("mqtt", &["username", "password"]),
+    ("ntfy", &["base_url", "username", "password"]),
+];
+
+/// The kinds that the form offers. A program can only be set up in the configuration file.
+fn kinds() -> impl Iterator<Item = &'static ChannelKind> {
+    KINDS.iter().filter(|kind| !matches!(kind.transport, ChannelTransport::Program))
+}
+
+fn is_required(field: &ChannelField) -> bool {
+    field.requirement == ChannelFieldRequirement::Required
+}
+
+/// The fields of a kind: the required ones first.
+fn fields(kind: &'static ChannelKind) -> impl Iterator<Item = &'static ChannelField> {
+    let optional = OPTIONAL_FIELDS.iter().find(|(name, _)| *name == kind.name).map_or(&[][..], |row| row.1);
+    let optional = optional.iter().filter_map(|key| kind.fields.iter().find(|field| field.key == *key));
+    kind.fields.iter().filter(|field| is_required(field)).chain(optional)
+}
+
+/// A choice of services. The fields of a service are only visible while it is selected.
+pub(crate) fn render(page: &FormPage, offers_none: bool) -> Markup {
+    let selected = page.form.text("notify");
+    // The name of the service ntfy is in lower case, but not descriptions such as "e-mail (SMTP)".
+    let title = |kind: &ChannelKind| {
+        if kind.title.contains(' ') { capitalize(kind.title) } else { kind.title.to_owned() }
+    };
+    let mut kinds: Vec<&ChannelKind> = kinds().collect();
+    kinds.sort_by_key(|kind| kind.title.to_lowercase());
+    html! {
+        fieldset {
+            legend.unseen { "Notification service" }
+            @if offers_none { (choice("radio", ("notify", ""), selected.is_empty(), "None")) }
+            @for kind in kinds {
+                div.target {
+                    (choice("radio", ("notify", kind.name), selected == kind.name, &title(kind)))
+                    div.settings { @for field in fields(kind) {
+                        @let (name, label) = (format!("{}.{}", kind.name, field.key), label(field.key, is_required(field)));
+                        (page.field(&FormField { name: &name, label: &label, hint: field.description, visibility: field.kind.visibility() }, false))
+                    } }
+                }
+            }
+        }
+    }
+}
+
+/// The keys and values of the table for a kind. `answer` returns the text for a key.
+fn table<'a>(kind: &'static ChannelKind, answer: impl Fn(&str) -> &'a str) -> Result<String, String> {
+    let mut table = ConfigEditor::default();
+    for field in fields(kind) {
+        match (answer(field.key).trim(), field.kind) {
+            ("", _) if is_required(field) => {
+                return Err(format!("{} requires `{}`: {}", kind.title, field.key, field.description));
+            }
+            ("", _) => {}
+            (text, ChannelFieldKind::List(_)) => {
+                table.set(&[field.key], text.split(',').map(str::trim).collect::<Value>());
+            }
+            (text, _) => table.set(&[field.key], text),
+        }
+    }
+    Ok(table.to_string())
+}
+
+/// Adds the chosen target, sends a test message to it, and returns its name.
+pub(crate) async fn add_target(edit: &mut PreparedEdit, page: &FormPage) -> Result<String, EditError> {
+    let error = |cause: &str| EditError::usage("cannot add the notification", cause, None);
+    let kind = kinds()
+        .find(|kind| kind.name == page.form.text("notify"))
+        .ok_or_else(|| error("choose a service"))?;
+    let table =
+        table(kind, |key| page.form.text(&format!("{}.{key}", kind.name))).map_err(|cause| error(&cause))?;
+    let name = tasks::add_notification(edit, kind.name, table)?;
+    tasks::test_notifications(
+        &edit.draft.settings(SecretsToRead::Notifications)?,
+        std::slice::from_ref(&name),
+    )
+    .await?;
+    edit.notes.push("a test message was sent; check that it has arrived".to_owned());
+    Ok(name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::edit::draft::ConfigDraft;
+    use dynflare_config::{ConfigArguments, Environment};
+
+    /// An acceptable value for every field of the form.
+    fn example(key: &str) -> &'static str {
+        match key {
+            "base_url" | "ping_url" | "webhook_url" => "https://notify.example.org/",
+            "from" => "Dynflare <dynflare@example.org>",
+            "room_id" => "!room:example.org",
+            "server" => "mail.example.org",
+            "to" => "a@example.org, b@example.org",
+            "chat_id" | "username" => "a \"quoted\" value",
+            _ => "s3cret",
+        }
+    }
+
+    #[test]
+    fn every_kind_results_in_a_valid_table_without_secrets() {
+        assert!(kinds().count() > 8 && kinds().all(|kind| kind.name != "program"));
+        for kind in kinds() {
+            let path = "/nonexistent/dynflare.toml".into();
+            let mut draft = ConfigDraft::new(path, &Environment::default(), &ConfigArguments::default());
+            draft.is_for_browser = true;
+            let mut edit = PreparedEdit::new(draft);
+            tasks::add_notification(&mut edit, kind.name, table(kind, example).expect("all values"))
+                .expect("a target");
+            let text = edit.draft.file.to_string();
+            let settings = edit.draft.settings(SecretsToRead::Notifications).expect(&text);
+            assert_eq!(settings.notify[kind.name].values.len(), fields(kind).count(), "{text}");
+            assert!(edit.draft.secrets.iter().all(|(_, secret)| !text.contains(secret.expose())), "{text}");
+        }
+    }
+
+    #[test]
+    fn names_a_missing_value() {
+        let discord = kinds().find(|kind| kind.name == "discord").expect("a kind");
+        let expected = "Discord requires `webhook_url`: the URL of the channel's webhook (a secret)";
+        assert_eq!(table(discord, |_| " "), Err(expected.to_owned()));
+    }
+}

@@ -1,0 +1,187 @@
+//! Decides which browsers are logged in, and limits the attempts to log in.
+//!
+//! A browser has a random cookie. Only a hash of it and of the password is kept, so a new password ends all sessions. Each
+//! form contains a token that follows from the cookie, because other sites can send forms with the browser's cookies.
+
+use super::form::FormData;
+use dynflare_net::atomic_file;
+use dynflare_net::encoding::hex;
+use dynflare_net::http_server::{IncomingRequest, header_values};
+use dynflare_net::secret::Secret;
+use hyper::header::HeaderValue;
+use ring::digest::{SHA256, digest};
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::path::PathBuf;
+
+const COOKIE: &str = "dynflare-session";
+
+/// The name of the form field with the token.
+pub(crate) const TOKEN_FIELD: &str = "form_token";
+
+/// How long a session lasts, in seconds.
+const LIFETIME: u64 = 7 * 24 * 3600;
+
+/// The maximum number of sessions. A further one ends the oldest.
+const MAX_SESSIONS: usize = 32;
+
+/// How long a wrong password counts, in seconds.
+pub(super) const ATTEMPT_WINDOW: u64 = 15 * 60;
+
+/// The number of wrong passwords that can count for one address, and for all together.
+const MAX_ATTEMPTS: (usize, usize) = (5, 30);
+
+/// The browsers that are logged in, and the recent attempts.
+#[derive(Debug, Default)]
+pub(crate) struct BrowserSessions {
+    /// The ends of the sessions, by their hashes.
+    ends: BTreeMap<String, u64>,
+    /// Keeps the sessions, because the service restarts for new secrets.
+    file: Option<PathBuf>,
+    attempts: Vec<(IpAddr, u64)>,
+}
+
+/// Returns 128 random bits as text.
+pub(crate) fn random_text() -> Secret {
+    let mut bytes = [0_u8; 16];
+    getrandom::fill(&mut bytes).expect("every supported system has random numbers");
+    Secret::new(hex(&bytes))
+}
+
+/// A hash of texts. Comparing hashes takes a time that says nothing about the texts.
+pub(crate) fn hash(texts: &[&str]) -> String {
+    hex(digest(&SHA256, texts.join("\0").as_bytes()).as_ref())
+}
+
+fn cookies<'r>(request: &IncomingRequest<'r>) -> impl Iterator<Item = &'r str> {
+    let cookies = header_values(request.headers, "cookie").flat_map(|line| line.split(';'));
+    cookies.filter_map(|cookie| cookie.trim().strip_prefix(COOKIE)?.strip_prefix('='))
+}
+
+/// Whether a reverse proxy says that the browser uses HTTPS.
+pub(super) fn is_encrypted(request: &IncomingRequest<'_>) -> bool {
+    header_values(request.headers, "x-forwarded-proto").any(|scheme| scheme == "https")
+}
+
+/// Whether the browser says that another site has sent the request. It only says so to localhost and over HTTPS
+/// (<https://www.w3.org/TR/fetch-metadata/>).
+pub(super) fn is_cross_site(request: &IncomingRequest<'_>) -> bool {
+    header_values(request.headers, "sec-fetch-site").any(|relation| relation != "same-origin")
+}
+
+/// Whether a form was sent by a page of the session with this token.
+pub(crate) fn is_own_form(request: &IncomingRequest<'_>, form: &FormData, token: &str) -> bool {
+    !is_cross_site(request) && hash(&[form.text(TOKEN_FIELD)]) == hash(&[token])
+}
+
+impl BrowserSessions {
+    /// Continues the sessions in a file.
+    pub(super) fn load(file: Option<PathBuf>) -> Self {
+        let saved = file.as_ref().and_then(|file| serde_json::from_slice(&std::fs::read(file).ok()?).ok());
+        Self { ends: saved.unwrap_or_default(), file, attempts: Vec::new() }
+    }
+
+    /// The token for the forms of a browser. `None` if it is not logged in.
+    pub(crate) fn form_token(
+        &self,
+        request: &IncomingRequest<'_>,
+        password: &Secret,
+        now: u64,
+    ) -> Option<String> {
+        let is_valid =
+            |cookie: &&str| self.ends.get(&hash(&[cookie, password.expose()])).is_some_and(|end| now < *end);
+        cookies(request).find(is_valid).map(|cookie| hash(&[cookie]))
+    }
+
+    /// Counts an attempt before the password is checked. Returns `false` if there were too many.
+    pub(super) fn note_attempt(&mut self, address: IpAddr, now: u64) -> bool {
+        self.attempts.retain(|(_, time)| now.abs_diff(*time) < ATTEMPT_WINDOW);
+        let own = self.attempts.iter().filter(|(other, _)| *other == address).count();
+        let is_allowed = own < MAX_ATTEMPTS.0 && self.attempts.len() < MAX_ATTEMPTS.1;
+        self.attempts.extend(is_allowed.then_some((address, now)));
+        is_allowed
+    }
+
+    /// Starts a session, and returns the value of `Set-Cookie`. Without a `Path`, the cookie applies to the directory in
+    /// which the browser sees the page, also behind a reverse proxy.
+    pub(crate) fn start(
+        &mut self,
+        request: &IncomingRequest<'_>,
+        password: &Secret,
+        now: u64,
+    ) -> HeaderValue {
+        // Only this attempt is forgotten: behind a reverse proxy, the others can be those of an attacker.
+        if let Some(own) = self.attempts.iter().rposition(|(address, _)| *address == request.peer.ip()) {
+            self.attempts.remove(own);
+        }
+        let oldest = self.ends.iter().min_by_key(|(_, end)| **end).map(|(oldest, _)| oldest.clone());
+        if let Some(oldest) = oldest.filter(|_| self.ends.len() >= MAX_SESSIONS) {
+            self.ends.remove(&oldest);
+        }
+        let cookie = random_text();
+        self.ends.insert(hash(&[cookie.expose(), password.expose()]), now + LIFETIME);
+        self.save();
+        let secure = if is_encrypted(request) { "; Secure" } else { "" };
+        let text =
+            format!("{COOKIE}={}; Max-Age={LIFETIME}; HttpOnly; SameSite=Lax{secure}", cookie.expose());
+        HeaderValue::from_str(&text).expect("invariant: the cookie is ASCII")
+    }
+
+    /// Ends the session of a browser.
+    pub(super) fn end(&mut self, request: &IncomingRequest<'_>, password: &Secret) {
+        for cookie in cookies(request) {
+            self.ends.remove(&hash(&[cookie, password.expose()]));
+        }
+        self.save();
+    }
+
+    fn save(&self) {
+        if let (Some(file), Ok(text)) = (&self.file, serde_json::to_vec(&self.ends)) {
+            // Without the file, the sessions end with this process.
+            atomic_file::replace(file, &text).ok();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use hyper::{HeaderMap, Method};
+
+    fn request(headers: &HeaderMap) -> IncomingRequest<'_> {
+        let peer = "192.0.2.1:50000".parse().expect("a socket address");
+        IncomingRequest {
+            peer,
+            proxy_header: None,
+            method: &Method::GET,
+            path: "/",
+            query: None,
+            headers,
+            body: &[],
+        }
+    }
+
+    #[test]
+    fn a_session_ends_after_a_week_with_a_new_password_and_on_request() {
+        let (mut sessions, password) = (BrowserSessions::default(), Secret::new("one"));
+        let cookie = sessions.start(&request(&HeaderMap::new()), &password, 0);
+        let cookie = cookie.to_str().expect("ASCII").split(';').next().unwrap_or_default();
+        let headers =
+            HeaderMap::from_iter([(hyper::header::COOKIE, format!("a=1; {cookie}").parse().expect("ASCII"))]);
+        let request = request(&headers);
+        assert!(sessions.form_token(&request, &password, LIFETIME - 1).is_some());
+        assert_eq!(sessions.form_token(&request, &password, LIFETIME), None);
+        assert_eq!(sessions.form_token(&request, &Secret::new("two"), 0), None);
+        sessions.end(&request, &password);
+        assert_eq!(sessions.form_token(&request, &password, 0), None);
+    }
+
+    #[test]
+    fn attempts_are_limited_for_each_address_and_for_all() {
+        let mut sessions = BrowserSessions::default();
+        let mut allowed =
+            |host: u8, now| (0..10).filter(|_| sessions.note_attempt([192, 0, 2, host].into(), now)).count();
+        assert_eq!((1..=8).map(|host| allowed(host, 0)).collect::<Vec<_>>(), [5, 5, 5, 5, 5, 5, 0, 0]);
+        assert_eq!((allowed(1, ATTEMPT_WINDOW - 1), allowed(1, ATTEMPT_WINDOW)), (0, 5));
+    }
+}

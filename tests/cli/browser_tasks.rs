@@ -1,0 +1,253 @@
+//! Changes in the browser at a running daemon: every task in a real browser, and the login over HTTP.
+
+use crate::cli::everyday::{ADDRESS, Home, NET_TOKEN, NEW_TOKEN, ntfy};
+use crate::cli::visitor::{PHONE, Response, Visitor, activate, fill, inspect, wait_for_text};
+use dynflare_testkit::browser::Browser;
+use serde_json::json;
+use std::process::Stdio;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+use tokio::io::{AsyncBufReadExt, BufReader};
+use tokio::process::{Child, Command};
+
+const PASSWORD: &str = "correct-horse";
+
+/// Starts a daemon with these words and variables. Returns it with a visitor who is not logged in.
+async fn start(mut words: Vec<String>, variables: &[(&str, &str)]) -> (Child, Visitor) {
+    words.extend(["--listen", "127.0.0.1:0"].map(str::to_owned));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
+    command.args(words).env_clear().envs(variables.iter().copied()).kill_on_drop(true);
+    let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("the program starts");
+    let mut lines = BufReader::new(child.stderr.take().expect("a pipe")).lines();
+    let address = loop {
+        let line = lines.next_line().await.expect("text").expect("the daemon opens the page");
+        if let Some((_, address)) = line.split_once("status pages at http://") {
+            break address.to_owned();
+        }
+    };
+    tokio::spawn(async move { while let Ok(Some(_)) = lines.next_line().await {} });
+    (child, Visitor { address, ..Visitor::default() })
+}
+
+async fn start_with_password(home: &Home) -> (Child, Visitor) {
+    start(home.words(&["run"]), &[("DYNFLARE_PAGE_PASSWORD", PASSWORD)]).await
+}
+
+async fn log_in(visitor: &mut Visitor) -> Response {
+    let response = visitor.send("POST", "/login", "", &format!("password={PASSWORD}")).await;
+    let page = visitor.follow(response).await;
+    page.shows(&["Add a name"]);
+    page
+}
+
+async fn wait_until(description: &str, is_so: impl Fn() -> bool) {
+    let wait = async {
+        while !is_so() {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(60), wait).await.expect(description);
+}
+
+#[tokio::test]
+async fn without_a_password_the_page_is_read_only() {
+    let home = Home::new().await;
+    let (_daemon, mut visitor) = start(home.words(&["run"]), &[]).await;
+    let page = visitor.get("/").await;
+    assert!(page.status == 200 && !page.body.contains("<form"), "{page:?}");
+    for (method, path, status) in [("GET", "/add", 404), ("GET", "/login", 404), ("POST", "/name", 405)] {
+        assert_eq!(visitor.send(method, path, "", "").await.status, status, "{path}");
+    }
+}
+
+#[tokio::test]
+async fn only_forms_of_a_browser_that_is_logged_in_are_accepted() {
+    let home = Home::new().await;
+    let (mut daemon, mut visitor) = start_with_password(&home).await;
+    let (stranger, text) = (visitor.clone(), home.read("dynflare.toml"));
+    for path in ["/", "/events", "/add", "/credentials", "/name?name=home.example.org"] {
+        assert_eq!(stranger.send("GET", path, "", "").await.header("location"), Some("login"), "{path}");
+    }
+    assert_eq!(
+        stranger.send("GET", "/metrics", "", "").await.status,
+        200,
+        "`listen` keeps the paths for programs"
+    );
+    let behind_proxy = stranger
+        .send("POST", "/login", "X-Forwarded-Proto: https\r\n", &format!("password={PASSWORD}"))
+        .await;
+    assert!(
+        behind_proxy
+            .header("set-cookie")
+            .is_some_and(|cookie| cookie.ends_with("HttpOnly; SameSite=Lax; Secure"))
+    );
+
+    let page = log_in(&mut visitor).await;
+    let removal = "name=home.example.org&task=keep";
+    let own = format!("form_token={}&{removal}", page.form_token());
+    for (client, headers, body, status) in [
+        (&stranger, "", &*own, 303),
+        (&visitor, "", removal, 403),
+        (&visitor, "Sec-Fetch-Site: same-site\r\n", &own, 403),
+        (&visitor, "Host: attacker.example.org\r\n", &own, 421),
+    ] {
+        assert_eq!(client.send("POST", "/name", headers, body).await.status, status, "{headers}{body}");
+    }
+    visitor.get(&format!("/name?{own}")).await.shows(&["Pause"]);
+    let marker = home.path("touched");
+    let answers = format!("names=a.example.org%3Fsource%3Dcommand:touch%2520{}", marker.display());
+    visitor.submit(&page, "/add", &answers).await.shows(&["Cannot make this change here"]);
+    assert_eq!((home.read("dynflare.toml"), marker.exists()), (text, false));
+
+    // The session survives a restart, but not its end.
+    daemon.kill().await.expect("the process belongs to the test");
+    let (_daemon, Visitor { address, .. }) = start_with_password(&home).await;
+    visitor.address = address;
+    visitor.get("/").await.shows(&["Log out"]);
+    visitor.submit(&page, "/logout", "").await.shows(&["Log in"]);
+    assert_eq!(visitor.send("POST", "/name", "", &own).await.header("location"), Some("login"));
+
+    for _ in 0..5 {
+        visitor.send("POST", "/login", "", "password=wrong").await.shows(&["password is wrong"]);
+    }
+    let blocked = visitor.send("POST", "/login", "", &format!("password={PASSWORD}")).await;
+    blocked.shows(&["Too many wrong passwords"]);
+    assert_eq!(blocked.header("set-cookie"), None);
+}
+
+#[tokio::test]
+async fn a_container_needs_only_the_password_and_follows_its_first_name() {
+    let home = Home::new().await;
+    let (volume, source) =
+        (home.path("volume").display().to_string(), format!("url:{}/", home.lab.sources[0].base()));
+    let words = ["run", "--panel", "1", "--quorum", "1", "--allow", "203.0.113.0/24", "--source", &source];
+    let variables = [
+        ("DYNFLARE_PAGE_PASSWORD", PASSWORD),
+        ("DYNFLARE_STATE_DIR", &volume),
+        ("XDG_CONFIG_HOME", &volume),
+        ("DYNFLARE_CONFIRM", "false"),
+    ];
+    let (_daemon, mut visitor) = start(words.map(str::to_owned).into(), &variables).await;
+    let page = log_in(&mut visitor).await;
+    page.shows(&["no names yet"]);
+    // The browser cannot choose another server for a provider, so the file leads to the fake one.
+    let file = "volume/dynflare/dynflare.toml";
+    let account =
+        format!("[providers.cloudflare]\nbase_url = \"{}/client/v4\"\ntoken = \"old\"\n", home.lab.api());
+    home.lab.folder.file(file, &(home.read(file) + &account));
+    let answers = format!("names=vpn.example.net&provider=cloudflare&has_credentials=true&token={NET_TOKEN}");
+    visitor.submit(&page, "/add", &answers).await.shows(&["Added vpn.example.net", "created"]);
+    home.lab.say(0, "203.0.113.8");
+    let follows = async {
+        while home.addresses("vpn.example.net") != ["203.0.113.8"] {
+            visitor.submit(&page, "/check", "").await;
+            tokio::time::sleep(Duration::from_millis(500)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(60), follows).await.expect("the daemon updates the new name");
+}
+
+#[tokio::test]
+async fn every_task_works_by_keyboard_on_a_phone_and_without_scripts() {
+    let Some(mut browser) = Browser::start() else { return };
+    for (width, scheme) in [(PHONE, "dark"), (1280, "light")] {
+        let (home, browser) = (Home::new().await, &mut browser);
+        let (_daemon, visitor) = start_with_password(&home).await;
+        let options = json!({ "script": width != PHONE, "width": width, "scheme": scheme });
+        browser.open(&format!("http://{}/", visitor.address), options).await;
+        inspect(browser, "tasks-login", width).await;
+        fill(browser, "password", PASSWORD).await;
+        activate(browser, "Log in", "Add a name").await;
+        change_names(browser, &home, width).await;
+        change_accounts(browser, &home, width).await;
+
+        (0..5).for_each(|source| home.lab.say(source, "203.0.113.8"));
+        activate(browser, "Check now", "Add a name").await;
+        wait_until("the daemon checks", || home.addresses("home.example.org") == ["203.0.113.8"]).await;
+        reload_until(browser, "stayed for").await;
+        inspect(browser, "tasks-status", width).await;
+        assert_eq!(browser.reported_problems().await, json!([]));
+    }
+}
+
+/// Loads the status page until it has a text. Without scripts, it does not update itself.
+async fn reload_until(browser: &mut Browser, text: &str) {
+    for _ in 0..120 {
+        if browser.text("main").await.concat().contains(text) {
+            return;
+        }
+        tokio::time::sleep(Duration::from_millis(500)).await;
+        browser.evaluate("document.body.remove(); location.reload()").await;
+        browser.wait_until("document.readyState === 'complete' && document.body !== null").await;
+    }
+    panic!("the page does not show {text:?}");
+}
+
+async fn back(browser: &mut Browser) {
+    activate(browser, "Back to the status", "Check now").await;
+}
+
+async fn change_names(browser: &mut Browser, home: &Home, width: u64) {
+    activate(browser, "Add a name", "Which name").await;
+    inspect(browser, "tasks-add", width).await;
+    fill(browser, "names", "www.example.org").await;
+    activate(browser, "Continue", "Replace the address of an existing record?").await;
+    inspect(browser, "tasks-confirm", width).await;
+    assert_eq!(home.addresses("www.example.org"), ["198.51.100.4"]);
+    activate(browser, "Replace the address", "Added www.example.org").await;
+    assert_eq!(
+        home.record("www.example.org").map(|record| (record.content, record.ttl)),
+        Some((ADDRESS.to_owned(), 60))
+    );
+    back(browser).await;
+    reload_until(browser, "www.example.org").await;
+
+    activate(browser, "www.example.org", "Remove, and keep").await;
+    inspect(browser, "tasks-name", width).await;
+    fill(browser, "proxied", "On").await;
+    activate(browser, "Save", "Set ").await;
+    assert!(home.record("www.example.org").is_some_and(|record| record.proxied));
+    for (button, is_paused) in [("Pause", true), ("Resume", false)] {
+        back(browser).await;
+        activate(browser, "www.example.org", "Remove, and keep").await;
+        activate(browser, button, "Set paused").await;
+        assert_eq!(home.read("dynflare.toml").contains("paused=true"), is_paused);
+    }
+    back(browser).await;
+    activate(browser, "www.example.org", "Remove, and keep").await;
+    activate(browser, "Remove, and delete the DNS records", "Delete these DNS records?").await;
+    activate(browser, "Delete the records", "Removed www.example.org").await;
+    assert!(home.record("www.example.org").is_none() && !home.read("dynflare.toml").contains("www"));
+    back(browser).await;
+}
+
+async fn change_accounts(browser: &mut Browser, home: &Home, width: u64) {
+    activate(browser, "Credentials", "Replace credentials").await;
+    for (token, expected) in [(NET_TOKEN, "failed"), (NEW_TOKEN, "Replaced the credentials")] {
+        fill(browser, "0.token", token).await;
+        browser.press("Enter").await;
+        wait_for_text(browser, expected).await;
+        inspect(browser, &format!("tasks-{}", expected.replace(' ', "-")), width).await;
+    }
+    assert_eq!(home.read("token").trim(), NEW_TOKEN);
+    back(browser).await;
+
+    let (server, count) = ntfy().await;
+    count.store(1, Ordering::Relaxed);
+    activate(browser, "Notifications", "Get a message").await;
+    browser.evaluate("document.querySelector('[name=notify][value=ntfy]').focus()").await;
+    browser.press("Space").await;
+    fill(browser, "ntfy.topic", "secret-topic").await;
+    fill(browser, "ntfy.base_url", server.base()).await;
+    inspect(browser, "tasks-notifications", width).await;
+    activate(browser, "Test and save", "Added the notification target").await;
+    for (button, expected) in
+        [("Send a test message", "Sent a test message"), ("Remove", "Removed the notification")]
+    {
+        back(browser).await;
+        activate(browser, "Notifications", "Send a test message").await;
+        activate(browser, button, expected).await;
+    }
+    assert!(count.load(Ordering::Relaxed) >= 3 && !home.read("dynflare.toml").contains("ntfy"));
+    back(browser).await;
+}

@@ -1,0 +1,129 @@
+//! Uses the forms of the program: over HTTP as a browser would, and in a real browser.
+
+use dynflare_testkit::browser::Browser;
+use serde_json::json;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
+
+/// A client that keeps its cookie and follows redirects.
+#[derive(Clone, Default)]
+pub(crate) struct Visitor {
+    /// Address and port.
+    pub(crate) address: String,
+    pub(crate) cookie: String,
+}
+
+#[derive(Debug)]
+pub(crate) struct Response {
+    pub(crate) status: u16,
+    head: String,
+    pub(crate) body: String,
+}
+
+impl Response {
+    pub(crate) fn header(&self, name: &str) -> Option<&str> {
+        let lines = self.head.lines().filter_map(|line| line.split_once(": "));
+        lines.filter(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value).next()
+    }
+
+    /// Checks that the page contains these texts.
+    #[track_caller]
+    pub(crate) fn shows(&self, texts: &[&str]) {
+        for text in texts {
+            assert!(self.body.contains(text), "{text:?} in {}", self.body);
+        }
+    }
+
+    pub(crate) fn form_token(&self) -> &str {
+        let value = self.body.split("name=\"form_token\" value=\"").nth(1).expect("a form");
+        value.split('"').next().unwrap_or_default()
+    }
+}
+
+impl Visitor {
+    /// Sends a request without following redirects. `headers` may replace the `Host`.
+    pub(crate) async fn send(&self, method: &str, path: &str, headers: &str, body: &str) -> Response {
+        let host =
+            if headers.contains("Host: ") { String::new() } else { format!("Host: {}\r\n", self.address) };
+        let request = format!(
+            "{method} {path} HTTP/1.1\r\n{host}{headers}Cookie: {}\r\nContent-Length: {}\r\n\r\n{body}",
+            self.cookie,
+            body.len()
+        );
+        let mut stream = TcpStream::connect(&self.address).await.expect("the server listens");
+        stream.write_all(request.as_bytes()).await.expect("the server reads");
+        let mut text = String::new();
+        stream.read_to_string(&mut text).await.expect("text");
+        let (head, body) = text.split_once("\r\n\r\n").expect("a complete response");
+        assert!(!text.contains("cfut_"), "no token is ever sent to the browser: {text}");
+        let status = head.split(' ').nth(1).and_then(|status| status.parse().ok()).expect("a status");
+        Response { status, head: head.to_owned(), body: body.to_owned() }
+    }
+
+    /// Keeps the cookie of a response, and follows its redirects, which must be relative.
+    pub(crate) async fn follow(&mut self, mut response: Response) -> Response {
+        if let Some(cookie) = response.header("set-cookie") {
+            cookie.split(';').next().unwrap_or_default().clone_into(&mut self.cookie);
+        }
+        while let Some(path) = response.header("location") {
+            assert!(!path.starts_with('/'), "{path}");
+            response = self.send("GET", &format!("/{}", path.trim_start_matches("./")), "", "").await;
+        }
+        response
+    }
+
+    pub(crate) async fn get(&mut self, path: &str) -> Response {
+        self.follow(self.send("GET", path, "", "").await).await
+    }
+
+    /// Submits the form of a page, and returns the next one.
+    pub(crate) async fn submit(&mut self, form: &Response, path: &str, answers: &str) -> Response {
+        let body = format!("form_token={}&{answers}", form.form_token());
+        self.follow(self.send("POST", path, "", &body).await).await
+    }
+}
+
+/// Activates the link or button with this text by keyboard, and waits until the page contains `expected`.
+pub(crate) async fn activate(browser: &mut Browser, text: &str, expected: &str) {
+    let find =
+        format!("[...document.querySelectorAll('a, button')].find(one => one.textContent === {text:?})");
+    browser.wait_until(&format!("{find} !== undefined")).await;
+    browser.evaluate(&format!("{find}.focus()")).await;
+    browser.press("Enter").await;
+    wait_for_text(browser, expected).await;
+}
+
+pub(crate) async fn wait_for_text(browser: &mut Browser, text: &str) {
+    browser
+        .wait_until(&format!(
+            "document.readyState === 'complete' && document.body.innerText.includes({text:?})"
+        ))
+        .await;
+}
+
+/// Types into the field with this name.
+pub(crate) async fn fill(browser: &mut Browser, name: &str, text: &str) {
+    browser.evaluate(&format!("document.getElementsByName({name:?})[0].focus()")).await;
+    type_text(browser, text).await;
+}
+
+/// Types a text into the focused field.
+pub(crate) async fn type_text(browser: &mut Browser, text: &str) {
+    for character in text.chars() {
+        browser.press(&character.to_string()).await;
+    }
+}
+
+/// The width of a phone. There, the browser runs no scripts.
+pub(crate) const PHONE: u64 = 390;
+
+/// Takes a picture, and checks the width of the page. With scripts, it also runs axe.
+pub(crate) async fn inspect(browser: &mut Browser, name: &str, width: u64) {
+    browser.picture(&format!("{name}-{width}")).await;
+    if width != PHONE {
+        let axe = browser.axe().await;
+        assert_eq!((&axe["violations"], &axe["incomplete"]), (&json!([]), &json!([])), "{name}");
+    }
+    let page_width = browser.evaluate("document.documentElement.scrollWidth").await;
+    assert!(page_width.as_u64() <= Some(width), "{name}: {page_width}");
+}
