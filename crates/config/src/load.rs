@@ -117,12 +117,12 @@ pub fn load(
 
 /// The path of the configuration file that is in effect, if there is one.
 pub fn config_path(environment: &Environment, arguments: &ConfigArguments) -> Option<PathBuf> {
-    file::find(arguments.config(), environment).path().map(Path::to_owned)
+    file::find(arguments.file(), environment).path().map(Path::to_owned)
 }
 
 /// The note for a user whose own configuration is used, although the installed service has another one.
 pub fn service_notice(environment: &Environment, arguments: &ConfigArguments) -> Option<ConfigNotice> {
-    let ConfigFilePath::Default(path) = file::find(arguments.config(), environment) else { return None };
+    let ConfigFilePath::Default(path) = file::find(arguments.file(), environment) else { return None };
     let service = Path::new(default_paths::SYSTEM_CONFIG);
     let has_service =
         || service.exists() && Path::new(default_paths::SERVICE_STATE_DIR).symlink_metadata().is_ok();
