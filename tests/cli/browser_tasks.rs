@@ -73,6 +73,8 @@ async fn only_forms_of_a_browser_that_is_logged_in_are_accepted() {
         200,
         "`listen` keeps the paths for programs"
     );
+    assert_eq!(stranger.send("GET", "/metrics", "X-Forwarded-For: 192.0.2.1\r\n", "").await.status, 303);
+    assert_eq!(stranger.send("POST", "/login", "Origin: null\r\n", "password=wrong").await.status, 403);
     let behind_proxy = stranger
         .send("POST", "/login", "X-Forwarded-Proto: https\r\n", &format!("password={PASSWORD}"))
         .await;
@@ -112,7 +114,9 @@ async fn only_forms_of_a_browser_that_is_logged_in_are_accepted() {
     }
     let blocked = visitor.send("POST", "/login", "", &format!("password={PASSWORD}")).await;
     blocked.shows(&["Too many wrong passwords"]);
-    assert_eq!(blocked.header("set-cookie"), None);
+    assert!(!blocked.header("set-cookie").unwrap_or_default().contains("session"));
+    let (proxied, body) = ("X-Forwarded-For: 192.0.2.1\r\n", format!("password={PASSWORD}"));
+    assert_eq!(visitor.send("POST", "/login", proxied, &body).await.status, 303, "another visitor");
 }
 
 #[tokio::test]

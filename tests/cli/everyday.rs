@@ -197,7 +197,7 @@ async fn a_second_provider_is_found_by_its_domain_and_only_saved_if_it_accepts_t
     let home = Home::new().await;
     let duckdns = TestHttpServer::http(handler(|request| {
         let is_valid = request.uri().query().is_some_and(|query| query.contains("token=a-b-c"));
-        async move { reply(200, if is_valid { "OK" } else { "KO" }) }
+        async move { reply(200, if is_valid { "OK\n203.0.113.7\n\nUPDATED" } else { "KO" }) }
     }))
     .await;
     let before = home.everything();

@@ -54,7 +54,7 @@ async fn every_error_has_a_message_in_the_list_of_mistakes() {
     for (arguments, code, message) in [
         (&["check", "--panel", "0"][..], 2, "`panel`"),
         (&["history", "--since", "foo"], 2, "cannot use --since: expected a time"),
-        (&["init"], 2, "cannot create a configuration: the DNS provider is missing"),
+        (&["init"], 2, "the DNS provider is missing: there is no terminal"),
         (&["kick", "--state-dir", &there], 1, "cannot reach the daemon: "),
         (&["generate", "compose", "--output", &there], 2, "compose.yaml already exists; nothing was written"),
         (&["serve", "--config", &nothing], 2, "cannot start: the configuration has no table `[serve]`"),

@@ -81,7 +81,7 @@ async fn an_unknown_target_and_a_configuration_without_targets_are_errors() {
     );
     let ran = program(arguments(&folder, "", &[]), vec![]).await;
     ran.exits(2).warns(
-        "error: no notification targets are configured\n  hint: add a table such as `[notify.ntfy]` with `topic = \"…\"` to the configuration file\n",
+        "error: no notification targets are configured\n  hint: add one with `dynflare notify add ntfy://TOPIC`\n",
     );
 }
 

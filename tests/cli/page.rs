@@ -14,7 +14,7 @@ async fn page_matches_status_and_updates_live() {
     daemon.says("\"outcome\":\"changed\"").await;
     browser.open(&format!("http://{at}/"), json!({})).await;
     browser.wait_until("document.getElementById('live').textContent === 'Live'").await;
-    browser.wait_until("document.querySelectorAll('#changes tbody tr').length === 1").await;
+    browser.wait_until("document.querySelectorAll('#changes .timeline li').length === 1").await;
 
     let said = daemon.asked(&["status", "--json"]).await.exits(0).stdout;
     let said: Value = serde_json::from_str(&said).expect("JSON");
@@ -44,7 +44,7 @@ async fn page_matches_status_and_updates_live() {
     (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
     daemon.asked(&["kick"]).await.exits(0);
     browser.wait_until("document.querySelector('#records tbody tr').innerText.includes('203.0.113.8')").await;
-    browser.wait_until("document.querySelectorAll('#changes tbody tr').length === 2").await;
+    browser.wait_until("document.querySelectorAll('#changes .timeline li').length === 2").await;
     assert_eq!(browser.evaluate("window.same").await, json!(true), "the page was not reloaded");
     assert_eq!(browser.reported_problems().await, json!([]));
     daemon.stop().await;

@@ -194,6 +194,8 @@ fn sources_and_providers_do_not_sleep() {
         let driving = path == "crates/source/src/detection.rs" || path == "crates/source/src/retry_timer.rs";
         // This file waits for asynchronous changes on behalf of all REST providers.
         let driving = driving || path == "crates/provider/src/rest/api_client.rs";
+        // This file keeps the requests to a provider within its documented rate.
+        let driving = driving || path == "crates/provider/src/budgets.rs";
         if !translating || driving {
             continue;
         }

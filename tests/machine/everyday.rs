@@ -93,6 +93,9 @@ async fn each_task_is_one_command_and_the_service_follows_it() {
     });
     let page = submit(&machine, "name", "name=nas.example.org&task=pause");
     assert!(page.contains("Set paused=true"), "the session survives the restart: {page}");
+    // Until its restart, the service would use the old secret for the same file name.
+    submit(&machine, "credentials", &format!("account=cloudflare&0.token={}", TOKENS[1].0));
+    assert_eq!([read("cloudflare-token"), read("cloudflare-token-2")], [TOKENS[0].0, TOKENS[1].0]);
 
     // Root does not trust the service.
     let before = read("dynflare.toml");

@@ -7,8 +7,6 @@
 mod generic;
 mod mail;
 mod messengers;
-#[cfg(test)]
-mod tests;
 mod url;
 
 use crate::draft::{DraftEntry, DraftNotificationTarget, DraftValue, ImportDraft};

@@ -81,10 +81,10 @@ impl BrowserTasks {
         configured: Secret,
         form: FormData,
     ) -> ServerResponse {
-        if sessions::is_cross_site(request) {
+        if sessions::is_foreign_login(request) {
             return foreign_form();
         }
-        if !self.access().sessions.note_attempt(request.peer.ip(), now()) {
+        if !self.access().sessions.note_attempt(sessions::visitor_address(request), now()) {
             let problem = format!("too many wrong passwords; try again in {} minutes", ATTEMPT_WINDOW / 60);
             return login_page(request, Some(&problem));
         }
@@ -136,7 +136,8 @@ impl PageTasks for BrowserTasks {
                 "this page is only for the own network; set `listen` to change that",
             ));
         }
-        if request.path == "/healthz" || access.has_chosen_address && PROGRAM_PATHS.contains(&request.path) {
+        let is_open_to_programs = access.has_chosen_address && !sessions::is_forwarded(request);
+        if request.path == "/healthz" || is_open_to_programs && PROGRAM_PATHS.contains(&request.path) {
             return PageRoute::Status(None);
         }
         let (is_submitted, form) = (request.method == Method::POST, FormData::of(request));
@@ -191,7 +192,7 @@ fn login_page(request: &IncomingRequest<'_>, problem: Option<&str>) -> ServerRes
         @if is_exposed { (layout::note(password::NO_ENCRYPTION)) }
         (layout::note("to set a new password, run `dynflare page` on the machine"))
     };
-    page.respond("Log in", problem, &body)
+    page.respond("Log in", problem, &body).with_header(SET_COOKIE, sessions::login_page_cookie())
 }
 
 /// The links and buttons at the top of the status page.

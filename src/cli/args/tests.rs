@@ -189,7 +189,7 @@ fn help_and_version_are_not_errors() {
 
 #[test]
 fn the_help_of_a_command_lists_its_own_options_first() {
-    for (line, option) in [("demo --help", "--once"), ("init --help", "--provider")] {
+    for (line, option) in [("update --help", "--force"), ("init --help", "--provider")] {
         let help = stop(line).text(ColourMode::Never);
         let (own, general) = help.split_once("\nGeneral options:\n").unwrap_or_else(|| panic!("{help}"));
         assert!(own.contains(option) && !own.contains("--quorum"), "{help}");
@@ -207,7 +207,9 @@ fn the_examples_in_the_help_are_valid() {
     let examples: Vec<&str> = lines.filter_map(|line| Some(line.split_once("dynflare ")?.1)).collect();
     assert!(examples.len() >= 3, "{texts:?}");
     for example in examples {
-        invoke(example.split(" > ").next().unwrap_or_default());
+        // A description follows after several spaces.
+        let command = example.split(" > ").flat_map(|part| part.split("  ")).next();
+        invoke(command.unwrap_or_default());
     }
 }
 
@@ -234,7 +236,7 @@ fn names_the_feature_that_a_missing_command_needs() {
             format!("this program was built without `{command}`; use a build with the feature `{feature}`");
         let sentence = stop(&format!("{command} --no-such-argument")).sentence();
         assert_eq!(sentence == refusal, !is_built, "{command}: {sentence}");
-        let sentence = stop(&format!("notify {command}")).sentence();
+        let sentence = stop(&format!("service {command}")).sentence();
         assert!(!is_built || !sentence.contains("built without"), "{sentence}");
     }
     assert!(!stop("serv").sentence().contains("built without"));

@@ -94,6 +94,7 @@ impl Home {
 
     fn file(&self, name: &str, text: &str) -> PathBuf {
         let path = self.folder.join(name);
+        fs::create_dir_all(path.parent().expect("a folder")).expect("the folder can be created");
         fs::write(&path, text).expect("the file can be written");
         fs::set_permissions(&path, fs::Permissions::from_mode(0o600)).expect("the test owns the file");
         path

@@ -14,7 +14,7 @@ use super::password::{PasswordChecker, PasswordCheckerBusy};
 use super::pause::PauseDetector;
 use super::rate::{ClientRateLimit, ClientRateLimiter, RateDecision};
 use super::request::{Dyndns2Request, MOST_NAMES};
-use super::requested_updates::{RequestedName, RequestedUpdates, UpdateClient};
+use super::requested_updates::{NameInRequest, RequestedUpdates, UpdateClient};
 use super::return_codes::{self, Dyndns2Code, Dyndns2Line};
 use super::shared_logins::SharedLoginStore;
 use dynflare_core::address::Prefix;
@@ -443,14 +443,14 @@ impl UpdateEndpoint {
         requested: RequestedUpdates,
     ) -> Vec<Dyndns2Line> {
         let RequestedUpdates { updates, results, has_devices } = requested;
-        for RequestedName { name, refusal, .. } in &results {
+        for NameInRequest { name, refusal, .. } in &results {
             if let (Some(name), Some(line)) = (name, refusal) {
                 self.log_refusal(caller, name.to_string(), line);
             }
         }
         let lines = self.apply_updates(state, updates).await;
         let line =
-            |RequestedName { update, refusal, .. }| match (update.map(|index: usize| &lines[index]), refusal)
+            |NameInRequest { update, refusal, .. }| match (update.map(|index: usize| &lines[index]), refusal)
             {
                 (Some(line), Some(refusal)) => line.with_refused_family(&refusal),
                 (line, refusal) => {

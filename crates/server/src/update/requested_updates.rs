@@ -25,13 +25,13 @@ pub(super) struct RequestedUpdates {
     /// At most one for each name.
     pub(super) updates: Vec<HostnameUpdate>,
     /// One for each line of the response.
-    pub(super) results: Vec<RequestedName>,
+    pub(super) results: Vec<NameInRequest>,
     /// Whether the request updates devices behind the router.
     pub(super) has_devices: bool,
 }
 
 /// What happens to a name. It has both an update and a refusal if only one address family can be published.
-pub(super) struct RequestedName {
+pub(super) struct NameInRequest {
     /// `None` if it is not a valid name.
     pub(super) name: Option<DomainName>,
     /// The index of its update.
@@ -102,7 +102,7 @@ impl RequestedUpdates {
             })
         });
         if update.is_some() || desired.refusal.is_some() {
-            self.results.push(RequestedName { name, update, refusal: desired.refusal });
+            self.results.push(NameInRequest { name, update, refusal: desired.refusal });
         }
     }
 }

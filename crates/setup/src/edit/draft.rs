@@ -160,7 +160,7 @@ impl ConfigDraft {
         let is_file = |name: &String| {
             reference.is_some_and(|text| text.starts_with("file:")) || self.path.with_file_name(name).exists()
         };
-        if let Some(name) = own.filter(is_file) {
+        if let Some(name) = own.filter(is_file).filter(|_| !self.needs_unused_file_names()) {
             self.secrets.retain(|(other, _)| *other != name);
             self.secrets.push((name, secret.clone()));
         } else {
@@ -176,6 +176,10 @@ impl ConfigDraft {
         let is_free = |name: &String| {
             let path = self.path.with_file_name(name);
             let is_same = || std::fs::read_to_string(&path).is_ok_and(|text| text.trim() == secret.expose());
+            let is_passed = Path::new(config::SERVICE_CREDENTIALS).join(name).exists();
+            if self.needs_unused_file_names() && (is_passed || path.symlink_metadata().is_ok()) {
+                return false;
+            }
             // A file that only the replaced configuration needs can be used again.
             (path.symlink_metadata().is_err()
                 || is_same() && !self.is_for_browser
@@ -186,6 +190,11 @@ impl ConfigDraft {
         let name = numbered(&default_name).find(is_free).expect("there is always a free number");
         self.secrets.push((name.clone(), secret.clone()));
         name
+    }
+
+    /// Until its restart, the service has the old secret for a name, and would send it to a server from the browser.
+    fn needs_unused_file_names(&self) -> bool {
+        self.is_for_browser && self.path == Path::new(SERVICE_CONFIG)
     }
 
     fn count_references(&self, file: &ConfigEditor, name: &str) -> usize {
@@ -254,17 +263,11 @@ impl ConfigDraft {
             new.remove(&["records"]);
             old.remove(&["records"]);
         }
-        let (old, new) = (old.to_string(), new.to_string());
-        let (old_lines, new_lines): (BTreeSet<&str>, BTreeSet<&str>) =
-            (old.lines().collect(), new.lines().collect());
-        for line in old.lines().filter(|line| !new_lines.contains(line) && !line.trim().is_empty()) {
-            // The value of another setting can be a secret.
-            let is_record = line.trim_start().starts_with(['"', '\'']) || line.starts_with("record");
-            let shown = line.split_once(" =").filter(|_| !is_record).map_or(line, |(key, _)| key);
-            let _ = writeln!(text, "  - {shown}");
-        }
-        for line in new.lines().filter(|line| !old_lines.contains(line) && !line.trim().is_empty()) {
-            let _ = writeln!(text, "  + {line}");
+        if self.is_for_browser {
+            // Other lines can contain saved secrets, which the browser never gets.
+            text += &line_differences(&old.records().join("\n"), &new.records().join("\n"), |line| line);
+        } else {
+            text += &line_differences(&old.to_string(), &new.to_string(), without_value);
         }
         for (name, _) in &self.secrets {
             let _ = writeln!(text, "  save the new secret in {}", self.path.with_file_name(name).display());
@@ -278,6 +281,25 @@ impl ConfigDraft {
         let mut written = write(&self.files(), OverwriteProtection::Off)?;
         written.delete_backup_of(&self.path);
         Ok(written)
+    }
+}
+
+/// The removed lines, as `shorten` returns them, and the added ones.
+fn line_differences(old: &str, new: &str, shorten: fn(&str) -> &str) -> String {
+    let only_in = |text: &str, other: &str, mark: char, shorten: fn(&str) -> &str| {
+        let others: BTreeSet<&str> = other.lines().collect();
+        let lines = text.lines().filter(|line| !others.contains(line) && !line.trim().is_empty());
+        lines.map(|line| format!("  {mark} {}\n", shorten(line))).collect::<Vec<_>>().concat()
+    };
+    only_in(old, new, '-', shorten) + &only_in(new, old, '+', |line| line)
+}
+
+/// The key of a setting, whose value can be a secret. A record stays complete.
+fn without_value(line: &str) -> &str {
+    let is_quoted_value = |start: &str| start.matches(['"', '\'']).count() == 1;
+    match line.split_once('=') {
+        Some((key, _)) if !line.starts_with("record") && !is_quoted_value(key) => key.trim_end(),
+        _ => line,
     }
 }
 
@@ -301,4 +323,24 @@ pub(crate) fn default_path(environment: &Environment) -> PathBuf {
     let paths = default_config_paths(environment);
     let path = if output_file::is_root() { paths.last() } else { paths.first() };
     path.cloned().unwrap_or_else(|| PathBuf::from("dynflare.toml"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_differences_omit_saved_secrets() {
+        let old = "version = 1\nrecords = [\n  \"a.example.org?ttl=60\",\n]\ntoken=\"abc\"\n\"Authorization\" = \"abc\"\n";
+        let mut draft =
+            ConfigDraft::new(PathBuf::new(), &Environment::default(), &ConfigArguments::default());
+        draft.previous = Some(Secret::new(old));
+        let shown = draft.differences();
+        assert!(
+            shown.contains("-   \"a.example.org?ttl=60\",\n  - ]\n  - token\n  - \"Authorization\"\n"),
+            "{shown}"
+        );
+        draft.is_for_browser = true;
+        assert_eq!(draft.differences(), "  - a.example.org?ttl=60");
+    }
 }

@@ -67,13 +67,16 @@ fn save_requested() -> Result<crate::output_file::WrittenFiles, EditError> {
     use std::io::Read as _;
     /// The maximum size of a request in bytes.
     const MAX_SIZE: u64 = 1024 * 1024;
+    /// Each change can create a file.
+    const MAX_EDITS: usize = 256;
     let error =
         |cause| EditError::failed("cannot make the change that the service has requested", cause, None);
     // A link could lead to a file that only root may read, and a named pipe could block.
     let file =
         open(REQUEST, OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC, Mode::empty());
     let edits = file.ok().and_then(|file| serde_json::from_reader(fs::File::from(file).take(MAX_SIZE)).ok());
-    let edits: Vec<FileEdit> = edits.ok_or_else(|| error("the request is invalid"))?;
+    let edits = edits.filter(|edits: &Vec<FileEdit>| edits.len() <= MAX_EDITS);
+    let edits = edits.ok_or_else(|| error("the request is invalid"))?;
     let mut arguments = ConfigArguments::default();
     arguments.set_config(Some(SERVICE_CONFIG.into()));
     let mut draft = ConfigDraft::open(&Environment::default(), &arguments)?;

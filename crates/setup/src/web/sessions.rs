@@ -16,6 +16,9 @@ use std::path::PathBuf;
 
 const COOKIE: &str = "dynflare-session";
 
+/// The cookie that the login page sets. Browsers omit it from the forms of other sites.
+const LOGIN_PAGE_COOKIE: &str = "dynflare-login=1";
+
 /// The name of the form field with the token.
 pub(crate) const TOKEN_FIELD: &str = "form_token";
 
@@ -65,8 +68,34 @@ pub(super) fn is_encrypted(request: &IncomingRequest<'_>) -> bool {
 
 /// Whether the browser says that another site has sent the request. It only says so to localhost and over HTTPS
 /// (<https://www.w3.org/TR/fetch-metadata/>).
-pub(super) fn is_cross_site(request: &IncomingRequest<'_>) -> bool {
+fn is_cross_site(request: &IncomingRequest<'_>) -> bool {
     header_values(request.headers, "sec-fetch-site").any(|relation| relation != "same-origin")
+}
+
+/// The value of `Set-Cookie` for the login page.
+pub(super) fn login_page_cookie() -> HeaderValue {
+    let text = format!("{LOGIN_PAGE_COOKIE}; HttpOnly; SameSite=Strict");
+    HeaderValue::from_str(&text).expect("invariant: the cookie is ASCII")
+}
+
+/// Whether another site has made a browser send the login form. It could use up the attempts of the owner.
+pub(super) fn is_foreign_login(request: &IncomingRequest<'_>) -> bool {
+    let has_cookie = header_values(request.headers, "cookie").any(|line| line.contains(LOGIN_PAGE_COOKIE));
+    is_cross_site(request) || request.headers.contains_key("origin") && !has_cookie
+}
+
+/// Whether a reverse proxy says that it has passed the request on.
+pub(super) fn is_forwarded(request: &IncomingRequest<'_>) -> bool {
+    ["forwarded", "x-forwarded-for", "x-forwarded-proto"]
+        .iter()
+        .any(|name| request.headers.contains_key(*name))
+}
+
+/// The address for which an attempt counts. A reverse proxy on this machine can name that of its visitor.
+pub(super) fn visitor_address(request: &IncomingRequest<'_>) -> IpAddr {
+    let peer = request.peer.ip().to_canonical();
+    let named = header_values(request.headers, "x-forwarded-for").flat_map(|line| line.split(',')).last();
+    named.filter(|_| peer.is_loopback()).and_then(|address| address.trim().parse().ok()).unwrap_or(peer)
 }
 
 /// Whether a form was sent by a page of the session with this token.
@@ -111,7 +140,8 @@ impl BrowserSessions {
         now: u64,
     ) -> HeaderValue {
         // Only this attempt is forgotten: behind a reverse proxy, the others can be those of an attacker.
-        if let Some(own) = self.attempts.iter().rposition(|(address, _)| *address == request.peer.ip()) {
+        if let Some(own) = self.attempts.iter().rposition(|(address, _)| *address == visitor_address(request))
+        {
             self.attempts.remove(own);
         }
         let oldest = self.ends.iter().min_by_key(|(_, end)| **end).map(|(oldest, _)| oldest.clone());

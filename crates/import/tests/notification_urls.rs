@@ -1,6 +1,6 @@
 //! Tests of the meaning of URLs. For those of Apprise, the expected values were compared with Apprise 2.4.0.
 
-use crate::notification_tables;
+use dynflare_import::notification_tables;
 
 /// The values of all targets of a URL in the order of their tables, and the remarks.
 fn converted(url: &str) -> (String, Vec<String>) {
