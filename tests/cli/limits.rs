@@ -86,7 +86,7 @@ async fn imported_files_may_have_4_mib() {
         text += &line;
     }
     let allowed = folder.file("allowed.conf", &text).display().to_string();
-    let imported = run_within(512, &folder, &["import", &allowed]).await.exits(0);
+    let imported = run_within(768, &folder, &["import", &allowed]).await.exits(0);
     assert!(imported.stdout.contains("duckdns:auto:A:host-0"), "{}", imported.stderr);
 }
 

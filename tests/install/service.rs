@@ -153,6 +153,7 @@ impl Drop for FakeSystem {
 }
 
 const STARTED: &str = "started the service, which also starts with the system";
+const UNTESTED: &str = "was not tested, because Cloudflare does not answer";
 const UNIT: &str = "etc/systemd/system/dynflare.service";
 
 #[test]
@@ -174,7 +175,8 @@ fn installs_a_name_and_a_token_and_removes_everything_again() {
         "/etc/systemd/system/dynflare-secrets.service",
     ];
     let expected: Vec<String> = created.iter().map(|path| format!("created {path}")).collect();
-    assert_eq!((&steps[..6], steps[6].as_str(), notes), (&expected[..], STARTED, Vec::new()));
+    assert_eq!((&steps[..6], steps[6].as_str()), (&expected[..], STARTED));
+    assert_eq!(notes[1..], [format!("home.example.org {UNTESTED}")]);
     assert_eq!(planned[..6], created.map(|path| format!("create {path}")));
 
     let config = system.read("etc/dynflare/dynflare.toml");
@@ -194,10 +196,12 @@ fn installs_a_name_and_a_token_and_removes_everything_again() {
         assert!(!system.read(path).contains(TOKEN), "{path}");
     }
 
-    // The same command changes nothing and restarts the service. A new token is used.
-    assert_eq!(system.service(&[&token], &install), (vec![STARTED.to_owned()], Vec::new()));
-    let (steps, _) = system.service(&["CLOUDFLARE_API_TOKEN=cfut_another0123456789"], &install);
-    assert_eq!(steps, ["replaced /etc/dynflare/cloudflare-token", STARTED]);
+    // The same command changes nothing and restarts the service. A token that cannot be tested replaces nothing.
+    assert_eq!(system.service(&[&token], &install).0, [STARTED]);
+    let ran = system
+        .run(&["CLOUDFLARE_API_TOKEN=cfut_another0123456789"], &["/opt/dynflare", "service", "install"]);
+    assert!(!ran.status.success(), "{ran:?}");
+    assert_eq!(system.read("etc/dynflare/cloudflare-token"), format!("{TOKEN}\n"));
     assert_eq!(system.service(&[], &["install"]).0, [STARTED], "the existing configuration is used");
 
     let (steps, notes) = system.service(&[], &["uninstall"]);
@@ -240,9 +244,11 @@ fn keeps_the_configuration_and_the_unit_that_the_user_has_created() {
     let (steps, notes) = system.service(&[], &["install", "--config", "/root/other.toml"]);
     let drop_in = "etc/systemd/system/dynflare.service.d/service-install.conf";
     assert_eq!(steps[1..3], ["replaced /etc/dynflare/dynflare.toml", &format!("created /{drop_in}")]);
-    let added =
-        "added cloudflare:example.org:A:other to /etc/dynflare/dynflare.toml, and kept everything else in it";
-    assert_eq!(notes, [added, "kept the existing /etc/systemd/system/dynflare.service"]);
+    let untested = format!("other.example.org {UNTESTED}");
+    assert_eq!(
+        notes,
+        ["added other.example.org", &untested, "kept the existing /etc/systemd/system/dynflare.service"]
+    );
     let extended = config.replace("A:home\"", "A:home\", \"cloudflare:example.org:A:other\"");
     assert_eq!(system.read("etc/dynflare/dynflare.toml"), extended);
     system.write("etc/dynflare/dynflare.toml", config);
@@ -295,25 +301,24 @@ fn adds_a_name_with_the_saved_credentials_and_keeps_the_rest_of_the_configuratio
 
     let (steps, notes) = system.service(&[], &["install", "nas.example.org"]);
     assert_eq!(steps, ["replaced /etc/dynflare/dynflare.toml", STARTED]);
-    let note = "added nas.example.org to /etc/dynflare/dynflare.toml, and kept everything else in it";
-    assert_eq!(notes, [note]);
-    let extended =
-        text.replace("  \"home.example.org\",\n", "  \"home.example.org\",\n  \"nas.example.org\",\n");
+    assert_eq!(notes, ["added nas.example.org", &format!("nas.example.org {UNTESTED}")]);
+    let extended = text.replace("\"home.example.org\"", "\"home.example.org\", \"nas.example.org\"");
     assert_eq!(system.read(config), extended);
     let (steps, notes) = system.service(&[], &["install", "nas.example.org"]);
     assert_eq!(steps, [STARTED]);
-    assert_eq!(notes, ["kept the existing /etc/dynflare/dynflare.toml, which already contains these names"]);
+    assert_eq!(notes, ["nas.example.org is already in the configuration"]);
 
-    // A new account gets a table and a secret. A new token replaces the saved one. With two accounts, each name needs one.
+    // A new account gets a table and a secret. With two accounts, each name needs one.
     let extended = extended.replace("\"home.", "\"cloudflare:home.").replace("\"nas.", "\"cloudflare:nas.");
-    system.write(config, &extended);
-    let variables = ["DUCKDNS_TOKEN=a-b-c", "CLOUDFLARE_API_TOKEN=cfut_another0123456789"];
-    system.service(&variables, &["install", "duckdns:duckdns.org:A:home", "cloudflare:example.org:A:office"]);
+    system.service(
+        &["DUCKDNS_TOKEN=a-b-c"],
+        &["install", "duckdns:duckdns.org:A:home", "cloudflare:example.org:A:office"],
+    );
     let text = system.read(config);
     assert!(text.starts_with(&extended[..extended.find(']').expect("a list")]), "{text}");
     assert!(text.ends_with("\n[providers.duckdns]\ntoken = \"credential:duckdns-token\"\n"), "{text}");
     assert_eq!(system.read("etc/dynflare/duckdns-token"), "a-b-c\n");
-    assert_eq!(system.read("etc/dynflare/cloudflare-token"), "cfut_another0123456789\n");
+    assert_eq!(system.read("etc/dynflare/cloudflare-token"), format!("{TOKEN}\n"));
     assert_eq!(system.read(UNIT).matches("\nLoadCredential=").count(), 2);
 
     // A name whose account has no credentials changes nothing.
@@ -347,7 +352,7 @@ fn a_failure_names_what_was_done_and_how_to_undo_it() {
     system
         .write("etc/dynflare/dynflare.toml", "version = 1\nrecords = [\"cloudflare:example.org:A:home\"]\n");
     let before = system.files();
-    let ran = system.run(&[&token], &["/opt/dynflare", "service", "install"]);
+    let ran = system.run(&[], &["/opt/dynflare", "service", "install"]);
     assert!(ran.status.code() == Some(2), "{ran:?}");
     assert!(text(&ran.stderr).contains("no credentials are set for the account `cloudflare`"), "{ran:?}");
     assert_eq!(system.files(), before);
@@ -431,6 +436,10 @@ fn a_followed_log_ends_with_the_program() {
     assert_eq!(system.read("run/log"), log);
 }
 
+/// The answers of a user without a network who accepts all defaults of `init`.
+const LAST_ANSWERS: &str =
+    r#"[["Continue anyway?", "y"], ["[none]: ", ""], ["[no page]: ", ""], ["automatically with [", ""]]"#;
+
 #[test]
 fn the_last_question_of_init_installs_the_service() {
     let Some(system) = FakeSystem::new("init", "systemd/system") else { return };
@@ -439,7 +448,6 @@ fn the_last_question_of_init_installs_the_service() {
     }
     system.write("opt/conversation.py", include_str!("../cli/conversation.py"));
     system.write("root/token", TOKEN);
-    let steps = "[[\"Start Dynflare automatically with (\", \"\"]]";
     let init = [
         "/opt/dynflare",
         "init",
@@ -454,11 +462,15 @@ fn the_last_question_of_init_installs_the_service() {
         "--config",
         "/root/home.toml",
     ];
-    let ran = system.run(&["TERM=dumb"], &[&["python3", "/opt/conversation.py", steps], &init[..]].concat());
+    let ran =
+        system.run(&["TERM=dumb"], &[&["python3", "/opt/conversation.py", LAST_ANSWERS], &init[..]].concat());
     let value: Value = serde_json::from_slice(&ran.stdout).unwrap_or_else(|_| panic!("{ran:?}"));
     let shown = value["shown"].as_str().expect("a text");
     assert!(value["code"] == 0 && !shown.contains(TOKEN), "{shown}");
-    assert!(shown.contains("Installing the service: /opt/dynflare service install --config "), "{shown}");
+    assert!(
+        shown.contains("Installing the service: /opt/dynflare service install --yes --config "),
+        "{shown}"
+    );
     assert!(shown.contains("started the service"), "{shown}");
     assert!(system.read("run/log").contains("systemctl restart dynflare.service"), "{shown}");
 }
@@ -477,8 +489,8 @@ fn a_second_setup_replaces_the_configuration_of_the_service_only_if_it_can_start
         system.read(config).replace("version = 1\n", "version = 1\nlisten = [\"127.0.0.1:9353\"]\n");
     system.write(config, &previous);
     let set_up = |name: &str| {
-        let steps = "[[\"Overwrite it? [y/N]: \", \"y\"], [\"Start Dynflare automatically with (\", \"\"]]";
-        let conversation = ["python3", "/opt/conversation.py", steps, "/opt/dynflare", "init"];
+        let conversation =
+            ["python3", "/opt/conversation.py", LAST_ANSWERS, "/opt/dynflare", "init", "--force"];
         let provider =
             ["--provider", "duckdns", "--type", "A", "--token-file", "/root/token", "--name", name];
         let ran = system.run(&["TERM=dumb"], &[&conversation[..], &provider].concat());
@@ -522,11 +534,11 @@ fn init_mentions_the_configuration_of_the_service_that_it_extends() {
     system.write("opt/conversation.py", include_str!("../cli/conversation.py"));
     system.write("etc/dynflare/dynflare.toml", "version = 1\n");
     let conversation =
-        ["python3", "/opt/conversation.py", "[[\"DNS provider\", \"^C\"]]", "/opt/dynflare", "init"];
+        ["python3", "/opt/conversation.py", "[[\"Names to update\", \"^C\"]]", "/opt/dynflare", "init"];
     let user = ["setpriv", "--reuid", "1000", "--clear-groups"];
     let ran = system.run(&["TERM=dumb", "HOME=/tmp"], &[&user[..], &conversation].concat());
     let shown = text(&ran.stdout);
-    assert!(shown.contains("/etc/dynflare/dynflare.toml; new names are added to it"), "{ran:?}");
+    assert!(shown.contains("/etc/dynflare/dynflare.toml exists, so the names are added to it"), "{ran:?}");
 }
 
 /// Starts a setup in the browser, accepts the last page as it is, and prints the next page and the output of the setup.
@@ -538,9 +550,9 @@ link = next(line for line in lines if 'http://' in line).strip()
 browser = urllib.request.build_opener(urllib.request.HTTPCookieProcessor(http.cookiejar.CookieJar()))
 page = browser.open(link).read().decode()
 token = re.search('name=\"form_token\" value=\"([^\"]+)\"', page)[1]
-deployment = re.search('name=\"deployment\" value=\"([^\"]+)\" checked', page)[1]
-answers = urllib.parse.urlencode({'form_token': token, 'notify': '', 'deployment': deployment}).encode()
-print(browser.open(urllib.parse.urljoin(link, '/review'), answers).read().decode())
+start = re.search('name=\"start\" value=\"([^\"]+)\" checked', page)[1]
+answers = urllib.parse.urlencode({'form_token': token, 'notify': '', 'start': start}).encode()
+print(browser.open(urllib.parse.urljoin(link, '/save'), answers).read().decode())
 print(setup.communicate()[0])
 sys.exit(setup.returncode)
 ";
@@ -570,7 +582,7 @@ fn the_last_page_of_the_setup_in_the_browser_installs_the_service_or_shows_the_c
     let shown = accept("setpriv --reuid 1000 --clear-groups");
     assert!(shown.contains("One step is left"), "{shown}");
     assert!(
-        shown.contains("<pre>sudo /opt/dynflare service install --config /tmp/home.toml</pre>"),
+        shown.contains("<pre>sudo /opt/dynflare service install --yes --config /tmp/home.toml</pre>"),
         "{shown}"
     );
     assert!(!system.root.join(UNIT).exists(), "{shown}");
@@ -583,7 +595,7 @@ fn the_last_page_of_the_setup_in_the_browser_installs_the_service_or_shows_the_c
     system.write("tmp/home.toml", "version = 1\n");
     let shown = accept_name("", "office");
     assert!(shown.contains("Dynflare is running"), "{shown}");
-    assert!(shown.contains("Added duckdns:duckdns.org:A:office to "), "{shown}");
+    assert!(shown.contains("added office.duckdns.org"), "{shown}");
     let config = system.read("etc/dynflare/dynflare.toml");
     assert!(["A:home\"", "A:office\""].iter().all(|record| config.contains(record)), "{config}");
 

@@ -62,6 +62,9 @@ pub(super) async fn extend(
     let options = AddOptions { records, accepts_untested: true, ..AddOptions::default() };
     let added = terminal.wait("reading the records", add::prepare(edit.draft, &options)).await;
     let mut added = added.map_err(AddError::into_error)?;
+    if !existing.is_empty() && added.draft.file.records().len() > existing.len() {
+        added.notes.insert(0, added.summary.clone());
+    }
     added.notes.extend(edit.notes);
     Ok(added)
 }
