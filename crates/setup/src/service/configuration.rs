@@ -17,6 +17,7 @@ use dynflare_config::{
     self as config, ConfigArguments, ConfigNotice, Diagnostic, Environment, SecretsToRead, SeparatedConfig,
     Settings, default_config_paths, separate_secrets, systemd_credentials,
 };
+use dynflare_core::record_notation::RecordNotation;
 use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -229,6 +230,19 @@ fn from_command_line(
         // Only the accounts of records are read.
         let example = providers::in_variables(environment).first().map(|info| info.example_record());
         arguments.set_values("records", "--record", example.into_iter().collect());
+    } else if installed && !providers::in_variables(environment).is_empty() {
+        // The other records use the saved credentials.
+        let has_variables = |record: &String| {
+            let account = RecordNotation::parse(record).and_then(|notation| notation.account);
+            account.is_none_or(|account| {
+                providers::in_variables(environment).iter().any(|info| info.id == account.text)
+            })
+        };
+        arguments.set_values(
+            "records",
+            "--record",
+            records.iter().filter(|record| has_variables(record)).cloned().collect(),
+        );
     }
     let mut new = SeparatedConfig::default();
     match load(&arguments, SecretsToRead::Run) {
