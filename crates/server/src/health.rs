@@ -275,13 +275,7 @@ mod tests {
                 serial: 2026,
                 names: 41,
             }],
-            counters: DnsCounters {
-                datagrams: 12,
-                requests: 3,
-                dropped: 2,
-                truncated: 1,
-                ..DnsCounters::default()
-            },
+            counters: DnsCounters { datagrams: 12, requests: 3, dropped: 2, truncated: 1 },
         };
         let valid_until = Some(UNIX_EPOCH + Duration::from_secs(1_800_000_000));
         let certificate = CertificateStatus { valid_until, failed: 4, ..CertificateStatus::default() };

@@ -104,7 +104,7 @@ impl PreparedEdit {
             RoundResults { records: &events, detections: &[], recovered: &[], notes: &[], paused: &[] };
         let blocks = match mode {
             RoundMode::Plan => round_text::preview_blocks(&results, DetailLevel::Changes, &cleaner),
-            _ => round_text::update_blocks(&results, DetailLevel::Changes, &cleaner),
+            RoundMode::Apply => round_text::update_blocks(&results, DetailLevel::Changes, &cleaner),
         };
         let text = |block| match block {
             Block::Text(text) | Block::Problem(text) => Some(cleaner.mask_secrets(&style::plain(&text))),
