@@ -467,6 +467,7 @@ fn effective_settings_include_their_origins() {
             "on_no_address = keep (default)",
             "on_stop = keep (default)",
             "owner_mark = dynflare:attic ($DYNFLARE_OWNER)",
+            "page_password = none (default)",
             "panel = 3 (--panel)",
             "privacy = open (default)",
             "proxy = none (default)",

@@ -344,8 +344,8 @@ fn a_change_of_several_records_is_one_entry() {
     let text = visible_text(&shown(&checked(vec![up_to_date("a")]), &events));
     let entries = "1970-01-01 00:01 Set to 198.51.100.9 d.example.org A \
                    1970-01-01 00:01 203.0.113.7 changed to 198.51.100.9 a.example.org A \
-                   1970-01-01 00:00 198.51.100.9 changed to 203.0.113.7 a.example.org A \
-                   1970-01-01 00:00 203.0.113.7 changed to 198.51.100.9 3 records";
+                   1970-01-01 00:00 198.51.100.9 changed to 203.0.113.7 a.example.org A, stayed for 30 s \
+                   1970-01-01 00:00 203.0.113.7 changed to 198.51.100.9 3 records, stayed for 40 s";
     assert!(text.contains(entries), "{text}");
     assert!(text.contains("Last change 15 s ago"), "{text}");
 }

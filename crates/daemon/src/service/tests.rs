@@ -132,8 +132,9 @@ async fn the_watchdog_is_notified_twice_per_timeout() {
 fn ready_is_only_sent_after_the_first_update() {
     let manager = Manager::new("turn");
     let mut service = ServiceManager::from_environment(&manager.environment(&[]));
-    service.update(&DaemonStatus::default());
-    service.update(&DaemonStatus::default());
+    let status = DaemonStatus { records: vec![record("a.example.org", None)], ..DaemonStatus::default() };
+    service.update(&status);
+    service.update(&status);
     service.stopping();
     assert_eq!(manager.receive(), "STATUS=the first check is running");
     assert_eq!(manager.receive(), "READY=1");
