@@ -84,18 +84,17 @@ async fn each_task_is_one_command_and_the_service_follows_it() {
     assert!(page.contains("Added git.example.com"), "{page}\n{}", machine.journal());
     let modes = succeed(&machine, "cd /etc/dynflare; stat -c '%U %a' dynflare.toml cloudflare-3-token");
     assert_eq!(modes, "root 644\nroot 600\n");
-    machine.wait_until("the service has the new secret", |machine| {
-        shell(
-            machine,
-            "test -e /run/credentials/dynflare.service/cloudflare-3-token && dynflare status --alive",
-        )
-        .0
-    });
+    let wait_for_secret = |name: &str| {
+        let line = format!("test -e /run/credentials/dynflare.service/{name} && dynflare status --alive");
+        machine.wait_until("the service has the new secret", |machine| shell(machine, &line).0);
+    };
+    wait_for_secret("cloudflare-3-token");
     let page = submit(&machine, "name", "name=nas.example.org&task=pause");
     assert!(page.contains("Set paused=true"), "the session survives the restart: {page}");
     // Until its restart, the service would use the old secret for the same file name.
     submit(&machine, "credentials", &format!("account=cloudflare&0.token={}", TOKENS[1].0));
-    assert_eq!([read("cloudflare-token"), read("cloudflare-token-2")], [TOKENS[0].0, TOKENS[1].0]);
+    assert_eq!([read("cloudflare-token"), read("cloudflare-token-3")], [TOKENS[0].0, TOKENS[1].0]);
+    wait_for_secret("cloudflare-token-3");
 
     // Root does not trust the service.
     let before = read("dynflare.toml");
