@@ -1,5 +1,5 @@
-//! The checks before the record of a service is changed. A service may have moved to another machine, and nobody has
-//! reviewed its name, which may already lead elsewhere.
+//! The checks before the record of a service is changed. A service may have moved to another machine, and the user has
+//! not reviewed its name, which may already lead elsewhere.
 
 use super::existing_records::ExistingRecords;
 use super::reconcile::{RecordTarget, ZoneReconciler};
