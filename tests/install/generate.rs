@@ -255,6 +255,9 @@ fn the_launchd_plist_and_the_windows_task_are_valid() {
         Ok("PT0S"),
         "no time limit, because the daemon runs permanently"
     );
+    // `RestartOnFailure` does not apply to a program that ends after its start.
+    assert_eq!(task.text_at("Triggers/TimeTrigger/Repetition/Interval"), Ok("PT1M"));
+    assert_eq!(task.text_at("Settings/MultipleInstancesPolicy"), Ok("IgnoreNew"));
 }
 
 #[test]
