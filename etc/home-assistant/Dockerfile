@@ -7,5 +7,6 @@ RUN apk add --no-cache ca-certificates jq tzdata
 COPY --from=program /usr/bin/dynflare /usr/bin/
 COPY --chmod=755 run.sh /
 ENV DYNFLARE_STATE_DIR=/data
-HEALTHCHECK --interval=60s --timeout=5s --start-period=60s CMD ["/usr/bin/dynflare", "status", "--check"]
+# The watchdog of Home Assistant restarts an unhealthy app, which does not help while the provider is down.
+HEALTHCHECK --interval=60s --timeout=5s --start-period=60s CMD ["/usr/bin/dynflare", "status", "--alive"]
 CMD ["/run.sh"]
