@@ -180,16 +180,24 @@ fn measured(program: &Path) -> Result<(probe::Probe, Vec<BenchOutcome>, Vec<Benc
     })
 }
 
-/// Builds the program with the release profile.
+/// Builds the program with the profile for published programs.
 fn build(root: &Path) -> Result<PathBuf, String> {
     let cargo = option_env!("CARGO").unwrap_or("cargo");
     let mut command = Command::new(cargo);
-    command.current_dir(root).args(["build", "--release", "--package", "dynflare", "--target-dir", "target"]);
+    command.current_dir(root).args([
+        "build",
+        "--profile",
+        "dist",
+        "--package",
+        "dynflare",
+        "--target-dir",
+        "target",
+    ]);
     let status = command.status().map_err(|error| format!("cannot run cargo: {error}"))?;
     if !status.success() {
         return Err("the release build failed".to_owned());
     }
-    Ok(root.join("target/release/dynflare"))
+    Ok(root.join("target/dist/dynflare"))
 }
 
 /// Runs every case `count` times. The cases alternate, and each starts with one additional run as a warm-up.
