@@ -3,7 +3,7 @@
 //!
 //! `cargo xtask test` downloads it. The documents are [`published`] ones, or are in `$DYNFLARE_SPECS` or
 //! `../shared/specs` next to the workspace. They are not part of this repository, because they belong to others. If
-//! Prism or a document is missing, the test is skipped, or fails under `CI=true`.
+//! Prism or a published document is missing, the test is skipped, or fails under `CI=true`.
 
 mod published;
 mod tap;
@@ -14,7 +14,7 @@ pub use tap::{ExtraRoute, Tap, forward};
 use crate::downloads;
 use crate::port;
 use crate::process::{TemporaryDirectory, capture_output};
-use crate::skipped::note_skipped;
+use crate::skipped::{note_optional, note_skipped};
 use serde_json::Value;
 use std::fs;
 use std::io;
@@ -103,7 +103,7 @@ impl Drop for Prism {
 
 /// Reads an `OpenAPI` document.
 ///
-/// Returns `None` if it does not exist, which is an error under `CI=true`.
+/// Returns `None` if it does not exist. No command can install it, so this is no error under `CI=true`.
 #[expect(clippy::disallowed_methods, reason = "this variable is a setting of the tests, not of the program")]
 pub fn document(name: &str) -> Option<Value> {
     let directory =
@@ -112,7 +112,10 @@ pub fn document(name: &str) -> Option<Value> {
     match fs::read(&file) {
         Ok(text) => Some(serde_json::from_slice(&text).expect("the document is JSON")),
         Err(error) => {
-            note_skipped(&format!("cannot read {}: {error}", file.display()));
+            note_optional(&format!(
+                "cannot read {}: {error}; set DYNFLARE_SPECS to its folder",
+                file.display()
+            ));
             None
         }
     }

@@ -31,11 +31,16 @@ pub fn skip(limit: MachineLimit) {
 }
 
 /// The same with any reason, for what is not installed or does not start.
-#[expect(clippy::print_stderr, reason = "shown together with the output of the test")]
 #[expect(clippy::disallowed_methods, reason = "whether this is CI is not a setting of the program")]
 pub(crate) fn note_skipped(reason: &str) {
     let in_ci = std::env::var("CI").is_ok_and(|value| value == "true");
     assert!(!in_ci, "no test may be skipped with CI=true: {reason}");
+    note_optional(reason);
+}
+
+/// Reports that the running test is skipped, because it needs a file that is in no clone and no package.
+#[expect(clippy::print_stderr, reason = "shown together with the output of the test")]
+pub(crate) fn note_optional(reason: &str) {
     eprintln!("skipped: {reason}");
     let thread = std::thread::current();
     let line = format!("{}\t{}\n", reason.replace(['\t', '\n'], " "), thread.name().unwrap_or("a test"));
