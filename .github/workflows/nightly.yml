@@ -1,4 +1,5 @@
-# The checks that are too slow for every change: fuzzing, long runs, builds with one feature only, and other processors.
+# The checks that are too slow for every change: fuzzing, long runs, builds with one feature only, other processors, and
+# reproducible builds.
 name: nightly
 on:
   schedule:
@@ -32,21 +33,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - { platform: armv6l-linux, compiler: gcc-arm-linux-gnueabi }
-          - { platform: armv7l-linux, compiler: gcc-arm-linux-gnueabihf }
-          - { platform: i686-linux, compiler: gcc-i686-linux-gnu }
-          - { platform: riscv64-linux, compiler: gcc-riscv64-linux-gnu }
+        platform: [x86_64-linux, aarch64-linux, armv7l-linux, armv6l-linux, i686-linux, riscv64-linux]
     runs-on: ubuntu-24.04
     env:
       PLATFORM: ${{ matrix.platform }}
-      COMPILER: ${{ matrix.compiler }}
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
           persist-credentials: false
-      - name: install the compiler and the emulator
-        run: |
-          sudo apt-get update -qq
-          sudo apt-get install -y "$COMPILER" qemu-user
+      - run: .github/install-cross-tools.sh
       - run: cargo xtask emulate "$PLATFORM"
+      - run: cargo xtask reproducible "$PLATFORM"

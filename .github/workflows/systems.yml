@@ -34,7 +34,7 @@ jobs:
       - name: build and test in a virtual machine
         uses: vmactions/freebsd-vm@d0518f912576ae759075aa00fb9fe27037940271 # v1.5.4
         with:
-          release: "14.3"
+          release: "14.4"
           copyback: false
           prepare: pkg install -y rust
           run: |

@@ -1,9 +1,8 @@
-# The formula, for a tap. `url` and `sha256` are those of the release's source archive.
+# The formula, for a tap. It builds the tag of the release.
 class Dynflare < Formula
   desc "Dynamic DNS client that checks your IP address with several services"
   homepage "https://github.com/dynflare/dynflare"
-  url "https://github.com/dynflare/dynflare/archive/refs/tags/v0.1.0.tar.gz"
-  sha256 "0000000000000000000000000000000000000000000000000000000000000000"
+  url "https://github.com/dynflare/dynflare.git", tag: "v0.1.0"
   license "MIT"
 
   depends_on "rust" => :build

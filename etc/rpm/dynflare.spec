@@ -1,6 +1,6 @@
 # Packages an existing build; `cargo xtask package rpm` replaces the words in braces.
 Name:           dynflare
-Version:        {version}
+Version:        {package_version}
 Release:        1
 Summary:        Dynamic DNS client that checks your IP address with several services
 License:        MIT

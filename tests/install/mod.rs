@@ -1,5 +1,5 @@
 //! Installation: `dynflare service`, the files that `dynflare generate` creates, Kubernetes manifests, the container
-//! image, and the packages for OpenWrt, NixOS and Home Assistant.
+//! image, the packages for OpenWrt, NixOS and Home Assistant, and the tasks for a release.
 
 mod generate;
 #[cfg(unix)]
@@ -11,6 +11,8 @@ mod kubernetes;
 mod nix;
 #[cfg(target_os = "linux")]
 mod openwrt;
+#[cfg(target_os = "linux")]
+mod release;
 #[cfg(target_os = "linux")]
 mod service;
 

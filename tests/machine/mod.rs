@@ -5,11 +5,13 @@
 mod commands_as_root;
 mod daemon_service;
 mod everyday;
+mod install_script;
 mod installation;
 mod own_server_guide;
 mod packages;
 mod sandbox;
 mod serve_service;
 mod servers;
+mod test_packages;
 mod unit;
 mod vps;

@@ -1,10 +1,16 @@
-//! `cargo xtask build`: builds the program for another processor with Linux.
+//! `cargo xtask build`: builds the static program for a Linux platform, exactly as for a release.
+//!
+//! Zig provides musl, the C compiler and the linker for all platforms, and cargo builds Rust's standard library from its
+//! sources. Nothing of this is installed automatically.
 
+use crate::command::{command_output, is_installed, run_command};
+use crate::files::{root, with_path};
 use crate::platform::LinuxPlatform;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 
 /// What the program contains.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Size {
     /// Everything.
     Full,
@@ -12,33 +18,118 @@ pub(crate) enum Size {
     Small,
 }
 
-/// Additional flags for the small program. It ends after an internal error, so it needs no tables for unwinding.
-const SMALL_FLAGS: [&str; 1] = ["-Cforce-unwind-tables=no"];
+/// The command that installs Zig and its adapter for cargo.
+const INSTALL_ZIG: &str = "pip install cargo-zigbuild==0.24.1 ziglang==0.17.1";
+
+/// The flags of the Rust compiler for all platforms.
+const FLAGS: [&str; 3] = [
+    "-Ctarget-feature=+crt-static",
+    // The start-up code is that of Zig.
+    "-Clink-self-contained=no",
+    // Zig links a static program to a fixed address, so position-independent code would only be larger.
+    "-Crelocation-model=static",
+];
+
+/// The small program ends after an internal error, so it needs no tables for unwinding.
+const SMALL_FLAG: &str = "-Cforce-unwind-tables=no";
 
 /// Builds the program and prints its path.
 pub(crate) fn run(platform: &str, size: Size) -> Result<(), String> {
     let platform = LinuxPlatform::find(platform)?;
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/cross");
-    let mut cargo = platform.cargo("build")?;
-    cargo.args(["--package", "dynflare", "--bin", "dynflare", "--target-dir"]).arg(&folder);
-    let (profile, name) = match size {
-        Size::Full => ("release", format!("dynflare-{}", platform.name)),
-        Size::Small => ("minimal", format!("dynflare-small-{}", platform.name)),
-    };
-    cargo.args(["--profile", profile]);
-    if matches!(size, Size::Small) {
-        cargo.arg("--no-default-features");
-        let mut flags = platform.flags()?;
-        flags.extend(SMALL_FLAGS.map(str::to_owned));
-        cargo.env("CARGO_ENCODED_RUSTFLAGS", flags.join("\u{1f}"));
-    }
-    let status = cargo.status().map_err(|error| format!("cargo: {error}"))?;
-    if !status.success() {
-        return Err(format!("cannot build for {}", platform.name));
-    }
-    let built = folder.join(platform.target).join(profile).join("dynflare");
-    let program = folder.join(name);
-    std::fs::copy(&built, &program).map_err(|error| format!("{}: {error}", built.display()))?;
-    println!("{}", program.canonicalize().unwrap_or(program).display());
+    println!("{}", CrossTools::find()?.build(root(), platform, size)?.display());
     Ok(())
+}
+
+/// The tools for static programs.
+pub(crate) struct CrossTools {
+    /// The sources of Rust's standard library.
+    library: PathBuf,
+    /// The directory with the sources of the dependencies.
+    cargo_home: PathBuf,
+}
+
+impl CrossTools {
+    /// Finds the tools. The error has the commands that install the missing ones.
+    #[expect(clippy::disallowed_methods, reason = "Rust's own variables for its directories")]
+    pub(crate) fn find() -> Result<Self, String> {
+        let variable = |name: &str| std::env::var_os(name).map(PathBuf::from);
+        let sysroot = command_output(Command::new("rustc").args(["--print", "sysroot"]))?;
+        let library = variable("RUST_SRC_PATH");
+        let library = library.unwrap_or_else(|| Path::new(&sysroot).join("lib/rustlib/src/rust/library"));
+        let mut missing = Vec::new();
+        if !library.join("std").is_dir() {
+            missing.push(format!(
+                "the sources of Rust's standard library are not in {}\n  \
+                 hint: run `rustup component add rust-src`, or set RUST_SRC_PATH to the folder `library` of rust-src",
+                library.display()
+            ));
+        }
+        if !is_installed("cargo-zigbuild") {
+            missing.push(format!(
+                "cargo-zigbuild is not installed\n  hint: run `{INSTALL_ZIG}` in a virtual environment of Python"
+            ));
+        }
+        if !missing.is_empty() {
+            return Err(missing.join("\n"));
+        }
+        let cargo_home = variable("CARGO_HOME").or_else(|| Some(variable("HOME")?.join(".cargo")));
+        Ok(Self { library, cargo_home: cargo_home.ok_or("set CARGO_HOME or HOME")? })
+    }
+
+    /// Builds the program from the sources in `repository`, and returns its path.
+    pub(crate) fn build(
+        &self,
+        repository: &Path,
+        platform: &LinuxPlatform,
+        size: Size,
+    ) -> Result<PathBuf, String> {
+        let mut cargo = self.cargo("zigbuild", repository, platform, size);
+        let (profile, name) = match size {
+            Size::Full => ("dist", format!("dynflare-{}", platform.name())),
+            Size::Small => ("minimal", format!("dynflare-small-{}", platform.name())),
+        };
+        cargo.args(["--package", "dynflare", "--bin", "dynflare", "--profile", profile]);
+        cargo.args((size == Size::Small).then_some("--no-default-features"));
+        run_command(&mut cargo)?;
+        let folder = repository.join("target/cross");
+        let (built, program) =
+            (folder.join(platform.target).join(profile).join("dynflare"), folder.join(name));
+        std::fs::copy(&built, &program).map_err(with_path(&built))?;
+        Ok(program)
+    }
+
+    /// A command of `cargo-zigbuild` that creates static programs for this platform in `target/cross`.
+    pub(crate) fn cargo(
+        &self,
+        command: &str,
+        repository: &Path,
+        platform: &LinuxPlatform,
+        size: Size,
+    ) -> Command {
+        let mut flags = FLAGS.map(str::to_owned).to_vec();
+        flags.extend((size == Size::Small).then(|| SMALL_FLAG.to_owned()));
+        // A program without the paths of this machine is reproducible.
+        for (path, name) in [(repository, "dynflare"), (&self.cargo_home, "cargo"), (&self.library, "rust")] {
+            flags.push(format!("--remap-path-prefix={}=/{name}", path.display()));
+        }
+        let mut cargo = without_package_variables(Command::new("cargo-zigbuild"));
+        cargo.current_dir(repository).env("CARGO_ENCODED_RUSTFLAGS", flags.join("\u{1f}"));
+        // Building the standard library is an unstable feature, and cargo has no other setting for its path.
+        cargo.env("RUSTC_BOOTSTRAP", "1").env("__CARGO_TESTS_ONLY_SRC_ROOT", &self.library);
+        let library = if size == Size::Small { "std,panic_abort" } else { "std,panic_unwind" };
+        cargo.args([command, "--locked", "--target", platform.target, "--target-dir", "target/cross"]);
+        // The default features add backtraces, which are useless in a program without symbols.
+        cargo.arg(format!("-Zbuild-std={library}")).arg("-Zbuild-std-features=panic-unwind");
+        cargo
+    }
+}
+
+/// Removes the variables that cargo has set for this tool. They would make another cargo rebuild `ring`.
+#[expect(clippy::disallowed_methods, reason = "cargo passes these values as variables")]
+pub(crate) fn without_package_variables(mut cargo: Command) -> Command {
+    let is_of_package = |name: &str| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_");
+    for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_of_package)) {
+        cargo.env_remove(name);
+    }
+    cargo
 }

@@ -4,14 +4,18 @@
 //! `crates/devtools`.
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command-line tool for developers")]
 
+mod command;
 mod cross;
 mod emulate;
+mod files;
 mod fuzz;
-mod image_list;
 mod package;
 mod platform;
+mod publish;
+mod release;
 mod reproducible;
 mod test;
+mod version;
 
 use std::process::{Command, ExitCode};
 
@@ -20,8 +24,8 @@ const USAGE: &str = "usage: cargo xtask COMMAND
   bench           build and measure the program, and update docs/performance.md
   bench PROGRAM   measure an existing program and print the figures
   build PLATFORM [small]
-                  build the program for another processor with Linux, or the small program for routers; without a valid
-                  PLATFORM, list them
+                  build the static program for a processor with Linux, or the small program for routers; without a
+                  valid PLATFORM, list them
   cluster PROGRAM
                   measure how many updates one and two instances of `dynflare serve` with a shared database process
   dns             measure the embedded name server, BIND and Knot, and update docs/performance.md
@@ -35,14 +39,15 @@ const USAGE: &str = "usage: cargo xtask COMMAND
   package KIND PROGRAM DIRECTORY
                   package an existing program: deb, rpm, ipk (OpenWrt), image, or image-files (only the files of the
                   image); an image and ipk need a static program
-  publish-image DIRECTORY NAME...
-                  build the container image for all platforms from the programs in a directory, and push it to a
-                  registry, with each of these names
+  publish FOLDER IMAGE
+                  upload the folder of `release` to GitHub, and push the container image with this name
   reaction PROGRAM
                   measure in a lab how soon DNS follows an address change, and update docs/performance.md
-  reproducible [static|PLATFORM]
-                  build the release program twice, in different folders, and compare the results: the program for this
-                  machine, its static variant, or the one for a PLATFORM of `build`
+  release [--tag TAG] [--include FOLDER] [PART...]
+                  build and check the files of a release in target/release-files; a PART is a PLATFORM of `build`, or a
+                  package such as aarch64-openwrt; FOLDER has the programs that other systems have built
+  reproducible [PLATFORM]
+                  build the static program twice, in different folders, and compare the results
   scale PROGRAM [TEXT]
                   measure how time and memory grow with the number of records, zones and accounts, and update
                   docs/performance.md; with TEXT, only the rows that contain it
@@ -70,9 +75,10 @@ fn main() -> ExitCode {
         ["fuzz", seconds] => seconds.parse().map_err(|_| USAGE.to_owned()).and_then(fuzz::run),
         ["install"] => test::install(),
         ["package", kind, program, output] => package::run(kind, program, output),
-        ["publish-image", programs, names @ ..] if !names.is_empty() => image_list::publish(programs, names),
-        ["reproducible"] => reproducible::run("dynamic"),
-        ["reproducible", kind] => reproducible::run(kind),
+        ["publish", folder, image] => publish::run(folder, image),
+        ["release", options @ ..] => release::run(options),
+        ["reproducible"] => reproducible::run(None),
+        ["reproducible", platform] => reproducible::run(Some(platform)),
         ["test"] => test::run(),
         _ => Err(USAGE.to_owned()),
     };

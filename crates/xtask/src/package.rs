@@ -11,13 +11,14 @@ mod tree;
 
 pub(crate) use image::ImageStore;
 
+use crate::command::command_output;
+use crate::files::{empty_directory, root, with_path};
 use std::fs;
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Creates a package of this kind in the directory `output`, and prints its path.
-pub(crate) fn run(kind: &str, program: &str, output: &str) -> Result<(), String> {
+/// Creates a package of this kind in the directory `output`, and returns its path.
+pub(crate) fn make(kind: &str, program: &Path, output: &Path) -> Result<PathBuf, String> {
     let make: fn(&Path, &Path) -> Result<PathBuf, String> = match kind {
         "deb" => deb::make,
         "image" => image::make,
@@ -26,9 +27,16 @@ pub(crate) fn run(kind: &str, program: &str, output: &str) -> Result<(), String>
         "rpm" => rpm::make,
         _ => return Err(format!("`{kind}`: expected deb, image, image-files, ipk or rpm")),
     };
-    std::fs::create_dir_all(output).map_err(|error| format!("{output}: {error}"))?;
-    let output = std::fs::canonicalize(output).map_err(|error| format!("{output}: {error}"))?;
-    let packed = make(Path::new(program), &output)?;
+    fs::create_dir_all(output).map_err(with_path(output))?;
+    make(
+        &program.canonicalize().map_err(with_path(program))?,
+        &output.canonicalize().map_err(with_path(output))?,
+    )
+}
+
+/// Creates a package, and prints its path.
+pub(crate) fn run(kind: &str, program: &str, output: &str) -> Result<(), String> {
+    let packed = make(kind, Path::new(program), Path::new(output))?;
     // Standard output contains only the path, so that scripts can use it.
     if packed.is_file() {
         eprintln!("{}", size(&packed)?);
@@ -46,37 +54,27 @@ fn size(package: &Path) -> Result<String, String> {
     Ok(format!("{name}: {octets} octets, {sent} compressed"))
 }
 
-/// The root of the repository.
-fn root() -> &'static Path {
-    Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."))
-}
-
 /// Reads a file in `etc`.
 fn text(path: &str) -> Result<String, String> {
     let path = root().join("etc").join(path);
     std::fs::read_to_string(&path).map_err(|error| format!("{}: {error}", path.display()))
 }
 
-/// Runs a program and returns its output. The error contains its standard error.
-fn command_output(command: &mut Command) -> Result<String, String> {
-    let name = command.get_program().to_string_lossy().into_owned();
-    let output = command.output().map_err(|error| format!("cannot run {name}: {error}"))?;
-    if !output.status.success() {
-        return Err(format!("{name}: {}", String::from_utf8_lossy(&output.stderr).trim()));
-    }
-    Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned())
+/// Whether a program needs libraries. Then it names its interpreter (ELF gABI, "Program Interpreter").
+fn is_dynamic(program: &Path) -> Result<bool, String> {
+    Ok(command_output(Command::new("readelf").arg("-lW").arg(program))?.contains(" INTERP "))
 }
 
-/// Copies a program that needs no libraries, without its symbols.
-fn copy_static_program(program: &Path, installed: &Path) -> Result<(), String> {
-    // A dynamically linked program names its interpreter (ELF gABI, "Program Interpreter"). Neither the image nor a
-    // router contains the interpreter and the libraries.
-    if command_output(Command::new("readelf").arg("-lW").arg(program))?.contains(" INTERP ") {
-        return Err(format!(
-            "{} is dynamically linked; build it with RUSTFLAGS=-Ctarget-feature=+crt-static and --target",
-            program.display()
-        ));
+/// Fails if a program needs libraries, which neither the image nor a router contains.
+pub(crate) fn check_static(program: &Path) -> Result<(), String> {
+    if is_dynamic(program)? {
+        return Err(format!("{} is dynamically linked; use `cargo xtask build`", program.display()));
     }
+    Ok(())
+}
+
+/// Copies a program without its symbols.
+fn copy_program(program: &Path, installed: &Path) -> Result<(), String> {
     // A release program contains no symbols. `strip` only supports programs for this machine's processor.
     if command_output(Command::new("readelf").arg("-SW").arg(program))?.contains(" .symtab ") {
         command_output(Command::new("strip").arg("-o").arg(installed).arg(program))?;
@@ -98,24 +96,33 @@ fn make_directory(root: &Path, relative: &str, mode: u32) -> Result<(), String> 
     set_mode(&path, mode)
 }
 
+#[cfg(unix)]
 fn set_mode(path: &Path, mode: u32) -> Result<(), String> {
-    let result = fs::set_permissions(path, fs::Permissions::from_mode(mode));
-    result.map_err(|error| format!("{}: {error}", path.display()))
+    fs::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(mode)).map_err(with_path(path))
 }
 
-/// A folder for temporary files, which is deleted on drop.
+#[cfg(not(unix))]
+fn set_mode(_: &Path, _: u32) -> Result<(), String> {
+    Err("packages can only be built on Linux".to_owned())
+}
+
+/// A folder for temporary files, which is deleted on drop. It is never next to the results, which may be published.
 struct BuildDirectory(PathBuf);
 
 impl BuildDirectory {
-    fn new(output: &Path, kind: &str) -> Result<Self, String> {
-        let path = output.join(format!(".{kind}-{}", std::process::id()));
-        std::fs::create_dir_all(&path).map_err(|error| format!("{}: {error}", path.display()))?;
-        Ok(Self(path))
+    fn new(kind: &str) -> Result<Self, String> {
+        let path = root().join(format!("target/packaging/{kind}-{}", std::process::id()));
+        empty_directory(&path).map(|()| Self(path))
     }
 }
 
 impl Drop for BuildDirectory {
     fn drop(&mut self) {
-        let _gone = std::fs::remove_dir_all(&self.0);
+        // The layers of buildah are read-only, so only root could delete their files.
+        let deleted = command_output(Command::new("chmod").args(["-R", "u+rwX"]).arg(&self.0))
+            .and_then(|_| fs::remove_dir_all(&self.0).map_err(with_path(&self.0)));
+        if let Err(error) = deleted {
+            eprintln!("cannot delete temporary files: {error}");
+        }
     }
 }

@@ -1,148 +1,170 @@
-//! The Linux platforms for which releases contain a program, and how to build for them.
+//! The Linux platforms for which releases contain a program.
 //!
-//! The C compilers and emulators are Debian packages: `gcc-PREFIX` with the prefix of the table, and `qemu-user`.
-//! The programs are static, so they run on every distribution, NAS and router with this processor.
+//! The programs are static and use musl, so they run on every distribution, NAS and router with this processor. A static
+//! glibc would load the system's modules for name resolution, and crash if they are for another version.
 
-use std::path::{Path, PathBuf};
+use crate::files::with_path;
+use std::path::Path;
 use std::process::Command;
 
 /// A processor with Linux.
 pub(crate) struct LinuxPlatform {
-    /// The name in file names: the output of `uname -m`, and the system.
-    pub(crate) name: &'static str,
+    /// The output of `uname -m`.
+    pub(crate) processor: &'static str,
     /// The name of the platform in Rust.
     pub(crate) target: &'static str,
-    /// The prefix of the C compiler.
-    pub(crate) tools: &'static str,
-    /// The emulator, and its option for an old processor, so that newer instructions fail.
+    /// The emulator from Debian's `qemu-user`, and its option for an old processor, so that newer instructions fail.
     pub(crate) emulator: &'static [&'static str],
     /// The name of the platform in container images.
     pub(crate) container: &'static str,
+    /// The name of the architecture for dpkg.
+    pub(crate) deb: &'static str,
+    /// The name of the architecture for rpm.
+    pub(crate) rpm: &'static str,
 }
 
-/// All platforms. ARMv6 uses the ABI without floating-point registers, because Debian's C library for the other one
-/// needs ARMv7. This makes no difference to a static program.
+/// All platforms. ARMv6 uses the ABI without floating-point registers, so that it also runs on routers with an ARMv7 that
+/// has none.
 pub(crate) const PLATFORMS: &[LinuxPlatform] = &[
     LinuxPlatform {
-        name: "x86_64-linux",
-        target: "x86_64-unknown-linux-gnu",
-        tools: "x86_64-linux-gnu",
+        processor: "x86_64",
+        target: "x86_64-unknown-linux-musl",
         emulator: &["qemu-x86_64", "-cpu", "Nehalem"],
         container: "linux/amd64",
+        deb: "amd64",
+        rpm: "x86_64",
     },
     LinuxPlatform {
-        name: "aarch64-linux",
-        target: "aarch64-unknown-linux-gnu",
-        tools: "aarch64-linux-gnu",
+        processor: "aarch64",
+        target: "aarch64-unknown-linux-musl",
         emulator: &["qemu-aarch64", "-cpu", "cortex-a53"],
         container: "linux/arm64",
+        deb: "arm64",
+        rpm: "aarch64",
     },
     LinuxPlatform {
-        name: "armv7l-linux",
-        target: "armv7-unknown-linux-gnueabihf",
-        tools: "arm-linux-gnueabihf",
+        processor: "armv7l",
+        target: "armv7-unknown-linux-musleabihf",
         emulator: &["qemu-arm", "-cpu", "cortex-a9"],
         container: "linux/arm/v7",
+        deb: "armhf",
+        rpm: "armv7hl",
     },
     LinuxPlatform {
-        name: "armv6l-linux",
-        target: "arm-unknown-linux-gnueabi",
-        tools: "arm-linux-gnueabi",
+        processor: "armv6l",
+        target: "arm-unknown-linux-musleabi",
         emulator: &["qemu-arm", "-cpu", "arm1176"],
         container: "linux/arm/v6",
+        deb: "armel",
+        rpm: "armv6l",
     },
     LinuxPlatform {
-        name: "i686-linux",
-        target: "i686-unknown-linux-gnu",
-        tools: "i686-linux-gnu",
+        processor: "i686",
+        target: "i686-unknown-linux-musl",
         // QEMU 7 (Debian 12) confuses the threads of these programs after a signal. Newer versions do not.
         emulator: &["qemu-i386", "-cpu", "coreduo"],
         container: "linux/386",
+        deb: "i386",
+        rpm: "i686",
     },
     LinuxPlatform {
-        name: "riscv64-linux",
-        target: "riscv64gc-unknown-linux-gnu",
-        tools: "riscv64-linux-gnu",
+        processor: "riscv64",
+        target: "riscv64gc-unknown-linux-musl",
         emulator: &["qemu-riscv64"],
         container: "linux/riscv64",
+        deb: "riscv64",
+        rpm: "riscv64",
     },
 ];
 
 impl LinuxPlatform {
-    /// The flags of the Rust compiler for a static program.
-    pub(crate) fn flags(&self) -> Result<Vec<String>, String> {
-        let mut flags = vec!["-Ctarget-feature=+crt-static".to_owned()];
-        if self.name == "armv7l-linux" {
-            // With GNU ld 2.40, static programs with more than 16 MB of code crash when they start, because it
-            // treats `memcpy` as ARM instead of Thumb code. Rust contains another linker.
-            let linker = rustc(&["--print", "target-libdir"])?.with_file_name("bin").join("gcc-ld");
-            flags
-                .extend([format!("-Clink-arg=-B{}", linker.display()), "-Clink-arg=-fuse-ld=lld".to_owned()]);
-        }
-        Ok(flags)
+    /// The name in commands and in the names of files.
+    pub(crate) fn name(&self) -> String {
+        format!("{}-linux", self.processor)
     }
 
     /// The platform with this name.
     pub(crate) fn find(name: &str) -> Result<&'static Self, String> {
-        PLATFORMS.iter().find(|platform| platform.name == name).ok_or_else(|| {
-            let names: Vec<&str> = PLATFORMS.iter().map(|platform| platform.name).collect();
+        PLATFORMS.iter().find(|platform| platform.name() == name).ok_or_else(|| {
+            let names: Vec<String> = PLATFORMS.iter().map(Self::name).collect();
             format!("`{name}`: expected one of {}", names.join(", "))
         })
     }
 
     /// The platform of this machine.
     pub(crate) fn host() -> Result<&'static Self, String> {
-        let is_host = |platform: &&Self| platform.target.starts_with(std::env::consts::ARCH);
-        let found = PLATFORMS.iter().find(is_host);
-        found.ok_or_else(|| format!("no platform for this processor, {}", std::env::consts::ARCH))
+        let program =
+            std::env::current_exe().map_err(|error| format!("cannot find this program: {error}"))?;
+        Self::of_program(&program)
     }
 
-    /// A cargo command that creates static programs for this platform.
-    ///
-    /// Installs Rust's standard library for the platform if necessary. Without rustup, cargo builds the library, which
-    /// needs its sources (`rust-src`, in the same version as Rust).
-    pub(crate) fn cargo(&self, command: &str) -> Result<Command, String> {
-        let mut cargo = Command::new("cargo");
-        if !library(self.target)?.exists() && !installs_library(self.target) {
-            let sources = sysroot()?.join("lib/rustlib/src/rust/library");
-            if !sources.exists() {
-                return Err(format!(
-                    "Rust's standard library for {} is missing: install rustup, or {}",
-                    self.target,
-                    sources.display()
-                ));
-            }
-            cargo.env("RUSTC_BOOTSTRAP", "1").arg("-Zbuild-std=std,panic_unwind,test");
+    /// The platform for which a program was built.
+    pub(crate) fn of_program(program: &Path) -> Result<&'static Self, String> {
+        let processor = processor(&std::fs::read(program).map_err(with_path(program))?);
+        let found = PLATFORMS.iter().find(|platform| Some(platform.processor) == processor);
+        found.ok_or_else(|| format!("{} is not a Linux program for a supported processor", program.display()))
+    }
+
+    /// A command that runs a program for this platform in the emulator.
+    pub(crate) fn emulated(&self, program: &Path) -> Command {
+        let mut emulator = Command::new(self.emulator[0]);
+        emulator.args(&self.emulator[1..]).arg(program);
+        emulator
+    }
+
+    /// A command that runs a program for this platform, in the emulator if this machine has another processor.
+    pub(crate) fn command(&self, program: &Path) -> Command {
+        let is_host = Self::host().is_ok_and(|host| host.processor == self.processor);
+        if is_host { Command::new(program) } else { self.emulated(program) }
+    }
+}
+
+/// The processor of a program, as in the names of the releases (ELF gABI, "ELF Header": `e_machine` and `e_flags`).
+fn processor(program: &[u8]) -> Option<&'static str> {
+    /// The flag of programs for ARM that need floating-point registers (ELF for the Arm Architecture, `e_flags`).
+    const HARD_FLOAT: u8 = 0x04;
+    if !program.starts_with(b"\x7fELF") {
+        return None;
+    }
+    // All of these processors store the lowest octet first.
+    match u16::from_le_bytes([*program.get(18)?, *program.get(19)?]) {
+        3 => Some("i686"),
+        40 if program.get(37)? & HARD_FLOAT == 0 => Some("armv6l"),
+        40 => Some("armv7l"),
+        62 => Some("x86_64"),
+        183 => Some("aarch64"),
+        243 => Some("riscv64"),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{PLATFORMS, processor};
+
+    #[test]
+    fn names_the_processor_of_a_program() {
+        let program = |machine: u8, flags: [u8; 4]| {
+            let mut header = [0; 52];
+            header[..4].copy_from_slice(b"\x7fELF");
+            header[18] = machine;
+            header[36..40].copy_from_slice(&flags);
+            processor(&header)
+        };
+        assert_eq!(program(183, [0; 4]), Some("aarch64"));
+        // The flags of programs that GCC creates for gnueabi and gnueabihf.
+        assert_eq!(program(40, [0x00, 0x02, 0x00, 0x05]), Some("armv6l"));
+        assert_eq!(program(40, [0x00, 0x04, 0x00, 0x05]), Some("armv7l"));
+        assert_eq!(program(8, [0; 4]), None, "MIPS");
+        assert_eq!(processor(b"#!/bin/sh\n"), None);
+        assert_eq!(processor(b"\x7fELF"), None);
+        assert_eq!(processor(&std::fs::read("/proc/self/exe").expect("Linux")), Some(std::env::consts::ARCH));
+    }
+
+    #[test]
+    fn no_platform_uses_glibc() {
+        for platform in PLATFORMS {
+            assert!(platform.target.contains("-linux-musl"), "{}", platform.target);
         }
-        let linker = format!("CARGO_TARGET_{}_LINKER", self.target.to_uppercase().replace('-', "_"));
-        cargo.env(linker, format!("{}-gcc", self.tools));
-        cargo.env(format!("CC_{}", self.target.replace('-', "_")), format!("{}-gcc", self.tools));
-        cargo.env("CARGO_ENCODED_RUSTFLAGS", self.flags()?.join("\u{1f}"));
-        cargo.args([command, "--locked", "--target", self.target]);
-        Ok(cargo)
     }
-}
-
-/// The directory with Rust's standard library for a target. It does not exist if the library is not installed.
-fn library(target: &str) -> Result<PathBuf, String> {
-    rustc(&["--print", "target-libdir", "--target", target])
-}
-
-fn sysroot() -> Result<PathBuf, String> {
-    rustc(&["--print", "sysroot"])
-}
-
-/// Asks the compiler that cargo uses for a path.
-#[expect(clippy::disallowed_methods, reason = "cargo's own variable for the compiler")]
-fn rustc(arguments: &[&str]) -> Result<PathBuf, String> {
-    let program = std::env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
-    let output = Command::new(program).args(arguments).output().map_err(|error| format!("rustc: {error}"))?;
-    if !output.status.success() {
-        return Err(format!("rustc: {}", String::from_utf8_lossy(&output.stderr).trim()));
-    }
-    Ok(Path::new(String::from_utf8_lossy(&output.stdout).trim()).to_owned())
-}
-
-fn installs_library(target: &str) -> bool {
-    Command::new("rustup").args(["target", "add", target]).status().is_ok_and(|status| status.success())
 }

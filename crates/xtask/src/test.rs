@@ -2,17 +2,20 @@
 //! Rust.
 //!
 //! If something cannot be installed (no root, no apt), the tests that need it are listed and skipped. With
-//! `CI=true`, this is a failure.
+//! `CI=true`, this is a failure. The output ends with the reasons of all failures, because CI may only show its end.
 
 #[path = "../../testkit/src/requirements/debian.rs"]
 #[expect(unreachable_pub, reason = "the testkit exports the same file")]
 mod debian;
 mod downloads;
+mod failures;
 
+use crate::command::is_installed;
 use debian::{FILES, PROGRAMS};
-use std::ffi::OsStr;
+use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Command, Stdio};
+use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 /// One step of the tests: its name and the arguments of cargo.
@@ -24,6 +27,12 @@ const CHECKS: &[Step] = &[
     ("lints", &["clippy", "--workspace", "--all-targets", "--", "-D", "warnings"]),
     ("lints without features", &["clippy", "--no-default-features", "--", "-D", "warnings"]),
 ];
+
+/// The arguments of `cargo-deny`. The graphs of duplicate dependencies would fill thousands of lines.
+const DENY: &[&str] = &["--workspace", "check", "--hide-inclusion-graph", "bans", "licenses", "sources"];
+
+/// Runs a command that installs packages, and keeps their services stopped and disabled.
+const WITHOUT_SERVICES: &str = include_str!("test/without-services.sh");
 
 const TESTS: &[Step] = &[
     // Most tests wait for servers, so more of them run at once than there are processors.
@@ -43,13 +52,14 @@ pub(crate) fn run() -> Result<(), String> {
     let downloads = std::thread::spawn(downloads::download_all);
     report.run(CHECKS);
     missing.extend(report.time("downloads", || downloads.join().expect("downloads do not panic")));
+    report.check("dependencies", Command::new(downloads::cargo_deny()).args(DENY));
     report.run(TESTS);
-    report.check("dependencies", || {
-        succeeds(downloads::cargo_deny(), &["--workspace", "check", "bans", "licenses", "sources"])
-    });
     report.print();
     for part in &missing {
         println!("not run: {part}");
+    }
+    for reason in &report.reasons {
+        println!("{reason}");
     }
     if in_ci() && !missing.is_empty() {
         report.failed.push("set-up (with CI=true, every part must run)");
@@ -62,6 +72,8 @@ pub(crate) fn run() -> Result<(), String> {
 struct Report {
     times: Vec<(&'static str, Duration)>,
     failed: Vec<&'static str>,
+    /// The important part of the output of each failed step.
+    reasons: Vec<String>,
 }
 
 impl Report {
@@ -72,16 +84,17 @@ impl Report {
         result
     }
 
-    fn check(&mut self, name: &'static str, work: impl FnOnce() -> bool) {
-        if !self.time(name, work) {
+    fn check(&mut self, name: &'static str, command: &mut Command) {
+        if let Err(output) = self.time(name, || show_output(command)) {
             self.failed.push(name);
+            self.reasons.push(format!("== failed: {name}\n{}", failures::summary(&output)));
         }
     }
 
     fn run(&mut self, steps: &[Step]) {
         for (name, arguments) in steps {
             println!("== {name}: cargo {}", arguments.join(" "));
-            self.check(name, || succeeds("cargo", arguments));
+            self.check(name, Command::new("cargo").args(*arguments));
         }
     }
 
@@ -101,13 +114,13 @@ fn install_packages() -> Vec<String> {
         packages.dedup();
         packages
     };
-    if !missing().is_empty() && has("apt-get") {
+    if !missing().is_empty() && is_installed("apt-get") {
         let packages = missing();
         println!("== installing {}", packages.join(" "));
-        let mut install = vec!["install", "-y", "--no-install-recommends"];
-        install.extend(packages);
+        let install = ["-c", WITHOUT_SERVICES, "sh", "apt-get", "install", "-y", "--no-install-recommends"];
         // This fails without root. Missing packages are listed below.
-        let _installed = succeeds("apt-get", &["update", "-qq"]) && succeeds("apt-get", &install);
+        let _installed =
+            succeeds("apt-get", &["update", "-qq"]) && succeeds("sh", &[&install[..], &packages].concat());
     }
     missing()
         .iter()
@@ -115,17 +128,37 @@ fn install_packages() -> Vec<String> {
         .collect()
 }
 
-fn has(program: &str) -> bool {
-    Command::new(program)
-        .arg("--version")
-        .stdin(Stdio::null())
-        .stdout(Stdio::null())
-        .stderr(Stdio::null())
-        .status()
-        .is_ok_and(|status| status.success())
+/// Runs a command and shows its output. If it fails, the error is the output.
+fn show_output(command: &mut Command) -> Result<(), String> {
+    let name = command.get_program().to_string_lossy().into_owned();
+    let failed = |error: std::io::Error| format!("cannot run {name}: {error}");
+    // One pipe for both streams keeps the order of their lines.
+    let (reader, writer) = std::io::pipe().map_err(failed)?;
+    command.stdin(Stdio::null()).stdout(writer.try_clone().map_err(failed)?).stderr(writer);
+    let mut child = command.spawn().map_err(failed)?;
+    // The pipe only ends when this process has closed its copies.
+    command.stdout(Stdio::null()).stderr(Stdio::null());
+    let (sender, lines) = mpsc::channel();
+    std::thread::spawn(move || {
+        BufReader::new(reader).split(b'\n').map_while(Result::ok).try_for_each(|line| sender.send(line))
+    });
+    let mut output = String::new();
+    loop {
+        match lines.recv_timeout(Duration::from_secs(2)) {
+            Ok(line) => {
+                let line = String::from_utf8_lossy(&line);
+                println!("{line}");
+                output.extend([&line, "\n"]);
+            }
+            Err(RecvTimeoutError::Timeout) if child.try_wait().map_err(failed)?.is_none() => {}
+            // A server that a crashed test has left behind keeps the pipe open.
+            Err(_) => break,
+        }
+    }
+    if child.wait().map_err(failed)?.success() { Ok(()) } else { Err(output) }
 }
 
-fn succeeds(program: impl AsRef<OsStr>, arguments: &[&str]) -> bool {
+fn succeeds(program: &str, arguments: &[&str]) -> bool {
     Command::new(program)
         .args(arguments)
         .env("DEBIAN_FRONTEND", "noninteractive")
@@ -140,4 +173,16 @@ fn succeeds(program: impl AsRef<OsStr>, arguments: &[&str]) -> bool {
 )]
 fn in_ci() -> bool {
     std::env::var_os("CI").is_some_and(|value| value == "true")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Command, show_output};
+
+    #[test]
+    fn keeps_both_streams_of_a_failed_command_in_their_order() {
+        let run = |script: &str| show_output(Command::new("sh").args(["-c", script]));
+        assert_eq!(run("echo one; echo two >&2; echo three; exit 1"), Err("one\ntwo\nthree\n".to_owned()));
+        assert_eq!(run("echo one"), Ok(()));
+    }
 }

@@ -8,6 +8,8 @@ replicas: 1
 discovery: false
 
 image:
+  # Build the image, and replace this name with its name:
+  # https://github.com/dynflare/dynflare/blob/main/docs/guide/installation.md#container-image
   repository: ghcr.io/dynflare/dynflare
   # If empty, the chart's appVersion
   tag: ""

@@ -1,39 +1,38 @@
 //! Creates a package for Debian and related systems, with `dpkg-deb`.
 
-use super::{BuildDirectory, command_output, text, tree};
+use super::{BuildDirectory, is_dynamic, make_directory, set_mode, text, tree};
+use crate::command::command_output;
+use crate::files::with_path;
+use crate::platform::LinuxPlatform;
+use crate::version::VERSION;
 use std::fs;
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 pub(super) fn make(program: &Path, output: &Path) -> Result<PathBuf, String> {
-    let workshop = BuildDirectory::new(output, "deb")?;
+    let platform = LinuxPlatform::of_program(program)?;
+    let workshop = BuildDirectory::new("deb")?;
     let place = &workshop.0;
     let failed = |error: std::io::Error| format!("{}: {error}", place.display());
-    tree::lay(program, place)?;
+    tree::lay(program, platform, place)?;
     let control = place.join("DEBIAN");
-    fs::create_dir_all(&control).map_err(failed)?;
-    let octets = fs::read(program).map_err(|error| format!("{}: {error}", program.display()))?;
-    let libc = libc(&octets).ok_or("the program names no version of the C library")?;
-    let architecture = command_output(Command::new("dpkg").arg("--print-architecture"))?;
+    make_directory(place, "DEBIAN", 0o755)?;
     let mut size = 0;
     for path in tree::paths() {
         size += fs::metadata(place.join(path)).map_err(failed)?.len().div_ceil(1024);
     }
-    let version = env!("CARGO_PKG_VERSION");
     let filled = text("deb/control")?
-        .replace("{version}", version)
-        .replace("{architecture}", &architecture)
-        .replace("{libc}", &libc)
+        .replace("{package_version}", &VERSION.for_packages())
+        .replace("{architecture}", platform.deb)
+        .replace("{depends}\n", &dependencies(program)?)
         .replace("{size}", &size.to_string());
     fs::write(control.join("control"), filled).map_err(failed)?;
-    for script in ["postinst", "postrm", "prerm"] {
+    for script in ["postinst", "postrm", "preinst", "prerm"] {
         let path = control.join(script);
         fs::write(&path, text(&format!("deb/{script}"))?).map_err(failed)?;
-        fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).map_err(failed)?;
+        set_mode(&path, 0o755)?;
     }
-    fs::set_permissions(place, fs::Permissions::from_mode(0o755)).map_err(failed)?;
-    let package = output.join(format!("dynflare_{version}_{architecture}.deb"));
+    let package = output.join(format!("dynflare_{VERSION}_{}.deb", platform.deb));
     command_output(
         Command::new("dpkg-deb")
             .args(["--build", "--root-owner-group", "-Zxz"])
@@ -43,6 +42,16 @@ pub(super) fn make(program: &Path, output: &Path) -> Result<PathBuf, String> {
             .env("SOURCE_DATE_EPOCH", "0"),
     )?;
     Ok(package)
+}
+
+/// The line of the control file with the libraries that the program needs. The program of a release needs none.
+fn dependencies(program: &Path) -> Result<String, String> {
+    if !is_dynamic(program)? {
+        return Ok(String::new());
+    }
+    let libc = libc(&fs::read(program).map_err(with_path(program))?);
+    let libc = libc.ok_or_else(|| format!("{} names no version of glibc", program.display()))?;
+    Ok(format!("Depends: libc6 (>= {libc}), libgcc-s1\n"))
 }
 
 /// The newest version of the C library that the symbols of the program need, such as `2.34`.

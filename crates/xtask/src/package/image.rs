@@ -3,7 +3,10 @@
 //! `etc/container/Containerfile` describes the image. It also builds the image from a clone, and then only uses
 //! [`lay_files`].
 
-use super::{BuildDirectory, command_output, copy_static_program, make_directory, root};
+use super::{BuildDirectory, check_static, copy_program, make_directory};
+use crate::command::command_output;
+use crate::files::root;
+use crate::version::VERSION;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -18,9 +21,9 @@ const OTHER_TIME_ZONES: [&str; 2] = ["usr/share/zoneinfo/posix", "usr/share/zone
 
 /// Creates an archive with the image, and returns its path.
 pub(super) fn make(program: &Path, output: &Path) -> Result<PathBuf, String> {
-    let store = ImageStore::new(output)?;
-    let tag = format!("dynflare:{}", env!("CARGO_PKG_VERSION"));
-    let archive = output.join(format!("dynflare-{}.tar", env!("CARGO_PKG_VERSION")));
+    let store = ImageStore::new()?;
+    let tag = format!("dynflare:{VERSION}");
+    let archive = output.join(format!("dynflare-{VERSION}.tar"));
     store.build(program, &["--tag", &tag])?;
     if archive.exists() {
         fs::remove_file(&archive).map_err(|error| format!("{}: {error}", archive.display()))?;
@@ -33,13 +36,13 @@ pub(super) fn make(program: &Path, output: &Path) -> Result<PathBuf, String> {
 pub(crate) struct ImageStore(BuildDirectory);
 
 impl ImageStore {
-    pub(crate) fn new(output: &Path) -> Result<Self, String> {
-        BuildDirectory::new(output, "image").map(Self)
+    pub(crate) fn new() -> Result<Self, String> {
+        BuildDirectory::new("image").map(Self)
     }
 
     /// Builds an image with this program. The options contain its name, and its platform if it is not this machine's.
     pub(crate) fn build(&self, program: &Path, options: &[&str]) -> Result<(), String> {
-        let files = BuildDirectory::new(&self.0.0, "files")?;
+        let files = BuildDirectory::new("image-files")?;
         lay_files(program, &files.0)?;
         let file = root().join("etc/container/Containerfile").display().to_string();
         let folder = files.0.display().to_string();
@@ -63,7 +66,8 @@ pub(super) fn lay_files(program: &Path, output: &Path) -> Result<PathBuf, String
     let image = output.join("image");
     make_directory(&image, "usr/bin", 0o755)?;
     let installed = image.join("usr/bin/dynflare");
-    copy_static_program(program, &installed)?;
+    check_static(program)?;
+    copy_program(program, &installed)?;
     for (path, package) in SYSTEM_FILES {
         if !Path::new(path).exists() {
             return Err(format!("{path} does not exist: install the package {package}"));

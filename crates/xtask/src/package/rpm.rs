@@ -1,32 +1,36 @@
 //! Creates a package for Fedora, openSUSE and related systems, with `rpmbuild`.
 
-use super::{BuildDirectory, command_output, text, tree};
+use super::{BuildDirectory, text, tree};
+use crate::command::command_output;
+use crate::platform::LinuxPlatform;
+use crate::version::VERSION;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 pub(super) fn make(program: &Path, output: &Path) -> Result<PathBuf, String> {
-    let workshop = BuildDirectory::new(output, "rpm")?;
+    let platform = LinuxPlatform::of_program(program)?;
+    let workshop = BuildDirectory::new("rpm")?;
     let place = workshop.0.join("tree");
     let failed = |error: std::io::Error| format!("{}: {error}", workshop.0.display());
-    tree::lay(program, &place)?;
+    tree::lay(program, platform, &place)?;
     let files: Vec<String> = tree::paths().map(|path| format!("%attr(-, root, root) /{path}")).collect();
     let spec = text("rpm/dynflare.spec")?
-        .replace("{version}", env!("CARGO_PKG_VERSION"))
+        .replace("{package_version}", &VERSION.for_packages())
         .replace("{tree}", &place.display().to_string())
         .replace("{files}", &files.join("\n"));
     let path = workshop.0.join("dynflare.spec");
     fs::write(&path, spec).map_err(failed)?;
     let top = workshop.0.join("top");
+    let name = format!("dynflare-{VERSION}-1.{}.rpm", platform.rpm);
     command_output(
         Command::new("rpmbuild")
-            .args(["-bb", "--quiet"])
+            .args(["-bb", "--quiet", "--target", &format!("{}-linux", platform.rpm)])
             .args(["--define", &format!("_topdir {}", top.display())])
             .args(["--define", &format!("_rpmdir {}", output.display())])
-            .args(["--define", "_rpmfilename %{NAME}-%{VERSION}-%{RELEASE}.%{ARCH}.rpm"])
+            .args(["--define", &format!("_rpmfilename {name}")])
             .arg(&path),
     )?;
-    let made =
-        output.join(format!("dynflare-{}-1.{}.rpm", env!("CARGO_PKG_VERSION"), std::env::consts::ARCH));
+    let made = output.join(name);
     if made.exists() { Ok(made) } else { Err(format!("rpmbuild did not create {}", made.display())) }
 }

@@ -1,10 +1,11 @@
 //! The files of a package, with their paths in the installed system.
 
-use super::{command_output, root};
+use super::{copy_program, make_directory, set_mode};
+use crate::command::command_output;
+use crate::files::root;
+use crate::platform::LinuxPlatform;
 use std::fs;
-use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
-use std::process::Command;
 
 /// The path of each file, and the origin of its content.
 const FILES: &[(&str, FileContent)] = &[
@@ -33,15 +34,14 @@ pub(super) fn paths() -> impl Iterator<Item = &'static str> {
 }
 
 /// Creates the files below `place`.
-pub(super) fn lay(program: &Path, place: &Path) -> Result<(), String> {
+pub(super) fn lay(program: &Path, platform: &LinuxPlatform, place: &Path) -> Result<(), String> {
     for (path, from) in FILES {
+        make_directory(place, path.rsplit_once('/').expect("every file is in a directory").0, 0o755)?;
         let path = place.join(path);
         let failed = |error: std::io::Error| format!("{}: {error}", path.display());
-        fs::create_dir_all(path.parent().expect("every path has a folder")).map_err(failed)?;
         let mode = match from {
             FileContent::Program => {
-                // Release builds have no symbols. In other builds, they are the largest part of the program.
-                command_output(Command::new("strip").arg("-o").arg(&path).arg(program))?;
+                copy_program(program, &path)?;
                 0o755
             }
             FileContent::Repository(source) => {
@@ -49,12 +49,12 @@ pub(super) fn lay(program: &Path, place: &Path) -> Result<(), String> {
                 0o644
             }
             FileContent::Completions(shell) => {
-                let script = command_output(Command::new(program).args(["completions", shell]))?;
+                let script = command_output(platform.command(program).args(["completions", shell]))?;
                 fs::write(&path, script + "\n").map_err(failed)?;
                 0o644
             }
         };
-        fs::set_permissions(&path, fs::Permissions::from_mode(mode)).map_err(failed)?;
+        set_mode(&path, mode)?;
     }
     Ok(())
 }

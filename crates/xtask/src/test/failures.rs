@@ -1,0 +1,61 @@
+//! Finds the reasons for a failure in the output of cargo.
+
+/// How many lines are shown of each failed test, and of other output.
+const MAX_LINES: usize = 20;
+
+/// How many characters are shown of each line.
+const MAX_WIDTH: usize = 400;
+
+/// The message of each failed test, and then all their names. Without a failed test, the last lines of the output.
+pub(super) fn summary(output: &str) -> String {
+    let lines: Vec<&str> = output.lines().collect();
+    let (mut shown, mut names) = (Vec::new(), Vec::new());
+    for (at, line) in lines.iter().enumerate() {
+        if let Some(name) = test_name(line) {
+            let is_of_test = |line: &&&str| test_name(line).is_none() && **line != "failures:";
+            let printed: Vec<&str> = lines[at + 1..].iter().take_while(is_of_test).copied().collect();
+            // What a test has printed before its panic is less important.
+            let start = printed.iter().position(|line| line.contains(" panicked at ")).unwrap_or(0);
+            shown.push(*line);
+            shown.extend(printed[start..].iter().filter(|line| !line.is_empty()).take(MAX_LINES));
+            names.push(format!("failed test: {name}"));
+        } else if line.contains("process didn't exit successfully") && line.contains("(signal: ") {
+            // A test program that has crashed lists no failures.
+            shown.push(line.trim());
+        }
+    }
+    if shown.is_empty() {
+        shown.extend(&lines[lines.len().saturating_sub(MAX_LINES)..]);
+    }
+    let shown = shown.iter().map(|line| line.chars().take(MAX_WIDTH).collect());
+    shown.chain(names).collect::<Vec<String>>().join("\n")
+}
+
+/// The name of the failed test whose output starts after this line.
+fn test_name(line: &str) -> Option<&str> {
+    line.strip_prefix("---- ")?.strip_suffix(" stdout ----")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::summary;
+
+    #[test]
+    fn shows_the_messages_and_then_the_names_of_the_failed_tests_of_all_programs() {
+        let output = "test a::one ... FAILED\n\nfailures:\n\n---- a::one stdout ----\nnoise\n\n\
+                      thread 'a::one' panicked at a.rs:1:1:\nwrong\n\n---- a::two stdout ----\nError: late\n\n\
+                      failures:\n    a::one\n    a::two\n\ntest b::three ... ok\n\
+                      \x20 process didn't exit successfully: `c` (signal: 6, SIGABRT)\n";
+        let expected = "---- a::one stdout ----\nthread 'a::one' panicked at a.rs:1:1:\nwrong\n\
+                        ---- a::two stdout ----\nError: late\n\
+                        process didn't exit successfully: `c` (signal: 6, SIGABRT)\n\
+                        failed test: a::one\nfailed test: a::two";
+        assert_eq!(summary(output), expected);
+    }
+
+    #[test]
+    fn shows_the_end_of_other_output() {
+        let output = "Compiling\n".repeat(100) + "error: could not compile\n";
+        assert_eq!(summary(&output), "Compiling\n".repeat(19) + "error: could not compile");
+    }
+}

@@ -1,0 +1,114 @@
+//! The project tasks for a release, as far as they need no optimized build.
+
+use crate::install::{folder, root, text};
+use dynflare_testkit::cargo::cargo;
+use dynflare_testkit::requirements::installed;
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::process::{Command, Output};
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// Runs a task that finds its programs in `tools` first, and does not find the sources of the standard library.
+#[expect(clippy::disallowed_methods, reason = "`PATH` is not a setting of Dynflare")]
+fn xtask(tools: &Path, arguments: &[&str]) -> Output {
+    let path = format!("{}:{}", tools.display(), std::env::var("PATH").expect("PATH is set"));
+    let mut cargo = cargo(root());
+    cargo.args(["run", "--quiet", "--package", "xtask", "--"]).args(arguments);
+    cargo.env("PATH", path).env("RUST_SRC_PATH", tools).output().expect("cargo runs")
+}
+
+fn write_program(path: &Path, content: impl AsRef<[u8]>) {
+    fs::write(path, content).expect("the file can be written");
+    fs::set_permissions(path, fs::Permissions::from_mode(0o755)).expect("the test owns the file");
+}
+
+fn output(command: &mut Command) -> Vec<u8> {
+    let ran = command.output().expect("the program is installed");
+    assert!(ran.status.success(), "{command:?}: {}", text(&ran.stderr));
+    ran.stdout
+}
+
+#[test]
+fn tasks_print_the_command_for_a_missing_toolchain_and_do_not_run_it() {
+    let tools = folder("no-toolchain");
+    write_program(&tools.join("rustup"), "#!/bin/sh\ntouch \"$0.called\"\n");
+    for task in ["build", "emulate", "reproducible", "release"] {
+        let ran = xtask(&tools, &[task, "armv7l-linux"]);
+        let error = text(&ran.stderr);
+        assert!(
+            !ran.status.success() && error.contains("run `rustup component add rust-src`"),
+            "{task}: {error}"
+        );
+        assert!(!tools.join("rustup.called").exists(), "{task}");
+    }
+}
+
+#[test]
+fn a_release_with_the_tag_of_another_version_fails_before_anything_else() {
+    let ran = xtask(&folder("wrong-tag"), &["release", "--tag", "v0.0.0"]);
+    let expected = format!(
+        "the tag is v0.0.0, but Cargo.toml has the version {VERSION}; change it, or tag v{VERSION}\n"
+    );
+    assert_eq!((ran.status.code(), text(&ran.stderr)), (Some(1), expected));
+}
+
+#[test]
+fn packages_of_a_static_program_have_its_architecture_and_need_no_libraries() {
+    if !installed(&[
+        "busybox",
+        "/usr/share/doc/busybox-static/copyright",
+        "dpkg-deb",
+        "readelf",
+        "rpm",
+        "rpmbuild",
+    ]) {
+        return;
+    }
+    // BusyBox is a small static program. With this header, it is one for RISC-V (ELF gABI, `e_machine`).
+    let place = folder("static-packages");
+    let mut program = fs::read("/bin/busybox").expect("BusyBox is installed");
+    program[18] = 243;
+    let path = place.join("program");
+    write_program(&path, &program);
+    write_program(&place.join("qemu-riscv64"), "#!/bin/sh\necho \"$2 for $3\"\n");
+    let package = |kind: &str| {
+        let ran =
+            xtask(&place, &["package", kind, &path.to_string_lossy(), &place.join(kind).to_string_lossy()]);
+        assert!(ran.status.success(), "{}", text(&ran.stderr));
+        text(&ran.stdout).trim().to_owned()
+    };
+
+    let deb = package("deb");
+    assert!(deb.ends_with(&format!("/dynflare_{VERSION}_riscv64.deb")), "{deb}");
+    let control = text(&output(Command::new("dpkg-deb").args(["--field", &deb])));
+    assert!(control.contains("\nArchitecture: riscv64\n") && !control.contains("Depends"), "{control}");
+    output(Command::new("dpkg-deb").args(["--extract", &deb]).arg(&place));
+    assert!(fs::read(place.join("usr/bin/dynflare")).is_ok_and(|packed| packed == program));
+    let completions = fs::read_to_string(place.join("usr/share/bash-completion/completions/dynflare"));
+    assert_eq!(completions.expect("the package has the file"), "completions for bash\n");
+
+    let query = ["--query", "--queryformat", "%{ARCH} [%{REQUIRENAME} ]", "--package", &package("rpm")];
+    let shown = text(&output(Command::new("rpm").args(query)));
+    assert!(shown.starts_with("riscv64 ") && !shown.contains("libc"), "{shown}");
+}
+
+/// Runs a script of a package on a device with this processor. `grep` finds nothing in its list of features.
+fn run_on(processor: &str, script: &str) -> (bool, String) {
+    let script = fs::read_to_string(root().join(script)).expect("the script is part of the repository");
+    let script = format!("uname() {{ echo {processor}; }}; grep() {{ false; }}\n{script}");
+    let mut shell = Command::new("sh");
+    shell.args(["-c", &script.replace("{processor}", processor)]).env("DPKG_MAINTSCRIPT_ARCH", "armhf");
+    let ran = shell.output().expect("there is a shell");
+    (ran.status.success(), text(&ran.stderr))
+}
+
+#[test]
+fn packages_refuse_a_processor_that_is_too_old_for_their_program() {
+    let (is_accepted, error) = run_on("i686", "etc/openwrt/preinst");
+    assert!(!is_accepted && error.contains("without SSE2"), "{error}");
+    let (is_accepted, error) = run_on("armv6l", "etc/deb/preinst");
+    assert!(!is_accepted && error.contains("is for ARMv7"), "{error}");
+    assert_eq!(run_on("armv7l", "etc/deb/preinst"), (true, String::new()));
+}
