@@ -1,7 +1,10 @@
-//! Checks the files for packaging and deployment: their paths exist, and they contain the current version.
+//! Checks the files for packaging and deployment: their paths exist, they contain the current version, and only one
+//! section of the manual needs a release.
 
 use crate::examples::document;
-use crate::root;
+use crate::{files, root};
+use dynflare_testkit::requirements::installed;
+use std::process::Command;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
@@ -30,17 +33,72 @@ fn the_files_used_by_the_flake_and_the_formula_exist() {
 fn all_packaging_files_contain_the_current_version() {
     let image = format!("image: ghcr.io/dynflare/dynflare:{LINE}\n");
     for (file, expected) in [
-        (".github/workflows/release.yml", "$GITHUB_REPOSITORY:${version%.*}\"".to_owned()),
         ("README.md", format!("Rust {} or newer", env!("CARGO_PKG_RUST_VERSION"))),
         ("docs/guide/installation.md", format!("Rust {} or newer", env!("CARGO_PKG_RUST_VERSION"))),
         ("etc/container/compose.yaml", image.clone()),
         ("etc/helm/dynflare/Chart.yaml", format!("\nversion: {VERSION}\nappVersion: \"{VERSION}\"\n")),
         ("etc/home-assistant/config.yaml", format!("\nversion: \"{VERSION}\"\n")),
-        ("etc/homebrew/dynflare.rb", format!("/refs/tags/v{VERSION}.tar.gz\"\n")),
+        ("etc/homebrew/dynflare.rb", format!(", tag: \"v{VERSION}\"\n")),
         ("etc/kubernetes/base/deployment.yaml", image.clone()),
         ("etc/kubernetes/cronjob/cronjob.yaml", image),
         ("flake.nix", "./Cargo.toml)).workspace.package.version;".to_owned()),
     ] {
         assert!(document(file).contains(&expected), "{file} does not say {expected:?}");
     }
+}
+
+#[test]
+fn only_one_section_of_the_manual_needs_a_release() {
+    let mut pages = files("docs", "md");
+    pages.push(("README.md".to_owned(), document("README.md")));
+    let (_, installation) =
+        pages.iter_mut().find(|(page, _)| page.ends_with("/installation.md")).expect("the page");
+    let downloads = installation.split_off(installation.find("\n## Downloads\n").expect("the section"));
+    for offer in
+        ["ghcr.io/dynflare", "dynflare/releases", "github:dynflare", "binstall", "dynflare/dynflare`"]
+    {
+        assert!(downloads.contains(offer), "{offer}");
+        for (page, text) in &pages {
+            assert!(!text.contains(offer), "{page} contains {offer}");
+        }
+    }
+}
+
+#[test]
+fn cargo_binstall_finds_the_program_of_every_linux_platform() {
+    let manifest: toml::Table = document("Cargo.toml").parse().expect("TOML");
+    let overrides = &manifest["package"]["metadata"]["binstall"]["overrides"];
+    let platforms = document("crates/xtask/src/platform.rs");
+    let values = |key: &'static str| {
+        platforms.lines().filter_map(move |line| line.trim().strip_prefix(key)?.split('"').nth(1))
+    };
+    assert!(values("target: ").count() >= 6);
+    for (processor, target) in values("processor: ").zip(values("target: ")) {
+        let url = overrides.get(target).and_then(|settings| settings["pkg-url"].as_str());
+        let expected = format!("{{ repo }}/releases/download/v{{ version }}/dynflare-{processor}-linux");
+        assert_eq!(url, Some(expected.as_str()), "{target}");
+    }
+}
+
+#[test]
+fn git_on_windows_keeps_the_line_endings_of_embedded_files() {
+    if !installed(&["git"]) {
+        return;
+    }
+    let clone = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("line-endings");
+    let _gone = std::fs::remove_dir_all(&clone);
+    std::fs::create_dir_all(&clone).expect("the target folder can be written");
+    for (name, text) in [(".gitattributes", document(".gitattributes").as_str()), ("style.css", "a\nb\n")] {
+        std::fs::write(clone.join(name), text).expect("the file can be written");
+    }
+    for arguments in [&["init"][..], &["add", "."], &["checkout-index", "--prefix=windows/", "style.css"]] {
+        let mut git = Command::new("git");
+        let ran =
+            git.env_clear().current_dir(&clone).args(["-c", "core.autocrlf=true"]).args(arguments).output();
+        assert!(ran.as_ref().is_ok_and(|ran| ran.status.success()), "{ran:?}");
+    }
+    assert_eq!(
+        std::fs::read_to_string(clone.join("windows/style.css")).expect("Git has written it"),
+        "a\nb\n"
+    );
 }

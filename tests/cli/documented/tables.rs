@@ -143,8 +143,6 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
 pub(crate) const FOREIGN: &[Foreign] = &[
     ("CONTRIBUTING.md", "printf '#!/bin/sh", CROSS, OTHER_SYSTEMS),
     ("CONTRIBUTING.md", "export CC_aarch64_apple_darwin=", CROSS, OTHER_SYSTEMS),
-    ("", "git clone https://github.com/dynflare/dynflare$", "it needs the Internet", None),
-    ("", "cd dynflare$", "the test runs in the clone", None),
     ("", "install -m 755 target/release/dynflare /usr/local/bin/$", "it writes to the system", None),
     (
         "docs/guide/installation.md",
@@ -154,9 +152,22 @@ pub(crate) const FOREIGN: &[Foreign] = &[
     ),
     (
         "docs/guide/installation.md",
-        "apt install gcc-arm-linux-gnueabi$",
-        "it installs a package",
-        Some((".github/workflows/nightly.yml", "armv6l-linux, compiler: gcc-arm-linux-gnueabi }")),
+        "rustup component add rust-src$",
+        DOWNLOAD,
+        Some((CROSS_TOOLS, "rust-src")),
+    ),
+    ("docs/guide/installation.md", "python3 -m venv ", DOWNLOAD, Some((CROSS_TOOLS, "python3 -m venv"))),
+    (
+        "docs/guide/installation.md",
+        "pip install cargo-zigbuild==0.24.1 ziglang==0.17.1$",
+        DOWNLOAD,
+        Some((CROSS_TOOLS, "install cargo-zigbuild==0.24.1 ziglang==0.17.1")),
+    ),
+    (
+        "docs/guide/installation.md",
+        "curl -fsSL https://github.com/dynflare/dynflare/releases/latest/download/install.sh | sudo sh$",
+        DOWNLOAD,
+        Some(("tests/machine/install_script.rs", "install.sh | sh")),
     ),
     (
         "docs/guide/installation.md",
@@ -239,6 +250,8 @@ const SEPARATE_SYSTEM: &str = "it needs a separate system";
 const SOCKET: Option<(&str, &str)> = Some(("tests/machine/daemon_service.rs", "\"dynflare.socket\""));
 const ROUTER: &str = "it needs a router";
 const OPENWRT: Option<(&str, &str)> = Some(("tests/install/openwrt/test.sh", "/etc/init.d/dynflare restart"));
+const DOWNLOAD: &str = "it needs the Internet";
+const CROSS_TOOLS: &str = ".github/install-cross-tools.sh";
 const CROSS: &str = "it needs a cross compiler";
 const OTHER_SYSTEMS: Option<(&str, &str)> = Some((".github/workflows/systems.yml", "macos"));
 const IMPORTED: Option<(&str, &str)> = Some(("tests/import/guides.rs", "commands(section)"));
