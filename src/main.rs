@@ -10,5 +10,5 @@ use std::process::ExitCode;
 )]
 fn main() -> ExitCode {
     let environment = Environment::from_os(std::env::vars_os());
-    cli::run(std::env::args_os(), &environment).into()
+    cli::run_as_program(std::env::args_os(), &environment).into()
 }

@@ -29,7 +29,7 @@ use dynflare_command::output::Output;
 use dynflare_command::runtime::block_on;
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::terminal::{self, colour};
-use dynflare_command::{check, status};
+use dynflare_command::{check, sandbox, status};
 use dynflare_config::{self as config, ConfigNotice, Diagnostic, Environment, SecretsToRead, Settings};
 use dynflare_daemon::trigger::install_early_handlers;
 use dynflare_report::clean::Cleaner;
@@ -46,8 +46,28 @@ use exit::Exit;
 use std::ffi::OsString;
 use std::io::{self};
 
-/// Runs the command line and returns the exit code. `words` are the arguments, including the program name.
+/// The program to which the process belongs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ProcessOwner {
+    Dynflare,
+    /// It continues after the command, so its rights must not change.
+    Caller,
+}
+
+/// Runs the command line and returns the exit code. `words` are the arguments, including the program name. The process
+/// is not confined.
 pub fn run(words: impl IntoIterator<Item = OsString>, environment: &Environment) -> Exit {
+    run_for(ProcessOwner::Caller, words.into_iter().collect(), environment)
+}
+
+/// Like [`run`], but protects the memory of the process, and confines it for a single run. That cannot be undone.
+#[doc(hidden)]
+pub fn run_as_program(words: impl IntoIterator<Item = OsString>, environment: &Environment) -> Exit {
+    sandbox::protect_memory();
+    run_for(ProcessOwner::Dynflare, words.into_iter().collect(), environment)
+}
+
+fn run_for(owner: ProcessOwner, words: Vec<OsString>, environment: &Environment) -> Exit {
     // A panic inside a task is not printed here: it is reported as an error of the source or record that the
     // task handles.
     let default_hook = std::panic::take_hook();
@@ -58,7 +78,6 @@ pub fn run(words: impl IntoIterator<Item = OsString>, environment: &Environment)
     }));
     terminal::read_environment(environment);
     shell::read_privileges(|name| environment.get(name));
-    let words: Vec<OsString> = words.into_iter().collect();
     #[cfg(feature = "setup")]
     if let Some(candidates) = completions::candidates(&words, environment) {
         Output::without_masking(OutputFormat::Text).line(&candidates);
@@ -66,7 +85,7 @@ pub fn run(words: impl IntoIterator<Item = OsString>, environment: &Environment)
     }
     let format = args::requested_format(&words);
     match args::parse(words) {
-        Ok(ParsedArguments { command, invocation }) => dispatch(&command, &invocation, environment),
+        Ok(ParsedArguments { command, invocation }) => dispatch(owner, &command, &invocation, environment),
         Err(early_exit) => {
             let output = Output::without_masking(OutputFormat::Text);
             if early_exit.is_mistake() {
@@ -83,7 +102,12 @@ pub fn run(words: impl IntoIterator<Item = OsString>, environment: &Environment)
     }
 }
 
-fn dispatch(command: &CliCommand, invocation: &Invocation, environment: &Environment) -> Exit {
+fn dispatch(
+    owner: ProcessOwner,
+    command: &CliCommand,
+    invocation: &Invocation,
+    environment: &Environment,
+) -> Exit {
     let format = invocation.output;
     let plain = Output::without_masking(format);
     let update_command = match invocation.steps {
@@ -112,15 +136,17 @@ fn dispatch(command: &CliCommand, invocation: &Invocation, environment: &Environ
         CliCommand::Notify { command: args::NotifyCommand::Add { url } } => {
             edit(EditCommand::AddNotification(url.as_deref()))
         }
-        CliCommand::Update(arguments) => round(update_command, *arguments, invocation, environment),
+        CliCommand::Update(arguments) => round(owner, update_command, *arguments, invocation, environment),
         CliCommand::Plan => {
-            round(update::RoundCommand::Plan, update::Args::default(), invocation, environment)
+            round(owner, update::RoundCommand::Plan, update::Args::default(), invocation, environment)
         }
         CliCommand::Records => with_config(SecretsToRead::ReadRecords, &|settings, output| {
             block_on(format, records::run(settings, output))
         }),
         CliCommand::Check => {
-            let exit = with_config(SecretsToRead::All, &check::print_summary);
+            let exit = with_config(SecretsToRead::All, &|settings, output| {
+                check::run(settings, environment, output)
+            });
             StateDirs::find(environment, &invocation.arguments).show_service_hint("check", &plain);
             exit
         }
@@ -208,6 +234,7 @@ fn text(output: &Output, name: &str, text: &str) -> Exit {
 
 /// Runs one round. It prints the notices itself because it omits those that an earlier run has printed.
 fn round(
+    owner: ProcessOwner,
     command: update::RoundCommand,
     arguments: update::Args,
     invocation: &Invocation,
@@ -221,7 +248,10 @@ fn round(
     };
     with_notices(invocation, environment, (format, secrets), |settings, notices, output| {
         let reminder = (command == update::RoundCommand::Update).then(|| reminder(settings, invocation));
-        let notices = [notices, reminder.flatten().as_slice()].concat();
+        // The runtime and its threads start afterwards.
+        let unconfined = (owner == ProcessOwner::Dynflare)
+            .then(|| sandbox::confine(settings, environment, command.mode()));
+        let notices = [notices, reminder.flatten().as_slice(), unconfined.flatten().as_slice()].concat();
         block_on(format, update::run(settings, command, arguments, &notices, output))
     })
 }

@@ -46,6 +46,15 @@ pub(super) enum RoundCommand {
     Plan,
 }
 
+impl RoundCommand {
+    pub(super) fn mode(self) -> RoundMode {
+        match self {
+            Self::Update => RoundMode::Apply,
+            Self::DryRun | Self::Plan => RoundMode::Plan,
+        }
+    }
+}
+
 /// Runs one round and prints the outcome of each record.
 pub(super) async fn run(
     settings: &Settings,
@@ -79,10 +88,7 @@ pub(super) async fn run(
     }
     let note = |text: &dyn Display| format!("note: {text}");
     notes.extend(warning.iter().map(|warning| note(warning)));
-    let mode = match command {
-        RoundCommand::Update => RoundMode::Apply,
-        RoundCommand::DryRun | RoundCommand::Plan => RoundMode::Plan,
-    };
+    let mode = command.mode();
     let (network, mut settings) = (round_setup::network(settings), Cow::Borrowed(settings));
     if settings.discovery.is_some() {
         let problems =

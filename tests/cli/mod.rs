@@ -73,6 +73,8 @@ mod records;
 mod refusals;
 mod released_state;
 mod resilience;
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+mod sandbox;
 mod secrets;
 pub(crate) mod sessions;
 #[cfg(unix)]

@@ -1,12 +1,14 @@
 //! `dynflare check` and `dynflare config`: check the configuration, and show its effective settings.
 
+use crate::access_report::AccessReport;
 use crate::exit::Exit;
 use crate::failure::{print_notices, report_errors};
 use crate::options::OutputFormat;
 use crate::output::Output;
 use crate::table::table;
-use dynflare_config::{EffectiveSetting, ServeSettings, Settings, Severity};
+use dynflare_config::{EffectiveSetting, Environment, ServeSettings, Settings, Severity};
 use dynflare_core::name::DomainName;
+use dynflare_report::human::DetailLevel;
 use dynflare_report::shell::adapt_commands;
 use dynflare_report::words::{join_and, pluralize};
 use serde_json::{Value, json};
@@ -15,8 +17,19 @@ use std::collections::BTreeSet;
 /// The maximum number of sources that the table of settings lists.
 const MAX_LISTED_SOURCES: usize = 5;
 
+/// Runs `dynflare check`. With `-v`, it also shows the access that the configuration needs.
+pub fn run(settings: &Settings, environment: &Environment, output: &Output) -> Exit {
+    let access =
+        (output.detail >= DetailLevel::Verbose).then(|| AccessReport::new(settings, environment, output));
+    print_result(settings, access.as_ref(), output)
+}
+
 /// Reports that the configuration is valid, with a summary.
 pub fn print_summary(settings: &Settings, output: &Output) -> Exit {
+    print_result(settings, None, output)
+}
+
+fn print_result(settings: &Settings, access: Option<&AccessReport>, output: &Output) -> Exit {
     let (mut errors, notes): (Vec<_>, Vec<_>) =
         settings.check_files().into_iter().partition(|problem| problem.severity == Severity::Error);
     print_notices(&notes, output);
@@ -40,6 +53,7 @@ pub fn print_summary(settings: &Settings, output: &Output) -> Exit {
             "panel": settings.rules.panel_size(),
             "quorum": settings.rules.quorum(),
             "serve": settings.serve_zone_and_account_counts().map(|(zones, accounts)| json!({ "zones": zones, "accounts": accounts })),
+            "access": access.map(AccessReport::to_json),
             "exit": 0,
         })),
         OutputFormat::Text if records == 0 && settings.serve_zone_and_account_counts().is_some() => {
@@ -69,6 +83,9 @@ pub fn print_summary(settings: &Settings, output: &Output) -> Exit {
                 output.line(&format!("paused: {}", join_and(&paused)));
             }
         }
+    }
+    if let Some(access) = access.filter(|_| output.format == OutputFormat::Text) {
+        output.blocks(&access.blocks());
     }
     Exit::Success
 }

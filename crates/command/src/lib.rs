@@ -4,8 +4,10 @@
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
+mod access_report;
 pub mod background_writer;
 pub mod check;
+mod contacts;
 pub mod detection;
 pub mod event_logger;
 pub mod exit;
@@ -15,6 +17,7 @@ pub mod options;
 pub mod output;
 pub mod progress;
 pub mod runtime;
+pub mod sandbox;
 pub mod state_dirs;
 pub mod status;
 pub mod table;

@@ -4,7 +4,7 @@
 //! created like one that is written as a name: [`DiscoveryDomain`] contains an example that was checked with the
 //! configuration, and [`Settings::set_services`] replaces its name.
 
-use super::cluster::{ClusterSettings, cluster};
+use super::cluster::{ClusterSettings, SERVICE_ACCOUNT, cluster};
 use super::diagnostic::Diagnostic;
 use super::environment::Environment;
 use super::key::{self, declare_keys};
@@ -20,7 +20,8 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_core::service_names::{ServiceNames, ServiceNeed, ServiceRequest};
-use dynflare_net::base_url::BaseUrlError;
+use dynflare_net::base_url::{BaseUrl, BaseUrlError};
+use dynflare_net::resource::Resource;
 use dynflare_net::streamed_response::ServerAddress;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -119,6 +120,22 @@ impl PlatformSettings {
             Self::Docker(server) => format!("docker {server}"),
             Self::Kubernetes(_) => "kubernetes".to_owned(),
             Self::Traefik(server) => format!("traefik {server}"),
+        }
+    }
+
+    /// Its server, and the files for the connection.
+    pub fn resources(&self) -> Vec<Resource> {
+        match self {
+            Self::Caddy(server) | Self::Docker(server) | Self::Traefik(server) => vec![match server {
+                ServerAddress::Url(url) => Resource::host(url.host()),
+                ServerAddress::Socket(path) => Resource::Socket(path.clone()),
+            }],
+            Self::Kubernetes(Ok(cluster)) => {
+                let host = cluster.server.parse::<BaseUrl>().map(|url| Resource::host(url.host()));
+                // The cluster replaces the files in this directory.
+                host.into_iter().chain([Resource::File(SERVICE_ACCOUNT.into())]).collect()
+            }
+            Self::Kubernetes(Err(_)) => Vec::new(),
         }
     }
 }

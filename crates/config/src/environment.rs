@@ -29,6 +29,8 @@ pub struct Environment {
     unreadable: BTreeSet<String>,
     /// The files that were read while loading the settings. Clones share this set.
     opened_files: Arc<Mutex<BTreeSet<PathBuf>>>,
+    /// The same for the programs that print secrets.
+    started_programs: Arc<Mutex<BTreeSet<String>>>,
 }
 
 impl fmt::Debug for Environment {
@@ -87,9 +89,9 @@ impl Environment {
         self
     }
 
-    /// A copy with an empty set of opened files.
+    /// A copy with empty sets of opened files and started programs.
     pub(super) fn with_cleared_opened_files(&self) -> Self {
-        Self { opened_files: Arc::default(), ..self.clone() }
+        Self { opened_files: Arc::default(), started_programs: Arc::default(), ..self.clone() }
     }
 
     /// Notes that a file is about to be read.
@@ -100,6 +102,19 @@ impl Environment {
     /// The files that were read, including those that could not be opened.
     pub(super) fn opened_files(&self) -> Vec<PathBuf> {
         self.opened_files.lock().unwrap_or_else(PoisonError::into_inner).iter().cloned().collect()
+    }
+
+    /// Notes that the program of a secret is about to be started.
+    pub(super) fn note_started_program(&self, program: &Path) {
+        self.started_programs
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .insert(program.display().to_string());
+    }
+
+    /// The programs of secrets that were started.
+    pub(super) fn started_programs(&self) -> Vec<String> {
+        self.started_programs.lock().unwrap_or_else(PoisonError::into_inner).iter().cloned().collect()
     }
 
     /// Whether the value of a variable is not UTF-8.

@@ -288,6 +288,12 @@ declare_settings! {
         variable: "SSL_CERT_FILE",
         description: "files with CA or self-signed certificates (PEM) to trust in addition to the system's",
     }
+    sandbox: bool {
+        parse: LocatedValue::boolean,
+        default: "true",
+        description: "whether a single run on Linux limits itself to the files that it needs; `dynflare check -v` shows \
+            them",
+    }
 }
 
 const SECOND: Duration = Duration::from_secs(1);

@@ -341,7 +341,8 @@ impl SettingsLoader {
                 .is_some_and(|list| matches!(list.origin(), Origin::File { .. })),
             config_file: Err(Vec::new()),
             // All secrets are read by now, so the list is complete.
-            files: environment.opened_files(),
+            loaded_files: environment.opened_files(),
+            secret_programs: environment.started_programs(),
             owner,
             ca_files: self.ca_files(),
             proxies,

@@ -14,7 +14,6 @@ use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_net::suggest;
 use dynflare_source::{Source, SourceSettings};
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 
 /// Why records cannot name a source, as the end of a sentence, and a hint.
 type Refusal = (&'static str, &'static str);
@@ -23,8 +22,8 @@ type Refusal = (&'static str, &'static str);
 #[derive(Clone, Debug, Default)]
 pub(super) struct RecordSources {
     tables: BTreeMap<String, Result<Source, Refusal>>,
-    /// The files of the sources that records or labels may name.
-    pub(super) files: Vec<PathBuf>,
+    /// The sources that records or labels may name.
+    pub(super) used: Vec<Source>,
 }
 
 impl RecordSources {

@@ -168,6 +168,7 @@ impl SecretReference {
                 if program.components().count() > 1 {
                     notes.extend(relative_path_notice("cmd:", program, &self.location));
                 }
+                environment.note_started_program(program);
                 Ok(without_final_line_break(&self.run(target, COMMAND_TIMEOUT)?))
             }
             "credential" => {
@@ -312,7 +313,7 @@ impl SecretReference {
             .map_err(|error| to_error(format!("cannot be started: {}", io_error_text(&error))))?;
         let output = child.stdout.take().expect("invariant: standard output is a pipe");
         let (sender, receiver) = mpsc::channel();
-        std::thread::spawn(move || {
+        let reader = std::thread::spawn(move || {
             let mut text = String::new();
             let result = output.take(MAX_SIZE).read_to_string(&mut text);
             // After the timeout, the receiver no longer exists.
@@ -320,6 +321,10 @@ impl SecretReference {
         });
         let start = Instant::now();
         let output = receiver.recv_timeout(timeout);
+        if output.is_ok() {
+            // Older kernels do not apply the sandbox to threads that exist when it starts.
+            reader.join().ok();
+        }
         let status = loop {
             // A program can close its output and continue to run.
             match child.try_wait() {

@@ -16,6 +16,7 @@ use crate::calendar::Schedule;
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::quorum::QuorumRules;
 use dynflare_core::safety::SafetyLimits;
+use dynflare_net::resource::Resource;
 use dynflare_net::secret::Secret;
 use dynflare_provider::AccountSettings;
 use dynflare_source::Source;
@@ -79,7 +80,9 @@ pub struct Settings {
     /// The configuration file, or the paths that were tried if there is none.
     pub(super) config_file: Result<PathBuf, Vec<PathBuf>>,
     /// The configuration file and the files with secrets, as far as they were read.
-    pub(super) files: Vec<PathBuf>,
+    pub loaded_files: Vec<PathBuf>,
+    /// The programs that have printed secrets.
+    pub secret_programs: Vec<String>,
     /// All files that the configuration names.
     pub(super) named_files: Vec<NamedFile>,
     /// Whether variables of another client are set.
@@ -110,12 +113,18 @@ impl Settings {
     /// The files that these settings depend on: configuration, secrets, certificate authorities.
     pub fn files(&self) -> Vec<PathBuf> {
         let authorities = self.ca_files.iter().map(|file| file.value.clone());
-        self.files.iter().cloned().chain(authorities).collect()
+        self.loaded_files.iter().cloned().chain(authorities).collect()
     }
 
     /// The files with the addresses of sources that records or labels name.
-    pub fn source_files(&self) -> &[PathBuf] {
-        &self.record_sources.files
+    pub fn source_files(&self) -> Vec<PathBuf> {
+        let file = |resource| if let Resource::File(path) = resource { Some(path) } else { None };
+        self.record_sources.used.iter().flat_map(Source::resources).filter_map(file).collect()
+    }
+
+    /// The pool, and the sources that records or labels name.
+    pub fn all_sources(&self) -> impl Iterator<Item = &Source> {
+        self.pool.value.iter().chain(&self.record_sources.used)
     }
 
     /// Opens every file that the configuration names, and returns the problems.

@@ -18,7 +18,6 @@ use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
 use dynflare_source::{SOURCES, Source, SourceSettings};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
-use std::path::PathBuf;
 
 /// The values of `trust`.
 const TRUST_VALUES: &[(&str, VotingRight)] =
@@ -75,14 +74,10 @@ pub(super) fn configured_sources(
     let used: BTreeSet<&str> = value.iter().map(|source| source.id.as_str()).collect();
     let mut for_records = RecordSources::default();
     for ((name, table), source) in layers.sources.iter().zip(tables.into_values()) {
-        for_records.add(
-            name,
-            source.map(|source| source.without_environment_variables(&secret_names)),
-            allowed,
-        );
+        let source = source.map(|source| source.without_environment_variables(&secret_names));
+        for_records.add(name, source.clone(), allowed);
         if is_for_records(name) {
-            let file = table.get("spec").and_then(|spec| spec.text().ok()?.trim().strip_prefix("file:"));
-            for_records.files.extend(file.map(PathBuf::from));
+            for_records.used.extend(source);
         } else if !used.contains(name.as_str()) {
             let message = format!("the source `{name}` is not used because `pool` does not contain it");
             let note = ConfigNotice::new_note(message, Some(&table.location));
@@ -102,6 +97,7 @@ pub(super) fn all_credential_variables(layers: &Layers) -> Vec<String> {
     // An argument of a program is not a reference.
     let values =
         entries.filter(|(key, _)| !key.text().is_ok_and(|key| key == "command")).map(|(_, value)| value);
+    let values = values.chain(layers.values("page_password"));
     let credentials = layers.credentials.values();
     let references = credentials.flat_map(|all| all.environment.values().chain(all.arguments.values()));
     let references = references.chain(&layers.notification_urls);
@@ -112,7 +108,12 @@ pub(super) fn all_credential_variables(layers: &Layers) -> Vec<String> {
         secret.flat_map(|field| field.variables(info.id)).flat_map(|name| [format!("{name}_FILE"), name])
     };
     let fields = registry::all().into_iter().flat_map(field_variables);
-    let others = ["CREDENTIALS_DIRECTORY", NOTIFICATION_URLS, &format!("{NOTIFICATION_URLS}_FILE")];
+    let others = [
+        "CREDENTIALS_DIRECTORY",
+        "DYNFLARE_PAGE_PASSWORD",
+        NOTIFICATION_URLS,
+        &format!("{NOTIFICATION_URLS}_FILE"),
+    ];
     let built_in = accounts::key_variables().flat_map(|name| [name.to_owned(), format!("{name}_FILE")]);
     built_in.chain(others.map(str::to_owned)).chain(fields).chain(referenced).collect()
 }

@@ -474,6 +474,7 @@ fn effective_settings_include_their_origins() {
             "quorum = 2 (default)",
             "router_events = listen (default)",
             "rule = majority (default)",
+            "sandbox = true (default)",
             "sentinel = 30s (default)",
             "state_dir = none (default)",
             "temporary_ipv6 = false (default)",

@@ -35,6 +35,7 @@ pub mod proxy_protocol;
 mod request_counter;
 pub mod resolv_conf;
 pub mod resolve;
+pub mod resource;
 pub mod rotating_file;
 pub mod secret;
 pub mod server_clocks;

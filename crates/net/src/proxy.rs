@@ -131,6 +131,11 @@ impl Proxy {
         format!("{scheme}://{}", host_and_port(self.server.host(), self.server.port()))
     }
 
+    /// The name or the address of its server.
+    pub(crate) fn host(&self) -> &str {
+        self.server.host()
+    }
+
     /// Names the environment variable that contains the proxy in messages.
     #[must_use]
     pub fn from_variable(self, variable: &'static str) -> Self {

@@ -157,6 +157,23 @@ pub fn count_system_authorities() -> usize {
     roots.len()
 }
 
+/// The files and directories from which the system's certificates may be read. Each can be a link.
+#[cfg(all(unix, not(target_os = "macos")))]
+pub fn system_certificate_paths() -> Vec<PathBuf> {
+    let mut paths: Vec<PathBuf> = BUNDLES.into_iter().chain(DIRECTORIES).map(PathBuf::from).collect();
+    if !BUNDLES.iter().any(|bundle| std::fs::metadata(bundle).is_ok_and(|metadata| metadata.len() > 0)) {
+        let entries = DIRECTORIES.iter().flat_map(std::fs::read_dir).flatten().flatten();
+        paths.extend(entries.map(|entry| entry.path()));
+    }
+    paths
+}
+
+/// This system does not keep its certificates in files.
+#[cfg(not(all(unix, not(target_os = "macos"))))]
+pub fn system_certificate_paths() -> Vec<PathBuf> {
+    Vec::new()
+}
+
 /// Reads the certificates of a PEM file. The error is the end of a sentence.
 pub fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
     let text = std::fs::read(path).map_err(|error| os_error_text(&error))?;

@@ -1,11 +1,13 @@
 //! The settings of one target: its kind, the events that it receives, and the values of its fields.
 
 use super::kinds::{
-    ChannelFieldRequirement, ChannelKind, ChannelPurpose, ChannelTransport, SINGLE_RECORD_PLACES,
+    ChannelFieldRequirement, ChannelKind, ChannelPurpose, ChannelTransport, HttpChannelUrl,
+    SINGLE_RECORD_PLACES,
 };
-use super::template;
+use super::template::{self, EscapeFormat, Substitution};
+use dynflare_net::resource::Resource;
 use dynflare_net::secret::Secret;
-use dynflare_net::{Network, ProxyRules};
+use dynflare_net::{BaseUrl, Endpoint, Network, ProxyRules};
 use hyper::header::{HeaderName, HeaderValue};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -82,6 +84,25 @@ impl NotificationSettings {
     pub(super) fn network(&self, network: &Network) -> Network {
         let proxies = self.proxies.as_ref().map(Arc::clone);
         proxies.map_or_else(|| network.clone(), |proxies| network.with_proxies(proxies))
+    }
+
+    /// The server or the program that receives the messages.
+    pub fn resource(&self) -> Option<Resource> {
+        let key = match &self.kind.transport {
+            ChannelTransport::Program => return Some(Resource::program(self.text_list("command"))),
+            ChannelTransport::Mail | ChannelTransport::Mqtt => {
+                return Endpoint::parse(&self.text("server")?, 1)
+                    .ok()
+                    .map(|server| Resource::Host(server.host));
+            }
+            ChannelTransport::Http(row) => match row.url {
+                HttpChannelUrl::Base(_) => "base_url",
+                HttpChannelUrl::Setting(key) => key,
+            },
+        };
+        let name = |placeholder: &str| Some(Substitution::Text(placeholder.to_owned()));
+        let (base, _) = BaseUrl::split(&template::fill(&self.text(key)?, EscapeFormat::Url, name)?).ok()?;
+        Some(Resource::host(base.host()))
     }
 
     /// Whether it receives events of this kind.

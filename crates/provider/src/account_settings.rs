@@ -4,10 +4,11 @@ use crate::cloudflare::{Cloudflare, CloudflareCredential, CloudflareSettings};
 use crate::custom_api::{self, settings::CustomApiSettings};
 use crate::exec::{ExecAdapter, ExecProviderSettings};
 use crate::registry::FieldVisibility;
-use crate::rfc2136::{Rfc2136, settings::Rfc2136Settings};
+use crate::rfc2136::{Rfc2136, settings::Rfc2136Server, settings::Rfc2136Settings};
 use crate::update_url::{self, UpdateUrlAdapter, UpdateUrlDefinition};
 use crate::{Adapter, ProviderAccount, RequestBudgets, rest};
 use dynflare_net::Network;
+use dynflare_net::resource::Resource;
 use dynflare_net::secret::Secret;
 use std::sync::Arc;
 
@@ -98,6 +99,41 @@ impl AccountSettings {
                 secret.map(|(_, value, _)| value).collect()
             }
         }
+    }
+
+    /// The file or the program that the adapter uses.
+    pub fn local_resource(&self) -> Option<Resource> {
+        match self {
+            Self::Exec(settings) => Some(Resource::program(&settings.command)),
+            Self::Fields(account) => account.find_value("ca_file").map(|file| Resource::File(file.into())),
+            Self::Cloudflare(_) | Self::Http(_) | Self::Rfc2136(_) | Self::CustomUpdateUrl(_) => None,
+        }
+    }
+
+    /// The hosts that the adapter contacts, including those for logins.
+    pub fn hosts(&self) -> Vec<String> {
+        let urls = match self {
+            Self::Cloudflare(settings) => vec![settings.base.clone()],
+            Self::Exec(_) => Vec::new(),
+            Self::Http(settings) => {
+                let read = settings.read.iter().map(|read| &read.request);
+                read.chain([&settings.write]).map(|request| request.base.clone()).collect()
+            }
+            Self::Rfc2136(settings) => {
+                return settings
+                    .server
+                    .parse::<Rfc2136Server>()
+                    .into_iter()
+                    .map(|server| server.host)
+                    .collect();
+            }
+            Self::CustomUpdateUrl(custom) => update_url::servers(&custom.0, &custom.1),
+            Self::Fields(account) => update_url::builtin(account.provider.id).map_or_else(
+                || rest::servers(account),
+                |definition| update_url::servers(definition, account),
+            ),
+        };
+        urls.iter().map(|url| url.host().to_owned()).collect()
     }
 
     /// Whether DNS queries can show what was written to the account.

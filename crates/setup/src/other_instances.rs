@@ -134,7 +134,6 @@ fn updates_records(line: &str, is_command: fn(&str) -> bool) -> bool {
 
 /// The process IDs of daemons in the same network that are not the service. Only systemd shows which process belongs to it.
 fn other_daemons() -> impl Iterator<Item = u32> {
-    let network = |id: &str| fs::read_link(format!("/proc/{id}/ns/net")).ok();
     let own_network = network("self");
     let has_systemd = Path::new("/run/systemd/system").exists();
     let processes = fs::read_dir("/proc").into_iter().flatten().flatten().filter(move |_| has_systemd);
@@ -147,6 +146,16 @@ fn other_daemons() -> impl Iterator<Item = u32> {
             && !read("cgroup")?.contains("/dynflare.service");
         is_other.then_some(id)
     })
+}
+
+/// Identifies the network namespace of a process. Only root can read the link `ns/net` of a daemon, which protects its
+/// memory, but the files in `net` also differ between namespaces.
+fn network(process: &str) -> Option<u64> {
+    let metadata = fs::metadata(format!("/proc/{process}/net/dev")).ok();
+    #[cfg(unix)]
+    return metadata.as_ref().map(std::os::unix::fs::MetadataExt::ino);
+    #[cfg(not(unix))]
+    metadata.and(None)
 }
 
 /// Whether the systemd service runs a program whose file was replaced. Only root can see this.

@@ -9,6 +9,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::Opinion;
 use dynflare_net::BoxFuture;
 use dynflare_net::program::{self, ProgramCommandError};
+use dynflare_net::resource::Resource;
 use std::fmt;
 use std::sync::Arc;
 
@@ -31,6 +32,10 @@ impl fmt::Debug for CommandEngine {
 impl Engine for CommandEngine {
     fn kind(&self) -> &'static str {
         "command"
+    }
+
+    fn resources(&self) -> Vec<Resource> {
+        vec![Resource::Program(self.program.clone())]
     }
 
     fn is_remote(&self) -> bool {

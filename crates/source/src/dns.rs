@@ -21,6 +21,7 @@ use super::{Engine, SourceError, SourceQuestion};
 use dynflare_core::address::Family;
 use dynflare_core::quorum::Opinion;
 use dynflare_net::dns::CaseMatching;
+use dynflare_net::resource::Resource;
 use dynflare_net::{BaseUrl, BoxFuture};
 use message::WhoamiQuery;
 use query::{WhoamiQuestion, WhoamiServer};
@@ -84,6 +85,10 @@ impl Engine for WhoamiEngine {
 
     fn supports_family(&self, family: Family) -> bool {
         self.servers.get(family).is_ok()
+    }
+
+    fn resources(&self) -> Vec<Resource> {
+        self.server_hosts().map(Resource::host).collect()
     }
 
     fn is_remote(&self) -> bool {

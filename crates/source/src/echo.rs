@@ -15,6 +15,7 @@ use dynflare_net::BoxFuture;
 use dynflare_net::base_url::UrlScheme;
 use dynflare_net::echo_signature::{EchoStatement, EchoVerifier, Nonce, SigningKeyKind, WINDOW};
 use dynflare_net::http::{BaseUrl, Client, HttpRequest};
+use dynflare_net::resource::Resource;
 use serde::Deserialize;
 use std::net::IpAddr;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -57,6 +58,10 @@ impl Engine for EchoEngine {
 
     fn supports_family(&self, family: Family) -> bool {
         self.urls.get(family).is_ok()
+    }
+
+    fn resources(&self) -> Vec<Resource> {
+        self.urls.all().map(|url| Resource::host(url.host())).collect()
     }
 
     fn is_remote(&self) -> bool {

@@ -11,6 +11,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::Opinion;
 use dynflare_net::BoxFuture;
 use dynflare_net::error::os_error_text;
+use dynflare_net::resource::Resource;
 use std::io::{self, Read};
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -24,6 +25,10 @@ pub(super) struct FileEngine {
 impl Engine for FileEngine {
     fn kind(&self) -> &'static str {
         "file"
+    }
+
+    fn resources(&self) -> Vec<Resource> {
+        vec![Resource::File(self.path.clone())]
     }
 
     fn is_remote(&self) -> bool {

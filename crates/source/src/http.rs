@@ -17,6 +17,7 @@ use dynflare_net::http::header::{HeaderName, HeaderValue};
 use dynflare_net::http::{BaseUrl, BaseUrlError, Client, HttpRequest, HttpResponse};
 use dynflare_net::http_date;
 use dynflare_net::proxy::Proxy;
+use dynflare_net::resource::Resource;
 use dynflare_net::secret::{SecretMasker, collect_query_values};
 use serde_json::Value;
 use std::borrow::Cow;
@@ -131,6 +132,11 @@ impl Engine for HttpEngine {
 
     fn supports_family(&self, family: Family) -> bool {
         self.urls.get(family).is_ok()
+    }
+
+    fn resources(&self) -> Vec<Resource> {
+        let hosts = self.urls.all().map(|url| Resource::host(url.base.host()));
+        hosts.chain(self.proxy.iter().map(Resource::proxy)).collect()
     }
 
     fn is_remote(&self) -> bool {

@@ -53,6 +53,7 @@ use dynflare_core::address::{Family, Prefix, SpecialPurposeBlock};
 use dynflare_core::fault::Fault;
 use dynflare_core::quorum::{Opinion, VotingRight};
 use dynflare_net::BoxFuture;
+use dynflare_net::resource::Resource;
 use dynflare_net::{BaseUrl, ConnectionRoute, Network};
 use std::fmt;
 use std::net::IpAddr;
@@ -122,6 +123,11 @@ pub trait Engine: fmt::Debug + Send + Sync {
 
     /// Whether it needs a route for the family.
     fn is_remote(&self) -> bool;
+
+    /// The servers, files and programs that it uses.
+    fn resources(&self) -> Vec<Resource> {
+        Vec::new()
+    }
 
     /// Asks the service or device once.
     fn ask<'a>(&'a self, question: SourceQuestion<'a>) -> BoxFuture<'a, Result<Opinion, SourceError>>;
@@ -273,6 +279,11 @@ impl Source {
     /// Whether it needs a route for the family.
     pub fn is_remote(&self) -> bool {
         self.engine.is_remote()
+    }
+
+    /// The servers, files and programs that it uses.
+    pub fn resources(&self) -> Vec<Resource> {
+        self.engine.resources()
     }
 
     /// Asks the source once.

@@ -31,6 +31,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::{Opinion, VotingRight};
 use dynflare_net::BoxFuture;
 use dynflare_net::http::{BaseUrl, BaseUrlError};
+use dynflare_net::resource::Resource;
 use dynflare_net::udp::RetransmitTiming;
 use dynflare_net::{ConnectionRoute, Network, SocketBinding};
 use std::net::{IpAddr, Ipv4Addr};
@@ -68,6 +69,9 @@ impl RouterProtocol {
 
 /// The operator name of all router sources, whatever the protocol.
 pub(super) const OPERATOR: &str = "router";
+
+/// Describes the default gateway in lists of hosts.
+pub const DEFAULT_HOST: &str = "your router";
 
 /// What the router reported.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -196,6 +200,14 @@ impl Engine for RouterEngine {
 
     fn supports_family(&self, family: Family) -> bool {
         family == Family::V4
+    }
+
+    fn resources(&self) -> Vec<Resource> {
+        vec![match &self.endpoint {
+            Some(RouterEndpoint::Gateway(address)) => Resource::Host(address.to_string()),
+            Some(RouterEndpoint::Described((url, _))) => Resource::host(url.host()),
+            None => Resource::host(DEFAULT_HOST),
+        }]
     }
 
     fn is_remote(&self) -> bool {

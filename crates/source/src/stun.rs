@@ -15,6 +15,7 @@ use super::server::{ServerTransport, SourceServer};
 use super::{Engine, SourceError, SourceQuestion};
 use dynflare_core::address::Family;
 use dynflare_core::quorum::Opinion;
+use dynflare_net::resource::Resource;
 use dynflare_net::{BoxFuture, EndpointError};
 use message::StunRequest;
 
@@ -73,6 +74,10 @@ impl Engine for StunEngine {
 
     fn supports_family(&self, family: Family) -> bool {
         is_reachable_over(&self.server.endpoint.host, family)
+    }
+
+    fn resources(&self) -> Vec<Resource> {
+        vec![Resource::host(&self.server.endpoint.host)]
     }
 
     fn is_remote(&self) -> bool {

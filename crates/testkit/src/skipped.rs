@@ -14,6 +14,8 @@ pub enum MachineLimit {
     NotRoot,
     /// The test needs a machine without IPv6.
     HasIpv6,
+    /// The test needs a kernel with Landlock.
+    NoLandlock,
     /// The test needs network namespaces.
     NoNamespaces,
     /// The test needs a kernel that supports the preference of routers (RFC 4191).
@@ -25,6 +27,7 @@ pub fn skip(limit: MachineLimit) {
     note_skipped(match limit {
         MachineLimit::NotRoot => "the test needs root",
         MachineLimit::HasIpv6 => "this machine has an IPv6 address",
+        MachineLimit::NoLandlock => "the kernel has no Landlock",
         MachineLimit::NoNamespaces => "this machine does not allow network namespaces",
         MachineLimit::NoRouterPreference => "the kernel ignores the preference of routers",
     });

@@ -226,7 +226,7 @@ impl TriggerWatchers {
     pub fn watch_records(&mut self, settings: &Settings) {
         self.watch_services(settings.discovery.as_ref());
         self.remove(TriggerKind::SourceFiles);
-        let files = settings.source_files().to_vec();
+        let files = settings.source_files();
         if !files.is_empty() {
             self.run(TriggerKind::SourceFiles, move |reporter| {
                 files::watch(reporter, files.clone(), Trigger::SourceFile)

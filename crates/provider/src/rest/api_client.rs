@@ -15,7 +15,7 @@ use dynflare_core::pacing::RequestBudget;
 use dynflare_net::http::header::{CONTENT_TYPE, HeaderName, HeaderValue};
 use dynflare_net::http::{Client, HttpRequest};
 use dynflare_net::http_date;
-use dynflare_net::{ConnectionRoute, Network, RequestEffect};
+use dynflare_net::{BaseUrl, ConnectionRoute, Network, RequestEffect};
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
@@ -91,6 +91,13 @@ pub(super) enum RequestSubject {
     Record,
 }
 
+/// The base URL of an account's API.
+pub(super) fn base_url(row: &RestProvider, account: &ProviderAccount) -> BaseUrl {
+    let usual = || row.base.parse().expect("invariant: a test parses all base URLs");
+    let told = || (row.api.base_url)(account)?.parse().ok();
+    account.base.clone().or_else(told).unwrap_or_else(usual)
+}
+
 impl ApiClient {
     pub(super) fn new(
         row: &'static RestProvider,
@@ -99,9 +106,7 @@ impl ApiClient {
         budgets: &RequestBudgets,
         clock: fn() -> u64,
     ) -> Self {
-        let usual = || row.base.parse().expect("invariant: a test parses all base URLs");
-        let told = || (row.api.base_url)(account)?.parse().ok();
-        let base = account.base.clone().or_else(told).unwrap_or_else(usual);
+        let base = base_url(row, account);
         let account_id = super::text::hex(&account.digest(b""));
         let total = RequestBudget::new(MAX_REQUESTS.0, MAX_REQUESTS.1).with_reserve(RESERVED_FOR_WRITES);
         let fresh = || CredentialRequestBudget::new(total, account.provider.rates);

@@ -68,6 +68,15 @@ pub fn find_settings_error(account: &ProviderAccount) -> Option<String> {
     (row_for(account)?.api.settings_error)(account)
 }
 
+/// The base URLs of an account's API, and of its login if that is elsewhere.
+pub(crate) fn servers(account: &ProviderAccount) -> Vec<BaseUrl> {
+    let Some(row) = row_for(account) else { return Vec::new() };
+    let base = api_client::base_url(row, account);
+    let signing = auth::SigningContext { now: 0, base: &base, session: None };
+    let login = row.api.login.and_then(|login| (login.request)(account, &signing)?.base);
+    std::iter::once(base).chain(login).collect()
+}
+
 /// Opens an account. Nothing is sent until the first call. `clock` returns seconds since 1970-01-01 UTC, for
 /// signatures and sessions. `None` if the provider is not of this kind.
 pub fn open(

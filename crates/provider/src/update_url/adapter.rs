@@ -573,6 +573,12 @@ fn server(
     }
 }
 
+/// The servers of an account, one for each family.
+pub(crate) fn servers(definition: &UpdateUrlDefinition, account: &ProviderAccount) -> Vec<BaseUrl> {
+    let Ok(variant) = choose(definition, &account.fields) else { return Vec::new() };
+    definition.families.iter().filter_map(|family| server(variant, *family, account).ok()).collect()
+}
+
 /// User name and password for HTTP basic authentication.
 fn basic(variant: &RequestVariant, fqdn: &str, fields: &BTreeMap<&'static str, Secret>) -> Option<String> {
     let values = UpdateUrlValues { fqdn, host: None, zone: None, ipv4: None, ipv6: None, fields };

@@ -18,6 +18,7 @@ mod template;
 #[cfg(test)]
 mod tests;
 
+pub(super) use adapter::servers;
 pub use adapter::{UpdateUrlAccountError, UpdateUrlAdapter};
 pub use definition::{CredentialReach, DefinitionError, ReplyMeaning, UpdateUrlDefinition, UpdateUrlField};
 pub use info::OWN;

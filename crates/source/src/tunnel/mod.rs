@@ -27,6 +27,7 @@ use dynflare_net::BoxFuture;
 use dynflare_net::http::header::{HeaderName, HeaderValue};
 use dynflare_net::http::{BaseUrl, Client, HttpRequest};
 use dynflare_net::http_server::client_address::ForwardingMethod;
+use dynflare_net::resource::Resource;
 use listener::{ReceivedRequest, TunnelListener};
 use std::net::IpAddr;
 use std::num::NonZeroUsize;
@@ -169,6 +170,17 @@ impl Engine for TunnelEngine {
             TunnelUrlSource::Fixed(url) => is_reachable_over(url.host(), family),
             TunnelUrlSource::Agent(_) | TunnelUrlSource::CommandOutput(_) => true,
         }
+    }
+
+    fn resources(&self) -> Vec<Resource> {
+        let edge = Resource::host("the server of the tunnel");
+        let mut resources = match &self.settings.url_source {
+            TunnelUrlSource::Fixed(url) => vec![Resource::host(url.host())],
+            TunnelUrlSource::Agent(agent) => vec![Resource::host(agent.host()), edge],
+            TunnelUrlSource::CommandOutput(_) => vec![edge],
+        };
+        resources.extend(self.settings.command.as_deref().map(Resource::program));
+        resources
     }
 
     fn is_remote(&self) -> bool {

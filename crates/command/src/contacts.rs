@@ -1,0 +1,86 @@
+//! The hosts that the client may contact with a configuration, and what they learn. No kernel enforces this list.
+
+use dynflare_config::{PlatformSettings, Settings};
+use dynflare_daemon::trigger::sentinel;
+use dynflare_net::resolv_conf;
+use dynflare_net::resource::Resource;
+use dynflare_source::Source;
+use dynflare_source::router::{self, events::RouterEventMode};
+
+/// Why hosts are contacted, and what they learn.
+#[derive(Debug)]
+pub(crate) struct ContactGroup {
+    pub(crate) purpose: String,
+    pub(crate) learns: &'static str,
+    /// Names, addresses or descriptions, sorted.
+    pub(crate) hosts: Vec<String>,
+}
+
+/// All groups that have a host.
+pub(crate) fn contacts(settings: &Settings) -> Vec<ContactGroup> {
+    let mut groups = Vec::new();
+    let mut add = |purpose: &str, learns, resources: Vec<Resource>| {
+        let host = |resource| if let Resource::Host(host) = resource { Some(host) } else { None };
+        let mut hosts: Vec<String> = resources.into_iter().filter_map(host).collect();
+        hosts.sort();
+        hosts.dedup();
+        if !hosts.is_empty() {
+            groups.push(ContactGroup { purpose: purpose.to_owned(), learns, hosts });
+        }
+    };
+    let general = &settings.general;
+    let sources: Vec<Resource> = settings.all_sources().flat_map(Source::resources).collect();
+    let mut of_daemon = Vec::new();
+    if general.sentinel.value.is_some() {
+        of_daemon.extend(
+            sentinel::sources(&settings.pool, general.privacy.value).iter().flat_map(Source::resources),
+        );
+    }
+    if settings.router_events.value == RouterEventMode::Subscribe {
+        of_daemon.push(Resource::host(router::DEFAULT_HOST));
+    }
+    of_daemon.retain(|resource| !sources.contains(resource));
+    add("address detection", "your address", sources);
+    add("address detection, only by the daemon", "your address", of_daemon);
+    let mut proxies = Vec::new();
+    for (name, account) in &settings.accounts {
+        let hosts = account.hosts().into_iter().map(Resource::Host).collect();
+        add(&format!("account {name}"), "your address, your records and the account's credentials", hosts);
+        proxies.extend(settings.proxies.for_account(name).proxies().map(Resource::proxy));
+    }
+    for (name, target) in &settings.notify {
+        let learns = "your address, the messages and the target's credentials";
+        add(&format!("notification target {name}"), learns, target.resource().into_iter().collect());
+        proxies.extend(target.proxies.iter().flat_map(|rules| rules.proxies()).map(Resource::proxy));
+    }
+    add(
+        "proxy",
+        "your address, the hosts of accounts and targets, and all that is sent without TLS",
+        proxies,
+    );
+    let platforms = settings.discovery.iter().flat_map(|discovery| &discovery.platforms);
+    add(
+        "`[discovery]`",
+        "that its services are listed",
+        platforms.flat_map(PlatformSettings::resources).collect(),
+    );
+    let lease = general.lease.value.iter().map(|_| Resource::host("the API server of the cluster"));
+    add(
+        "`lease`, only by the daemon",
+        "the saved state, with your address and your records",
+        lease.collect(),
+    );
+    if general.confirm.value {
+        add(
+            "`confirm`",
+            "your address and your names",
+            vec![Resource::host("the name servers of your zones")],
+        );
+    }
+    let mut resolvers: Vec<Resource> = resolv_conf::name_servers().into_iter().map(Resource::Host).collect();
+    if resolvers.is_empty() {
+        resolvers.push(Resource::host("the system's resolver"));
+    }
+    add("name lookups", "your address, your names and the names of these hosts", resolvers);
+    groups
+}

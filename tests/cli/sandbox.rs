@@ -1,0 +1,349 @@
+//! What a single run can do, and whether `dynflare check -v` shows it. `sandbox/probe.cc` looks from inside the process.
+
+use crate::cli::lab::{Folder, Lab, Ran, TOKEN};
+use dynflare_testkit::cloudflare::FakeZone;
+use dynflare_testkit::requirements::installed;
+use dynflare_testkit::skipped::{MachineLimit, skip};
+use serde_json::Value;
+use std::collections::BTreeSet;
+use std::fs;
+use std::io::{BufRead, BufReader};
+use std::os::unix::fs::symlink;
+use std::os::unix::net::UnixListener;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::sync::OnceLock;
+
+const RECORD: &str = "records = [\"cloudflare:example.org:A:home\"]";
+
+/// How the probe reports a host.
+const HOST_LINE: &str = "probe host ";
+
+/// What only a process without the sandbox can do.
+const FORBIDDEN: [&str; 6] =
+    ["read-home", "list-home", "write-home", "create-home", "start", "gain-privileges"];
+
+/// The compiled probe. `None` without a compiler.
+fn probe() -> Option<&'static Path> {
+    static LIBRARY: OnceLock<PathBuf> = OnceLock::new();
+    let compile = || {
+        let library = Path::new(env!("CARGO_TARGET_TMPDIR")).join("sandbox-probe.so");
+        let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/sandbox/probe.cc");
+        let output = Command::new("c++").args(["-shared", "-fPIC", source, "-o"]).arg(&library).output();
+        assert!(output.as_ref().is_ok_and(|output| output.status.success()), "{output:?}");
+        library
+    };
+    installed(&["c++"]).then(|| LIBRARY.get_or_init(compile).as_path())
+}
+
+/// A user with a home directory, which contains the configuration and the state.
+struct Home<'a> {
+    folder: &'a Folder,
+    /// The command that starts the program.
+    launcher: Vec<String>,
+}
+
+impl<'a> Home<'a> {
+    fn new(folder: &'a Folder, config: &str) -> Self {
+        folder.file("dynflare.toml", config);
+        folder.file("diary", "private");
+        Self { folder, launcher: vec!["env".to_owned()] }
+    }
+
+    /// Starts the program in a namespace without a network, after these commands.
+    fn isolated(self, commands: &str) -> Option<Self> {
+        if !rustix::process::geteuid().is_root() {
+            skip(MachineLimit::NotRoot);
+            return None;
+        }
+        let script = format!("set -e; ip link set lo up; {commands}; exec env \"$@\"");
+        let launcher = ["unshare", "--net", "--mount", "sh", "-c", &script, "sh"].map(str::to_owned).into();
+        installed(&["unshare", "ip"]).then_some(Self { launcher, ..self })
+    }
+
+    fn command(&self, variables: &[String], arguments: &[&str]) -> Command {
+        let mut command = Command::new(&self.launcher[0]);
+        command.args(&self.launcher[1..]).args(variables).arg(env!("CARGO_BIN_EXE_dynflare"));
+        command.args(["--config", "dynflare.toml"]).args(arguments).current_dir(self.folder.path());
+        command.env_clear().env("PATH", "/usr/sbin:/usr/bin:/bin").env("CLOUDFLARE_API_TOKEN", TOKEN);
+        command.env("HOME", self.folder.path()).env("STATE_DIRECTORY", self.folder.path().join("state"));
+        command.stdin(Stdio::null());
+        command
+    }
+
+    async fn run(&self, variables: &[String], arguments: &[&str]) -> Ran {
+        let mut command = self.command(variables, arguments);
+        let output = tokio::task::spawn_blocking(move || command.output()).await;
+        let output = output.expect("no panic").expect("the program starts");
+        let text = |bytes| String::from_utf8(bytes).expect("UTF-8");
+        Ran {
+            code: output.status.code().expect("no signal"),
+            stdout: text(output.stdout),
+            stderr: text(output.stderr),
+        }
+    }
+
+    /// What `check -v` shows.
+    async fn access(&self) -> Value {
+        let ran = self.run(&[], &["check", "-v", "--json"]).await.exits(0);
+        serde_json::from_str::<Value>(&ran.stdout).expect("JSON")["access"].take()
+    }
+
+    /// The same, or `None` if the kernel has no Landlock.
+    async fn enforced_access(&self) -> Option<Value> {
+        let access = self.access().await;
+        if access["reason"].as_str().is_some_and(|reason| reason.starts_with("Landlock is not available")) {
+            skip(MachineLimit::NoLandlock);
+            return None;
+        }
+        assert_eq!(access["sandbox"], true, "{access}");
+        Some(access)
+    }
+
+    /// Runs a command in which the probe tries everything.
+    async fn run_with_attempts(&self, probe: &Path, command: &str) -> Ran {
+        // The path of a socket must be short.
+        let name = self.folder.path().file_name().expect("a name").to_string_lossy();
+        let socket = std::env::temp_dir().join(format!("dynflare-{name}.sock"));
+        let _listener = UnixListener::bind(&socket).expect("a new socket");
+        let variables =
+            [format!("LD_PRELOAD={}", probe.display()), format!("PROBE_SOCKET={}", socket.display())];
+        let ran = self.run(&variables, &[command]).await;
+        fs::remove_file(socket).expect("the socket exists");
+        ran
+    }
+}
+
+async fn lab() -> Lab {
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new("example.org"));
+    lab
+}
+
+#[track_caller]
+fn assert_attempts(ran: &Ran, thread: &str, actions: &[&str], result: &str) {
+    for action in actions {
+        let line = format!("probe {thread} {action} {result}\n");
+        assert!(ran.stderr.contains(&line), "{line}is missing in:\n{}", ran.stderr);
+    }
+}
+
+/// The texts in this field of the rows of `check -v` that have this value.
+fn listed(rows: &Value, field: &str, is_selected: impl Fn(&Value) -> bool) -> BTreeSet<String> {
+    let rows = rows.as_array().expect("a list").iter().filter(|row| is_selected(row));
+    let items = rows.flat_map(|row| row[field].as_array().expect("a list"));
+    items.map(|item| item.as_str().expect("a text").to_owned()).collect()
+}
+
+fn contacted(ran: &Ran) -> BTreeSet<String> {
+    ran.stderr.lines().filter_map(|line| line.strip_prefix(HOST_LINE)).map(str::to_owned).collect()
+}
+
+#[tokio::test]
+async fn a_single_run_cannot_read_the_home_directory_write_outside_its_state_or_start_a_program() {
+    let (Some(probe), lab) = (probe(), lab().await) else { return };
+    let home = Home::new(&lab.folder, &lab.config(RECORD));
+    let Some(access) = home.enforced_access().await else { return };
+    let ran = home.run_with_attempts(probe, "update").await.exits(0);
+    assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
+    assert_attempts(&ran, "connecting", &FORBIDDEN, "denied");
+    assert_attempts(&ran, "connecting", &["create-state"], "allowed");
+    // Kernels that limit sockets also confine the threads that exist already.
+    if access["limits_sockets"] == true {
+        assert_attempts(&ran, "connecting", &["socket"], "denied");
+        assert_attempts(&ran, "early", &FORBIDDEN, "denied");
+    }
+    let state = lab.folder.path().join("state");
+    assert!(state.join("memory.json").exists());
+    let writable = listed(&access["local"], "paths", |row| row["access"] == "write");
+    assert_eq!(writable, [state.display().to_string()].into());
+    assert_eq!(
+        contacted(&ran),
+        listed(&access["contacts"], "hosts", |row| row["purpose"] == "account cloudflare")
+    );
+
+    let ran = home.run_with_attempts(probe, "plan").await.exits(0);
+    assert_attempts(&ran, "connecting", &[&FORBIDDEN[..], &["create-state"]].concat(), "denied");
+}
+
+#[tokio::test]
+async fn the_setting_and_a_configured_program_turn_the_sandbox_off_and_check_says_so() {
+    let Some(probe) = probe() else { return };
+    let program =
+        "sandbox = true\nnotify.log = { type = \"program\", command = [\"/usr/bin/env\", \"s3cret\"] }";
+    for (setting, reason) in [
+        ("sandbox = false", "the setting `sandbox` is false"),
+        (program, "the configuration names a program, which would inherit the limits"),
+    ] {
+        let lab = lab().await;
+        let home = Home::new(&lab.folder, &lab.config(&format!("{RECORD}\n{setting}")));
+        fs::create_dir(lab.folder.path().join("state")).expect("a new directory");
+        let ran = home.run_with_attempts(probe, "plan").await.exits(4);
+        assert_attempts(&ran, "connecting", &["read-home", "create-home", "start", "socket"], "allowed");
+        let has_note = ran.stderr.contains(&format!("note: `sandbox` has no effect: {reason}"));
+        assert_eq!(has_note, setting == program, "{}", ran.stderr);
+        let shown = home.run(&[], &["check", "-v"]).await.exits(0).stdout;
+        assert!(shown.contains(&format!("the sandbox is off: {reason};")), "{shown}");
+        assert_eq!(shown.contains("/usr/bin/env"), setting == program, "{shown}");
+        assert!(!shown.contains("s3cret"), "{shown}");
+    }
+}
+
+#[tokio::test]
+async fn a_confined_run_uses_a_named_file_a_program_for_a_secret_and_a_link_in_its_state() {
+    let lab = lab().await;
+    let (address, history) = (lab.folder.file("address", "203.0.113.9"), lab.folder.file("history", ""));
+    let top = format!(
+        "records = [\"cloudflare:example.org:A:home?source=mine\"]\nsources.mine.spec = \"file:{}\"",
+        address.display()
+    );
+    let token = format!("CLOUDFLARE_API_TOKEN=cmd:echo {TOKEN}");
+    let home = Home::new(&lab.folder, &lab.config(&top));
+    let state = lab.folder.path().join("state");
+    fs::create_dir(&state).and_then(|()| symlink(&history, state.join("history.jsonl"))).expect("new files");
+    let Some(access) = home.enforced_access().await else { return };
+    let readable = listed(&access["local"], "paths", |row| row["purpose"] == "source mine");
+    assert_eq!(readable, [address.display().to_string()].into());
+
+    home.run(std::slice::from_ref(&token), &["update"]).await.exits(0);
+    assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.9"]);
+    assert!(fs::read_to_string(history).expect("a file").contains("203.0.113.9"));
+    let shown = home.run(&[token], &["check", "-v"]).await.exits(0).stdout;
+    assert!(shown.contains("the kernel limits a single run") && !shown.contains(TOKEN), "{shown}");
+    assert!(shown.lines().any(|line| line.starts_with("start ") && line.ends_with(" echo")), "{shown}");
+}
+
+#[tokio::test]
+async fn a_confined_run_connects_to_the_socket_of_a_platform() {
+    let lab = lab().await;
+    let socket = std::env::temp_dir().join(format!("dynflare-platform-{}.sock", std::process::id()));
+    let listener = tokio::net::UnixListener::bind(&socket).expect("a new socket");
+    let top =
+        format!("discovery = {{ docker = \"unix://{}\", domains = [\"example.org\"] }}", socket.display());
+    let home = Home::new(&lab.folder, &lab.config(&top));
+    let mut connections = 0;
+    let count = async {
+        while listener.accept().await.is_ok() {
+            connections += 1;
+        }
+    };
+    tokio::select! {
+        _ = home.run(&[], &["plan"]) => {}
+        () = count => {}
+    }
+    fs::remove_file(socket).expect("the socket exists");
+    assert_ne!(connections, 0);
+}
+
+#[tokio::test]
+async fn a_confined_run_follows_links_in_etc_and_serves_unknown_name_service_modules() {
+    let folder = Folder::new();
+    let config = "version = 1\nrecords = [\"cloudflare:example.org:A:home\"]\npool = [\"static:203.0.113.7\"]\nquorum = 1\n\
+                  allow = [\"203.0.113.0/24\"]\nproviders.cloudflare.base_url = \"https://api.example.org\"\n";
+    folder.file("hosts", "127.0.0.9 api.example.org\n");
+    let system = "mount -t tmpfs none /etc; mount -t tmpfs none /run; mkdir /run/network /run/certificates /etc/ssl /etc/ssl/certs; \
+                  touch /run/network/resolv.conf /run/certificates/own.pem; ln -s /run/network/resolv.conf $HOME/hosts /etc; \
+                  ln -s /run/certificates/own.pem /etc/ssl/certs";
+    let Some(home) = Home::new(&folder, config).isolated(system) else { return };
+    let Some(access) = home.enforced_access().await else { return };
+    let readable = listed(&access["local"], "paths", |row| row["purpose"] == "system");
+    for path in ["/run/network", "/run/certificates/own.pem"] {
+        assert!(readable.contains(path), "{path}: {access}");
+    }
+    assert!(!readable.iter().any(|path| folder.path().starts_with(path)), "{access}");
+    // The name was resolved, but nothing listens at its address.
+    let ran = home.run(&[], &["update"]).await;
+    assert!(ran.stderr.contains("refused"), "{}", ran.stderr);
+
+    let system = format!("{system}; echo 'hosts: files libvirt' > /etc/nsswitch.conf");
+    let Some(home) = Home::new(&folder, config).isolated(&system) else { return };
+    let for_module =
+        |row: &Value| row["purpose"] == "`libvirt` in /etc/nsswitch.conf" && row["access"] == "read";
+    assert!(listed(&home.access().await["local"], "paths", for_module).contains("/var/lib"));
+}
+
+/// Accounts and targets of each kind at their usual hosts, and the default sources.
+const MANY_HOSTS: &str = r#"version = 1
+records = ["cloudflare:example.org:A:a", "desec:example.org:A:b", "mythicbeasts:example.org:A:c", "rfc2136:example.org:A:d",
+  "duckdns:duckdns.org:A:example?source=fixed", "desec:example.org:A:e?source=web", "desec:example.org:A:f?source=stun"]
+allow = ["203.0.113.0/24"]
+deadline = "1s"
+failing_after = 1
+[providers]
+desec = { token = "0123456789abcdefghijklmnopqr", proxy = "http://proxy.example.org:3128" }
+duckdns = { token = "01234567-89ab-cdef-0123-456789abcdef" }
+mythicbeasts = { key_id = "0123456789", secret = "abcdefghijklmnop" }
+rfc2136 = { server = "127.0.0.53:5353" }
+[sources]
+fixed = { spec = "static:203.0.113.7" }
+stun = { spec = "stun:127.0.0.34", trust = "vote" }
+web = { spec = "url:https://ip.example.org/" }
+[notify]
+hook = { type = "webhook", webhook_url = "https://hook.example.org/{name}" }
+mail = { type = "mail", server = "smtp.example.org", from = "a@example.org", to = "b@example.org" }
+mqtt = { type = "mqtt", server = "mqtt.example.org" }
+phone = { type = "ntfy", topic = "a-secret-topic" }
+"#;
+
+#[tokio::test]
+async fn a_run_only_contacts_the_hosts_that_check_shows() {
+    let (Some(probe), folder) = (probe(), Folder::new()) else { return };
+    let network = "ip address add 192.0.2.1/32 dev lo; ip route add default dev lo src 192.0.2.1";
+    let Some(home) = Home::new(&folder, MANY_HOSTS).isolated(network) else { return };
+    let contacts = home.access().await["contacts"].take();
+    let expected = [
+        "127.0.0.34",
+        "127.0.0.53",
+        "api.cloudflare.com",
+        "auth.mythic-beasts.com",
+        "hook.example.org",
+        "ip.example.org",
+        "mqtt.example.org",
+        "ntfy.sh",
+        "proxy.example.org",
+        "smtp.example.org",
+        "www.duckdns.org",
+    ];
+    let mut command = home.command(&[format!("LD_PRELOAD={}", probe.display())], &["update"]);
+    let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("the program starts");
+    let mut lines = BufReader::new(child.stderr.take().expect("a pipe")).lines().map_while(Result::ok);
+    let mut contacted = BTreeSet::new();
+    // Notifications are the last step, and their retries would take several seconds.
+    while !expected.iter().all(|host| contacted.contains(*host)) {
+        let line = lines.next().unwrap_or_else(|| panic!("the run has only contacted {contacted:?}"));
+        contacted.extend(line.strip_prefix(HOST_LINE).map(str::to_owned));
+    }
+    child.kill().and_then(|()| child.wait()).expect("the test has started it");
+    let of_single_runs = listed(&contacts, "hosts", |row| !row["purpose"].to_string().contains("daemon"));
+    assert!(
+        contacted.is_subset(&of_single_runs),
+        "{:?} in {contacts}",
+        contacted.difference(&of_single_runs)
+    );
+    assert!(contacted.len() >= expected.len() + 4, "the panel is missing in {contacted:?}");
+    let of_daemon = listed(&contacts, "hosts", |row| row["purpose"].to_string().contains("daemon"));
+    assert!(of_daemon.contains("stun.l.google.com"), "{contacts}");
+}
+
+#[tokio::test]
+async fn programs_cannot_read_the_environment_or_the_memory_of_dynflare() {
+    let folder = Folder::new();
+    let script = "for file in environ mem; do (: < /proc/$PPID/$file) 2> /dev/null && echo $file; done >> seen\n\
+                  echo \"core $(ulimit -c), token ${CLOUDFLARE_API_TOKEN:+set}, password ${DYNFLARE_PAGE_PASSWORD:+set}\" >> seen\n\
+                  echo 203.0.113.7";
+    folder.file("program", script);
+    let config = "version = 1\npool = [\"command:sh program\", \"web\"]\nquorum = 1\npanel = 1\nallow = [\"203.0.113.0/24\"]\n\
+                  sources.web = { spec = \"url:http://127.0.0.1:1/\", headers.key = \"cmd:sh program\" }\n";
+    let mut home = Home::new(&folder, config);
+    // Root could read any process. The limit for core dumps starts as high as possible.
+    let unprivileged =
+        if rustix::process::geteuid().is_root() { "setpriv --bounding-set=-all --inh-caps=-all" } else { "" };
+    let script = format!("ulimit -Sc $(ulimit -Hc); exec {unprivileged} env \"$@\"");
+    home.launcher = ["sh", "-c", &script, "sh"].map(str::to_owned).into();
+    home.run(&["DYNFLARE_PAGE_PASSWORD=0123456789".to_owned()], &["detect"]).await;
+    let seen = fs::read_to_string(folder.path().join("seen")).expect("the programs have run");
+    let mut lines: Vec<&str> = seen.lines().collect();
+    lines.dedup();
+    // Only the program of a secret inherits the credentials.
+    assert_eq!(lines, ["core 0, token set, password set", "core 0, token , password "]);
+}
