@@ -1,6 +1,9 @@
 //! `privacy = "provider-only"`: which sources are asked, which are rejected, and what the program reports.
 
 use crate::cli::lab::{Folder, Lab, Ran, program};
+use dynflare_provider::registry;
+use dynflare_source::SOURCES;
+use dynflare_source::privacy::{PROVIDER_OPERATORS, operator_of_provider};
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 
@@ -51,6 +54,43 @@ async fn provider_only_uses_the_router_and_the_interface_if_the_provider_has_no_
         "{}",
         ran.stderr
     );
+}
+
+#[tokio::test]
+async fn provider_only_asks_each_provider_that_runs_a_source_but_not_for_a_server_of_the_user() {
+    for (provider, table, expected) in [
+        ("desec", "", "desec, router, interface"),
+        ("dynu-dyndns", "", "dynu, router, interface"),
+        ("hetzner-cloud", "", "hetzner, router, interface"),
+        ("route53", "", "amazon, amazon-checkip, router, interface"),
+        ("desec", "providers.desec.base_url = \"https://dns.example.org/api/v1\"", "router, interface"),
+    ] {
+        let config = format!("records = [\"{provider}:example.org:A:home\"]\n{table}");
+        let ran = run_with_preset(&config, &["sources", "--json"]).await.exits(0);
+        let value: serde_json::Value = serde_json::from_str(&ran.stdout).expect("JSON");
+        let pool = value["pool"].as_array().expect("a list").iter().filter_map(|one| one["source"].as_str());
+        assert_eq!(pool.collect::<Vec<_>>().join(", "), expected, "{config}");
+    }
+}
+
+#[test]
+fn every_provider_with_the_name_of_an_operator_is_known_to_run_its_sources() {
+    let providers = registry::all();
+    for (provider, _) in PROVIDER_OPERATORS {
+        assert!(providers.iter().any(|info| info.id == *provider), "{provider} does not exist");
+    }
+    for (info, row) in providers.iter().flat_map(|info| SOURCES.iter().map(move |row| (info, row))) {
+        if info.name.to_lowercase().starts_with(row.operator) {
+            assert_eq!(operator_of_provider(info.id), Some(row.operator), "{}", info.id);
+        }
+    }
+}
+
+#[test]
+fn the_link_for_a_token_of_cloudflare_selects_no_zones() {
+    let link =
+        registry::find("cloudflare").and_then(registry::ProviderInfo::credential_page).expect("a link");
+    assert!(link.contains("permissionGroupKeys=") && !link.contains("zoneId"), "{link}");
 }
 
 #[tokio::test]

@@ -58,8 +58,7 @@ impl AllowedOperators {
         match privacy {
             AddressDisclosure::Open => None,
             AddressDisclosure::ProviderOnly => {
-                let providers =
-                    records.iter().filter_map(|record| accounts::provider_of(&record.account, layers).ok());
+                let providers = records.iter().filter_map(|record| hosted_provider(&record.account, layers));
                 let mut operators: Vec<_> = providers.filter_map(operator_of_provider).collect();
                 operators.sort_unstable();
                 operators.dedup();
@@ -173,4 +172,13 @@ impl AllowedOperators {
             "a wrong answer would be published; without this setting, {default_rules}{router_warning}"
         ))
     }
+}
+
+/// The provider of an account, unless `base_url` may lead to another operator: anyone can run the software of deSEC or
+/// nsupdate.info, but not that of Cloudflare.
+fn hosted_provider(account: &str, layers: &Layers) -> Option<&'static str> {
+    let has_other_server = layers.providers.get(account).is_some_and(|table| table.has("base_url"));
+    accounts::provider_of(account, layers)
+        .ok()
+        .filter(|provider| *provider == "cloudflare" || !has_other_server)
 }

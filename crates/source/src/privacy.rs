@@ -9,7 +9,26 @@ const OWN_OPERATOR: &str = "self";
 
 /// Providers that also run sources, and the operator name of these sources. A provider learns the address
 /// anyway, from the record. Sorted.
-const PROVIDER_OPERATORS: &[(&str, &str)] = &[("cloudflare", "cloudflare")];
+pub const PROVIDER_OPERATORS: &[(&str, &str)] = &[
+    ("cloudflare", "cloudflare"),
+    ("cloudflare-access", "cloudflare"),
+    ("cloudflare-gateway", "cloudflare"),
+    ("cloudflare-list", "cloudflare"),
+    ("cloudflare-pool", "cloudflare"),
+    ("desec", "desec"),
+    ("desec-dyndns", "desec"),
+    ("dnsomatic", "opendns"),
+    ("dynu", "dynu"),
+    ("dynu-dyndns", "dynu"),
+    ("edgedns", "akamai"),
+    ("googleclouddns", "google"),
+    ("hetzner-cloud", "hetzner"),
+    ("lightsail", "amazon"),
+    ("linode", "akamai"),
+    ("nsupdate-info", "nsupdate.info"),
+    ("opendns", "opendns"),
+    ("route53", "amazon"),
+];
 
 /// The kinds of source that only involve the user's own machines: this machine, its router, and the user's
 /// servers and tunnels. Sorted.

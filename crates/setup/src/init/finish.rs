@@ -14,11 +14,13 @@ use dynflare_command::failure::print_notices;
 use dynflare_command::file_mode::FileMode;
 use dynflare_command::options::{OutputFormat, StepMode};
 use dynflare_command::output::Output;
-use dynflare_config::{self as config, ConfigArguments, SecretsToRead};
+use dynflare_config::{self as config, ConfigArguments, Origin, SecretsToRead};
 use dynflare_report::shell;
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+
+const PRIVACY_NOTE: &str = "note: to ask only your provider and your own devices for your address, set `privacy = \"provider-only\"`";
 
 /// The error for a file that already exists.
 pub(super) fn file_exists_error(path: &Path) -> EditError {
@@ -72,6 +74,9 @@ pub(super) fn write(
     report_written(draft, &files, (&written, &next_steps), output);
     let mut notes: Vec<String> = choices.edit.notes.iter().map(|note| format!("note: {note}")).collect();
     notes.extend(missing_settings_warning(draft, &written));
+    if settings.general.privacy.origin == Origin::Default {
+        notes.push(PRIVACY_NOTE.to_owned());
+    }
     terminal.say(&notes.join("\n"));
     let service = matches!(choices.start, StartMethod::Service(_)).then(|| {
         // The service gets a copy. Only a file that the user has named is kept next to it.
