@@ -168,7 +168,20 @@ fn dispatch(
         CliCommand::History(arguments) => with_config(SecretsToRead::None, &|settings, output| {
             block_on(format, history::run(arguments, invocation.verbosity, settings, output))
         }),
-        CliCommand::Run(_) => {
+        #[cfg_attr(not(unix), expect(unused_variables, reason = "only Unix has `--user`"))]
+        CliCommand::Run(arguments) => {
+            // The new program would not know of a signal that a handler has received.
+            #[cfg(unix)]
+            if let Some(user) = &arguments.user
+                && let Some(exit) = dynflare_command::daemon_user::switch_user(
+                    user,
+                    &invocation.arguments,
+                    environment,
+                    &plain,
+                )
+            {
+                return exit;
+            }
             install_early_handlers();
             #[cfg(feature = "setup")]
             if let Some(exit) = init::prepare_first_start(invocation, environment, &plain) {

@@ -44,6 +44,10 @@ pub struct Args {
     /// Serve the status page, /healthz, /metrics and /status on this address; may be repeated [default: off]
     #[arg(long, value_name = "ADDRESS:PORT")]
     pub listen: Vec<String>,
+    /// If started as root, continue as this user, unless the configuration needs root
+    #[cfg(unix)]
+    #[arg(long, value_name = "NAME")]
+    pub user: Option<String>,
 }
 
 /// Runs the daemon until the process is asked to stop.

@@ -200,7 +200,8 @@ fn openrc_gets_each_path_as_one_unchanged_word() {
         let start = format!("{script}\neval printf '%s\\\\n' $command -- $command_args");
         let ran =
             std::process::Command::new("/bin/sh").args(["-c", &start]).output().expect("there is a shell");
-        let expected = [path, "--", "run", "--config", path, "--state-dir", "/var/lib/dynflare"];
+        let expected =
+            [path, "--", "run", "--user", "dynflare", "--config", path, "--state-dir", "/var/lib/dynflare"];
         assert_eq!(text(&ran.stdout).lines().collect::<Vec<_>>(), expected, "{script}");
     }
 }
@@ -225,7 +226,7 @@ fn the_init_scripts_have_valid_syntax_with_every_path() {
             "openrc" => ". \"$0\"; eval printf '%s\\\\n' \"$command_args\"",
             _ => {
                 "procd_set_param() { [ $1 != command ] || printf '%s\\n' \"$@\"; }; procd_open_instance() { :; }; \
-                  procd_close_instance() { :; }; mkdir() { :; }; . \"$0\"; start_service"
+                  procd_close_instance() { :; }; mkdir() { :; }; user_exists() { :; }; . \"$0\"; start_service"
             }
         };
         let run = std::process::Command::new("/bin/sh").args(["-c", program]).arg(&path).output();

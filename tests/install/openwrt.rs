@@ -48,11 +48,11 @@ fn the_package_for_openwrt_passes_all_values_on_and_leaves_nothing_behind() {
     let expected = format!(
         r#"this package is for {processor}; install dynflare_{version}_{processor}.ipk on this device
 installed, and waits for a name
-command: /usr/bin/dynflare|run|--record|home.example.org|--record|*.lab.example.org?ttl=300|
+command: /usr/bin/dynflare|run|--user|dynflare|--record|home.example.org|--record|*.lab.example.org?ttl=300|
 environment: STATE_DIRECTORY=/var/lib/dynflare|CLOUDFLARE_API_TOKEN=a  b"c$HOME`id`'*\d|
-the service has started
-command: /usr/bin/dynflare|run|--record|home.example.org|
-the configuration file is used
+the service has started as the user 32768
+command: /usr/bin/dynflare|run|--user|dynflare|--record|home.example.org|
+the configuration file is used by the user 32768
 disabled
 removed
 "#

@@ -11,6 +11,8 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
+mod own_user;
+
 const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
 
 /// A program in place of `systemctl`, `rc-service` and others. It logs its arguments and remembers the state. The service
@@ -173,11 +175,12 @@ fn installs_a_name_and_a_token_and_removes_everything_again() {
         "/etc/systemd/system/dynflare.service",
         "/etc/systemd/system/dynflare-secrets.path",
         "/etc/systemd/system/dynflare-secrets.service",
+        "/etc/systemd/system/dynflare-secrets-again.service",
     ];
     let expected: Vec<String> = created.iter().map(|path| format!("created {path}")).collect();
-    assert_eq!((&steps[..6], steps[6].as_str()), (&expected[..], STARTED));
+    assert_eq!((&steps[..7], steps[7].as_str()), (&expected[..], STARTED));
     assert_eq!(notes[1..], [format!("home.example.org {UNTESTED}")]);
-    assert_eq!(planned[..6], created.map(|path| format!("create {path}")));
+    assert_eq!(planned[..7], created.map(|path| format!("create {path}")));
 
     let config = system.read("etc/dynflare/dynflare.toml");
     assert!(config.contains("\"home.example.org\""), "{config}");
@@ -212,7 +215,8 @@ fn installs_a_name_and_a_token_and_removes_everything_again() {
             "deleted /usr/local/bin/dynflare",
             "deleted /etc/systemd/system/dynflare.service",
             "deleted /etc/systemd/system/dynflare-secrets.service",
-            "deleted /etc/systemd/system/dynflare-secrets.path"
+            "deleted /etc/systemd/system/dynflare-secrets.path",
+            "deleted /etc/systemd/system/dynflare-secrets-again.service"
         ]
     );
     assert_eq!(
@@ -604,6 +608,20 @@ fn the_last_page_of_the_setup_in_the_browser_installs_the_service_or_shows_the_c
     let shown = accept("sh -c '\"$@\" || test $? = 1' sh");
     assert!(shown.contains("The service could not be installed"), "{shown}");
     assert!(shown.contains("Job for dynflare.service failed"), "{shown}");
+}
+
+#[test]
+fn root_may_save_changes_from_the_browser_in_the_target_of_a_linked_configuration() {
+    let Some(system) = FakeSystem::new("linked-target", "systemd/system") else { return };
+    system.write("srv/my files/dynflare.toml", "version = 1\nrecords = []\n");
+    fs::create_dir(system.root.join("etc/dynflare")).expect("a new directory");
+    symlink("/srv/my files/dynflare.toml", system.root.join("etc/dynflare/dynflare.toml"))
+        .expect("a new link");
+    system.service(&[], &["install"]);
+    let [first, second] = ["secrets", "secrets-again"]
+        .map(|name| system.read(&format!("etc/systemd/system/dynflare-{name}.service")));
+    assert!(second.contains("\nReadWritePaths=\"-/srv/my files\" -/etc/dynflare "), "{second}");
+    assert!(first.starts_with(&second) && second.ends_with(" service refresh\n"), "{second}");
 }
 
 #[test]

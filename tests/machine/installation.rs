@@ -126,6 +126,13 @@ async fn the_service_can_read_secret_files_of_an_existing_configuration() {
     assert_eq!(machine.property("dynflare.service", "MainPID"), process, "{}", machine.journal());
     machine.run_checked(&["mv", "/root/token", "/etc/dynflare/cloudflare-token-2"]);
 
+    // The second check runs by itself, and its sandbox does not hide the secrets that the service has.
+    machine.wait_until("the second check has run", |machine| {
+        machine.run_checked(&["journalctl", "--unit=dynflare-secrets-again.service"]).contains("Finished")
+    });
+    machine.run_checked(&["systemctl", "start", "dynflare-secrets-again.service"]);
+    assert_eq!(machine.property("dynflare.service", "MainPID"), process, "{}", machine.journal());
+
     // An unchanged secret and an invalid configuration do not restart it.
     machine.write("etc/dynflare/dynflare.toml", "nonsense");
     machine.run_checked(&["touch", "/etc/dynflare/ntfy-topic"]);

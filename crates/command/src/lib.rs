@@ -8,6 +8,8 @@ mod access_report;
 pub mod background_writer;
 pub mod check;
 mod contacts;
+#[cfg(unix)]
+pub mod daemon_user;
 pub mod detection;
 pub mod event_logger;
 pub mod exit;

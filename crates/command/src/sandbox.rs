@@ -80,13 +80,16 @@ pub(crate) struct SandboxPolicy {
     pub(crate) rules: Vec<PathRule>,
     /// The programs, and what needs them.
     pub(crate) programs: Vec<(String, String)>,
+    /// The local ports, which the sandbox does not limit.
+    pub(crate) ports: Vec<u16>,
     /// Why the rules are not enforced.
     pub(crate) obstacle: Option<&'static str>,
 }
 
 impl SandboxPolicy {
-    pub(crate) fn new(settings: &Settings, environment: &Environment, mode: RoundMode) -> Self {
-        let mut policy = Self { rules: system_files::rules(environment), ..Self::default() };
+    /// Only what the configuration names, without the system and the state.
+    pub(crate) fn of_configuration(settings: &Settings) -> Self {
+        let mut policy = Self::default();
         for file in &settings.ca_files {
             policy.allow(PathAccess::Read, &file.value, "`ca_file`");
         }
@@ -101,6 +104,12 @@ impl SandboxPolicy {
         }
         let platforms = settings.discovery.iter().flat_map(|discovery| &discovery.platforms);
         policy.add(platforms.flat_map(PlatformSettings::resources), "`[discovery]`");
+        policy
+    }
+
+    pub(crate) fn new(settings: &Settings, environment: &Environment, mode: RoundMode) -> Self {
+        let mut policy = Self::of_configuration(settings);
+        policy.rules.extend(system_files::rules(environment));
         if let Some(directory) = &settings.state_dir.value {
             let access = if mode == RoundMode::Apply { PathAccess::Write } else { PathAccess::Read };
             for path in std::iter::once(directory.clone()).chain(linked_files(directory)) {
@@ -129,6 +138,7 @@ impl SandboxPolicy {
                 Resource::File(path) => self.allow(PathAccess::Read, &path, purpose),
                 Resource::Socket(path) => self.allow(PathAccess::Connect, &path, purpose),
                 Resource::Program(program) => self.programs.push((program, purpose.to_owned())),
+                Resource::Port(port) => self.ports.push(port),
                 Resource::Host(_) => {}
             }
         }

@@ -36,8 +36,12 @@ pub const SERVICE_STATE_DIR: &str = "/var/lib/dynflare";
 /// The unit that lets the systemd service use changed secrets at once.
 pub const SECRETS_WATCHER: &str = "/etc/systemd/system/dynflare-secrets.path";
 
-/// Where systemd keeps the credentials of the running service.
-pub const SERVICE_CREDENTIALS: &str = "/run/credentials/dynflare.service";
+/// The file in which systemd keeps a credential of the running service.
+pub fn service_credential(name: &str) -> PathBuf {
+    // systemd hides the usual directory from sandboxed units, so `dynflare-secrets.service` mounts it here.
+    let mounted = Path::new("/run/dynflare-credentials/dynflare.service");
+    if mounted.exists() { mounted } else { Path::new("/run/credentials/dynflare.service") }.join(name)
+}
 
 /// The default paths of the configuration file, in search order.
 pub(super) fn config_files(system: Platform, environment: &Environment) -> Vec<PathBuf> {

@@ -68,7 +68,7 @@ mod value;
 
 pub use accounts::{ACCOUNT_KEYS, account_keys};
 pub use cluster::{ClusterSettings, cluster};
-pub use default_paths::{SECRETS_WATCHER, SERVICE_CREDENTIALS, SERVICE_STATE_DIR};
+pub use default_paths::{SECRETS_WATCHER, SERVICE_STATE_DIR, service_credential};
 pub use diagnostic::{ColourMode, ConfigNotice, Diagnostic, Severity};
 pub use discovery::{DISCOVERY_KEYS, DiscoverySettings, PlatformSettings};
 pub use dynflare_provider::AccountSettings;

@@ -210,7 +210,7 @@ impl SecretReference {
         };
         let installed = config.with_file_name(name);
         let is_system_config = config == Path::new(default_paths::SYSTEM_CONFIG);
-        let loaded = is_system_config.then(|| Path::new(default_paths::SERVICE_CREDENTIALS).join(name));
+        let loaded = is_system_config.then(|| default_paths::service_credential(name));
         for path in std::iter::once(&installed).chain(&loaded) {
             match std::fs::File::open(path) {
                 Ok(_) => return Ok(path.clone()),
@@ -247,6 +247,10 @@ impl SecretReference {
                 // Services of systemd have this variable. The installation lists the secrets that the service may read.
                 ErrorKind::PermissionDenied if environment.get("NOTIFY_SOCKET").is_some() => {
                     Some(NEW_SECRET_HINT.to_owned())
+                }
+                // With OpenRC and procd, the service gets access to its secrets when it starts.
+                ErrorKind::PermissionDenied if environment.get("USER") == Some("dynflare") => {
+                    Some("restart the service, so that it can read new secrets".to_owned())
                 }
                 ErrorKind::PermissionDenied => {
                     Some("run this command as the owner of the file, or with `sudo`".to_owned())

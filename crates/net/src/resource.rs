@@ -14,6 +14,8 @@ pub enum Resource {
     Socket(PathBuf),
     /// A program, without its arguments, which may contain a password.
     Program(String),
+    /// A local port on which it listens.
+    Port(u16),
     /// The name or the address of a server, or a description if only a run can find it.
     Host(String),
 }

@@ -233,17 +233,20 @@ fn check_path(path: &str) -> Result<(), char> {
     path.chars().find(|c| c.is_control()).map_or(Ok(()), Err)
 }
 
-/// The path of the program in `ExecStart=` (systemd.service(5)), where `%` starts a specifier.
+/// Quotes a word in a systemd unit (systemd.syntax(7)), where `%` starts a specifier.
+pub(crate) fn quote_for_unit(word: &str) -> String {
+    format!("\"{}\"", word.replace('\\', r"\\").replace('"', "\\\"").replace('%', "%%"))
+}
+
+/// The path of the program in `ExecStart=` (systemd.service(5)).
 fn exec_start_program(path: &str) -> String {
-    let quoted =
-        |path: &str| format!("\"{}\"", path.replace('\\', r"\\").replace('"', "\\\"").replace('%', "%%"));
     if path.contains(['"', '\'', '\\']) {
         // systemd only accepts these characters in arguments, where `$` starts a variable.
-        format!("/usr/bin/env {}", quoted(&path.replace('$', "$$")))
+        format!("/usr/bin/env {}", quote_for_unit(&path.replace('$', "$$")))
     } else if path.chars().all(|c| c.is_alphanumeric() || "/._-+".contains(c)) {
         path.to_owned()
     } else {
-        quoted(path)
+        quote_for_unit(path)
     }
 }
 

@@ -4,7 +4,7 @@
 
 set -eu
 mkdir -p /control /etc /run /tmp
-touch /log
+touch /log /etc/group /etc/passwd
 # In OpenWrt, this is a link to the memory.
 mkdir -p /tmp/lib && ln -s tmp /var
 
@@ -47,11 +47,12 @@ start() {
 		kill -0 "$process" || { cat /log; exit 1; }
 		sleep 0.1
 	done
+	user=$(awk '/^Uid:/ { print $2 }' "/proc/$process/status")
 	kill "$process"
 	wait "$process" || true
 }
 expected='managing 4 records' start
-echo 'the service has started'
+echo "the service has started as the user $user"
 
 # A single value may be an option.
 sed -i -e "/list name '\*/d" -e 's/list/option/' /etc/config/dynflare
@@ -61,10 +62,11 @@ echo "command: $(tr '\n' '|' < /run/service/command)"
 # The names are in the configuration file, and the token is in the other one.
 mkdir /etc/dynflare
 printf 'version = 1\nrecords = ["a.example.org", "b.example.org", "c.example.org"]\n' > /etc/dynflare/dynflare.toml
+chmod go= /etc/dynflare /etc/dynflare/dynflare.toml
 sed -i '/name/d' /etc/config/dynflare
 /etc/init.d/dynflare restart
 expected='managing 6 records' start
-echo 'the configuration file is used'
+echo "the configuration file is used by the user $user"
 
 sed -i "s/enabled '1'/enabled '0'/" /etc/config/dynflare
 /etc/init.d/dynflare restart

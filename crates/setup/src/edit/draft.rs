@@ -176,7 +176,7 @@ impl ConfigDraft {
         let is_free = |name: &String| {
             let path = self.path.with_file_name(name);
             let is_same = || std::fs::read_to_string(&path).is_ok_and(|text| text.trim() == secret.expose());
-            let is_passed = Path::new(config::SERVICE_CREDENTIALS).join(name).exists();
+            let is_passed = config::service_credential(name).exists();
             if self.needs_unused_file_names() && (is_passed || path.symlink_metadata().is_ok()) {
                 return false;
             }

@@ -288,7 +288,7 @@ pub(super) fn prepare(
     files.extend(
         draft.iter().flat_map(|draft| draft.secrets.iter().map(|(name, _)| draft.path.with_file_name(name))),
     );
-    if !init_system.has_own_user() {
+    if !init_system.passes_secrets() {
         return Ok(config);
     }
     let is_public =

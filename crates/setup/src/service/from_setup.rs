@@ -142,6 +142,12 @@ pub(crate) fn apply_saved_config(
     if !succeeds(init_system.is_running) {
         return Some("the service is not running; start it with `sudo dynflare service install`".to_owned());
     }
-    (init_system.has_own_user() && !has_watcher && !draft.secrets.is_empty())
+    if let Some(restart) = init_system.restart_for_secrets().filter(|_| !draft.secrets.is_empty()) {
+        return restart
+            .run()
+            .err()
+            .map(|reason| format!("cannot restart the service for the new secrets: {reason}"));
+    }
+    (init_system.passes_secrets() && !has_watcher && !draft.secrets.is_empty())
         .then(|| NEW_SECRET_HINT.to_owned())
 }

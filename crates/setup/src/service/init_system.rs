@@ -157,9 +157,14 @@ impl InitSystem {
         self.id == SYSTEMD.id
     }
 
-    /// Whether the service has its own user, which can only read public files and the secrets that it is given.
-    pub(super) fn has_own_user(&self) -> bool {
+    /// Whether the service can only read public files and the secrets that the init system passes to it.
+    pub(super) fn passes_secrets(&self) -> bool {
         self.id == SYSTEMD.id
+    }
+
+    /// The command that restarts a service with `run --user`, which only gets access to new secrets when it starts.
+    pub(super) fn restart_for_secrets(&self) -> Option<&InitSystemCommand> {
+        self.start.last().filter(|_| [OPENRC.id, PROCD.id].contains(&self.id))
     }
 }
 

@@ -183,7 +183,7 @@ impl InstallPlan {
         let (path, mode) = init_system.definition;
         let mut notes = config.notes;
         let others = std::iter::once(path)
-            .chain(if init_system.has_own_user() { &PACKAGED_UNITS[..] } else { &[] }.iter().copied());
+            .chain(if init_system.passes_secrets() { &PACKAGED_UNITS[..] } else { &[] }.iter().copied());
         let is_foreign = |path: &&str| Path::new(path).exists() && !created.contains(Path::new(path));
         let foreign =
             if created.contains(Path::new(path)) { None } else { others.into_iter().find(is_foreign) };
@@ -197,13 +197,13 @@ impl InstallPlan {
                 let unit = fs::read_to_string(existing).unwrap_or_default();
                 let additions = additions(&unit, program, &config.credentials);
                 // Additions that are no longer necessary are replaced with none.
-                if init_system.has_own_user() && (!additions.is_empty() || Path::new(DROP_IN).exists()) {
+                if init_system.passes_secrets() && (!additions.is_empty() || Path::new(DROP_IN).exists()) {
                     let text = format!("# {NOTE}\n[Service]\n{additions}");
                     files.push(InstalledFile::new(DROP_IN, text, 0o644));
                 }
             }
         }
-        if init_system.has_own_user() {
+        if init_system.passes_secrets() {
             files.extend(secrets::units(program));
         }
         files.retain(|file| !file.is_up_to_date());

@@ -7,10 +7,10 @@ use super::files::{CreatedFiles, InstalledFile};
 use super::init_system::{InitSystem, SYSTEMD};
 use super::install;
 use crate::edit::request;
-use crate::generate::{SERVICE_CONFIG, SERVICE_CONFIG_DIR};
+use crate::generate::{SERVICE_CONFIG, SERVICE_CONFIG_DIR, quote_for_unit};
 use dynflare_command::exit::Exit;
 use dynflare_command::output::Output;
-use dynflare_config::{SECRETS_WATCHER, SERVICE_CREDENTIALS, secret_file_names};
+use dynflare_config::{SECRETS_WATCHER, secret_file_names, service_credential};
 use std::fs::{self, File};
 use std::io::ErrorKind;
 use std::os::unix::fs::MetadataExt as _;
@@ -19,19 +19,27 @@ use std::process::Command;
 use std::thread::sleep;
 use std::time::{Duration, Instant, SystemTime};
 
-/// The units that run this command.
-const UNITS: [(&str, &str); 2] = [
-    (SECRETS_WATCHER, include_str!("../../../../etc/systemd/dynflare-secrets.path")),
-    (
-        "/etc/systemd/system/dynflare-secrets.service",
-        include_str!("../../../../etc/systemd/dynflare-secrets.service"),
-    ),
-];
+const WATCHER: &str = include_str!("../../../../etc/systemd/dynflare-secrets.path");
+const SERVICE: &str = include_str!("../../../../etc/systemd/dynflare-secrets.service");
 
 /// The units that run this command, for the program at this path.
-pub(super) fn units(program: &str) -> impl Iterator<Item = InstalledFile> {
-    UNITS.into_iter().map(move |(path, text)| {
-        let text = text.replace("/usr/bin/dynflare", program);
+pub(super) fn units(program: &str) -> [InstalledFile; 3] {
+    // The second check has the same limits, but starts no third one.
+    let (once, _) = SERVICE
+        .split_once("# dynflare-secrets.path notices nothing")
+        .expect("invariant: the unit has this comment");
+    let units = [
+        (SECRETS_WATCHER, WATCHER),
+        ("/etc/systemd/system/dynflare-secrets.service", SERVICE),
+        ("/etc/systemd/system/dynflare-secrets-again.service", once),
+    ];
+    // If the configuration is a link, a change in the browser replaces its target.
+    let config = Path::new(SERVICE_CONFIG).canonicalize().unwrap_or_default();
+    let target = config.parent().filter(|directory| *directory != Path::new(SERVICE_CONFIG_DIR));
+    let target = target.map(|directory| quote_for_unit(&format!("-{}", directory.display())) + " ");
+    let writable = format!("ReadWritePaths={}", target.unwrap_or_default());
+    units.map(|(path, text)| {
+        let text = text.replace("/usr/bin/dynflare", program).replace("ReadWritePaths=", &writable);
         InstalledFile::new(path, format!("# {}\n{text}", install::NOTE), 0o644)
     })
 }
@@ -165,9 +173,8 @@ fn times() -> Vec<(PathBuf, Option<SystemTime>)> {
 
 /// The files whose content differs from what systemd has passed to the running service.
 pub(super) fn changed(credentials: &[(String, PathBuf)]) -> Vec<&Path> {
-    let is_changed = |(name, path): &&(String, PathBuf)| {
-        fs::read(Path::new(SERVICE_CREDENTIALS).join(name)).ok() != fs::read(path).ok()
-    };
+    let is_changed =
+        |(name, path): &&(String, PathBuf)| fs::read(service_credential(name)).ok() != fs::read(path).ok();
     credentials.iter().filter(is_changed).map(|(_, path)| path.as_path()).collect()
 }
 

@@ -180,6 +180,7 @@ impl Engine for TunnelEngine {
             TunnelUrlSource::CommandOutput(_) => vec![edge],
         };
         resources.extend(self.settings.command.as_deref().map(Resource::program));
+        resources.extend(self.settings.port.map(Resource::Port));
         resources
     }
 

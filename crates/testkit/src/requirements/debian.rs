@@ -99,6 +99,7 @@ pub const PROGRAMS: &[(&str, &str)] = &[
     ("/usr/sbin/radvd", "radvd"),
     ("/usr/sbin/squid", "squid"),
     ("/usr/sbin/sshd", "openssh-server"),
+    ("/usr/sbin/useradd", "passwd"),
 ];
 
 /// Other files that the tests need, and the Debian packages that contain them.
