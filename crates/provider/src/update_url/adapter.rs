@@ -183,7 +183,7 @@ impl UpdateUrlAdapter {
 
     /// Adds a hint to the refusal of a request with two addresses, if the server may accept only one.
     fn explained(&self, error: &PushUpdateError, addresses: usize) -> PushUpdateError {
-        let mut error = self.scrubbed(error);
+        let mut error = PushUpdateError { fault: Box::new(self.masker.fault(&error.fault)), ..error.clone() };
         let may_be_the_cause = matches!(error.fault.class, FaultClass::Invalid | FaultClass::Unexpected);
         if self.is_unknown_server() && addresses > 1 && may_be_the_cause && error.fault.hint.is_none() {
             error.fault = Box::new((*error.fault).with_hint(ONE_ADDRESS_HINT));
@@ -208,10 +208,6 @@ impl UpdateUrlAdapter {
         let mut names: Vec<&str> = call.names.iter().map(|(name, _)| self.sent_name(name)).collect();
         names.dedup();
         names
-    }
-
-    fn scrubbed(&self, error: &PushUpdateError) -> PushUpdateError {
-        PushUpdateError { fault: Box::new(self.masker.fault(&error.fault)), ..error.clone() }
     }
 
     /// Builds the request for a call, and selects the client for it.
@@ -432,10 +428,8 @@ fn known_server(
     let server = server.strip_prefix("https://").unwrap_or(server).trim_end_matches('/');
     let known = super::definition_of_server(&server.to_ascii_lowercase())?;
     let query = known.variants.first()?.query.clone();
-    let has_field = |template: &&UpdateUrlTemplate| {
-        template.placeholders().any(|one| matches!(one, UpdateUrlPlaceholder::Field(_)))
-    };
-    let needs_fields = query.iter().flat_map(QueryParameter::templates).any(|one| has_field(&one));
+    let templates = query.iter().flat_map(QueryParameter::templates);
+    let needs_fields = templates.flat_map(UpdateUrlTemplate::placeholders).any(|one| one.field().is_some());
     (!needs_fields).then_some((known.per_call, query))
 }
 
@@ -463,62 +457,57 @@ fn relative<'a>(name: &'a str, zone: &str) -> Option<&'a str> {
 }
 
 /// Builds the query string, or the body of a form.
-fn query(entries: &[&QueryParameter], families: &[Family], template_values: &UpdateUrlValues<'_>) -> String {
+fn query(entries: &[&QueryParameter], families: &[Family], values: &UpdateUrlValues<'_>) -> String {
     let mut parts: Vec<String> = Vec::new();
     for entry in entries {
-        let mut templates: Vec<&UpdateUrlTemplate> = Vec::new();
-        let mut values: Vec<String> = Vec::new();
-        match &entry.value {
-            // A value for one family only contains the address of that family.
-            QueryParameterValue::PerFamily(PerFamily::Each { ipv4, ipv6 }) => {
-                let only = |family: Family| match family {
-                    Family::V4 => UpdateUrlValues { ipv6: None, ..*template_values },
-                    Family::V6 => UpdateUrlValues { ipv4: None, ..*template_values },
-                };
-                for (template, family) in [(ipv4, Family::V4), (ipv6, Family::V6)] {
-                    let template = template.as_ref().filter(|_| families.contains(&family));
-                    values.extend(template.and_then(|one| one.fill(&only(family), TemplateTarget::Url)));
-                }
-            }
-            QueryParameterValue::PerFamily(value) => {
-                for template in families.iter().filter_map(|family| value.get(*family)) {
-                    if !templates.contains(&template) {
-                        templates.push(template);
-                    }
-                }
-                values.extend(
-                    templates
-                        .iter()
-                        .filter_map(|template| template.fill(template_values, TemplateTarget::Url)),
-                );
-            }
-            QueryParameterValue::WithFallback { preferred: with, fallback: without } => {
-                values.extend(
-                    with.fill(template_values, TemplateTarget::Url)
-                        .or_else(|| without.fill(template_values, TemplateTarget::Url)),
-                );
-            }
-            QueryParameterValue::ByApex { apex, below } => {
-                let template = if template_values.zone == Some(template_values.fqdn) { apex } else { below };
-                values.extend(template.fill(template_values, TemplateTarget::Url));
-            }
-        }
-        // Some providers expect a query without a key.
         let key = match entry.key_field() {
             None => percent(&entry.key),
-            Some(field) => match template_values.fields.get(field) {
+            Some(field) => match values.fields.get(field) {
                 Some(name) => percent(name.expose().trim()),
                 None => continue,
             },
         };
+        // Some providers expect a query without a key.
         let part = |value| if key.is_empty() { value } else { format!("{key}={value}") };
-        parts.extend(values.into_iter().map(part));
+        parts.extend(parameter_values(&entry.value, families, values).into_iter().map(part));
     }
     parts.join("&")
 }
 
-/// Checks that an account has what its calls need.
-pub(super) fn check_account(
+/// The values of one parameter: none, one, or one for each address family.
+fn parameter_values(
+    parameter: &QueryParameterValue,
+    families: &[Family],
+    values: &UpdateUrlValues<'_>,
+) -> Vec<String> {
+    let fill = |template: &UpdateUrlTemplate| template.fill(values, TemplateTarget::Url);
+    match parameter {
+        QueryParameterValue::PerFamily(PerFamily::Same(template)) => Vec::from_iter(fill(template)),
+        QueryParameterValue::PerFamily(each) => {
+            let of_family = |family: Family| {
+                // A value for one family only contains the address of that family.
+                let only = match family {
+                    Family::V4 => UpdateUrlValues { ipv6: None, ..*values },
+                    Family::V6 => UpdateUrlValues { ipv4: None, ..*values },
+                };
+                each.get(family).filter(|_| families.contains(&family))?.fill(&only, TemplateTarget::Url)
+            };
+            Family::BOTH.into_iter().filter_map(of_family).collect()
+        }
+        QueryParameterValue::WithFallback { with, without } => {
+            Vec::from_iter(fill(with).or_else(|| fill(without)))
+        }
+        QueryParameterValue::ByApex { apex, below } => {
+            Vec::from_iter(fill(if values.zone == Some(values.fqdn) { apex } else { below }))
+        }
+    }
+}
+
+/// Checks that an account has what the calls of a definition need.
+///
+/// # Errors
+/// If credentials are missing, or the server in the settings is invalid.
+pub fn check_account(
     definition: &UpdateUrlDefinition,
     account: &ProviderAccount,
 ) -> Result<(), UpdateUrlAccountError> {

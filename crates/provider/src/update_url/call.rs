@@ -148,24 +148,6 @@ pub(super) fn bare_name(name: &DomainName) -> &str {
     name.as_str().strip_prefix("*.").unwrap_or(name.as_str())
 }
 
-impl RequestVariant {
-    /// Whether its calls contain the names to update.
-    pub(super) fn says_names(&self) -> bool {
-        use super::template::UpdateUrlPlaceholder;
-        self.placeholders()
-            .iter()
-            .any(|placeholder| matches!(placeholder, UpdateUrlPlaceholder::Fqdn | UpdateUrlPlaceholder::Host))
-    }
-
-    /// Whether its calls contain the zone, or names relative to it.
-    pub(super) fn says_zones(&self) -> bool {
-        use super::template::UpdateUrlPlaceholder;
-        self.placeholders()
-            .iter()
-            .any(|placeholder| matches!(placeholder, UpdateUrlPlaceholder::Host | UpdateUrlPlaceholder::Zone))
-    }
-}
-
 impl<'a> NameSteps<'a> {
     fn steps(&self) -> impl Iterator<Item = (usize, &'a PushUpdate)> {
         self.0.iter().flatten().copied()

@@ -26,8 +26,8 @@ pub(super) fn check_definition(definition: &UpdateUrlDefinition, errors: &mut De
         let key = if at == 0 { String::new() } else { format!("alternatives[{}].", at - 1) };
         check_variant(definition, variant, &key, errors);
     }
-    for (at, rule) in definition.replies.catch_all_rules().into_iter().enumerate() {
-        if rule {
+    for (at, rule) in definition.replies.rules.iter().enumerate() {
+        if rule.is_catch_all() {
             errors.add(format!("reply[{at}]"), "set `status`, `equals`, `prefix` or `contains`");
         }
     }
@@ -36,7 +36,7 @@ pub(super) fn check_definition(definition: &UpdateUrlDefinition, errors: &mut De
             errors.add(format!("expect[{at}]"), instead);
         }
     }
-    if definition.replies.is_empty() {
+    if definition.replies.rules.is_empty() && !definition.replies.is_dyndns2 {
         errors.add("reply", "add rules for the provider's responses, or set `like`");
     }
 }
@@ -44,15 +44,16 @@ pub(super) fn check_definition(definition: &UpdateUrlDefinition, errors: &mut De
 /// How an example reply is interpreted, if that differs from its expected meaning.
 fn misread(definition: &UpdateUrlDefinition, vector: &ReplyExample) -> Option<String> {
     let body = vector.body.replace("{ip}", EXAMPLE);
-    let reply = ProviderReply { status: vector.status, body: &body, retry_after: None };
+    let reply = ProviderReply { status: vector.status.unwrap_or(200), body: &body, retry_after: None };
     let sent = [EXAMPLE.parse().expect("invariant: an address")];
     let parsed = definition.replies.read(&reply, 1, &sent).remove(0);
-    if parsed.meaning != Some(vector.meaning) {
+    if parsed.meaning != Some(vector.means) {
         let found =
             parsed.meaning.map_or_else(|| parsed.description.clone(), |meaning| format!("{meaning:?}"));
-        return Some(format!("{body:?} with status {} is interpreted as: {found}", vector.status));
+        return Some(format!("{body:?} with status {} is interpreted as: {found}", reply.status));
     }
-    let waits = vector.wait.is_none() || vector.wait == parsed.wait;
+    let waits =
+        vector.wait.as_deref().is_none_or(|wait| super::definition::duration(wait).ok() == parsed.wait);
     (!waits).then(|| format!("{body:?} results in a wait of {:?}", parsed.wait.unwrap_or_default()))
 }
 
@@ -168,34 +169,23 @@ fn check_variant(
     if by_place && (definition.names_per_call > 1 || !variant.says_zones()) {
         errors.add(format!("{at}query"), "`apex` and `below` require a request with one name and its zone");
     }
-    let named = variant
-        .placeholders()
-        .iter()
-        .any(|placeholder| matches!(placeholder, UpdateUrlPlaceholder::Fqdn | UpdateUrlPlaceholder::Host));
     if definition.reach == CredentialReach::Record && definition.per_call != PushFamilyScope::OneFamily {
         errors.add("per_call", "expected \"one-family\", because the credentials are for one record");
     }
-    if !named && definition.names_per_call > 1 {
+    if !variant.says_names() && definition.names_per_call > 1 {
         errors.add("limits.hosts", "expected 1, because requests do not contain names");
     }
 }
 
 /// Whether a call for only this family contains its address.
 fn sends(variant: &RequestVariant, family: Family) -> bool {
+    let own = if family == Family::V4 { UpdateUrlPlaceholder::Ipv4 } else { UpdateUrlPlaceholder::Ipv6 };
     let carries = |template: &UpdateUrlTemplate| {
-        template.placeholders().any(|placeholder| match placeholder {
-            UpdateUrlPlaceholder::Ip => true,
-            UpdateUrlPlaceholder::Ipv4 => family == Family::V4,
-            UpdateUrlPlaceholder::Ipv6 => family == Family::V6,
-            UpdateUrlPlaceholder::Fqdn
-            | UpdateUrlPlaceholder::Host
-            | UpdateUrlPlaceholder::Zone
-            | UpdateUrlPlaceholder::Field(_) => false,
-        })
+        template.placeholders().any(|placeholder| [&UpdateUrlPlaceholder::Ip, &own].contains(&placeholder))
     };
     let in_query = variant.query.iter().any(|entry| match &entry.value {
         QueryParameterValue::PerFamily(value) => value.get(family).is_some_and(carries),
-        QueryParameterValue::WithFallback { preferred: with, fallback: _ } => carries(with),
+        QueryParameterValue::WithFallback { with, .. } => carries(with),
         QueryParameterValue::ByApex { apex, below } => carries(apex) && carries(below),
     });
     in_query || variant.urls.get(family).is_some_and(|url| carries(&url.path))

@@ -5,7 +5,8 @@
 
 use super::reply::{ReplyExample, ReplyRules};
 use super::stored_definition::{
-    self, BaseProtocol, StoredDefinition, StoredDefinitionFamily, StoredField, StoredQueryValue, StoredUrls,
+    self, BaseProtocol, OfflineRequestFamilies, RequestMethod, StoredDefinition, StoredDefinitionFamily,
+    StoredField, StoredRequestVariant,
 };
 pub use super::stored_definition::{CredentialReach, ReplyMeaning};
 use super::template::{UpdateUrlPlaceholder, UpdateUrlTemplate};
@@ -16,7 +17,8 @@ use dynflare_core::name::DomainName;
 use dynflare_net::http::BaseUrl;
 use dynflare_net::http::header::HeaderName;
 use dynflare_net::secret::collect_query_values;
-use std::collections::BTreeSet;
+use serde::Deserialize;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// A provider that needs one request per update.
@@ -80,20 +82,39 @@ pub struct UpdateUrlDefinition {
 }
 
 /// A credential or another setting of the account.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct UpdateUrlField {
     /// Its key in the configuration.
+    #[serde(skip)]
     pub key: String,
     /// What it is and where the user finds it.
+    #[serde(rename = "about")]
     pub description: String,
     /// Whether it must be masked.
+    #[serde(default = "is_secret_by_default")]
     pub secret: bool,
     /// Whether an account may omit it.
+    #[serde(default)]
     pub optional: bool,
     /// Environment variables that can set it, in addition to `ID_KEY`.
+    #[serde(default)]
     pub env: Vec<String>,
     /// Earlier keys of the field, which remain valid.
+    #[serde(default, rename = "formerly")]
     pub aliases: Vec<String>,
+}
+
+fn is_secret_by_default() -> bool {
+    true
+}
+
+impl UpdateUrlField {
+    /// A secret that every account needs.
+    pub(super) fn required_secret(key: &str, description: &str) -> Self {
+        let (key, description) = (key.to_owned(), description.to_owned());
+        Self { key, description, secret: true, optional: false, env: Vec::new(), aliases: Vec::new() }
+    }
 }
 
 /// One way to send updates to the provider.
@@ -109,7 +130,8 @@ pub(super) struct RequestVariant {
 }
 
 /// One value for both address families, or one for each.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Deserialize)]
+#[serde(untagged, deny_unknown_fields, expecting = "expected a URL or { ipv4 = \"…\", ipv6 = \"…\" }")]
 pub(super) enum PerFamily<T> {
     Same(T),
     Each { ipv4: Option<T>, ipv6: Option<T> },
@@ -131,19 +153,25 @@ pub(super) enum UrlBase {
     Field(String),
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Deserialize)]
+#[serde(from = "(String, QueryParameterValue)")]
 pub(super) struct QueryParameter {
     /// The name of the parameter, or an account field in braces that contains it.
     pub(super) key: String,
     pub(super) value: QueryParameterValue,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Deserialize)]
+#[serde(
+    untagged,
+    deny_unknown_fields,
+    expecting = "expected a string, { ipv4 = \"…\", ipv6 = \"…\" }, { with = \"…\", without = \"…\" } or { apex = \"…\", below = \"…\" }"
+)]
 pub(super) enum QueryParameterValue {
     PerFamily(PerFamily<UpdateUrlTemplate>),
     WithFallback {
-        preferred: UpdateUrlTemplate,
-        fallback: UpdateUrlTemplate,
+        with: UpdateUrlTemplate,
+        without: UpdateUrlTemplate,
     },
     /// Depends on whether the name is the zone apex or below it.
     ByApex {
@@ -153,24 +181,30 @@ pub(super) enum QueryParameterValue {
 }
 
 /// How names that begin with `*` are sent.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Deserialize)]
+#[serde(expecting = "expected \"as-is\" or a list of entries like `query`")]
 pub(super) enum WildcardHandling {
+    #[serde(skip)]
     None,
     /// Unchanged.
+    #[serde(rename = "as-is")]
     AsIs,
     /// Without `*.`, and with these additional parameters.
+    #[serde(untagged)]
     Query(Vec<QueryParameter>),
 }
 
 /// How the addresses of a name are removed.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields, expecting = "a table with `query` and `families`")]
 pub(super) struct OfflineRequest {
     pub(super) query: Vec<QueryParameter>,
-    pub(super) families: stored_definition::OfflineRequestFamilies,
+    pub(super) families: OfflineRequestFamilies,
 }
 
 /// An error in a definition.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("`{key}`: {message}")]
 pub struct DefinitionError {
     /// The full key, such as `limits.cooldown`.
     pub key: String,
@@ -178,12 +212,6 @@ pub struct DefinitionError {
     pub message: String,
     /// The unknown word and the known ones, if the error is an unknown word.
     pub unknown_word: Option<(String, Vec<String>)>,
-}
-
-impl std::fmt::Display for DefinitionError {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "`{}`: {}", self.key, self.message)
-    }
 }
 
 /// The errors found so far.
@@ -197,6 +225,11 @@ impl DefinitionErrors {
     /// Returns the value, or adds the error under this key.
     pub(super) fn ok_or_add<T>(&mut self, key: &str, result: Result<T, String>) -> Option<T> {
         result.map_err(|description| self.add(key, description)).ok()
+    }
+
+    /// Parses an optional time, or adds the error under this key.
+    fn parse_duration(&mut self, key: &str, text: Option<&str>) -> Option<Duration> {
+        self.ok_or_add(key, duration(text?))
     }
 }
 
@@ -218,6 +251,12 @@ impl<T> PerFamily<T> {
     }
 }
 
+impl From<(String, QueryParameterValue)> for QueryParameter {
+    fn from((key, value): (String, QueryParameterValue)) -> Self {
+        Self { key, value }
+    }
+}
+
 impl QueryParameter {
     /// The account field that contains the name of the parameter, if it has no fixed name.
     pub(super) fn key_field(&self) -> Option<&str> {
@@ -227,7 +266,7 @@ impl QueryParameter {
     pub(super) fn templates(&self) -> Vec<&UpdateUrlTemplate> {
         match &self.value {
             QueryParameterValue::PerFamily(value) => value.values().collect(),
-            QueryParameterValue::WithFallback { preferred: one, fallback: other }
+            QueryParameterValue::WithFallback { with: one, without: other }
             | QueryParameterValue::ByApex { apex: one, below: other } => {
                 vec![one, other]
             }
@@ -236,14 +275,20 @@ impl QueryParameter {
 }
 
 impl RequestVariant {
-    /// All templates except those of the URL paths.
-    fn templates(&self) -> impl Iterator<Item = &UpdateUrlTemplate> {
-        let extra: &[QueryParameter] = match &self.wildcard {
+    /// All lists of query parameters, each with its key in the definition.
+    fn parameter_lists(&self) -> [(&str, &[QueryParameter]); 3] {
+        let wildcard: &[QueryParameter] = match &self.wildcard {
             WildcardHandling::None | WildcardHandling::AsIs => &[],
             WildcardHandling::Query(entries) => entries,
         };
-        let offline = self.offline.iter().flat_map(|offline| &offline.query);
-        let entries = self.query.iter().chain(extra).chain(offline).flat_map(QueryParameter::templates);
+        let offline = self.offline.as_ref().map_or(&[][..], |offline| &offline.query);
+        [("query", &self.query), ("wildcard", wildcard), ("offline.query", offline)]
+    }
+
+    /// All templates except those of the URL paths.
+    fn templates(&self) -> impl Iterator<Item = &UpdateUrlTemplate> {
+        let entries =
+            self.parameter_lists().into_iter().flat_map(|(_, list)| list).flat_map(QueryParameter::templates);
         let headers = self.headers.iter().map(|(_, template)| template);
         entries.chain(headers).chain(self.basic.as_ref())
     }
@@ -252,6 +297,20 @@ impl RequestVariant {
     pub(super) fn placeholders(&self) -> BTreeSet<&UpdateUrlPlaceholder> {
         let paths = self.urls.values().map(|url| &url.path);
         self.templates().chain(paths).flat_map(UpdateUrlTemplate::placeholders).collect()
+    }
+
+    /// Whether its calls contain the names to update.
+    pub(super) fn says_names(&self) -> bool {
+        self.has(&UpdateUrlPlaceholder::Fqdn) || self.has(&UpdateUrlPlaceholder::Host)
+    }
+
+    /// Whether its requests contain the zone, or a name relative to it.
+    pub(super) fn says_zones(&self) -> bool {
+        self.has(&UpdateUrlPlaceholder::Host) || self.has(&UpdateUrlPlaceholder::Zone)
+    }
+
+    fn has(&self, placeholder: &UpdateUrlPlaceholder) -> bool {
+        self.placeholders().contains(placeholder)
     }
 
     /// The literal text in places that may contain credentials.
@@ -267,15 +326,7 @@ impl RequestVariant {
             UrlBase::Fixed(_) => None,
             UrlBase::Field(key) => Some(key.as_str()),
         });
-        let placeholders = self.placeholders().into_iter().filter_map(|placeholder| match placeholder {
-            UpdateUrlPlaceholder::Field(key) => Some(key.as_str()),
-            UpdateUrlPlaceholder::Fqdn
-            | UpdateUrlPlaceholder::Host
-            | UpdateUrlPlaceholder::Zone
-            | UpdateUrlPlaceholder::Ip
-            | UpdateUrlPlaceholder::Ipv4
-            | UpdateUrlPlaceholder::Ipv6 => None,
-        });
+        let placeholders = self.placeholders().into_iter().filter_map(UpdateUrlPlaceholder::field);
         let keys = self.query.iter().filter_map(QueryParameter::key_field);
         placeholders.chain(server).chain(keys).collect()
     }
@@ -314,38 +365,49 @@ impl UpdateUrlDefinition {
             Some(words) => Family::BOTH.into_iter().filter(|family| words.contains(&word(*family))).collect(),
         };
         let zones = domain_names("zones", &form.zones, errors);
-        let main = stored_definition::StoredRequestVariant {
-            url: Some(form.url.clone()),
-            query: form.query.clone().or_else(|| dyndns2.then(super::dyndns2::query)),
-            wildcard: form.wildcard.clone(),
-            offline: form.offline.clone(),
-            basic: form.basic.clone().or_else(|| dyndns2.then(|| super::dyndns2::BASIC.to_owned())),
-            headers: Some(form.headers.clone()),
+        let main = StoredRequestVariant {
+            url: Some(form.url),
+            query: form.query.or_else(|| dyndns2.then(super::dyndns2::query)),
+            wildcard: form.wildcard,
+            offline: form.offline,
+            basic: form.basic.or_else(|| dyndns2.then(|| super::dyndns2::BASIC.to_owned())),
+            headers: form.headers,
         };
         let method = form.method.unwrap_or_default();
         let mut variants = Vec::new();
-        for (at, alternative) in form.alternatives.iter().enumerate() {
-            let inherited = stored_definition::StoredRequestVariant {
-                url: alternative.url.clone().or_else(|| main.url.clone()),
-                query: alternative.query.clone().or_else(|| main.query.clone()),
-                wildcard: alternative.wildcard.clone().or_else(|| main.wildcard.clone()),
-                offline: alternative.offline.clone().or_else(|| main.offline.clone()),
-                basic: alternative.basic.clone(),
-                headers: alternative.headers.clone(),
+        for (at, alternative) in form.alternatives.into_iter().enumerate() {
+            let inherited = StoredRequestVariant {
+                url: alternative.url.or_else(|| main.url.clone()),
+                query: alternative.query.or_else(|| main.query.clone()),
+                wildcard: alternative.wildcard.or_else(|| main.wildcard.clone()),
+                offline: alternative.offline.or_else(|| main.offline.clone()),
+                ..alternative
             };
-            let key = format!("alternatives[{at}].");
-            variants.extend(variant(inherited, method, &key, errors));
+            variants.extend(variant(inherited, method, &format!("alternatives[{at}]."), errors));
         }
         if let Some(main) = variant(main, method, "", errors) {
             variants.insert(0, main);
         }
-        let replies = ReplyRules::of(&form.reply, form.like, form.echo, errors)
-            .with_unexplained_refusals(form.unexplained_refusals);
-        let expect = ReplyExample::all(&form.expect, form.like, errors);
+        for (at, rule) in form.reply.iter().enumerate() {
+            errors.parse_duration(&format!("reply[{at}].wait"), rule.wait.as_deref());
+        }
+        for (at, example) in form.expect.iter().enumerate() {
+            errors.parse_duration(&format!("expect[{at}].wait"), example.wait.as_deref());
+        }
+        let replies = ReplyRules {
+            rules: form.reply,
+            is_dyndns2: dyndns2,
+            echo: form.echo,
+            has_unexplained_refusals: form.unexplained_refusals,
+        };
+        let mut reply_examples = form.expect;
+        if dyndns2 {
+            reply_examples.extend(super::dyndns2::examples());
+        }
         let limits = form.limits;
         let public_zones = domain_names("limits.public_zones", &limits.public_zones, errors);
-        let cooldown = limits.cooldown.map(|text| errors.ok_or_add("limits.cooldown", duration(&text)));
-        let refresh = limits.refresh.map(|text| errors.ok_or_add("limits.refresh", duration(&text)));
+        let cooldown = errors.parse_duration("limits.cooldown", limits.cooldown.as_deref());
+        let refresh = errors.parse_duration("limits.refresh", limits.refresh.as_deref());
         let rate = limits.rate.and_then(|rate| {
             let period = errors.ok_or_add("limits.rate.per", duration(&rate.per))?;
             Some(RequestRate::requests(rate.requests.get(), period.as_secs()))
@@ -366,8 +428,8 @@ impl UpdateUrlDefinition {
             fields,
             families,
             per_call,
-            cooldown: cooldown.flatten().unwrap_or_default(),
-            refresh: refresh.flatten(),
+            cooldown: cooldown.unwrap_or_default(),
+            refresh,
             names_per_call: limits.hosts.unwrap_or(1),
             rate,
             label_parameter: form.label_parameter,
@@ -377,7 +439,7 @@ impl UpdateUrlDefinition {
             apex: form.apex.unwrap_or_else(|| "@".to_owned()),
             variants,
             replies,
-            reply_examples: expect,
+            reply_examples,
         }
     }
 
@@ -396,19 +458,13 @@ impl UpdateUrlDefinition {
 
     /// Whether a record must contain its zone, because calls contain the zone or a name relative to it.
     pub fn needs_zone(&self) -> bool {
-        self.zones.is_empty()
-            && self.variants.iter().any(|variant| {
-                variant.placeholders().iter().any(|placeholder| {
-                    matches!(placeholder, UpdateUrlPlaceholder::Host | UpdateUrlPlaceholder::Zone)
-                })
-            })
+        self.zones.is_empty() && self.variants.iter().any(RequestVariant::says_zones)
     }
 }
 
 impl OfflineRequest {
     /// Whether it can remove the address of this family.
     pub(super) fn removes(&self, family: Family) -> bool {
-        use stored_definition::OfflineRequestFamilies;
         match self.families {
             OfflineRequestFamilies::One | OfflineRequestFamilies::Both => true,
             OfflineRequestFamilies::Ipv4 => family == Family::V4,
@@ -427,8 +483,7 @@ fn domain_names(key: &str, names: &[String], errors: &mut DefinitionErrors) -> V
 /// the provider may delete the one that is missing, as Dyn does.
 fn cautious_granularity(families: &[Family], variants: &[RequestVariant], dyndns2: bool) -> PushFamilyScope {
     let has_both = |variant: &RequestVariant| {
-        let has = |wanted: &UpdateUrlPlaceholder| variant.placeholders().contains(wanted);
-        dyndns2 || (has(&UpdateUrlPlaceholder::Ipv4) && has(&UpdateUrlPlaceholder::Ipv6))
+        dyndns2 || (variant.has(&UpdateUrlPlaceholder::Ipv4) && variant.has(&UpdateUrlPlaceholder::Ipv6))
     };
     let accepts_both =
         |variant: &RequestVariant| matches!(variant.urls, PerFamily::Same(_)) && has_both(variant);
@@ -446,119 +501,56 @@ fn word(family: Family) -> StoredDefinitionFamily {
     }
 }
 
-fn fields(
-    written: Option<&std::collections::BTreeMap<String, StoredField>>,
-    dyndns2: bool,
-) -> Vec<UpdateUrlField> {
+fn fields(written: Option<&BTreeMap<String, StoredField>>, dyndns2: bool) -> Vec<UpdateUrlField> {
     let Some(written) = written else {
         return if dyndns2 { super::dyndns2::fields() } else { Vec::new() };
     };
     let field = |(key, credential): (&String, &StoredField)| match credential {
-        StoredField::About(description) => UpdateUrlField {
-            key: key.clone(),
-            description: description.clone(),
-            secret: true,
-            optional: false,
-            env: vec![],
-            aliases: vec![],
-        },
-        StoredField::Full(full) => UpdateUrlField {
-            key: key.clone(),
-            description: full.about.clone(),
-            secret: full.secret.unwrap_or(true),
-            optional: full.optional,
-            env: full.env.clone(),
-            aliases: full.formerly.clone(),
-        },
+        StoredField::About(description) => UpdateUrlField::required_secret(key, description),
+        StoredField::Full(field) => UpdateUrlField { key: key.clone(), ..field.clone() },
     };
     written.iter().map(field).collect()
 }
 
 fn variant(
-    form: stored_definition::StoredRequestVariant,
-    method: stored_definition::RequestMethod,
+    form: StoredRequestVariant,
+    method: RequestMethod,
     at: &str,
     errors: &mut DefinitionErrors,
 ) -> Option<RequestVariant> {
     let key = |key: &str| format!("{at}{key}");
     let urls = match form.url? {
-        StoredUrls::One(url) => PerFamily::Same(errors.ok_or_add(&key("url"), url_of(&url))?),
-        StoredUrls::Each(each) => PerFamily::Each {
-            ipv4: each.ipv4.and_then(|url| errors.ok_or_add(&key("url.ipv4"), url_of(&url))),
-            ipv6: each.ipv6.and_then(|url| errors.ok_or_add(&key("url.ipv6"), url_of(&url))),
+        PerFamily::Same(url) => PerFamily::Same(errors.ok_or_add(&key("url"), url_of(&url))?),
+        PerFamily::Each { ipv4, ipv6 } => PerFamily::Each {
+            ipv4: ipv4.and_then(|url| errors.ok_or_add(&key("url.ipv4"), url_of(&url))),
+            ipv6: ipv6.and_then(|url| errors.ok_or_add(&key("url.ipv6"), url_of(&url))),
         },
     };
-    let wildcard = match form.wildcard {
-        None => WildcardHandling::None,
-        Some(stored_definition::StoredWildcard::Word(word)) if word == "as-is" => WildcardHandling::AsIs,
-        Some(stored_definition::StoredWildcard::Word(_)) => {
-            errors.add(key("wildcard"), "expected \"as-is\" or a list of entries like `query`");
-            WildcardHandling::None
-        }
-        Some(stored_definition::StoredWildcard::Query(list)) => {
-            WildcardHandling::Query(entries(list, &key("wildcard"), errors))
-        }
-    };
-    let offline = form.offline.map(|offline| OfflineRequest {
-        query: entries(offline.query, &key("offline.query"), errors),
-        families: offline.families,
-    });
-    let headers = form.headers.unwrap_or_default().into_iter().filter_map(|(name, value)| {
+    let headers = form.headers.into_iter().filter_map(|(name, value)| {
         let template = errors.ok_or_add(&key("headers"), UpdateUrlTemplate::parse(&value))?;
         let name = name.parse().map_err(|_| format!("`{name}` is not a valid header name"));
         Some((errors.ok_or_add(&key("headers"), name)?, template))
     });
     let headers = headers.collect();
-    Some(RequestVariant {
+    // An empty text disables authentication in a definition that is like dyndns2.
+    let basic = form.basic.filter(|basic| !basic.is_empty());
+    let variant = RequestVariant {
         urls,
-        form: method == stored_definition::RequestMethod::Post,
-        query: entries(form.query.unwrap_or_default(), &key("query"), errors),
-        wildcard,
-        offline,
-        // An empty text disables authentication in a definition that is like dyndns2.
-        basic: form
-            .basic
-            .filter(|basic| !basic.is_empty())
-            .and_then(|basic| errors.ok_or_add(&key("basic"), UpdateUrlTemplate::parse(&basic))),
+        form: method == RequestMethod::Post,
+        query: form.query.unwrap_or_default(),
+        wildcard: form.wildcard.unwrap_or(WildcardHandling::None),
+        offline: form.offline,
+        basic: basic.and_then(|basic| errors.ok_or_add(&key("basic"), UpdateUrlTemplate::parse(&basic))),
         headers,
-    })
-}
-
-fn entries(
-    list: Vec<stored_definition::StoredQueryParameter>,
-    key: &str,
-    errors: &mut DefinitionErrors,
-) -> Vec<QueryParameter> {
-    let mut entries = Vec::new();
-    for (name, text) in list {
-        let mut template =
-            |text: &str| errors.ok_or_add(&format!("{key}.{name}"), UpdateUrlTemplate::parse(text));
-        let value = match text {
-            StoredQueryValue::Always(text) => {
-                template(&text).map(|one| QueryParameterValue::PerFamily(PerFamily::Same(one)))
+    };
+    for (list, parameters) in variant.parameter_lists() {
+        for parameter in parameters {
+            for template in parameter.templates() {
+                errors.ok_or_add(&format!("{at}{list}.{}", parameter.key), template.check_braces());
             }
-            StoredQueryValue::Each(each) => {
-                let (ipv4, ipv6) =
-                    (each.ipv4.map(|text| template(&text)), each.ipv6.map(|text| template(&text)));
-                Some(QueryParameterValue::PerFamily(PerFamily::Each {
-                    ipv4: ipv4.flatten(),
-                    ipv6: ipv6.flatten(),
-                }))
-            }
-            StoredQueryValue::Or(or) => match (template(&or.with), template(&or.without)) {
-                (Some(with), Some(without)) => {
-                    Some(QueryParameterValue::WithFallback { preferred: with, fallback: without })
-                }
-                _ => None,
-            },
-            StoredQueryValue::Place(place) => match (template(&place.apex), template(&place.below)) {
-                (Some(apex), Some(below)) => Some(QueryParameterValue::ByApex { apex, below }),
-                _ => None,
-            },
-        };
-        entries.extend(value.map(|value| QueryParameter { key: name, value }));
+        }
     }
-    entries
+    Some(variant)
 }
 
 /// Parses a URL whose path may contain placeholders. The whole host may be a placeholder, too.

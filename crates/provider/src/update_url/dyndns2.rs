@@ -6,9 +6,9 @@
 //! (<https://www.noip.com/integrate/response>). A reply has one line per name, in the order of the request. A
 //! reply about the whole account has only one line.
 
-use super::definition::UpdateUrlField;
-use super::reply::ParsedReply;
-use super::stored_definition::{ReplyMeaning, StoredQueryParameter, StoredQueryValue};
+use super::definition::{PerFamily, QueryParameter, QueryParameterValue, UpdateUrlField};
+use super::reply::{ParsedReply, ReplyExample};
+use super::stored_definition::ReplyMeaning;
 use crate::push::ReplyScope;
 use dynflare_core::address::Family;
 use std::net::IpAddr;
@@ -54,26 +54,37 @@ struct Code(&'static str, ReplyMeaning, ReplyScope, &'static str);
 
 /// `hostname={fqdn}&myip={ip}`. The address is always sent, so that the server does not use the sender's
 /// address.
-pub(super) fn query() -> Vec<StoredQueryParameter> {
-    [("hostname", "{fqdn}"), ("myip", "{ip}")]
-        .map(|(key, value)| (key.to_owned(), StoredQueryValue::Always(value.to_owned())))
-        .into()
+pub(super) fn query() -> Vec<QueryParameter> {
+    let parameter = |key: &str, template: &str| QueryParameter {
+        key: key.to_owned(),
+        value: QueryParameterValue::PerFamily(PerFamily::Same(template.to_owned().into())),
+    };
+    vec![parameter("hostname", "{fqdn}"), parameter("myip", "{ip}")]
 }
 
 /// The account fields of the protocol.
 pub(super) fn fields() -> Vec<UpdateUrlField> {
-    let field = |key: &str, description: &str, secret| UpdateUrlField {
-        key: key.to_owned(),
-        description: description.to_owned(),
-        secret,
-        optional: false,
-        env: Vec::new(),
-        aliases: Vec::new(),
-    };
+    let username = UpdateUrlField::required_secret("username", "the user name for updates");
     vec![
-        field("password", "the password for updates", true),
-        field("username", "the user name for updates", false),
+        UpdateUrlField::required_secret("password", "the password for updates"),
+        UpdateUrlField { secret: false, ..username },
     ]
+}
+
+/// The replies that every definition must understand.
+pub(super) fn examples() -> [ReplyExample; 4] {
+    let examples = [
+        ("good {ip}", 200, ReplyMeaning::Updated),
+        ("nochg {ip}", 200, ReplyMeaning::Unchanged),
+        ("badauth", 401, ReplyMeaning::Denied),
+        ("nohost", 200, ReplyMeaning::NoSuchName),
+    ];
+    examples.map(|(body, status, means)| ReplyExample {
+        body: body.to_owned(),
+        status: Some(status),
+        means,
+        wait: None,
+    })
 }
 
 /// The meaning of a reply for each name of a call; `None` if it is not a dyndns2 reply.

@@ -19,7 +19,7 @@ mod template;
 mod tests;
 
 pub(super) use adapter::servers;
-pub use adapter::{UpdateUrlAccountError, UpdateUrlAdapter};
+pub use adapter::{UpdateUrlAccountError, UpdateUrlAdapter, check_account};
 pub use definition::{CredentialReach, DefinitionError, ReplyMeaning, UpdateUrlDefinition, UpdateUrlField};
 pub use info::OWN;
 pub(super) use info::{all as infos, find as info, with_variables};
@@ -101,17 +101,6 @@ pub fn unsupported_name_reason(id: &str, name: &DomainName) -> Option<String> {
 pub fn open(account: &ProviderAccount, network: &Network) -> Option<Result<Adapter, UpdateUrlAccountError>> {
     let definition = find(account.provider.id)?;
     Some(UpdateUrlAdapter::new(definition, account, network).map(|get| Adapter::Push(Arc::new(get))))
-}
-
-/// Checks that an account has what the calls of a definition need.
-///
-/// # Errors
-/// If credentials are missing, or the server in the settings is invalid.
-pub fn check_account(
-    definition: &UpdateUrlDefinition,
-    account: &ProviderAccount,
-) -> Result<(), UpdateUrlAccountError> {
-    adapter::check_account(definition, account)
 }
 
 /// Checks the settings of an account. `None` if its provider does not belong to this family.

@@ -1,12 +1,13 @@
 //! Interprets replies: by the definition's own rules in order, then by the dyndns2 protocol if the definition
 //! is like it, and finally by the HTTP status.
 
-use super::definition::{DefinitionErrors, duration};
+use super::definition::duration;
 use super::dyndns2;
-use super::stored_definition::{self, BaseProtocol, HttpStatuses, ReplyMeaning, StoredEcho, TextOrList};
+use super::stored_definition::ReplyMeaning;
 use crate::push::{PushOutcome, PushUpdateError, RefusalKind, ReplyScope};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::suspension::SuspensionPeriod;
+use serde::Deserialize;
 use std::net::IpAddr;
 use std::time::Duration;
 
@@ -16,22 +17,49 @@ const MAX_EXAMINED: usize = 64 * 1024;
 /// The reply rules of a definition.
 #[derive(Clone, Debug)]
 pub(super) struct ReplyRules {
-    rules: Vec<Rule>,
-    base_protocol: Option<BaseProtocol>,
-    requires_echo: StoredEcho,
+    pub(super) rules: Vec<ReplyRule>,
+    pub(super) is_dyndns2: bool,
+    pub(super) echo: Option<EchoRule>,
     /// Whether the reply that means `denied` is also sent for every other problem.
-    has_unexplained_refusals: bool,
+    pub(super) has_unexplained_refusals: bool,
 }
 
-#[derive(Clone, Debug)]
-struct Rule {
-    statuses: Vec<u16>,
-    equals: Option<Vec<String>>,
-    prefix: Option<Vec<String>>,
-    contains: Option<Vec<String>>,
-    meaning: ReplyMeaning,
-    scope: ReplyScope,
-    wait: Option<Duration>,
+/// Whether a successful reply must repeat the addresses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(expecting = "expected true, false or \"if-any\"")]
+pub(super) enum EchoRule {
+    /// Only if the reply contains addresses at all.
+    #[serde(rename = "if-any")]
+    IfAny,
+    #[serde(untagged)]
+    Always(bool),
+}
+
+/// The meaning of the replies that meet all of its conditions.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields, expecting = "a table such as { equals = \"ok\", means = \"updated\" }")]
+pub(super) struct ReplyRule {
+    status: Option<HttpStatuses>,
+    equals: Option<TextOrList>,
+    prefix: Option<TextOrList>,
+    contains: Option<TextOrList>,
+    means: ReplyMeaning,
+    pub(super) wait: Option<String>,
+    about: Option<ReplyScope>,
+}
+
+#[derive(Clone, Debug, Deserialize)]
+#[serde(untagged, expecting = "expected an HTTP status or a list of them")]
+enum HttpStatuses {
+    One(u16),
+    Several(Vec<u16>),
+}
+
+#[derive(Clone, Debug, Deserialize)]
+#[serde(untagged, expecting = "expected a string or a list of strings")]
+enum TextOrList {
+    One(String),
+    Several(Vec<String>),
 }
 
 /// The parts of a reply that rules examine.
@@ -56,56 +84,22 @@ pub(super) struct ParsedReply {
 }
 
 /// An example reply and its expected meaning.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields, expecting = "a table such as { body = \"ok\", means = \"updated\" }")]
 pub(super) struct ReplyExample {
-    pub(super) status: u16,
     pub(super) body: String,
-    pub(super) meaning: ReplyMeaning,
-    pub(super) wait: Option<Duration>,
+    /// 200 by default.
+    pub(super) status: Option<u16>,
+    pub(super) means: ReplyMeaning,
+    pub(super) wait: Option<String>,
 }
 
 impl ReplyRules {
-    pub(super) fn of(
-        rules: &[stored_definition::StoredReplyRule],
-        like: Option<BaseProtocol>,
-        echo: StoredEcho,
-        errors: &mut DefinitionErrors,
-    ) -> Self {
-        let mut read = Vec::new();
-        for (at, rule) in rules.iter().enumerate() {
-            let wait = rule
-                .wait
-                .as_deref()
-                .map(|wait| errors.ok_or_add(&format!("reply[{at}].wait"), duration(wait)));
-            let statuses = match &rule.status {
-                None => Vec::new(),
-                Some(HttpStatuses::One(status)) => vec![*status],
-                Some(HttpStatuses::Several(several)) => several.clone(),
-            };
-            read.push(Rule {
-                statuses,
-                equals: rule.equals.as_ref().map(texts),
-                prefix: rule.prefix.as_ref().map(texts),
-                contains: rule.contains.as_ref().map(texts),
-                meaning: rule.means,
-                scope: rule.about.unwrap_or(usual(rule.means)),
-                wait: wait.flatten(),
-            });
-        }
-        Self { rules: read, base_protocol: like, requires_echo: echo, has_unexplained_refusals: false }
-    }
-
-    /// Sets whether the reply that means `denied` is also sent for every other problem.
-    pub(super) fn with_unexplained_refusals(self, has_unexplained_refusals: bool) -> Self {
-        Self { has_unexplained_refusals, ..self }
-    }
-
     /// What a refusal says about retries. The dyndns2 protocol forbids them after each of its errors except `911` and
     /// `dnserr`. Providers with other protocols also use its code `badauth`.
     pub(super) fn refusal_kind(&self, refusal: &Fault) -> RefusalKind {
         let reply = refusal.said.as_deref().unwrap_or_default().to_ascii_lowercase();
-        let is_dyndns2 =
-            self.base_protocol == Some(BaseProtocol::Dyndns2) && dyndns2::read(&reply, 1, &[]).is_some();
+        let is_dyndns2 = self.is_dyndns2 && dyndns2::read(&reply, 1, &[]).is_some();
         if refusal.class == FaultClass::Barred || is_dyndns2 || reply.contains("badauth") {
             RefusalKind::Final
         } else if refusal.class == FaultClass::Denied && self.has_unexplained_refusals {
@@ -115,42 +109,25 @@ impl ReplyRules {
         }
     }
 
-    /// Which rules match every reply, because they have no condition.
-    pub(super) fn catch_all_rules(&self) -> Vec<bool> {
-        let fits_all = |rule: &Rule| {
-            rule.statuses.is_empty()
-                && rule.equals.is_none()
-                && rule.prefix.is_none()
-                && rule.contains.is_none()
-        };
-        self.rules.iter().map(fits_all).collect()
-    }
-
-    pub(super) fn is_empty(&self) -> bool {
-        self.rules.is_empty() && self.base_protocol.is_none()
-    }
-
     /// The meaning of a reply for each name of a call that sent these addresses.
     pub(super) fn read(&self, reply: &ProviderReply<'_>, names: usize, sent: &[IpAddr]) -> Vec<ParsedReply> {
         let body = reply.body.trim();
         if let Some(rule) = self.rules.iter().find(|rule| rule.fits(reply.status, body)) {
+            let scope = rule.about.unwrap_or(usual(rule.means));
+            let wait = rule.wait.as_deref().and_then(|wait| duration(wait).ok());
             let parsed = ParsedReply {
-                meaning: Some(rule.meaning),
-                scope: rule.scope,
-                wait: rule.wait.or(reply.retry_after.filter(|_| rule.meaning == ReplyMeaning::RetryLater)),
-                description: words(rule.meaning, rule.scope).to_owned(),
+                meaning: Some(rule.means),
+                scope,
+                wait: wait.or(reply.retry_after.filter(|_| rule.means == ReplyMeaning::RetryLater)),
+                description: words(rule.means, scope).to_owned(),
                 message: body.to_owned(),
             };
-            if rule.meaning == ReplyMeaning::Denied && self.has_unexplained_refusals {
+            if rule.means == ReplyMeaning::Denied && self.has_unexplained_refusals {
                 return vec![parsed.unexplained(); names];
             }
             return vec![self.echoed(parsed, sent); names];
         }
-        let protocol = match self.base_protocol {
-            Some(BaseProtocol::Dyndns2) => dyndns2::read(body, names, sent),
-            None => None,
-        };
-        match protocol {
+        match self.is_dyndns2.then(|| dyndns2::read(body, names, sent)).flatten() {
             Some(response) => response.into_iter().map(|response| self.echoed(response, sent)).collect(),
             None => vec![by_status(reply); names],
         }
@@ -159,17 +136,14 @@ impl ReplyRules {
     /// The sent addresses that a successful reply leaves out although it repeats others. An unknown server that
     /// only reads the first of two addresses is detected by that.
     pub(super) fn ignored(&self, body: &str, sent: &[IpAddr]) -> Vec<IpAddr> {
-        let named = match self.requires_echo {
-            StoredEcho::Partial(_) => addresses(body),
-            StoredEcho::Always(_) => Vec::new(),
-        };
+        let named = if self.echo == Some(EchoRule::IfAny) { addresses(body) } else { Vec::new() };
         sent.iter().filter(|address| !named.is_empty() && !named.contains(address)).copied().collect()
     }
 
     /// If the definition requires it, a success only counts if the reply repeats every sent address.
     fn echoed(&self, parsed: ParsedReply, sent: &[IpAddr]) -> ParsedReply {
         let success = matches!(parsed.meaning, Some(ReplyMeaning::Updated | ReplyMeaning::Unchanged));
-        if self.requires_echo != StoredEcho::Always(true) || !success {
+        if self.echo != Some(EchoRule::Always(true)) || !success {
             return parsed;
         }
         let echoed = addresses(&parsed.message);
@@ -190,25 +164,41 @@ fn addresses(text: &str) -> Vec<IpAddr> {
     words.filter_map(|word| word.parse().ok()).collect()
 }
 
-fn texts(texts: &TextOrList) -> Vec<String> {
-    let lower = |text: &String| text.trim().to_ascii_lowercase();
-    match texts {
-        TextOrList::One(one) => vec![lower(one)],
-        TextOrList::Several(several) => several.iter().map(lower).collect(),
+impl TextOrList {
+    /// Whether one of the texts, in lower case, meets the condition.
+    fn any(&self, is_match: impl Fn(&str) -> bool) -> bool {
+        let texts = match self {
+            Self::One(one) => std::slice::from_ref(one),
+            Self::Several(several) => several,
+        };
+        texts.iter().any(|text| is_match(&text.trim().to_ascii_lowercase()))
     }
 }
 
-impl Rule {
+impl ReplyRule {
+    /// Whether it matches every reply, because it has no condition.
+    pub(super) fn is_catch_all(&self) -> bool {
+        self.statuses().is_empty()
+            && self.equals.is_none()
+            && self.prefix.is_none()
+            && self.contains.is_none()
+    }
+
+    fn statuses(&self) -> &[u16] {
+        match &self.status {
+            None => &[],
+            Some(HttpStatuses::One(status)) => std::slice::from_ref(status),
+            Some(HttpStatuses::Several(several)) => several,
+        }
+    }
+
     fn fits(&self, status: u16, body: &str) -> bool {
         let end = (0..=MAX_EXAMINED.min(body.len())).rev().find(|at| body.is_char_boundary(*at)).unwrap_or(0);
         let body = body[..end].to_ascii_lowercase();
-        let any = |texts: &Option<Vec<String>>, is_match: &dyn Fn(&str) -> bool| {
-            texts.as_ref().is_none_or(|texts| texts.iter().any(|text| is_match(text)))
-        };
-        (self.statuses.is_empty() || self.statuses.contains(&status))
-            && any(&self.equals, &|text| body == text)
-            && any(&self.prefix, &|text| body.starts_with(text))
-            && any(&self.contains, &|text| body.contains(text))
+        (self.statuses().is_empty() || self.statuses().contains(&status))
+            && self.equals.as_ref().is_none_or(|texts| texts.any(|text| body == text))
+            && self.prefix.as_ref().is_none_or(|texts| texts.any(|text| body.starts_with(text)))
+            && self.contains.as_ref().is_none_or(|texts| texts.any(|text| body.contains(text)))
     }
 }
 
@@ -305,40 +295,5 @@ impl ParsedReply {
             suspension: stands,
             may_have_been_sent: true,
         })
-    }
-}
-
-impl ReplyExample {
-    /// The examples of a definition, and those of the protocol that it is like.
-    pub(super) fn all(
-        written: &[stored_definition::StoredReplyExample],
-        like: Option<BaseProtocol>,
-        errors: &mut DefinitionErrors,
-    ) -> Vec<Self> {
-        let mut all = Vec::new();
-        for (at, vector) in written.iter().enumerate() {
-            let wait = vector
-                .wait
-                .as_deref()
-                .map(|wait| errors.ok_or_add(&format!("expect[{at}].wait"), duration(wait)));
-            let stored_definition::StoredReplyExample { body, status, means: meaning, wait: _ } =
-                vector.clone();
-            all.push(Self { status, body, meaning, wait: wait.flatten() });
-        }
-        if like == Some(BaseProtocol::Dyndns2) {
-            let usual = [
-                ("good {ip}", 200, ReplyMeaning::Updated),
-                ("nochg {ip}", 200, ReplyMeaning::Unchanged),
-                ("badauth", 401, ReplyMeaning::Denied),
-                ("nohost", 200, ReplyMeaning::NoSuchName),
-            ];
-            all.extend(usual.map(|(body, status, meaning)| Self {
-                status,
-                body: body.to_owned(),
-                meaning,
-                wait: None,
-            }));
-        }
-        all
     }
 }

@@ -54,7 +54,7 @@ fn parameters(query: &[QueryParameter]) -> String {
             QueryParameterValue::PerFamily(value) => {
                 format!("Of({})", per_family(value, UpdateUrlTemplate::text_for_digest))
             }
-            QueryParameterValue::WithFallback { preferred: with, fallback: without } => {
+            QueryParameterValue::WithFallback { with, without } => {
                 format!("Or {{ with: {}, without: {} }}", with.text_for_digest(), without.text_for_digest())
             }
             QueryParameterValue::ByApex { apex, below } => {

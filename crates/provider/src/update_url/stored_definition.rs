@@ -1,9 +1,13 @@
 //! The TOML structure of a definition, before its content is checked.
 //!
-//! Unknown keys are errors. `docs/guide/own-provider.md` explains the keys.
+//! Parts that need no conversion have the types of `definition` and `reply`. Unknown keys are errors.
+//! `docs/guide/own-provider.md` explains the keys.
 
-use super::definition::DefinitionError;
-use crate::push::{PushFamilyScope, ReplyScope};
+use super::definition::{
+    DefinitionError, OfflineRequest, PerFamily, QueryParameter, UpdateUrlField, WildcardHandling,
+};
+use super::reply::{EchoRule, ReplyExample, ReplyRule};
+use crate::push::PushFamilyScope;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
@@ -24,11 +28,11 @@ pub(super) struct StoredDefinition {
     pub(super) note: Option<String>,
     #[serde(default)]
     pub(super) scope: CredentialReach,
-    pub(super) url: StoredUrls,
+    pub(super) url: PerFamily<String>,
     pub(super) method: Option<RequestMethod>,
-    pub(super) query: Option<Vec<StoredQueryParameter>>,
-    pub(super) wildcard: Option<StoredWildcard>,
-    pub(super) offline: Option<StoredOffline>,
+    pub(super) query: Option<Vec<QueryParameter>>,
+    pub(super) wildcard: Option<WildcardHandling>,
+    pub(super) offline: Option<OfflineRequest>,
     pub(super) basic: Option<String>,
     #[serde(default)]
     pub(super) headers: Vec<(String, String)>,
@@ -39,18 +43,17 @@ pub(super) struct StoredDefinition {
     #[serde(default)]
     pub(super) zones: Vec<String>,
     #[serde(default)]
-    pub(super) reply: Vec<StoredReplyRule>,
+    pub(super) reply: Vec<ReplyRule>,
     #[serde(default)]
     pub(super) unexplained_refusals: bool,
-    #[serde(default)]
-    pub(super) echo: StoredEcho,
+    pub(super) echo: Option<EchoRule>,
     #[serde(default)]
     pub(super) limits: StoredLimits,
     pub(super) credentials: Option<BTreeMap<String, StoredField>>,
     #[serde(default)]
     pub(super) alternatives: Vec<StoredRequestVariant>,
     #[serde(default)]
-    pub(super) expect: Vec<StoredReplyExample>,
+    pub(super) expect: Vec<ReplyExample>,
 }
 
 /// Zone and name in the example record.
@@ -96,27 +99,6 @@ impl CredentialReach {
     }
 }
 
-/// Whether a successful reply must repeat the addresses.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(untagged, expecting = "expected true, false or \"if-any\"")]
-pub(super) enum StoredEcho {
-    Always(bool),
-    Partial(PartialEcho),
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-pub(super) enum PartialEcho {
-    /// Only if the reply contains addresses at all.
-    #[serde(rename = "if-any")]
-    IfAny,
-}
-
-impl Default for StoredEcho {
-    fn default() -> Self {
-        Self::Always(false)
-    }
-}
-
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 pub(super) enum RequestMethod {
     #[default]
@@ -133,63 +115,6 @@ pub(super) enum StoredDefinitionFamily {
     Ipv6,
 }
 
-#[derive(Clone, Debug, Deserialize)]
-#[serde(untagged, expecting = "expected a URL or { ipv4 = \"…\", ipv6 = \"…\" }")]
-pub(super) enum StoredUrls {
-    One(String),
-    Each(StoredPerFamily),
-}
-
-#[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct StoredPerFamily {
-    pub(super) ipv4: Option<String>,
-    pub(super) ipv6: Option<String>,
-}
-
-/// A query parameter: key and value.
-pub(super) type StoredQueryParameter = (String, StoredQueryValue);
-
-#[derive(Clone, Debug, Deserialize)]
-#[serde(
-    untagged,
-    expecting = "expected a string, { ipv4 = \"…\", ipv6 = \"…\" }, { with = \"…\", without = \"…\" } or { apex = \"…\", below = \"…\" }"
-)]
-pub(super) enum StoredQueryValue {
-    Always(String),
-    Or(StoredFallbackValue),
-    Place(StoredApexValue),
-    Each(StoredPerFamily),
-}
-
-#[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct StoredFallbackValue {
-    pub(super) with: String,
-    pub(super) without: String,
-}
-
-#[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct StoredApexValue {
-    pub(super) apex: String,
-    pub(super) below: String,
-}
-
-#[derive(Clone, Debug, Deserialize)]
-#[serde(untagged, expecting = "expected \"as-is\" or a list of entries like `query`")]
-pub(super) enum StoredWildcard {
-    Word(String),
-    Query(Vec<StoredQueryParameter>),
-}
-
-#[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields, expecting = "a table with `query` and `families`")]
-pub(super) struct StoredOffline {
-    pub(super) query: Vec<StoredQueryParameter>,
-    pub(super) families: OfflineRequestFamilies,
-}
-
 /// Which addresses the removal request deletes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -200,32 +125,6 @@ pub(super) enum OfflineRequestFamilies {
     Both,
     /// Only the IPv4 address. The IPv6 address cannot be removed.
     Ipv4,
-}
-
-#[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields, expecting = "a table such as { equals = \"ok\", means = \"updated\" }")]
-pub(super) struct StoredReplyRule {
-    pub(super) status: Option<HttpStatuses>,
-    pub(super) equals: Option<TextOrList>,
-    pub(super) prefix: Option<TextOrList>,
-    pub(super) contains: Option<TextOrList>,
-    pub(super) means: ReplyMeaning,
-    pub(super) wait: Option<String>,
-    pub(super) about: Option<ReplyScope>,
-}
-
-#[derive(Clone, Debug, Deserialize)]
-#[serde(untagged, expecting = "expected an HTTP status or a list of them")]
-pub(super) enum HttpStatuses {
-    One(u16),
-    Several(Vec<u16>),
-}
-
-#[derive(Clone, Debug, Deserialize)]
-#[serde(untagged, expecting = "expected a string or a list of strings")]
-pub(super) enum TextOrList {
-    One(String),
-    Several(Vec<String>),
 }
 
 /// The meaning of a reply.
@@ -272,45 +171,19 @@ pub(super) struct StoredRate {
 #[serde(untagged, expecting = "expected a string or { about = \"…\", secret = …, optional = …, env = […] }")]
 pub(super) enum StoredField {
     About(String),
-    Full(StoredFieldDetails),
-}
-
-#[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct StoredFieldDetails {
-    pub(super) about: String,
-    pub(super) secret: Option<bool>,
-    #[serde(default)]
-    pub(super) optional: bool,
-    #[serde(default)]
-    pub(super) env: Vec<String>,
-    #[serde(default)]
-    pub(super) formerly: Vec<String>,
+    Full(UpdateUrlField),
 }
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a table with `url`, `query` or other keys of a request")]
 pub(super) struct StoredRequestVariant {
-    pub(super) url: Option<StoredUrls>,
-    pub(super) query: Option<Vec<StoredQueryParameter>>,
-    pub(super) wildcard: Option<StoredWildcard>,
-    pub(super) offline: Option<StoredOffline>,
+    pub(super) url: Option<PerFamily<String>>,
+    pub(super) query: Option<Vec<QueryParameter>>,
+    pub(super) wildcard: Option<WildcardHandling>,
+    pub(super) offline: Option<OfflineRequest>,
     pub(super) basic: Option<String>,
-    pub(super) headers: Option<Vec<(String, String)>>,
-}
-
-#[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields, expecting = "a table such as { body = \"ok\", means = \"updated\" }")]
-pub(super) struct StoredReplyExample {
-    pub(super) body: String,
-    #[serde(default = "ok")]
-    pub(super) status: u16,
-    pub(super) means: ReplyMeaning,
-    pub(super) wait: Option<String>,
-}
-
-fn ok() -> u16 {
-    200
+    #[serde(default)]
+    pub(super) headers: Vec<(String, String)>,
 }
 
 /// Converts a parse error, with its key if it is known.

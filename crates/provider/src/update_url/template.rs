@@ -6,6 +6,7 @@
 use crate::settings_text;
 use dynflare_net::encoding::percent;
 use dynflare_net::secret::Secret;
+use serde::Deserialize;
 use std::collections::BTreeMap;
 
 /// A placeholder in a definition.
@@ -40,6 +41,11 @@ impl UpdateUrlPlaceholder {
         }
     }
 
+    /// The key of the account's field, if it stands for one.
+    pub(super) fn field(&self) -> Option<&str> {
+        if let Self::Field(key) = self { Some(key) } else { None }
+    }
+
     fn settings_text(&self) -> String {
         match self {
             Self::Fqdn => "Fqdn".to_owned(),
@@ -60,8 +66,12 @@ enum Part {
 }
 
 /// Text with placeholders.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct UpdateUrlTemplate(Vec<Part>);
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(from = "String")]
+pub(super) struct UpdateUrlTemplate {
+    written: String,
+    parts: Vec<Part>,
+}
 
 /// The values of the placeholders in one call.
 #[derive(Clone, Copy, Debug)]
@@ -83,31 +93,42 @@ pub(super) enum TemplateTarget {
     Plain,
 }
 
+/// An unmatched brace stays in the text, so that the definition can report it with its key.
+impl From<String> for UpdateUrlTemplate {
+    fn from(written: String) -> Self {
+        let (mut parts, mut rest) = (Vec::new(), written.as_str());
+        while let Some((before, after)) = rest.split_once('{')
+            && let Some((word, after)) = after.split_once('}')
+        {
+            parts.extend([Part::Text(before.to_owned()), Part::Placeholder(UpdateUrlPlaceholder::of(word))]);
+            rest = after;
+        }
+        parts.push(Part::Text(rest.to_owned()));
+        parts.retain(|part| *part != Part::Text(String::new()));
+        Self { written, parts }
+    }
+}
+
 impl UpdateUrlTemplate {
     /// Parses a template. An unmatched brace is an error.
     pub(super) fn parse(text: &str) -> Result<Self, String> {
-        let mut parts = Vec::new();
-        let mut rest = text;
-        while let Some((before, after)) = rest.split_once('{') {
-            let (word, after) = after
-                .split_once('}')
-                .ok_or_else(|| format!("`{text}` has a `{{` without a matching `}}`"))?;
-            if !before.is_empty() {
-                parts.push(Part::Text(before.to_owned()));
+        let template = Self::from(text.to_owned());
+        template.check_braces().map(|()| template)
+    }
+
+    /// Checks that every brace belongs to a placeholder.
+    pub(super) fn check_braces(&self) -> Result<(), String> {
+        for (brace, other) in [('{', '}'), ('}', '{')] {
+            if self.texts().any(|text| text.contains(brace)) {
+                return Err(format!("`{}` has a `{brace}` without a matching `{other}`", self.written));
             }
-            parts.push(Part::Placeholder(UpdateUrlPlaceholder::of(word)));
-            rest = after;
         }
-        if !rest.is_empty() {
-            parts.push(Part::Text(rest.to_owned()));
-        }
-        let stray = parts.iter().any(|part| matches!(part, Part::Text(text) if text.contains('}')));
-        if stray { Err(format!("`{text}` has a `}}` without a matching `{{`")) } else { Ok(Self(parts)) }
+        Ok(())
     }
 
     /// Its placeholders.
     pub(super) fn placeholders(&self) -> impl Iterator<Item = &UpdateUrlPlaceholder> {
-        self.0.iter().filter_map(|part| match part {
+        self.parts.iter().filter_map(|part| match part {
             Part::Text(_) => None,
             Part::Placeholder(placeholder) => Some(placeholder),
         })
@@ -115,7 +136,7 @@ impl UpdateUrlTemplate {
 
     /// Its literal text.
     pub(super) fn texts(&self) -> impl Iterator<Item = &str> {
-        self.0.iter().filter_map(|part| match part {
+        self.parts.iter().filter_map(|part| match part {
             Part::Text(text) => Some(text.as_str()),
             Part::Placeholder(_) => None,
         })
@@ -127,13 +148,13 @@ impl UpdateUrlTemplate {
             Part::Text(text) => format!("Text({})", settings_text::quoted(text)),
             Part::Placeholder(blank) => format!("Blank({})", blank.settings_text()),
         };
-        format!("Template({})", settings_text::list(self.0.iter().map(part)))
+        format!("Template({})", settings_text::list(self.parts.iter().map(part)))
     }
 
     /// The text with all placeholders replaced; `None` if one of them has no value in this call.
     pub(super) fn fill(&self, values: &UpdateUrlValues<'_>, target: TemplateTarget) -> Option<String> {
         let mut text = String::new();
-        for part in &self.0 {
+        for part in &self.parts {
             match part {
                 Part::Text(written) => text.push_str(written),
                 Part::Placeholder(placeholder) => text.push_str(&values.of(placeholder, target)?),
