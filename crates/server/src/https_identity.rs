@@ -1,15 +1,15 @@
 //! The certificate of the web listeners: from files, or from a certificate authority by ACME.
 
 use crate::acme::{
-    self, AcmeDependencies, AcmeSettings, CertificateStatus, CertificateSubject, ChallengeKind, LETS_ENCRYPT,
-    ManagedCertificate,
+    self, AcmeDependencies, AcmeSettings, CertificateStatus, ChallengeKind, LETS_ENCRYPT, ManagedCertificate,
 };
-use crate::event::{ServerEvent, ServerEventSink};
+use crate::event::ServerEventSink;
 use crate::options::{ServeAcmeSettings, ServeTlsSettings, ServerOptions};
 use crate::services::ChallengeLookup;
 use dynflare_core::name::DomainName;
 use dynflare_net::http_server::tls::{FileCertificate, TlsIdentity};
 use std::sync::Arc;
+use std::time::SystemTime;
 use tokio::sync::watch;
 
 /// The port that redirects to HTTPS if there is a certificate.
@@ -69,8 +69,7 @@ impl HttpsIdentity {
 
     /// Finds the responses to the challenges of the certificate authority.
     pub(crate) fn challenge_lookup(&self) -> Option<ChallengeLookup> {
-        let answers = self.acme.as_ref()?.http01_answers();
-        Some(Arc::new(move |path: &str| answers.find(path)))
+        self.acme.as_ref().map(ManagedCertificate::challenge_lookup)
     }
 
     /// The status of an ACME certificate.
@@ -89,7 +88,7 @@ fn order_certificate(
     let directory = options.directory.as_ref();
     let directory = directory.ok_or("there is no directory for the certificate\n  hint: set `state_dir`")?;
     let settings = AcmeSettings {
-        subjects: vec![CertificateSubject::Name(name)],
+        name,
         directory: authority.directory.clone().unwrap_or_else(|| LETS_ENCRYPT.to_owned()),
         ca_file: authority.ca_file.clone(),
         contact: authority.contact.clone(),
@@ -97,11 +96,10 @@ fn order_certificate(
         challenges: inputs.challenges.clone(),
         folder: directory.join("certificates"),
     };
-    let event_sink = Arc::clone(event_sink);
-    let log_event = move |event: acme::AcmeEvent| {
-        let text = event.to_string();
-        event_sink(if event.is_bad() { ServerEvent::Problem(text) } else { ServerEvent::Progress(text) });
+    let dependencies = AcmeDependencies {
+        network: options.network.clone(),
+        event_sink: Arc::clone(event_sink),
+        now: Arc::new(SystemTime::now),
     };
-    let dependencies = AcmeDependencies::new(options.network.clone(), log_event);
     acme::start(settings, dependencies).map_err(|error| error.to_string())
 }

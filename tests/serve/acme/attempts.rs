@@ -12,7 +12,7 @@ async fn saves_and_renews_a_certificate_and_keeps_it_while_renewal_fails() {
     let place = Place::new();
     let options = place.options();
     let Some(pebble) = place.authority(&options) else { return };
-    let settings = place.settings(&pebble, &[NAME], &TLS);
+    let settings = place.settings(&pebble, NAME, &TLS);
     let site = place.open(settings.clone()).await;
     site.issued(1).await;
     let first = place.ask(&pebble, NAME, "127.0.0.1").await.expect("a certificate");
@@ -60,7 +60,7 @@ async fn succeeds_although_most_nonces_are_refused() {
     let place = Place::new();
     let options = PebbleOptions { refused_nonces: 60, ..place.options() };
     let Some(pebble) = place.authority(&options) else { return };
-    let site = place.open(place.settings(&pebble, &[NAME], &TLS)).await;
+    let site = place.open(place.settings(&pebble, NAME, &TLS)).await;
     site.issued(1).await;
     assert!(place.ask(&pebble, NAME, "127.0.0.1").await.is_ok(), "{}", site.told());
 }
@@ -70,13 +70,14 @@ async fn reuses_valid_authorizations() {
     let place = Place::new();
     let options = PebbleOptions { reused_authorizations: 100, ..place.options() };
     let Some(pebble) = place.authority(&options) else { return };
-    let site = place.open(place.settings(&pebble, &[NAME], &TLS)).await;
+    let site = place.open(place.settings(&pebble, NAME, &TLS)).await;
     site.issued(1).await;
     site.close().await;
-    // With one more name, a new certificate is ordered at once. One authorization already exists.
-    let site = place.open(place.settings(&pebble, &[NAME, "www.example.org"], &TLS)).await;
+    // Without the certificate, a new one is ordered at once. The authorization already exists.
+    std::fs::remove_file(place.folder.join("certificate.pem")).expect("the certificate was saved");
+    let site = place.open(place.settings(&pebble, NAME, &TLS)).await;
     site.issued(1).await;
-    assert!(place.ask(&pebble, "www.example.org", "127.0.0.1").await.is_ok(), "{}", site.told());
+    assert!(place.ask(&pebble, NAME, "127.0.0.1").await.is_ok(), "{}", site.told());
     assert_eq!(pebble.orders(), 2);
 }
 
@@ -87,9 +88,8 @@ async fn tries_the_next_challenge_after_a_failed_one_and_reports_the_reason() {
     let mistaken = Place::new();
     let options = PebbleOptions { tls_port: mistaken.tls_port, ..place.options() };
     let Some(pebble) = place.authority(&options) else { return };
-    let settings = place.settings(&pebble, &[NAME], &[ChallengeKind::TlsAlpn, ChallengeKind::Http]);
-    let _other =
-        mistaken.open(mistaken.settings(&pebble, &["other.example.org"], &[ChallengeKind::Http])).await;
+    let settings = place.settings(&pebble, NAME, &[ChallengeKind::TlsAlpn, ChallengeKind::Http]);
+    let _other = mistaken.open(mistaken.settings(&pebble, "other.example.org", &[ChallengeKind::Http])).await;
     let site = place.open(settings).await;
     let why = site.failed(1).await;
     assert!(why.starts_with("TLS-ALPN-01 failed: ddns.example.org: "), "{why}");
@@ -109,7 +109,7 @@ async fn continues_an_order_after_a_restart() {
     let place = Place::new();
     let options = PebbleOptions { slowness: 9, refused_nonces: 0, ..place.options() };
     let Some(pebble) = place.authority(&options) else { return };
-    let settings = place.settings(&pebble, &[NAME], &TLS);
+    let settings = place.settings(&pebble, NAME, &TLS);
     let site = place.open(settings.clone()).await;
     // The authority has been asked to validate the challenge, which takes it some time.
     pebble.wait("Pulled a task");
@@ -135,7 +135,7 @@ async fn uses_external_account_binding_if_the_authority_requires_it() {
     let place = Place::new();
     let options = PebbleOptions { binding: true, ..place.options() };
     let Some(pebble) = place.authority(&options) else { return };
-    let without = place.settings(&pebble, &[NAME], &TLS);
+    let without = place.settings(&pebble, NAME, &TLS);
     let site = place.open(without.clone()).await;
     let why = site.failed(1).await;
     assert!(why.contains("externalAccountRequired"), "{why}");
@@ -169,7 +169,7 @@ fn the_configuration_can_name_an_external_account() {
 async fn two_servers_with_one_state_directory_place_a_single_order() {
     let place = Place::new();
     let Some(pebble) = place.authority(&place.options()) else { return };
-    let settings = place.settings(&pebble, &[NAME], &TLS);
+    let settings = place.settings(&pebble, NAME, &TLS);
     let site = place.open(settings.clone()).await;
     let other = place.keep(settings);
     site.issued(1).await;

@@ -9,16 +9,14 @@ use std::net::SocketAddr;
 const BOTH: [ChallengeKind; 2] = [ChallengeKind::TlsAlpn, ChallengeKind::Http];
 
 #[tokio::test]
-async fn validates_two_names_on_the_https_port_over_ipv4() {
+async fn validates_a_name_on_the_https_port_over_ipv4() {
     let place = Place::new();
     // No server listens on the port for HTTP-01.
     let options = PebbleOptions { v6: "", http_port: 1, ..place.options() };
     let Some(pebble) = place.authority(&options) else { return };
-    let site = place.open(place.settings(&pebble, &[NAME, "www.example.org"], &BOTH)).await;
+    let site = place.open(place.settings(&pebble, NAME, &BOTH)).await;
     site.issued(1).await;
-    for name in [NAME, "www.example.org"] {
-        assert!(place.ask(&pebble, name, "127.0.0.1").await.is_ok(), "{name}: {}", site.told());
-    }
+    assert!(place.ask(&pebble, NAME, "127.0.0.1").await.is_ok(), "{}", site.told());
     // The certificate is not valid for another name, so the client refuses it.
     let other = place.ask(&pebble, "other.example.org", "127.0.0.1").await.expect_err("another name");
     assert!(other.contains("other.example.org"), "{other}");
@@ -30,21 +28,19 @@ async fn validates_a_name_on_the_https_port_over_ipv6() {
     let place = Place::new();
     let options = PebbleOptions { v4: "", http_port: 1, ..place.options() };
     let Some(pebble) = place.authority(&options) else { return };
-    let site = place.open(place.settings(&pebble, &[NAME], &BOTH)).await;
+    let site = place.open(place.settings(&pebble, NAME, &BOTH)).await;
     site.issued(1).await;
     assert!(place.ask(&pebble, NAME, "::1").await.is_ok(), "{}", site.told());
 }
 
 #[tokio::test]
-async fn validates_a_name_and_an_address_on_the_http_port() {
+async fn validates_a_name_on_the_http_port() {
     let place = Place::new();
     let options = PebbleOptions { tls_port: 1, ..place.options() };
     let Some(pebble) = place.authority(&options) else { return };
-    let site = place.open(place.settings(&pebble, &[NAME, "127.0.0.1"], &[ChallengeKind::Http])).await;
+    let site = place.open(place.settings(&pebble, NAME, &[ChallengeKind::Http])).await;
     site.issued(1).await;
-    for name in [NAME, "127.0.0.1"] {
-        assert!(place.ask(&pebble, name, "127.0.0.1").await.is_ok(), "{name}: {}", site.told());
-    }
+    assert!(place.ask(&pebble, NAME, "127.0.0.1").await.is_ok(), "{}", site.told());
     // The challenge response is deleted after the order, and all other requests are redirected to HTTPS.
     let to = SocketAddr::from(([127, 0, 0, 1], place.http_port));
     let there = format!("location: https://{NAME}/ip\r\n");
@@ -58,16 +54,5 @@ async fn validates_a_name_and_an_address_on_the_http_port() {
             "{refused}"
         );
         assert!(!refused.contains("s3cret"), "{refused}");
-    }
-}
-
-#[tokio::test]
-async fn validates_addresses_on_the_https_port() {
-    let place = Place::new();
-    let Some(pebble) = place.authority(&place.options()) else { return };
-    let site = place.open(place.settings(&pebble, &["127.0.0.1", "::1"], &[ChallengeKind::TlsAlpn])).await;
-    site.issued(1).await;
-    for address in ["127.0.0.1", "::1"] {
-        assert!(place.ask(&pebble, address, address).await.is_ok(), "{address}: {}", site.told());
     }
 }

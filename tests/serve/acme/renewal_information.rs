@@ -41,7 +41,7 @@ impl HttpService for Front {
 async fn renews_a_certificate_when_the_authority_suggests_it() {
     let place = Place::new();
     let Some(pebble) = place.authority(&place.options()) else { return };
-    let mut settings = place.settings(&pebble, &[NAME], &[ChallengeKind::TlsAlpn]);
+    let mut settings = place.settings(&pebble, NAME, &[ChallengeKind::TlsAlpn]);
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("loopback has free ports");
     let there = format!("https://{}", listener.local_addr().expect("a bound listener has an address"));
     let directory = place.fetch(pebble.address(), "/dir").await;

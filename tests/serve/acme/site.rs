@@ -7,13 +7,12 @@ use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::secret::Secret;
 use dynflare_net::{BaseUrl, ConnectionRoute, Network, NetworkSettings};
 use dynflare_server::acme::{
-    self, AcmeDependencies, AcmeEvent, AcmeSettings, CertificateStatus, CertificateSubject, ChallengeKind,
-    ExternalAccountBinding, ManagedCertificate,
+    self, AcmeDependencies, AcmeSettings, CertificateStatus, ChallengeKind, ExternalAccountBinding,
+    ManagedCertificate,
 };
 use dynflare_server::echo::EchoService;
-use dynflare_server::services::{
-    ChallengeLookup, HttpServices, ListenerAccess, ServiceRouter, SharedServices,
-};
+use dynflare_server::event::ServerEvent;
+use dynflare_server::services::{HttpServices, ListenerAccess, ServiceRouter, SharedServices};
 use dynflare_testkit::pebble::{Pebble, PebbleOptions};
 use dynflare_testkit::port;
 use dynflare_testkit::tls::CertificateAuthority;
@@ -39,7 +38,7 @@ pub(super) struct Place {
 /// A running server.
 pub(super) struct Site {
     pub(super) acme: ManagedCertificate,
-    news: Arc<Mutex<Vec<AcmeEvent>>>,
+    news: Arc<Mutex<Vec<String>>>,
     servers: Vec<HttpServer>,
 }
 
@@ -67,18 +66,9 @@ impl Place {
         Pebble::start(options, &self.authority)
     }
 
-    pub(super) fn settings(
-        &self,
-        pebble: &Pebble,
-        names: &[&str],
-        challenges: &[ChallengeKind],
-    ) -> AcmeSettings {
-        let subject = |name: &&str| match name.parse::<IpAddr>() {
-            Ok(address) => CertificateSubject::Address(address),
-            Err(_) => CertificateSubject::Name(DomainName::parse(name).expect("a name")),
-        };
+    pub(super) fn settings(&self, pebble: &Pebble, name: &str, challenges: &[ChallengeKind]) -> AcmeSettings {
         AcmeSettings {
-            subjects: names.iter().map(subject).collect(),
+            name: DomainName::parse(name).expect("a name"),
             directory: pebble.directory(),
             ca_file: Some(self.authority.file().to_owned()),
             contact: vec!["mailto:admin@example.org".to_owned()],
@@ -105,8 +95,7 @@ impl Place {
                 .expect("the server starts");
             site.servers.push(server);
             let open = listen(self.http_port).await;
-            let answers = site.acme.http01_answers();
-            let proofs: ChallengeLookup = Arc::new(move |path: &str| answers.find(path));
+            let proofs = site.acme.challenge_lookup();
             let echo = EchoService { trusted_proxies: TrustedProxies::default(), signer: None };
             let services =
                 SharedServices::new(HttpServices { echo, update: None, challenge_lookup: Some(proofs) });
@@ -123,10 +112,11 @@ impl Place {
         let news = Arc::new(Mutex::new(Vec::new()));
         let (events, ahead) = (Arc::clone(&news), Arc::clone(&self.ahead));
         let network = Network::new(NetworkSettings::default());
-        let mut around = AcmeDependencies::new(network, move |one| {
-            events.lock().expect("the mutex is not poisoned").push(one);
+        let event_sink = Arc::new(move |(ServerEvent::Problem(text) | ServerEvent::Progress(text))| {
+            events.lock().expect("the mutex is not poisoned").push(text);
         });
-        around.now = Arc::new(move || SystemTime::now() + Duration::from_secs(ahead.load(Ordering::Relaxed)));
+        let now = Arc::new(move || SystemTime::now() + Duration::from_secs(ahead.load(Ordering::Relaxed)));
+        let around = AcmeDependencies { network, event_sink, now };
         let acme = acme::start(settings, around).expect("these settings are fit");
         Site { acme, news, servers: Vec::new() }
     }
@@ -134,7 +124,7 @@ impl Place {
     /// Manages a certificate with an unreachable authority.
     pub(super) fn without_an_authority(&self) -> Site {
         self.keep(AcmeSettings {
-            subjects: vec![CertificateSubject::Name(DomainName::parse(NAME).expect("a name"))],
+            name: DomainName::parse(NAME).expect("a name"),
             directory: format!("https://127.0.0.1:{}/dir", self.http_port),
             ca_file: None,
             contact: Vec::new(),
@@ -229,7 +219,7 @@ impl Site {
     /// Everything that was reported, one event per line.
     pub(super) fn told(&self) -> String {
         let news = self.news.lock().expect("the mutex is not poisoned");
-        news.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
+        news.join("\n")
     }
 
     /// Stops the server and releases its ports.

@@ -1,7 +1,7 @@
 //! Parses a PEM text with a certificate and its private key, and extracts the fields that renewal needs.
 
 use super::schedule::TimeRange;
-use super::settings::CertificateSubject;
+use dynflare_core::name::DomainName;
 use instant_acme::CertificateIdentifier;
 use rustls::client::verify_server_name;
 use rustls::pki_types::pem::PemObject;
@@ -45,23 +45,11 @@ impl AcmeCertificate {
         Ok(Self { certified_key: Arc::new(pair), validity: fields.validity, identifier, jitter })
     }
 
-    /// The first of these subjects that the certificate does not cover.
-    pub(super) fn missing_subject<'s>(
-        &self,
-        subjects: &'s [CertificateSubject],
-    ) -> Option<&'s CertificateSubject> {
+    /// Whether clients accept the certificate for this name.
+    pub(super) fn covers(&self, name: &DomainName) -> bool {
         let leaf = self.certified_key.cert.first().and_then(|leaf| ParsedCertificate::try_from(leaf).ok());
-        subjects.iter().find(|subject| {
-            let leaf_and_name = leaf.as_ref().zip(server_name(subject));
-            leaf_and_name.is_none_or(|(leaf, name)| verify_server_name(leaf, &name).is_err())
-        })
-    }
-}
-
-fn server_name(subject: &CertificateSubject) -> Option<ServerName<'static>> {
-    match subject {
-        CertificateSubject::Name(name) => ServerName::try_from(name.to_string()).ok(),
-        CertificateSubject::Address(address) => Some(ServerName::IpAddress(IpAddr::from(*address))),
+        let name = ServerName::try_from(name.as_str()).ok();
+        leaf.zip(name).is_some_and(|(leaf, name)| verify_server_name(&leaf, &name).is_ok())
     }
 }
 

@@ -68,6 +68,12 @@ impl From<Error> for AcmeError {
     }
 }
 
+impl From<rcgen::Error> for AcmeError {
+    fn from(error: rcgen::Error) -> Self {
+        Self::local(format!("cannot create a key or a request: {error}"))
+    }
+}
+
 impl From<&Problem> for AcmeError {
     fn from(problem: &Problem) -> Self {
         let kind =

@@ -1,7 +1,7 @@
 //! Provides the certificate for TLS handshakes, and the responses to the challenges of a pending order.
 
 use super::certificate::AcmeCertificate;
-use super::settings::CertificateSubject;
+use dynflare_core::name::DomainName;
 use dynflare_net::http_server::tls::{self, HandshakeAction, TlsIdentity};
 use rcgen::{CertificateParams, CustomExtension, DistinguishedName, KeyPair};
 use rustls::ServerConfig;
@@ -9,8 +9,6 @@ use rustls::crypto::ring::sign::any_ecdsa_type;
 use rustls::pki_types::{PrivateKeyDer, PrivatePkcs8KeyDer};
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use std::collections::HashMap;
-use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The ALPN protocol of TLS-ALPN-01 (RFC 8737 §6.2).
@@ -23,37 +21,15 @@ pub(super) struct AcmeTlsIdentity(Arc<Mutex<TlsIdentityState>>);
 #[derive(Debug, Default)]
 struct TlsIdentityState {
     config: Option<Arc<ServerConfig>>,
-    /// Certificates for TLS-ALPN-01, by the server name that the authority sends.
-    challenges: HashMap<String, Arc<ServerConfig>>,
-    /// Responses for HTTP-01, by token.
-    files: HashMap<String, String>,
-}
-
-/// The responses to HTTP-01 challenges, for the server on port 80. Clones share them.
-#[derive(Clone, Debug)]
-pub struct Http01Answers(AcmeTlsIdentity);
-
-impl Http01Answers {
-    /// The response for a path if it belongs to a pending challenge (RFC 8555 §8.3). Its media type is
-    /// `application/octet-stream`.
-    pub fn find(&self, path: &str) -> Option<String> {
-        let token = path.strip_prefix("/.well-known/acme-challenge/")?;
-        self.0.lock().files.get(token).cloned()
-    }
+    /// The server name that the authority sends for TLS-ALPN-01, and the certificate for it.
+    handshake_challenge: Option<(String, Arc<ServerConfig>)>,
+    /// The token of HTTP-01, and the response for it.
+    file_challenge: Option<(String, String)>,
 }
 
 /// The response to a challenge. Dropping it removes the response.
 #[derive(Debug)]
-pub(super) struct ChallengeProof {
-    identity: AcmeTlsIdentity,
-    key: Key,
-}
-
-#[derive(Debug)]
-enum Key {
-    Handshake(String),
-    File(String),
-}
+pub(super) struct ChallengeProof(AcmeTlsIdentity);
 
 impl AcmeTlsIdentity {
     /// Uses this certificate for new connections.
@@ -66,10 +42,10 @@ impl AcmeTlsIdentity {
     /// authorization.
     pub(super) fn prove_by_handshake(
         &self,
-        subject: &CertificateSubject,
+        name: &DomainName,
         digest: &[u8],
     ) -> Result<ChallengeProof, rcgen::Error> {
-        let mut params = CertificateParams::new([subject.to_string()])?;
+        let mut params = CertificateParams::new([name.to_string()])?;
         params.distinguished_name = DistinguishedName::new();
         params.custom_extensions = vec![CustomExtension::new_acme_identifier(digest)];
         let key = KeyPair::generate()?;
@@ -81,19 +57,20 @@ impl AcmeTlsIdentity {
         // Disables session resumption, so that the authority sees the certificate in each handshake.
         config.send_tls13_tickets = 0;
         config.session_storage = Arc::new(rustls::server::NoServerSessionStorage {});
-        let name = challenge_server_name(subject);
-        self.lock().challenges.insert(name.clone(), Arc::new(config));
-        Ok(ChallengeProof { identity: self.clone(), key: Key::Handshake(name) })
+        self.lock().handshake_challenge = Some((name.to_string(), Arc::new(config)));
+        Ok(ChallengeProof(self.clone()))
     }
 
     /// Provides the response to an HTTP-01 challenge.
     pub(super) fn prove_by_file(&self, token: &str, authorization: &str) -> ChallengeProof {
-        self.lock().files.insert(token.to_owned(), authorization.to_owned());
-        ChallengeProof { identity: self.clone(), key: Key::File(token.to_owned()) }
+        self.lock().file_challenge = Some((token.to_owned(), authorization.to_owned()));
+        ChallengeProof(self.clone())
     }
 
-    pub(super) fn http01_answers(&self) -> Http01Answers {
-        Http01Answers(self.clone())
+    /// The response for a path if it belongs to a pending HTTP-01 challenge (RFC 8555 §8.3).
+    pub(super) fn file_response(&self, path: &str) -> Option<String> {
+        let (token, response) = self.lock().file_challenge.clone()?;
+        (path.strip_prefix("/.well-known/acme-challenge/")? == token).then_some(response)
     }
 
     fn lock(&self) -> MutexGuard<'_, TlsIdentityState> {
@@ -103,11 +80,8 @@ impl AcmeTlsIdentity {
 
 impl Drop for ChallengeProof {
     fn drop(&mut self) {
-        let mut state = self.identity.lock();
-        match &self.key {
-            Key::Handshake(name) => drop(state.challenges.remove(name)),
-            Key::File(token) => drop(state.files.remove(token)),
-        }
+        let mut state = self.0.lock();
+        (state.handshake_challenge, state.file_challenge) = (None, None);
     }
 }
 
@@ -118,31 +92,12 @@ impl TlsIdentity for AcmeTlsIdentity {
         // client.
         let mut offered = hello.alpn().into_iter().flatten();
         if offered.next() == Some(CHALLENGE_PROTOCOL) && offered.next().is_none() {
-            let name = hello.server_name().map(str::to_ascii_lowercase);
-            let challenge_config = name.and_then(|name| state.challenges.get(&name).cloned());
-            return HandshakeAction::End(challenge_config.unwrap_or_else(refusing_config));
+            let asked = hello.server_name().unwrap_or_default();
+            let challenge =
+                state.handshake_challenge.clone().filter(|(name, _)| name.eq_ignore_ascii_case(asked));
+            return HandshakeAction::End(challenge.map_or_else(refusing_config, |(_, config)| config));
         }
         state.config.clone().map_or_else(|| HandshakeAction::End(refusing_config()), HandshakeAction::Serve)
-    }
-}
-
-/// The server name in the handshake. For an IP address, this is its reverse DNS name (RFC 8738 §6).
-fn challenge_server_name(subject: &CertificateSubject) -> String {
-    match subject {
-        CertificateSubject::Name(name) => name.to_string(),
-        CertificateSubject::Address(IpAddr::V4(address)) => {
-            let [a, b, c, d] = address.octets();
-            format!("{d}.{c}.{b}.{a}.in-addr.arpa")
-        }
-        CertificateSubject::Address(IpAddr::V6(address)) => {
-            let nibbles: Vec<String> = address
-                .octets()
-                .iter()
-                .rev()
-                .map(|octet| format!("{:x}.{:x}", octet & 15, octet >> 4))
-                .collect();
-            format!("{}.ip6.arpa", nibbles.join("."))
-        }
     }
 }
 

@@ -1,8 +1,8 @@
 //! Gets certificates by ACME (RFC 8555), stores them in the state directory and renews them in time.
 //!
-//! [`settings`] defines the names and the certificate authority, `schedule` the times, and `order` gets the
-//! certificate. `identity` provides the certificate and the challenge responses for TLS handshakes, and
-//! [`Http01Answers`] those for the server on port 80. A library creates and signs the protocol's messages, and
+//! [`settings`] defines the name and the certificate authority, `schedule` the times, and `order` gets the
+//! certificate. `identity` provides the certificate and the responses to challenges, for TLS handshakes and
+//! for the server on port 80. A library creates and signs the protocol's messages, and
 //! Dynflare's HTTP client sends them. Orders and renewals are managed here, because every crate that manages them
 //! depends on a second HTTP client.
 //!
@@ -11,7 +11,6 @@
 
 mod certificate;
 mod error;
-mod event;
 mod identity;
 mod order;
 mod renewer;
@@ -22,17 +21,14 @@ mod store;
 mod tests;
 mod transport;
 
-pub use event::AcmeEvent;
-pub use identity::Http01Answers;
-pub use settings::{
-    AcmeSettings, AcmeSettingsError, CertificateSubject, ChallengeKind, ExternalAccountBinding, LETS_ENCRYPT,
-};
+pub use settings::{AcmeSettings, AcmeSettingsError, ChallengeKind, ExternalAccountBinding, LETS_ENCRYPT};
 
+use crate::event::ServerEventSink;
+use crate::services::ChallengeLookup;
 use dynflare_net::Network;
 use dynflare_net::http_server::tls::TlsIdentity;
 use identity::AcmeTlsIdentity;
 use renewer::CertificateRenewer;
-use std::fmt;
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -65,34 +61,18 @@ pub struct CertificateStatus {
     pub failed: u64,
 }
 
-/// Receives the events.
-pub type AcmeEventSink = Arc<dyn Fn(AcmeEvent) + Send + Sync>;
-
 /// The environment of the client.
 #[derive(Clone)]
 pub struct AcmeDependencies {
     /// The network settings for requests to the authority.
     pub network: Network,
     /// Receives the events.
-    pub event_sink: AcmeEventSink,
+    pub event_sink: ServerEventSink,
     /// Returns the current time, which determines whether a certificate is valid.
     pub now: Arc<dyn Fn() -> SystemTime + Send + Sync>,
 }
 
-impl AcmeDependencies {
-    /// Uses the system clock.
-    pub fn new(network: Network, event_sink: impl Fn(AcmeEvent) + Send + Sync + 'static) -> Self {
-        Self { network, event_sink: Arc::new(event_sink), now: Arc::new(SystemTime::now) }
-    }
-}
-
-impl fmt::Debug for AcmeDependencies {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("AcmeDependencies").field("network", &self.network).finish_non_exhaustive()
-    }
-}
-
-/// Why the client cannot start. Later errors are reported as [`AcmeEvent`], and the attempt is repeated.
+/// Why the client cannot start. Later errors are reported as events, and the attempt is repeated.
 #[derive(Debug, thiserror::Error)]
 pub enum AcmeStartError {
     /// The settings are invalid.
@@ -108,7 +88,7 @@ pub enum AcmeStartError {
     },
 }
 
-/// Starts to maintain a certificate for these names. This agrees to the terms of service of the certificate
+/// Starts to maintain a certificate for the name in the settings. This agrees to the terms of service of the certificate
 /// authority, so the user must have accepted them. Needs a tokio runtime. Returns before a certificate is
 /// ordered, but uses a stored certificate immediately.
 pub fn start(
@@ -143,8 +123,9 @@ impl ManagedCertificate {
     }
 
     /// The responses for the server on port 80.
-    pub fn http01_answers(&self) -> Http01Answers {
-        self.identity.http01_answers()
+    pub fn challenge_lookup(&self) -> ChallengeLookup {
+        let identity = self.identity.clone();
+        Arc::new(move |path| identity.file_response(path))
     }
 
     /// The status of the certificate, with notifications of changes.

@@ -5,7 +5,7 @@ use super::certificate::AcmeCertificate;
 use super::error::{AcmeError, AcmeErrorKind, describe_problem};
 use super::identity::{AcmeTlsIdentity, ChallengeProof};
 use super::schedule::{self, AcmeFailures};
-use super::settings::{AcmeSettings, CertificateSubject, ChallengeKind};
+use super::settings::{AcmeSettings, ChallengeKind};
 use super::store::{self, AcmeStore, StoredOrder};
 use super::transport::AcmeTransport;
 use instant_acme::{
@@ -108,9 +108,9 @@ impl OrderAttempt<'_> {
             self.prove(&mut order).await?;
         }
         if order.state().status == OrderStatus::Ready {
-            let mut params = CertificateParams::new(self.subjects()).map_err(|error| local_error(&error))?;
+            let mut params = CertificateParams::new([self.settings.name.to_string()])?;
             params.distinguished_name = DistinguishedName::new();
-            let request = params.serialize_request(&key).map_err(|error| local_error(&error))?;
+            let request = params.serialize_request(&key)?;
             order.finalize_csr(request.der()).await?;
         }
         let chain = match order.state().status {
@@ -127,7 +127,7 @@ impl OrderAttempt<'_> {
 
     /// The pending order of an earlier attempt, or a new one.
     async fn order(&mut self, account: &Account) -> Result<(Order, KeyPair), AcmeError> {
-        let subjects = self.subjects();
+        let subjects = vec![self.settings.name.to_string()];
         let is_same = |pending: &StoredOrder| {
             pending.directory == self.settings.directory && pending.subjects == subjects
         };
@@ -150,7 +150,7 @@ impl OrderAttempt<'_> {
                 }
             }
         }
-        let identifiers: Vec<Identifier> = self.settings.subjects.iter().map(identifier).collect();
+        let identifiers = [Identifier::Dns(self.settings.name.to_string())];
         let mut new = NewOrder::new(&identifiers);
         if let Some(replaces) = self.replaces {
             new = new.replaces(replaces.clone());
@@ -163,7 +163,7 @@ impl OrderAttempt<'_> {
             }
             result => result?,
         };
-        let key = KeyPair::generate().map_err(|error| local_error(&error))?;
+        let key = KeyPair::generate()?;
         let directory = self.settings.directory.clone();
         let pending =
             StoredOrder { directory, subjects, url: order.url().to_owned(), key: key.serialize_pem() };
@@ -231,19 +231,16 @@ impl OrderAttempt<'_> {
         let authorization = challenge.key_authorization();
         let identifier = challenge.identifier().to_string();
         // The response is only provided for a configured name, not for any name that the authority returns.
-        let subject =
-            self.settings.subjects.iter().find(|subject| subject.to_string() == identifier.to_lowercase());
-        let subject = subject.ok_or_else(|| {
-            AcmeError::refused(format!(
-                "the certificate authority asked about an unknown name: `{identifier}`"
-            ))
-        })?;
+        if identifier.to_lowercase() != self.settings.name.as_str() {
+            let reason = format!("the certificate authority asked about an unknown name: `{identifier}`");
+            return Err(AcmeError::refused(reason));
+        }
         match challenge_type {
             ChallengeKind::Http => Ok(self.identity.prove_by_file(&challenge.token, authorization.as_str())),
             ChallengeKind::TlsAlpn => self
                 .identity
-                .prove_by_handshake(subject, authorization.digest().as_ref())
-                .map_err(|error| local_error(&error)),
+                .prove_by_handshake(&self.settings.name, authorization.digest().as_ref())
+                .map_err(AcmeError::from),
         }
     }
 
@@ -268,8 +265,9 @@ impl OrderAttempt<'_> {
         let certificate = AcmeCertificate::parse(pem.as_bytes()).map_err(|reason| {
             AcmeError::refused(format!("the issued certificate cannot be used: {reason}"))
         })?;
-        if let Some(missing) = certificate.missing_subject(&self.settings.subjects) {
-            return Err(AcmeError::refused(format!("the issued certificate does not cover {missing}")));
+        let name = &self.settings.name;
+        if !certificate.covers(name) {
+            return Err(AcmeError::refused(format!("the issued certificate does not cover {name}")));
         }
         let state = &mut self.store.state;
         state.order = None;
@@ -283,17 +281,6 @@ impl OrderAttempt<'_> {
         let save_error = self.store.save_certificate(pem).await.err();
         Ok(NewCertificate { certificate, save_error })
     }
-
-    fn subjects(&self) -> Vec<String> {
-        self.settings.subjects.iter().map(ToString::to_string).collect()
-    }
-}
-
-fn identifier(subject: &CertificateSubject) -> Identifier {
-    match subject {
-        CertificateSubject::Name(name) => Identifier::Dns(name.to_string()),
-        CertificateSubject::Address(address) => Identifier::Ip(*address),
-    }
 }
 
 fn order_error(order: &mut Order) -> AcmeError {
@@ -301,8 +288,4 @@ fn order_error(order: &mut Order) -> AcmeError {
         Some(problem) => AcmeError { kind: AcmeErrorKind::Refused, ..AcmeError::from(problem) },
         None => AcmeError::refused("the order failed, no reason given"),
     }
-}
-
-fn local_error(error: &rcgen::Error) -> AcmeError {
-    AcmeError::local(format!("cannot create a key or a request: {error}"))
 }

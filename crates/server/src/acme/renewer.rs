@@ -8,7 +8,10 @@ use super::schedule::{self, AcmeFailures, TimeRange};
 use super::settings::AcmeSettings;
 use super::store::AcmeStore;
 use super::transport::AcmeTransport;
-use super::{AcmeDependencies, AcmeEvent, AcmeEventSink, CertificateStatus};
+use super::{AcmeDependencies, CertificateStatus};
+use crate::event::{ServerEvent, ServerEventSink};
+use dynflare_core::name::DomainName;
+use dynflare_core::quantity::format_rounded_duration;
 use std::io;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -34,7 +37,7 @@ pub(super) async fn run_forever(
     first: CertificateRenewer,
     open: impl Fn() -> io::Result<CertificateRenewer>,
     retry: Arc<Notify>,
-    event_sink: AcmeEventSink,
+    event_sink: ServerEventSink,
 ) {
     let mut next = Ok(first);
     loop {
@@ -43,7 +46,7 @@ pub(super) async fn run_forever(
             task.spawn(renewer.run(Arc::clone(&retry)));
             // The task can only end by a panic.
             task.join_next().await;
-            event_sink(AcmeEvent::Problem("internal error while managing the certificate".to_owned()));
+            event_sink(ServerEvent::Problem("internal error while managing the certificate".to_owned()));
         }
         tokio::time::sleep(CHECK_INTERVAL).await;
         next = open();
@@ -96,12 +99,20 @@ impl CertificateRenewer {
         };
         renewer.load_certificate();
         if let Some(warning) = warning {
-            renewer.report(AcmeEvent::Problem(warning));
+            renewer.report(ServerEvent::Problem(warning));
         }
-        let (names, remaining) = (renewer.names(), renewer.remaining_validity(now));
-        renewer.report(match renewer.certificate {
-            Some(_) => AcmeEvent::Loaded { names, remaining },
-            None => AcmeEvent::Missing { names },
+        let name = &renewer.settings.name;
+        renewer.report(match (&renewer.certificate, renewer.remaining_validity(now)) {
+            (Some(_), Some(remaining)) => ServerEvent::Progress(format!(
+                "the certificate for {name} is valid for {}",
+                rounded(remaining)
+            )),
+            (Some(_), None) => {
+                ServerEvent::Problem(format!("the certificate for {name} has expired; ordering a new one"))
+            }
+            (None, _) => ServerEvent::Progress(format!(
+                "no certificate for {name} yet: ordering one; TLS connections are refused until it is issued"
+            )),
         });
         renewer.publish(renewer.due());
         Ok(renewer)
@@ -149,7 +160,7 @@ impl CertificateRenewer {
     /// Whether the certificate matches the settings.
     fn is_for_settings(&self, certificate: &AcmeCertificate) -> bool {
         let of_directory = self.store.state.issued_by.as_ref() == Some(&self.settings.directory);
-        of_directory && certificate.missing_subject(&self.settings.subjects).is_none()
+        of_directory && certificate.covers(&self.settings.name)
     }
 
     /// Loads the stored certificate and uses it.
@@ -157,7 +168,7 @@ impl CertificateRenewer {
         match self.store.certificate() {
             Ok(Some(certificate)) => self.use_certificate(certificate),
             Ok(None) => {}
-            Err(reason) => self.report(AcmeEvent::Problem(reason)),
+            Err(reason) => self.report(ServerEvent::Problem(reason)),
         }
     }
 
@@ -212,10 +223,11 @@ impl CertificateRenewer {
                     status.issued += 1;
                     status.last_error = None;
                 });
-                let (names, remaining) = (self.names(), self.remaining_validity(now).unwrap_or_default());
-                self.report(AcmeEvent::Issued { names, remaining });
+                let remaining = rounded(self.remaining_validity(now).unwrap_or_default());
+                let text = format!("new certificate for {}, valid for {remaining}", self.settings.name);
+                self.report(ServerEvent::Progress(text));
                 if let Some(error) = save_error {
-                    self.report(AcmeEvent::Problem(error));
+                    self.report(ServerEvent::Problem(error));
                 }
             }
             Err(fault) => self.failed(fault).await,
@@ -250,10 +262,14 @@ impl CertificateRenewer {
             status.last_error = Some(error.reason.clone());
         });
         let retry_in = self.earliest.duration_since(now).unwrap_or_default();
-        let remaining = self.remaining_validity(now);
-        self.report(AcmeEvent::Failed { names: self.names(), reason: error.reason, retry_in, remaining });
+        self.report(failure_event(
+            &self.settings.name,
+            &error.reason,
+            retry_in,
+            self.remaining_validity(now),
+        ));
         if let Some(save_error) = save_error {
-            self.report(AcmeEvent::Problem(save_error));
+            self.report(ServerEvent::Problem(save_error));
         }
     }
 
@@ -295,11 +311,28 @@ impl CertificateRenewer {
         self.certificate.as_ref()?.validity.end.duration_since(now).ok()
     }
 
-    fn names(&self) -> String {
-        self.settings.subjects.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
-    }
-
-    fn report(&self, event: AcmeEvent) {
+    fn report(&self, event: ServerEvent) {
         (self.dependencies.event_sink)(event);
     }
+}
+
+/// Reports a failed attempt. `remaining` is the validity of the certificate in use.
+pub(super) fn failure_event(
+    name: &DomainName,
+    reason: &str,
+    retry_in: Duration,
+    remaining: Option<Duration>,
+) -> ServerEvent {
+    let current = match remaining {
+        Some(remaining) => format!("the current one is valid for {}", rounded(remaining)),
+        None => "there is no valid certificate".to_owned(),
+    };
+    let retry_in = rounded(retry_in);
+    ServerEvent::Problem(format!(
+        "cannot get a certificate for {name}: {reason}; next attempt in {retry_in}; {current}"
+    ))
+}
+
+fn rounded(duration: Duration) -> String {
+    format_rounded_duration(duration.as_secs())
 }

@@ -5,15 +5,10 @@ use dynflare_core::name::DomainName;
 use dynflare_net::BaseUrl;
 use dynflare_net::base_url::UrlScheme;
 use dynflare_net::secret::Secret;
-use std::fmt;
-use std::net::IpAddr;
 use std::path::PathBuf;
 
 /// The default certificate authority, Let's Encrypt.
 pub const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
-
-/// The maximum number of names in one certificate (limit of Let's Encrypt).
-pub const MOST_SUBJECTS: usize = 100;
 
 /// The settings for ordering certificates.
 ///
@@ -21,9 +16,8 @@ pub const MOST_SUBJECTS: usize = 100;
 /// only start if the user's configuration accepts them.
 #[derive(Clone, Debug)]
 pub struct AcmeSettings {
-    /// The names and addresses in the certificate, without duplicates. At least one. The first is the
-    /// server's own name.
-    pub subjects: Vec<CertificateSubject>,
+    /// The name in the certificate.
+    pub name: DomainName,
     /// The URL of the authority's directory (RFC 8555 §7.1.1), [`LETS_ENCRYPT`] or another one. Must start
     /// with `https://`.
     pub directory: String,
@@ -37,15 +31,6 @@ pub struct AcmeSettings {
     pub challenges: Vec<ChallengeKind>,
     /// The directory for keys and certificates, within the state directory. Created if missing.
     pub folder: PathBuf,
-}
-
-/// A name or address in a certificate.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum CertificateSubject {
-    /// A domain name. Wildcards are not supported, because they require a DNS challenge.
-    Name(DomainName),
-    /// An IP address (RFC 8738), if the authority supports it.
-    Address(IpAddr),
 }
 
 /// An existing account at the certificate authority.
@@ -76,27 +61,9 @@ impl ChallengeKind {
     }
 }
 
-impl fmt::Display for CertificateSubject {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Name(name) => name.fmt(f),
-            Self::Address(address) => address.fmt(f),
-        }
-    }
-}
-
 /// Why the settings are invalid. The message fits next to the affected setting.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AcmeSettingsError {
-    /// There is no name.
-    #[error("a certificate needs a name")]
-    NoSubject,
-    /// There are more names than an authority accepts.
-    #[error("a certificate can have at most {MOST_SUBJECTS} names, not {0}")]
-    TooMany(usize),
-    /// A name is listed twice.
-    #[error("`{0}` is listed twice")]
-    Duplicate(String),
     /// A wildcard such as `*.example.org`.
     #[error("wildcards such as `{0}` are not supported; list each name, or use certificate files")]
     Wildcard(DomainName),
@@ -123,25 +90,11 @@ pub enum AcmeSettingsError {
 impl AcmeSettings {
     /// Checks that a certificate can be ordered with these settings.
     pub fn check(&self) -> Result<(), AcmeSettingsError> {
-        if self.subjects.len() > MOST_SUBJECTS {
-            return Err(AcmeSettingsError::TooMany(self.subjects.len()));
+        if self.name.is_wildcard() {
+            return Err(AcmeSettingsError::Wildcard(self.name.clone()));
         }
-        for (index, subject) in self.subjects.iter().enumerate() {
-            if self.subjects[..index].contains(subject) {
-                return Err(AcmeSettingsError::Duplicate(subject.to_string()));
-            }
-            match subject {
-                CertificateSubject::Name(name) if name.is_wildcard() => {
-                    return Err(AcmeSettingsError::Wildcard(name.clone()));
-                }
-                CertificateSubject::Name(name) if !is_hostname(name) => {
-                    return Err(AcmeSettingsError::NotPublic(name.clone()));
-                }
-                CertificateSubject::Name(_) | CertificateSubject::Address(_) => {}
-            }
-        }
-        if self.subjects.is_empty() {
-            return Err(AcmeSettingsError::NoSubject);
+        if !is_hostname(&self.name) {
+            return Err(AcmeSettingsError::NotPublic(self.name.clone()));
         }
         let (base, _) = BaseUrl::split(&self.directory)
             .map_err(|error| AcmeSettingsError::Directory(error.to_string()))?;
@@ -203,13 +156,9 @@ impl ExternalAccountBinding {
 mod tests {
     use super::*;
 
-    fn name(text: &str) -> CertificateSubject {
-        CertificateSubject::Name(DomainName::parse(text).expect("a name"))
-    }
-
-    fn settings(subjects: Vec<CertificateSubject>) -> AcmeSettings {
+    fn settings(name: &str) -> AcmeSettings {
         AcmeSettings {
-            subjects,
+            name: DomainName::parse(name).expect("a name"),
             directory: LETS_ENCRYPT.to_owned(),
             ca_file: None,
             contact: vec!["mailto:admin@example.org".to_owned()],
@@ -220,34 +169,21 @@ mod tests {
     }
 
     #[test]
-    fn accepts_a_name_and_an_address() {
-        let both = vec![
-            name("ddns.example.org"),
-            CertificateSubject::Address("192.0.2.1".parse().expect("an address")),
-        ];
-        assert_eq!(settings(both).check(), Ok(()));
+    fn accepts_a_host_name() {
+        assert_eq!(settings("ddns.example.org").check(), Ok(()));
     }
 
     #[test]
     fn rejects_names_that_no_authority_certifies() {
-        let refused = |texts: &[&str]| settings(texts.iter().copied().map(name).collect()).check();
-        assert_eq!(refused(&[]), Err(AcmeSettingsError::NoSubject));
         for text in ["localhost", "_acme.example.org", "-a.example.org", "a-.example.org"] {
-            assert!(matches!(refused(&[text]), Err(AcmeSettingsError::NotPublic(_))), "{text}");
+            assert!(matches!(settings(text).check(), Err(AcmeSettingsError::NotPublic(_))), "{text}");
         }
-        assert!(matches!(refused(&["*.example.org"]), Err(AcmeSettingsError::Wildcard(_))));
-        assert_eq!(
-            refused(&["a.example.org", "A.example.org."]),
-            Err(AcmeSettingsError::Duplicate("a.example.org".to_owned()))
-        );
-        let many: Vec<String> = (0..=MOST_SUBJECTS).map(|n| format!("n{n}.example.org")).collect();
-        let many: Vec<&str> = many.iter().map(String::as_str).collect();
-        assert_eq!(refused(&many), Err(AcmeSettingsError::TooMany(101)));
+        assert!(matches!(settings("*.example.org").check(), Err(AcmeSettingsError::Wildcard(_))));
     }
 
     #[test]
     fn the_directory_must_use_https() {
-        let mut invalid = settings(vec![name("ddns.example.org")]);
+        let mut invalid = settings("ddns.example.org");
         for url in ["http://acme.example.org/directory", "acme.example.org", "ftp://acme.example.org"] {
             url.clone_into(&mut invalid.directory);
             assert!(matches!(invalid.check(), Err(AcmeSettingsError::Directory(_))), "{url}");

@@ -1,9 +1,9 @@
 //! Tests what needs no certificate authority: parsing, storage and messages.
 
-use super::AcmeEvent;
 use super::certificate::{AcmeCertificate, fields};
-use super::settings::CertificateSubject;
+use super::renewer::failure_event;
 use super::store::AcmeStore;
+use crate::event::ServerEvent;
 use dynflare_core::name::DomainName;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, Der};
@@ -30,8 +30,8 @@ fn issued() -> (String, String) {
     (params.self_signed(&key).expect("parameters are complete").pem(), key.serialize_pem())
 }
 
-fn name(text: &str) -> CertificateSubject {
-    CertificateSubject::Name(DomainName::parse(text).expect("a name"))
+fn name(text: &str) -> DomainName {
+    DomainName::parse(text).expect("a name")
 }
 
 #[test]
@@ -56,13 +56,7 @@ fn parses_a_certificate_and_its_key_in_any_order() {
         // The time format changes in 2050 (RFC 5280 §4.1.2.5).
         assert_eq!(seconds(read.validity.start), 1_767_225_600);
         assert_eq!(seconds(read.validity.end), 2_840_140_800);
-        let address = |text: &str| CertificateSubject::Address(text.parse().expect("an address"));
-        assert_eq!(read.missing_subject(&[name("ddns.example.org"), address("192.0.2.1")]), None);
-        assert_eq!(
-            read.missing_subject(&[name("ddns.example.org"), name("a.example.org")]),
-            Some(&name("a.example.org"))
-        );
-        assert_eq!(read.missing_subject(&[address("192.0.2.2")]), Some(&address("192.0.2.2")));
+        assert!(read.covers(&name("ddns.example.org")) && !read.covers(&name("a.example.org")));
     }
 }
 
@@ -116,7 +110,7 @@ async fn reads_every_value_that_an_earlier_version_has_saved() {
     let (store, warning) = AcmeStore::open(&folder).expect("the directory can be used");
     assert_eq!(warning, None);
     let found = store.certificate().expect("the certificate is valid").expect("the certificate exists");
-    assert_eq!(found.missing_subject(&[name("ns.dyn.example.org")]), None);
+    assert!(found.covers(&name("ns.dyn.example.org")));
     store.save().await.expect("the test directory is writable");
     let saved = std::fs::read_to_string(folder.join("acme.json")).expect("the state was saved");
     let value = |text: &str| serde_json::from_str::<serde_json::Value>(text).expect("JSON");
@@ -148,15 +142,11 @@ async fn a_state_file_of_a_newer_version_is_never_changed() {
 #[test]
 fn events_are_sentences_with_readable_durations() {
     let seconds = Duration::from_secs;
-    let failed = AcmeEvent::Failed {
-        names: "ddns.example.org".to_owned(),
-        reason: "the certificate authority has not finished yet".to_owned(),
-        retry_in: seconds(120),
-        remaining: Some(seconds(20 * 86_400)),
-    };
-    assert!(failed.is_bad());
+    let reason = "the certificate authority has not finished yet";
+    let failed = failure_event(&name("ddns.example.org"), reason, seconds(120), Some(seconds(20 * 86_400)));
+    let ServerEvent::Problem(text) = failed else { panic!("a failure is a problem: {failed:?}") };
     assert_eq!(
-        failed.to_string(),
+        text,
         "cannot get a certificate for ddns.example.org: the certificate authority has not finished yet; \
          next attempt in 2 minutes; the current one is valid for 20 days"
     );
