@@ -1,5 +1,6 @@
 //! Scripted adapters and sources, and rounds that use them.
 
+use async_trait::async_trait;
 use dynflare::confirm::Confirmer;
 use dynflare::report::event::RecordOutcome;
 use dynflare::round::{
@@ -25,7 +26,7 @@ use dynflare_net::{Network, NetworkSettings, SocketBinding};
 use dynflare_provider::{Adapter, ProviderZone, PushAdapter, RecordAdapter, RecordFilter, RrSetAdapter};
 use dynflare_source::{AddressFilters, Engine, Source, SourceError, SourceQuestion};
 use std::collections::BTreeMap;
-use std::future::{pending, ready};
+use std::future::pending;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::time::sleep;
@@ -143,107 +144,79 @@ fn zone_of(at: &DomainName) -> ProviderZone {
     ProviderZone { id: zone.to_string(), name: zone }
 }
 
+#[async_trait]
 impl RecordAdapter for Account {
-    fn preconnect(&self) -> BoxFuture<'_, ()> {
-        Box::pin(ready(()))
+    async fn preconnect(&self) {}
+
+    async fn find_zone(&self, _: Option<&DomainName>, at: &DomainName) -> Result<ProviderZone, Fault> {
+        Ok(zone_of(at))
     }
 
-    fn find_zone<'a>(
-        &'a self,
-        _: Option<&'a DomainName>,
-        at: &'a DomainName,
-    ) -> BoxFuture<'a, Result<ProviderZone, Fault>> {
-        Box::pin(ready(Ok(zone_of(at))))
+    async fn list_records(&self, zone: &ProviderZone, scope: RecordFilter<'_>) -> Result<Vec<Record>, Fault> {
+        assert!(!self.held().lists_that_panic.contains(&zone.id), "planted in the list of {}", zone.id);
+        let RecordFilter::Keys(keys) = scope else { unreachable!("a round asks for keys") };
+        Ok(self.held().records.iter().filter(|record| keys.contains(&record.key)).cloned().collect())
     }
 
-    fn list_records<'a>(
-        &'a self,
-        zone: &'a ProviderZone,
-        scope: RecordFilter<'a>,
-    ) -> BoxFuture<'a, Result<Vec<Record>, Fault>> {
-        Box::pin(async move {
-            assert!(!self.held().lists_that_panic.contains(&zone.id), "planted in the list of {}", zone.id);
-            let RecordFilter::Keys(keys) = scope else { unreachable!("a round asks for keys") };
-            Ok(self.held().records.iter().filter(|record| keys.contains(&record.key)).cloned().collect())
-        })
-    }
-
-    fn apply<'a>(
-        &'a self,
-        zone: &'a ProviderZone,
-        changes: &'a [RecordChange],
-    ) -> BoxFuture<'a, Vec<Result<(), Fault>>> {
-        Box::pin(async move {
-            let behaviour = self.behaviour(&zone.id);
-            behaviour.begin().await;
-            let unclear = || Err(Fault::new(FaultClass::Unconfirmed, "the line was cut"));
-            match behaviour {
-                Write::Done | Write::DonePanic | Write::Late => {
-                    for change in changes {
-                        self.take(change);
-                    }
-                }
-                Write::FirstUnclear => self.take(&changes[0]),
-                Write::Panic | Write::Forgotten | Write::Denied => {}
-            }
-            match behaviour {
-                Write::Done | Write::Late => changes.iter().map(|_| Ok(())).collect(),
-                Write::DonePanic | Write::Panic => panic!("planted in the writing to {}", zone.id),
-                Write::Forgotten => Vec::new(),
-                Write::FirstUnclear => changes.iter().map(|_| unclear()).collect(),
-                Write::Denied => {
-                    changes.iter().map(|_| Err(Fault::new(FaultClass::Denied, "refused"))).collect()
+    async fn apply(&self, zone: &ProviderZone, changes: &[RecordChange]) -> Vec<Result<(), Fault>> {
+        let behaviour = self.behaviour(&zone.id);
+        behaviour.begin().await;
+        let unclear = || Err(Fault::new(FaultClass::Unconfirmed, "the line was cut"));
+        match behaviour {
+            Write::Done | Write::DonePanic | Write::Late => {
+                for change in changes {
+                    self.take(change);
                 }
             }
-        })
+            Write::FirstUnclear => self.take(&changes[0]),
+            Write::Panic | Write::Forgotten | Write::Denied => {}
+        }
+        match behaviour {
+            Write::Done | Write::Late => changes.iter().map(|_| Ok(())).collect(),
+            Write::DonePanic | Write::Panic => panic!("planted in the writing to {}", zone.id),
+            Write::Forgotten => Vec::new(),
+            Write::FirstUnclear => changes.iter().map(|_| unclear()).collect(),
+            Write::Denied => changes.iter().map(|_| Err(Fault::new(FaultClass::Denied, "refused"))).collect(),
+        }
     }
 }
 
+#[async_trait]
 impl RrSetAdapter for Account {
-    fn find_zone<'a>(
-        &'a self,
-        _: Option<&'a DomainName>,
-        at: &'a DomainName,
-    ) -> BoxFuture<'a, Result<ProviderZone, Fault>> {
-        Box::pin(ready(Ok(zone_of(at))))
+    async fn find_zone(&self, _: Option<&DomainName>, at: &DomainName) -> Result<ProviderZone, Fault> {
+        Ok(zone_of(at))
     }
 
-    fn get<'a>(&'a self, _: &'a ProviderZone, key: &'a RrSetKey) -> BoxFuture<'a, Result<RrSet, Fault>> {
+    async fn get(&self, _: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
         let empty = || RrSet { key: key.clone(), ttl: None, values: Vec::new() };
-        Box::pin(ready(Ok(self.held().sets.get(key).cloned().unwrap_or_else(empty))))
+        Ok(self.held().sets.get(key).cloned().unwrap_or_else(empty))
     }
 
-    fn find_alias<'a>(&'a self, _: &'a ProviderZone, at: &'a DomainName) -> BoxFuture<'a, Option<String>> {
+    async fn find_alias(&self, _: &ProviderZone, at: &DomainName) -> Option<String> {
         let mut held = self.held();
         held.examined.push(at.clone());
         let alias = held.sets.get(&RrSetKey { name: at.clone(), rtype: RecordType::Cname });
-        Box::pin(ready(alias.and_then(|alias| alias.values.first().cloned())))
+        alias.and_then(|alias| alias.values.first().cloned())
     }
 
     fn has_public_zones(&self) -> bool {
         true
     }
 
-    fn replace<'a>(
-        &'a self,
-        _: &'a ProviderZone,
-        step: &'a RrSetReplacement,
-    ) -> BoxFuture<'a, Result<(), Fault>> {
-        Box::pin(async move {
-            let key = &step.expect.key;
-            let behaviour = self.behaviour(key.name.as_str());
-            behaviour.begin().await;
-            if matches!(behaviour, Write::Done | Write::DonePanic | Write::Late) {
-                let set = RrSet { key: key.clone(), ttl: Some(step.ttl), values: step.values.clone() };
-                self.held().sets.insert(key.clone(), set);
-            }
-            match behaviour {
-                Write::Done | Write::Late => Ok(()),
-                Write::DonePanic | Write::Panic => panic!("planted in the writing of {key}"),
-                Write::Forgotten | Write::FirstUnclear => Err(Fault::new(FaultClass::Unconfirmed, "cut")),
-                Write::Denied => Err(Fault::new(FaultClass::Denied, "refused")),
-            }
-        })
+    async fn replace(&self, _: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
+        let key = &step.expect.key;
+        let behaviour = self.behaviour(key.name.as_str());
+        behaviour.begin().await;
+        if matches!(behaviour, Write::Done | Write::DonePanic | Write::Late) {
+            let set = RrSet { key: key.clone(), ttl: Some(step.ttl), values: step.values.clone() };
+            self.held().sets.insert(key.clone(), set);
+        }
+        match behaviour {
+            Write::Done | Write::Late => Ok(()),
+            Write::DonePanic | Write::Panic => panic!("planted in the writing of {key}"),
+            Write::Forgotten | Write::FirstUnclear => Err(Fault::new(FaultClass::Unconfirmed, "cut")),
+            Write::Denied => Err(Fault::new(FaultClass::Denied, "refused")),
+        }
     }
 }
 

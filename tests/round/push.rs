@@ -3,6 +3,7 @@
 use super::fixture::FinishedRound;
 use crate::confirm::simulated::{NEW, OLD, Place, a, answer, asked};
 use crate::round::fixture::{Account, Play, Says, key, outcomes};
+use async_trait::async_trait;
 use dynflare::confirm::Confirmer;
 use dynflare::report::event::KnowledgeOrigin;
 use dynflare::report::{cause, clean::Cleaner};
@@ -14,7 +15,6 @@ use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::record_policy::{CleanupPolicy, FamilyRequirement, RecordPolicy};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::suspension::SuspensionPeriod;
-use dynflare_net::BoxFuture;
 use dynflare_provider::push::{
     PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError, ReplyScope,
     ShortDigest,
@@ -56,6 +56,7 @@ impl Scripted {
     }
 }
 
+#[async_trait]
 impl PushAdapter for Scripted {
     fn limits(&self) -> PushLimits {
         PushLimits {
@@ -74,31 +75,26 @@ impl PushAdapter for Scripted {
         !self.is_outside_dns
     }
 
-    fn push<'a>(
-        &'a self,
-        steps: &'a [PushUpdate],
-    ) -> BoxFuture<'a, Vec<Result<PushOutcome, PushUpdateError>>> {
+    async fn push(&self, steps: &[PushUpdate]) -> Vec<Result<PushOutcome, PushUpdateError>> {
         let step = |step: &PushUpdate| {
             format!("{}={}+{}", step.key.rtype, step.values.join(","), step.other_family_values.join(","))
         };
         let call = steps.iter().map(step).collect::<Vec<String>>().join(" ");
         self.calls.lock().unwrap_or_else(PoisonError::into_inner).push(call);
-        Box::pin(async move {
-            match self.does {
-                Does::Takes => steps.iter().map(|_| Ok(PushOutcome::Updated)).collect(),
-                Does::Panics => panic!("planted in a push"),
-                Does::Forgets => Vec::new(),
-                Does::RefusesTheAccount => {
-                    let refused = PushUpdateError {
-                        fault: Box::new(Fault::new(FaultClass::Denied, "refused")),
-                        scope: ReplyScope::Account,
-                        suspension: Some(SuspensionPeriod::UntilChanged),
-                        may_have_been_sent: true,
-                    };
-                    steps.iter().map(|_| Err(refused.clone())).collect()
-                }
+        match self.does {
+            Does::Takes => steps.iter().map(|_| Ok(PushOutcome::Updated)).collect(),
+            Does::Panics => panic!("planted in a push"),
+            Does::Forgets => Vec::new(),
+            Does::RefusesTheAccount => {
+                let refused = PushUpdateError {
+                    fault: Box::new(Fault::new(FaultClass::Denied, "refused")),
+                    scope: ReplyScope::Account,
+                    suspension: Some(SuspensionPeriod::UntilChanged),
+                    may_have_been_sent: true,
+                };
+                steps.iter().map(|_| Err(refused.clone())).collect()
             }
-        })
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! Two simulated providers: one with single records, and one that replaces whole sets. Each name has one option.
 
 use super::home::Home;
+use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{RecordChange, RrSetReplacement};
@@ -54,24 +55,15 @@ impl Home {
     }
 }
 
+#[async_trait]
 impl RecordAdapter for Home {
-    fn preconnect(&self) -> BoxFuture<'_, ()> {
-        Box::pin(ready(()))
+    async fn preconnect(&self) {}
+
+    async fn find_zone(&self, _: Option<&DomainName>, _: &DomainName) -> Result<ProviderZone, Fault> {
+        self.zone().await
     }
 
-    fn find_zone<'a>(
-        &'a self,
-        _: Option<&'a DomainName>,
-        _: &'a DomainName,
-    ) -> BoxFuture<'a, Result<ProviderZone, Fault>> {
-        self.zone()
-    }
-
-    fn list_records<'a>(
-        &'a self,
-        _: &'a ProviderZone,
-        filter: RecordFilter<'a>,
-    ) -> BoxFuture<'a, Result<Vec<Record>, Fault>> {
+    async fn list_records(&self, _: &ProviderZone, filter: RecordFilter<'_>) -> Result<Vec<Record>, Fault> {
         let RecordFilter::Keys(keys) = filter else { unreachable!("a round asks for keys") };
         let record = |key: &RrSetKey| {
             let StoredRecord { address, option } = self.lock().referee.read(key)?;
@@ -80,14 +72,10 @@ impl RecordAdapter for Home {
                 RecordAttributes { proxied: Some(option), comment, ..RecordAttributes::default() };
             Some(Record { id: key.to_string(), key: key.clone(), content: address, attributes })
         };
-        self.answer(|| keys.iter().filter_map(record).collect())
+        self.answer(|| keys.iter().filter_map(record).collect()).await
     }
 
-    fn apply<'a>(
-        &'a self,
-        _: &'a ProviderZone,
-        changes: &'a [RecordChange],
-    ) -> BoxFuture<'a, Vec<Result<(), Fault>>> {
+    async fn apply(&self, _: &ProviderZone, changes: &[RecordChange]) -> Vec<Result<(), Fault>> {
         for change in changes {
             let (key, address, option) = match change {
                 RecordChange::Create { key, content, attributes } => (key, content, attributes.proxied),
@@ -102,34 +90,28 @@ impl RecordAdapter for Home {
                 .referee
                 .write(key, StoredRecord { address: address.clone(), option: option == Some(true) });
         }
-        Box::pin(ready(vec![Ok(()); changes.len()]))
+        vec![Ok(()); changes.len()]
     }
 }
 
+#[async_trait]
 impl RrSetAdapter for Home {
-    fn find_zone<'a>(
-        &'a self,
-        _: Option<&'a DomainName>,
-        _: &'a DomainName,
-    ) -> BoxFuture<'a, Result<ProviderZone, Fault>> {
-        self.zone()
+    async fn find_zone(&self, _: Option<&DomainName>, _: &DomainName) -> Result<ProviderZone, Fault> {
+        self.zone().await
     }
 
-    fn get<'a>(&'a self, _: &'a ProviderZone, key: &'a RrSetKey) -> BoxFuture<'a, Result<RrSet, Fault>> {
+    async fn get(&self, _: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
         self.answer(|| {
             let stored = self.lock().referee.read(key);
             let ttl = stored.as_ref().map(|stored| ttl(stored.option));
             RrSet { key: key.clone(), ttl, values: stored.into_iter().map(|stored| stored.address).collect() }
         })
+        .await
     }
 
-    fn replace<'a>(
-        &'a self,
-        _: &'a ProviderZone,
-        step: &'a RrSetReplacement,
-    ) -> BoxFuture<'a, Result<(), Fault>> {
+    async fn replace(&self, _: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
         let [address] = step.values.as_slice() else { panic!("not exactly one address: {step:?}") };
         let stored = StoredRecord { address: address.clone(), option: step.ttl == ttl(true) };
-        self.answer(|| self.lock().referee.write(&step.expect.key, stored))
+        self.answer(|| self.lock().referee.write(&step.expect.key, stored)).await
     }
 }

@@ -8,6 +8,7 @@ use super::info::{
     ALL_TYPES, AdapterKind, AttributeKind, ProviderCapabilities, ProviderInfo, ProviderTestEvidence,
 };
 use super::{ProviderZone, RrSetAdapter};
+use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RrSetReplacement;
@@ -125,26 +126,6 @@ impl ExecAdapter {
         read(command.name(), &output, effect)
     }
 
-    async fn locate(&self, zone: Option<&DomainName>, name: &DomainName) -> Result<ProviderZone, Fault> {
-        if let Some(zone) = zone {
-            return Ok(ProviderZone { name: zone.clone(), id: zone.to_string() });
-        }
-        let answer =
-            self.ask(&json!({ "version": 1, "operation": "list-zones" }), RequestEffect::Read).await?;
-        let Zones { zones } = self.shaped(answer, "zones")?;
-        let zones: Vec<DomainName> = zones.iter().filter_map(|zone| DomainName::parse(zone).ok()).collect();
-        let found = name.longest_zone(&zones).cloned();
-        let program = self.name();
-        found.map(|name| ProviderZone { id: name.to_string(), name }).ok_or_else(|| {
-            Fault::new(FaultClass::NoSuchZone, format!("{program} lists no zone that contains {name}"))
-                .with_hint("set the zone in the record instead of `auto`")
-        })
-    }
-
-    async fn get(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
-        self.read_set(zone, key).await.map(|(set, _)| set)
-    }
-
     /// The RRset, and its values as the program returned them.
     async fn read_set(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<(RrSet, Vec<String>), Fault> {
         let request = json!({
@@ -162,30 +143,6 @@ impl ExecAdapter {
         values.sort();
         values.dedup();
         Ok((RrSet { key: key.clone(), ttl: ttl.filter(|_| !values.is_empty()), values }, original))
-    }
-
-    async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
-        let _guard = self.write_lock.lock().await;
-        let RrSetReplacement { expect, values, ttl } = step;
-        let (current, original) = self.read_set(zone, &expect.key).await?;
-        if current.values != expect.values {
-            return Err(Fault::new(
-                FaultClass::Unconfirmed,
-                "another program changed the records in the meantime",
-            ));
-        }
-        let request = json!({
-            "version": 1,
-            "operation": "replace",
-            "zone": zone.name.as_str(),
-            "name": expect.key.name.as_str(),
-            "type": expect.key.rtype.as_str(),
-            // The program may compare the text with its own data.
-            "expect": { "values": original, "ttl": expect.ttl },
-            "values": values,
-            "ttl": ttl,
-        });
-        self.ask(&request, RequestEffect::Write).await.map(drop)
     }
 
     fn name(&self) -> &str {
@@ -256,24 +213,49 @@ fn refused(name: &str, error: &Value, effect: RequestEffect) -> Fault {
     if message.is_empty() { fault } else { fault.with_reply(message) }
 }
 
+#[async_trait]
 impl RrSetAdapter for ExecAdapter {
-    fn find_zone<'a>(
-        &'a self,
-        zone: Option<&'a DomainName>,
-        name: &'a DomainName,
-    ) -> BoxFuture<'a, Result<ProviderZone, Fault>> {
-        Box::pin(self.locate(zone, name))
+    async fn find_zone(&self, zone: Option<&DomainName>, name: &DomainName) -> Result<ProviderZone, Fault> {
+        if let Some(zone) = zone {
+            return Ok(ProviderZone { name: zone.clone(), id: zone.to_string() });
+        }
+        let answer =
+            self.ask(&json!({ "version": 1, "operation": "list-zones" }), RequestEffect::Read).await?;
+        let Zones { zones } = self.shaped(answer, "zones")?;
+        let zones: Vec<DomainName> = zones.iter().filter_map(|zone| DomainName::parse(zone).ok()).collect();
+        let found = name.longest_zone(&zones).cloned();
+        let program = self.name();
+        found.map(|name| ProviderZone { id: name.to_string(), name }).ok_or_else(|| {
+            Fault::new(FaultClass::NoSuchZone, format!("{program} lists no zone that contains {name}"))
+                .with_hint("set the zone in the record instead of `auto`")
+        })
     }
 
-    fn get<'a>(&'a self, zone: &'a ProviderZone, key: &'a RrSetKey) -> BoxFuture<'a, Result<RrSet, Fault>> {
-        Box::pin(self.get(zone, key))
+    async fn get(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
+        self.read_set(zone, key).await.map(|(set, _)| set)
     }
 
-    fn replace<'a>(
-        &'a self,
-        zone: &'a ProviderZone,
-        step: &'a RrSetReplacement,
-    ) -> BoxFuture<'a, Result<(), Fault>> {
-        Box::pin(self.replace(zone, step))
+    async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
+        let _guard = self.write_lock.lock().await;
+        let RrSetReplacement { expect, values, ttl } = step;
+        let (current, original) = self.read_set(zone, &expect.key).await?;
+        if current.values != expect.values {
+            return Err(Fault::new(
+                FaultClass::Unconfirmed,
+                "another program changed the records in the meantime",
+            ));
+        }
+        let request = json!({
+            "version": 1,
+            "operation": "replace",
+            "zone": zone.name.as_str(),
+            "name": expect.key.name.as_str(),
+            "type": expect.key.rtype.as_str(),
+            // The program may compare the text with its own data.
+            "expect": { "values": original, "ttl": expect.ttl },
+            "values": values,
+            "ttl": ttl,
+        });
+        self.ask(&request, RequestEffect::Write).await.map(drop)
     }
 }

@@ -34,6 +34,7 @@ pub use budgets::{RequestBudgets, RequestRate};
 pub use permissions::CredentialPermissions;
 pub use push::PushAdapter;
 
+use async_trait::async_trait;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{RecordChange, RrSetReplacement};
@@ -80,9 +81,10 @@ impl Adapter {
 }
 
 /// A provider whose records have identifiers and attributes.
+#[async_trait]
 pub trait RecordAdapter: Send + Sync {
     /// Opens the connection for the next call in advance. If that fails, the next call reports the error.
-    fn preconnect(&self) -> BoxFuture<'_, ()>;
+    async fn preconnect(&self);
 
     /// Reads what the credential may do, without changing anything. `None` if the provider does not report
     /// it.
@@ -91,11 +93,7 @@ pub trait RecordAdapter: Send + Sync {
     }
 
     /// Finds the zone that contains `name`: `zone` if given, otherwise the longest match in the account.
-    fn find_zone<'a>(
-        &'a self,
-        zone: Option<&'a DomainName>,
-        name: &'a DomainName,
-    ) -> BoxFuture<'a, Result<ProviderZone, Fault>>;
+    async fn find_zone(&self, zone: Option<&DomainName>, name: &DomainName) -> Result<ProviderZone, Fault>;
 
     /// Announces how many different zones [`Self::find_zone`] will look up by name, so that the adapter can list
     /// them together.
@@ -107,19 +105,11 @@ pub trait RecordAdapter: Send + Sync {
     }
 
     /// The records that match `scope`, from all pages.
-    fn list_records<'a>(
-        &'a self,
-        zone: &'a ProviderZone,
-        scope: RecordFilter<'a>,
-    ) -> BoxFuture<'a, Result<Vec<Record>, Fault>>;
+    async fn list_records(&self, zone: &ProviderZone, scope: RecordFilter<'_>) -> Result<Vec<Record>, Fault>;
 
     /// Applies the changes in one zone. Returns one result per change, in order. If the provider rejects the
     /// whole request, every change that was not tried has the fault of that request.
-    fn apply<'a>(
-        &'a self,
-        zone: &'a ProviderZone,
-        changes: &'a [RecordChange],
-    ) -> BoxFuture<'a, Vec<Result<(), Fault>>>;
+    async fn apply(&self, zone: &ProviderZone, changes: &[RecordChange]) -> Vec<Result<(), Fault>>;
 }
 
 /// A record in a listing.
@@ -134,13 +124,10 @@ pub struct ListedRecord {
 }
 
 /// A provider whose API reads and writes whole RRsets.
+#[async_trait]
 pub trait RrSetAdapter: Send + Sync {
     /// Finds the zone that contains `name`: `zone` if given, otherwise the longest match in the account.
-    fn find_zone<'a>(
-        &'a self,
-        zone: Option<&'a DomainName>,
-        name: &'a DomainName,
-    ) -> BoxFuture<'a, Result<ProviderZone, Fault>>;
+    async fn find_zone(&self, zone: Option<&DomainName>, name: &DomainName) -> Result<ProviderZone, Fault>;
 
     /// Every zone in the account; `None` if the provider cannot list them.
     fn list_zones(&self) -> Option<BoxFuture<'_, Result<Vec<ProviderZone>, Fault>>> {
@@ -148,31 +135,21 @@ pub trait RrSetAdapter: Send + Sync {
     }
 
     /// The RRset with this name and type; empty if it does not exist.
-    fn get<'a>(&'a self, zone: &'a ProviderZone, key: &'a RrSetKey) -> BoxFuture<'a, Result<RrSet, Fault>>;
+    async fn get(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault>;
 
     /// The records with this name and type for a listing. Unlike [`RrSetAdapter::get`], it includes disabled
     /// ones.
-    fn list<'a>(
-        &'a self,
-        zone: &'a ProviderZone,
-        key: &'a RrSetKey,
-    ) -> BoxFuture<'a, Result<Vec<ListedRecord>, Fault>> {
-        Box::pin(async move {
-            let RrSet { ttl, values, .. } = self.get(zone, key).await?;
-            let listed = values.into_iter().map(|value| ListedRecord { value, ttl, is_disabled: false });
-            Ok(listed.collect())
-        })
+    async fn list(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<Vec<ListedRecord>, Fault> {
+        let RrSet { ttl, values, .. } = self.get(zone, key).await?;
+        let listed = values.into_iter().map(|value| ListedRecord { value, ttl, is_disabled: false });
+        Ok(listed.collect())
     }
 
     /// The target of the alias (CNAME) at a name. An alias allows no other records (RFC 1034 §3.6.2), so callers ask
     /// before a name gets its first record. `None` if there is no alias, if it cannot be read, or if
     /// [`RrSetAdapter::get`] fails because of it.
-    fn find_alias<'a>(
-        &'a self,
-        _zone: &'a ProviderZone,
-        _name: &'a DomainName,
-    ) -> BoxFuture<'a, Option<String>> {
-        Box::pin(async { None })
+    async fn find_alias(&self, _zone: &ProviderZone, _name: &DomainName) -> Option<String> {
+        None
     }
 
     /// Whether name servers that everybody can ask publish the zones. They show whether a zone delegates a name.
@@ -182,11 +159,7 @@ pub trait RrSetAdapter: Send + Sync {
 
     /// Replaces one RRset in one step. If the RRset no longer has the expected values, it stays unchanged and
     /// the fault is `Unconfirmed`, so that the caller reads it again.
-    fn replace<'a>(
-        &'a self,
-        zone: &'a ProviderZone,
-        step: &'a RrSetReplacement,
-    ) -> BoxFuture<'a, Result<(), Fault>>;
+    async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault>;
 
     /// Replaces several RRsets of one zone in one request. Returns one result per RRset, in order; `None` if
     /// the provider only accepts single RRsets.
@@ -204,12 +177,10 @@ pub trait RrSetAdapter: Send + Sync {
     }
 
     /// Publishes all changes of a zone. It may be called again without a change.
-    fn publish<'a>(&'a self, _zone: &'a ProviderZone) -> BoxFuture<'a, Result<(), Fault>> {
-        Box::pin(async { Ok(()) })
+    async fn publish(&self, _zone: &ProviderZone) -> Result<(), Fault> {
+        Ok(())
     }
 
     /// Like [`Adapter::close`].
-    fn close(&self) -> BoxFuture<'_, ()> {
-        Box::pin(async {})
-    }
+    async fn close(&self) {}
 }

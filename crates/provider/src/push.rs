@@ -5,14 +5,15 @@
 //! adapter. The adapter reports how long a refusal applies, because such providers block clients that repeat
 //! a rejected request.
 
+use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_core::suspension::SuspensionPeriod;
-use dynflare_net::BoxFuture;
 use std::time::Duration;
 
 /// A provider that accepts addresses but cannot show them.
+#[async_trait]
 pub trait PushAdapter: Send + Sync {
     /// The limits that the provider sets for its clients.
     fn limits(&self) -> PushLimits;
@@ -36,10 +37,7 @@ pub trait PushAdapter: Send + Sync {
     /// Sends updates of one account, several names per call if the provider supports it. Returns one result
     /// per update, in order. After a refusal of the whole account, it sends nothing more, and the remaining
     /// updates get the same refusal.
-    fn push<'a>(
-        &'a self,
-        steps: &'a [PushUpdate],
-    ) -> BoxFuture<'a, Vec<Result<PushOutcome, PushUpdateError>>>;
+    async fn push(&self, steps: &[PushUpdate]) -> Vec<Result<PushOutcome, PushUpdateError>>;
 }
 
 /// Three octets of a salted digest: enough to detect changed settings, but too few to verify a guessed

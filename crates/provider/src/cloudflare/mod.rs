@@ -33,6 +33,7 @@ use super::info::{
     ProviderTestEvidence,
 };
 use super::{ProviderZone, RecordAdapter, RecordFilter, RequestBudgets};
+use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RecordChange;
@@ -118,26 +119,21 @@ impl Cloudflare {
     }
 }
 
+#[async_trait]
 impl RecordAdapter for Cloudflare {
     fn permissions(&self) -> Option<BoxFuture<'_, super::CredentialPermissions>> {
         Some(Box::pin(token_verification::fetch_permissions(&self.api)))
     }
 
-    fn preconnect(&self) -> BoxFuture<'_, ()> {
-        Box::pin(self.api.preconnect())
+    async fn preconnect(&self) {
+        self.api.preconnect().await;
     }
 
-    fn find_zone<'a>(
-        &'a self,
-        zone: Option<&'a DomainName>,
-        name: &'a DomainName,
-    ) -> BoxFuture<'a, Result<ProviderZone, Fault>> {
-        Box::pin(async move {
-            match zone {
-                Some(zone) => self.zones.exact(&self.api, zone).await,
-                None => self.zones.longest(&self.api, name).await,
-            }
-        })
+    async fn find_zone(&self, zone: Option<&DomainName>, name: &DomainName) -> Result<ProviderZone, Fault> {
+        match zone {
+            Some(zone) => self.zones.exact(&self.api, zone).await,
+            None => self.zones.longest(&self.api, name).await,
+        }
     }
 
     fn expect_zone_lookups(&self, count: usize) {
@@ -148,30 +144,18 @@ impl RecordAdapter for Cloudflare {
         Some(Box::pin(self.zones.every(&self.api)))
     }
 
-    fn list_records<'a>(
-        &'a self,
-        zone: &'a ProviderZone,
-        scope: RecordFilter<'a>,
-    ) -> BoxFuture<'a, Result<Vec<Record>, Fault>> {
-        Box::pin(async move {
-            records::fetch_records(&self.api, zone, scope).await.map_err(|failure| {
-                self.forget_if_stale(&failure.fault);
-                *failure.fault
-            })
+    async fn list_records(&self, zone: &ProviderZone, scope: RecordFilter<'_>) -> Result<Vec<Record>, Fault> {
+        records::fetch_records(&self.api, zone, scope).await.map_err(|failure| {
+            self.forget_if_stale(&failure.fault);
+            *failure.fault
         })
     }
 
-    fn apply<'a>(
-        &'a self,
-        zone: &'a ProviderZone,
-        changes: &'a [RecordChange],
-    ) -> BoxFuture<'a, Vec<Result<(), Fault>>> {
-        Box::pin(async move {
-            let outcomes = apply::apply(self, zone, changes).await;
-            for fault in outcomes.iter().filter_map(|outcome| outcome.as_ref().err()) {
-                self.forget_if_stale(fault);
-            }
-            outcomes
-        })
+    async fn apply(&self, zone: &ProviderZone, changes: &[RecordChange]) -> Vec<Result<(), Fault>> {
+        let outcomes = apply::apply(self, zone, changes).await;
+        for fault in outcomes.iter().filter_map(|outcome| outcome.as_ref().err()) {
+            self.forget_if_stale(fault);
+        }
+        outcomes
     }
 }

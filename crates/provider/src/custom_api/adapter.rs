@@ -9,6 +9,7 @@ use crate::push::{
     ShortDigest,
 };
 use crate::{ProviderZone, RrSetAdapter};
+use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RrSetReplacement;
@@ -230,19 +231,6 @@ impl CustomApiAdapter {
         self.masker.fault(&fault.with_reply(said.chars().take(200).collect::<String>()))
     }
 
-    async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
-        let value = one(&step.values)?;
-        let _permit = self.permits.acquire().await;
-        if self.read(zone, &step.expect.key).await?.values != step.expect.values {
-            return Err(Fault::new(
-                FaultClass::Unconfirmed,
-                "another program changed the record in the meantime",
-            ));
-        }
-        let filling = TemplateValues { key: &step.expect.key, zone: Some(&zone.name), value, ttl: step.ttl };
-        self.write(&filling).await.map_err(|refused| *refused.fault)
-    }
-
     async fn push_one(&self, step: &PushUpdate) -> Result<PushOutcome, PushUpdateError> {
         let value = one(&step.values).map_err(PushUpdateError::unsent)?;
         let filling = TemplateValues { key: &step.key, zone: step.zone.as_ref(), value, ttl: TTL };
@@ -295,36 +283,34 @@ impl TemplateValues<'_> {
     }
 }
 
+#[async_trait]
 impl RrSetAdapter for CustomApiAdapter {
-    fn find_zone<'a>(
-        &'a self,
-        zone: Option<&'a DomainName>,
-        _name: &'a DomainName,
-    ) -> BoxFuture<'a, Result<ProviderZone, Fault>> {
-        Box::pin(async move {
-            let zone = zone.ok_or_else(|| {
-                Fault::new(FaultClass::Invalid, "the record needs a zone instead of `auto`")
-            })?;
-            Ok(ProviderZone { name: zone.clone(), id: zone.to_string() })
-        })
+    async fn find_zone(&self, zone: Option<&DomainName>, _name: &DomainName) -> Result<ProviderZone, Fault> {
+        let zone =
+            zone.ok_or_else(|| Fault::new(FaultClass::Invalid, "the record needs a zone instead of `auto`"))?;
+        Ok(ProviderZone { name: zone.clone(), id: zone.to_string() })
     }
 
-    fn get<'a>(&'a self, zone: &'a ProviderZone, key: &'a RrSetKey) -> BoxFuture<'a, Result<RrSet, Fault>> {
-        Box::pin(async move {
-            let _permit = self.permits.acquire().await;
-            self.read(zone, key).await
-        })
+    async fn get(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
+        let _permit = self.permits.acquire().await;
+        self.read(zone, key).await
     }
 
-    fn replace<'a>(
-        &'a self,
-        zone: &'a ProviderZone,
-        step: &'a RrSetReplacement,
-    ) -> BoxFuture<'a, Result<(), Fault>> {
-        Box::pin(self.replace(zone, step))
+    async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
+        let value = one(&step.values)?;
+        let _permit = self.permits.acquire().await;
+        if self.read(zone, &step.expect.key).await?.values != step.expect.values {
+            return Err(Fault::new(
+                FaultClass::Unconfirmed,
+                "another program changed the record in the meantime",
+            ));
+        }
+        let filling = TemplateValues { key: &step.expect.key, zone: Some(&zone.name), value, ttl: step.ttl };
+        self.write(&filling).await.map_err(|refused| *refused.fault)
     }
 }
 
+#[async_trait]
 impl PushAdapter for CustomApiAdapter {
     fn limits(&self) -> PushLimits {
         PushLimits {
@@ -346,24 +332,18 @@ impl PushAdapter for CustomApiAdapter {
         [a, b, c]
     }
 
-    fn push<'a>(
-        &'a self,
-        steps: &'a [PushUpdate],
-    ) -> BoxFuture<'a, Vec<Result<PushOutcome, PushUpdateError>>> {
-        Box::pin(async move {
-            let mut results: Vec<Result<PushOutcome, PushUpdateError>> = Vec::new();
-            for step in steps {
-                let ended = results.iter().find_map(|one| {
-                    let refused =
-                        one.as_ref().err().filter(|refused| refused.scope == ReplyScope::Account)?;
-                    Some(PushUpdateError { may_have_been_sent: false, ..refused.clone() })
-                });
-                results.push(match ended {
-                    Some(refused) => Err(refused),
-                    None => self.push_one(step).await,
-                });
-            }
-            results
-        })
+    async fn push(&self, steps: &[PushUpdate]) -> Vec<Result<PushOutcome, PushUpdateError>> {
+        let mut results: Vec<Result<PushOutcome, PushUpdateError>> = Vec::new();
+        for step in steps {
+            let ended = results.iter().find_map(|one| {
+                let refused = one.as_ref().err().filter(|refused| refused.scope == ReplyScope::Account)?;
+                Some(PushUpdateError { may_have_been_sent: false, ..refused.clone() })
+            });
+            results.push(match ended {
+                Some(refused) => Err(refused),
+                None => self.push_one(step).await,
+            });
+        }
+        results
     }
 }

@@ -11,6 +11,7 @@ use super::rrset_writes::{new_sets, write_rrsets};
 use super::zones::RestZoneCache;
 use crate::join_all::join_all;
 use crate::{ListedRecord, ProviderZone, RrSetAdapter};
+use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RrSetReplacement;
@@ -54,56 +55,11 @@ impl RestAdapter {
         Ok((CurrentRecords::new(self.client.row, zone, key, records), rest))
     }
 
-    async fn get(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
-        // The configuration check cannot know this if the zone is `auto`.
-        let info = self.client.info;
-        if key.name == zone.name && !info.capabilities.apex {
-            let description = format!("{} does not support records for the zone itself", info.name);
-            return Err(Fault { hint: info.apex_hint(), ..Fault::new(FaultClass::Invalid, description) });
-        }
-        let (current, _) = self.read(zone, key).await.inspect_err(|fault| self.zones.forget_after(fault))?;
-        let set = current.rrset(self.client.info.min_ttl)?;
-        match self.min_ttl(zone, &set).await {
-            Some(min_ttl) => current.rrset(min_ttl),
-            None => Ok(set),
-        }
-    }
-
     /// The minimum TTL of a new RRset in this zone, if it differs between zones.
     async fn min_ttl(&self, zone: &ProviderZone, set: &RrSet) -> Option<u32> {
         let (request, at) = self.client.api.extras.min_ttl_request(zone).filter(|_| set.values.is_empty())?;
         // Without a response, the provider's general minimum applies.
         self.client.send(request, RequestEffect::Read, RequestSubject::Zone).await.ok()?.json.ttl(at)
-    }
-
-    async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
-        let (client, query) = (&self.client, self.query(zone, &step.expect.key));
-        let _guard = client.write_lock.lock().await;
-        let (current, rest) = self.read(zone, query.key).await?;
-        let edits = current.edits(step, |ttl| client.valid_ttl(ttl))?;
-        if let Some(reason) = (client.api.value_error)(query.account, &step.values) {
-            return Err(Fault::new(FaultClass::Invalid, reason));
-        }
-        if let Some(obstacle) = client.api.extras.zone_obstacle(&rest) {
-            return Err(obstacle);
-        }
-        let mut done = 0;
-        let written = match client.row.writes {
-            ApiWrites::Records(writes) => write_records(client, writes, &query, &edits, &mut done).await,
-            ApiWrites::RrSets { replace, delete } => {
-                let request =
-                    |set: &NewRrSet<'_>| if set.records.is_empty() { delete(set) } else { replace(set) };
-                write_rrsets(client, request, &query, &edits, &mut done).await
-            }
-            ApiWrites::WholeZone(write) => {
-                write_rrsets(client, |set| write(set, &rest), &query, &edits, &mut done).await
-            }
-        };
-        match written.inspect_err(|fault| self.zones.forget_after(fault)) {
-            // The caller reads the records again, because a part of them has changed.
-            Err(fault) if done > 0 => Err(Fault { class: FaultClass::Unconfirmed, ..fault }),
-            written => written,
-        }
     }
 
     /// Replaces RRsets with one request. If it is rejected, they are replaced one by one, so that only the cause fails.
@@ -146,65 +102,77 @@ impl RestAdapter {
         }
         Ok(())
     }
-
-    async fn publish(&self, zone: &ProviderZone) -> Result<(), Fault> {
-        if let Some(request) = (self.client.api.publish)(zone) {
-            let _guard = self.client.write_lock.lock().await;
-            self.client.send(request, RequestEffect::Write, RequestSubject::Zone).await?;
-        }
-        Ok(())
-    }
 }
 
+#[async_trait]
 impl RrSetAdapter for RestAdapter {
-    fn find_zone<'a>(
-        &'a self,
-        zone: Option<&'a DomainName>,
-        name: &'a DomainName,
-    ) -> BoxFuture<'a, Result<ProviderZone, Fault>> {
-        Box::pin(self.zones.locate(&self.client, zone, name))
+    async fn find_zone(&self, zone: Option<&DomainName>, name: &DomainName) -> Result<ProviderZone, Fault> {
+        self.zones.locate(&self.client, zone, name).await
     }
 
     fn list_zones(&self) -> Option<BoxFuture<'_, Result<Vec<ProviderZone>, Fault>>> {
         self.zones.list_zones(&self.client)
     }
 
-    fn get<'a>(&'a self, zone: &'a ProviderZone, key: &'a RrSetKey) -> BoxFuture<'a, Result<RrSet, Fault>> {
-        Box::pin(self.get(zone, key))
+    async fn get(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
+        // The configuration check cannot know this if the zone is `auto`.
+        let info = self.client.info;
+        if key.name == zone.name && !info.capabilities.apex {
+            let description = format!("{} does not support records for the zone itself", info.name);
+            return Err(Fault { hint: info.apex_hint(), ..Fault::new(FaultClass::Invalid, description) });
+        }
+        let (current, _) = self.read(zone, key).await.inspect_err(|fault| self.zones.forget_after(fault))?;
+        let set = current.rrset(self.client.info.min_ttl)?;
+        match self.min_ttl(zone, &set).await {
+            Some(min_ttl) => current.rrset(min_ttl),
+            None => Ok(set),
+        }
     }
 
-    fn list<'a>(
-        &'a self,
-        zone: &'a ProviderZone,
-        key: &'a RrSetKey,
-    ) -> BoxFuture<'a, Result<Vec<ListedRecord>, Fault>> {
-        Box::pin(async move { self.read(zone, key).await?.0.listing() })
+    async fn list(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<Vec<ListedRecord>, Fault> {
+        self.read(zone, key).await?.0.listing()
     }
 
-    fn find_alias<'a>(
-        &'a self,
-        zone: &'a ProviderZone,
-        name: &'a DomainName,
-    ) -> BoxFuture<'a, Option<String>> {
-        Box::pin(async move {
-            let key = RrSetKey { name: name.clone(), rtype: RecordType::Cname };
-            if !self.client.api.has_aliases {
-                return None;
-            }
-            self.read(zone, &key).await.ok()?.0.alias_target()
-        })
+    async fn find_alias(&self, zone: &ProviderZone, name: &DomainName) -> Option<String> {
+        let key = RrSetKey { name: name.clone(), rtype: RecordType::Cname };
+        if !self.client.api.has_aliases {
+            return None;
+        }
+        self.read(zone, &key).await.ok()?.0.alias_target()
     }
 
     fn has_public_zones(&self) -> bool {
         self.client.info.has_public_zones()
     }
 
-    fn replace<'a>(
-        &'a self,
-        zone: &'a ProviderZone,
-        step: &'a RrSetReplacement,
-    ) -> BoxFuture<'a, Result<(), Fault>> {
-        Box::pin(self.replace(zone, step))
+    async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
+        let (client, query) = (&self.client, self.query(zone, &step.expect.key));
+        let _guard = client.write_lock.lock().await;
+        let (current, rest) = self.read(zone, query.key).await?;
+        let edits = current.edits(step, |ttl| client.valid_ttl(ttl))?;
+        if let Some(reason) = (client.api.value_error)(query.account, &step.values) {
+            return Err(Fault::new(FaultClass::Invalid, reason));
+        }
+        if let Some(obstacle) = client.api.extras.zone_obstacle(&rest) {
+            return Err(obstacle);
+        }
+        let mut done = 0;
+        let written = match client.row.writes {
+            ApiWrites::Records(writes) => write_records(client, writes, &query, &edits, &mut done).await,
+            ApiWrites::RrSets { replace, delete } => {
+                let request =
+                    |set: &NewRrSet<'_>| if set.records.is_empty() { delete(set) } else { replace(set) };
+                write_rrsets(client, request, &query, &edits, &mut done).await
+            }
+            ApiWrites::WholeZone(write) => {
+                write_rrsets(client, |set| write(set, &rest), &query, &edits, &mut done).await
+            }
+        };
+        match written.inspect_err(|fault| self.zones.forget_after(fault)) {
+            // The caller reads the records again, because a part of them has changed.
+            Err(fault) if done > 0 => Err(Fault { class: FaultClass::Unconfirmed, ..fault }),
+            written => written,
+        }
     }
 
     fn replace_all<'a>(
@@ -226,11 +194,15 @@ impl RrSetAdapter for RestAdapter {
         (self.client.api.publish)(zone).is_some()
     }
 
-    fn publish<'a>(&'a self, zone: &'a ProviderZone) -> BoxFuture<'a, Result<(), Fault>> {
-        Box::pin(self.publish(zone))
+    async fn publish(&self, zone: &ProviderZone) -> Result<(), Fault> {
+        if let Some(request) = (self.client.api.publish)(zone) {
+            let _guard = self.client.write_lock.lock().await;
+            self.client.send(request, RequestEffect::Write, RequestSubject::Zone).await?;
+        }
+        Ok(())
     }
 
-    fn close(&self) -> BoxFuture<'_, ()> {
-        Box::pin(self.client.close())
+    async fn close(&self) {
+        self.client.close().await;
     }
 }

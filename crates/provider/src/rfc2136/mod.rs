@@ -26,6 +26,7 @@ use crate::info::{
     ALL_TYPES, AdapterKind, AttributeKind, ProviderCapabilities, ProviderInfo, ProviderTestEvidence,
 };
 use crate::{ProviderZone, RrSetAdapter};
+use async_trait::async_trait;
 use domain::base::Rtype;
 use domain::base::iana::Rcode;
 use domain::tsig::Key;
@@ -112,28 +113,6 @@ impl Rfc2136 {
         }
     }
 
-    async fn locate(&self, zone: Option<&DomainName>, name: &DomainName) -> Result<ProviderZone, Fault> {
-        if let Some(zone) = zone {
-            return Ok(ProviderZone { name: zone.clone(), id: zone.to_string() });
-        }
-        let mut at = Some(name.clone());
-        while let Some(asked) = at {
-            let response = self.ask(&encode_name(&asked), Rtype::SOA).await?;
-            if !response.message.header().aa() {
-                break;
-            }
-            let owner = response.soa_owner().and_then(|owner| DomainName::parse(&owner.to_string()).ok());
-            if let Some(zone) = owner.filter(|zone| name.is_within(zone)) {
-                return Ok(ProviderZone { id: zone.to_string(), name: zone });
-            }
-            // If the name is an alias, its parent is in the same zone, because an apex cannot be one.
-            at = asked.parent();
-        }
-        let description = format!("{} is not authoritative for {name}", self.server);
-        Err(Fault::new(FaultClass::NoSuchZone, description)
-            .with_hint("set `server` to the zone's primary server, or set the zone in the record"))
-    }
-
     /// The RRset in the server's response, which may come from a wildcard. If the name is an alias, it is the
     /// CNAME RRset.
     async fn query_rrset(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
@@ -182,30 +161,6 @@ impl Rfc2136 {
         }
     }
 
-    async fn get(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
-        // If the name does not exist, a query for `*` below its parent is answered by the same wildcard. For a
-        // name that is a wildcard itself, that is the next one above it.
-        let parent = key.name.parent();
-        let parent = if key.name.is_wildcard() { parent.and_then(|parent| parent.parent()) } else { parent };
-        let parent = parent.filter(|parent| parent.is_within(&zone.name));
-        let Some(wildcard) = parent.and_then(|parent| DomainName::parse(&format!("*.{parent}")).ok()) else {
-            return without_alias(self.query_rrset(zone, key).await?, key);
-        };
-        let wildcard = RrSetKey { name: wildcard, rtype: key.rtype };
-        let (set, other) = tokio::join!(self.query_rrset(zone, key), self.query_rrset(zone, &wildcard));
-        let set = set?;
-        if set.values.is_empty() {
-            return Ok(set);
-        }
-        let other = other?;
-        let is_same = (other.key.rtype, &other.values) == (set.key.rtype, &set.values);
-        if !is_same || self.is_explicit(zone, &set).await? {
-            return without_alias(set, key);
-        }
-        // The wildcard is not a record of this name (RFC 4592 §3.3.1), so the name can have its own.
-        Ok(RrSet { key: key.clone(), ttl: None, values: Vec::new() })
-    }
-
     /// Whether the name itself has these values, and not just a wildcard.
     async fn is_explicit(&self, zone: &ProviderZone, set: &RrSet) -> Result<bool, Fault> {
         let values = encoded(set.key.rtype, &set.values)?;
@@ -218,21 +173,6 @@ impl Rfc2136 {
             Rcode::NXRRSET | Rcode::NXDOMAIN => Ok(false),
             _ => Err(refused(&response, RequestEffect::Write)),
         }
-    }
-
-    async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
-        let RrSetReplacement { expect, values, ttl } = step;
-        let rtype = expect.key.rtype;
-        let before = encoded(rtype, &expect.values)?;
-        let after = encoded(rtype, values)?;
-        let set = WireRrSet { name: &expect.key.name, rtype, values: &before };
-        let replacement = WireReplacement { expect: set, values: &after, ttl: *ttl };
-        let request = Rfc2136Request::replace(&encode_name(&zone.name), &[replacement], self.signer.as_ref());
-        let response = self.send(&request, RequestEffect::Write).await?;
-        if response.rcode != Rcode::NOERROR {
-            return Err(refused(&response, RequestEffect::Write));
-        }
-        self.confirm(zone, &expect.key, &after).await
     }
 
     /// Checks that the server returns the new values after an update.
@@ -299,25 +239,67 @@ fn refused(response: &Rfc2136Response, effect: RequestEffect) -> Fault {
     Rfc2136Refusal { rcode, tsig, signature, effect }.fault()
 }
 
+#[async_trait]
 impl RrSetAdapter for Rfc2136 {
-    fn find_zone<'a>(
-        &'a self,
-        zone: Option<&'a DomainName>,
-        name: &'a DomainName,
-    ) -> BoxFuture<'a, Result<ProviderZone, Fault>> {
-        Box::pin(self.locate(zone, name))
+    async fn find_zone(&self, zone: Option<&DomainName>, name: &DomainName) -> Result<ProviderZone, Fault> {
+        if let Some(zone) = zone {
+            return Ok(ProviderZone { name: zone.clone(), id: zone.to_string() });
+        }
+        let mut at = Some(name.clone());
+        while let Some(asked) = at {
+            let response = self.ask(&encode_name(&asked), Rtype::SOA).await?;
+            if !response.message.header().aa() {
+                break;
+            }
+            let owner = response.soa_owner().and_then(|owner| DomainName::parse(&owner.to_string()).ok());
+            if let Some(zone) = owner.filter(|zone| name.is_within(zone)) {
+                return Ok(ProviderZone { id: zone.to_string(), name: zone });
+            }
+            // If the name is an alias, its parent is in the same zone, because an apex cannot be one.
+            at = asked.parent();
+        }
+        let description = format!("{} is not authoritative for {name}", self.server);
+        Err(Fault::new(FaultClass::NoSuchZone, description)
+            .with_hint("set `server` to the zone's primary server, or set the zone in the record"))
     }
 
-    fn get<'a>(&'a self, zone: &'a ProviderZone, key: &'a RrSetKey) -> BoxFuture<'a, Result<RrSet, Fault>> {
-        Box::pin(self.get(zone, key))
+    async fn get(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
+        // If the name does not exist, a query for `*` below its parent is answered by the same wildcard. For a
+        // name that is a wildcard itself, that is the next one above it.
+        let parent = key.name.parent();
+        let parent = if key.name.is_wildcard() { parent.and_then(|parent| parent.parent()) } else { parent };
+        let parent = parent.filter(|parent| parent.is_within(&zone.name));
+        let Some(wildcard) = parent.and_then(|parent| DomainName::parse(&format!("*.{parent}")).ok()) else {
+            return without_alias(self.query_rrset(zone, key).await?, key);
+        };
+        let wildcard = RrSetKey { name: wildcard, rtype: key.rtype };
+        let (set, other) = tokio::join!(self.query_rrset(zone, key), self.query_rrset(zone, &wildcard));
+        let set = set?;
+        if set.values.is_empty() {
+            return Ok(set);
+        }
+        let other = other?;
+        let is_same = (other.key.rtype, &other.values) == (set.key.rtype, &set.values);
+        if !is_same || self.is_explicit(zone, &set).await? {
+            return without_alias(set, key);
+        }
+        // The wildcard is not a record of this name (RFC 4592 §3.3.1), so the name can have its own.
+        Ok(RrSet { key: key.clone(), ttl: None, values: Vec::new() })
     }
 
-    fn replace<'a>(
-        &'a self,
-        zone: &'a ProviderZone,
-        step: &'a RrSetReplacement,
-    ) -> BoxFuture<'a, Result<(), Fault>> {
-        Box::pin(self.replace(zone, step))
+    async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
+        let RrSetReplacement { expect, values, ttl } = step;
+        let rtype = expect.key.rtype;
+        let before = encoded(rtype, &expect.values)?;
+        let after = encoded(rtype, values)?;
+        let set = WireRrSet { name: &expect.key.name, rtype, values: &before };
+        let replacement = WireReplacement { expect: set, values: &after, ttl: *ttl };
+        let request = Rfc2136Request::replace(&encode_name(&zone.name), &[replacement], self.signer.as_ref());
+        let response = self.send(&request, RequestEffect::Write).await?;
+        if response.rcode != Rcode::NOERROR {
+            return Err(refused(&response, RequestEffect::Write));
+        }
+        self.confirm(zone, &expect.key, &after).await
     }
 
     fn replace_all<'a>(

@@ -14,6 +14,7 @@ use crate::push::{
     PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError, RefusalKind,
     ReplyScope, ShortDigest,
 };
+use async_trait::async_trait;
 use domain::utils::base64;
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -326,6 +327,7 @@ impl UpdateUrlAdapter {
     }
 }
 
+#[async_trait]
 impl PushAdapter for UpdateUrlAdapter {
     fn limits(&self) -> PushLimits {
         PushLimits {
@@ -353,44 +355,39 @@ impl PushAdapter for UpdateUrlAdapter {
         self.definition.replies.refusal_kind(refusal)
     }
 
-    fn push<'a>(
-        &'a self,
-        steps: &'a [PushUpdate],
-    ) -> BoxFuture<'a, Vec<Result<PushOutcome, PushUpdateError>>> {
-        Box::pin(async move {
-            let (calls, refusals) = call::plan(&self.definition, &self.variant, steps);
-            let mut results: BTreeMap<usize, Result<PushOutcome, PushUpdateError>> =
-                refusals.into_iter().map(|(index, error)| (index, Err(error))).collect();
-            let mut ended: Option<PushUpdateError> = None;
-            let mut calls = VecDeque::from(calls);
-            while let Some(call) = calls.pop_front() {
-                let (outcomes, ignored) = match &ended {
-                    Some(error) => (vec![Err(error.clone()); call.names.len()], Vec::new()),
-                    None => self.send_call(&call).await,
-                };
-                if let Some(single_calls) = self.split_refused(&call, &outcomes) {
-                    calls = single_calls.into_iter().chain(calls).collect();
-                    continue;
-                }
-                let is_ignored = |index: &usize| {
-                    let value = steps[*index].values.first().and_then(|value| value.parse().ok());
-                    value.is_some_and(|address| ignored.contains(&address))
-                };
-                ended = ended.or_else(|| outcomes.iter().find_map(|one| ends(one.as_ref().err()?)));
-                for ((_, indices), outcome) in call.names.iter().zip(outcomes) {
-                    let of_index = |index: &usize| match &outcome {
-                        Ok(_) if is_ignored(index) => Err(PushUpdateError::retryable(
-                            Fault::new(FaultClass::Invalid, "the server only accepted the other address")
-                                .with_hint(ONE_ADDRESS_HINT),
-                        )),
-                        other => other.clone(),
-                    };
-                    results.extend(indices.iter().map(|index| (*index, of_index(index))));
-                }
+    async fn push(&self, steps: &[PushUpdate]) -> Vec<Result<PushOutcome, PushUpdateError>> {
+        let (calls, refusals) = call::plan(&self.definition, &self.variant, steps);
+        let mut results: BTreeMap<usize, Result<PushOutcome, PushUpdateError>> =
+            refusals.into_iter().map(|(index, error)| (index, Err(error))).collect();
+        let mut ended: Option<PushUpdateError> = None;
+        let mut calls = VecDeque::from(calls);
+        while let Some(call) = calls.pop_front() {
+            let (outcomes, ignored) = match &ended {
+                Some(error) => (vec![Err(error.clone()); call.names.len()], Vec::new()),
+                None => self.send_call(&call).await,
+            };
+            if let Some(single_calls) = self.split_refused(&call, &outcomes) {
+                calls = single_calls.into_iter().chain(calls).collect();
+                continue;
             }
-            let unanswered = || Err(PushUpdateError::unconfirmed("no request was sent for this update"));
-            (0..steps.len()).map(|index| results.remove(&index).unwrap_or_else(unanswered)).collect()
-        })
+            let is_ignored = |index: &usize| {
+                let value = steps[*index].values.first().and_then(|value| value.parse().ok());
+                value.is_some_and(|address| ignored.contains(&address))
+            };
+            ended = ended.or_else(|| outcomes.iter().find_map(|one| ends(one.as_ref().err()?)));
+            for ((_, indices), outcome) in call.names.iter().zip(outcomes) {
+                let of_index = |index: &usize| match &outcome {
+                    Ok(_) if is_ignored(index) => Err(PushUpdateError::retryable(
+                        Fault::new(FaultClass::Invalid, "the server only accepted the other address")
+                            .with_hint(ONE_ADDRESS_HINT),
+                    )),
+                    other => other.clone(),
+                };
+                results.extend(indices.iter().map(|index| (*index, of_index(index))));
+            }
+        }
+        let unanswered = || Err(PushUpdateError::unconfirmed("no request was sent for this update"));
+        (0..steps.len()).map(|index| results.remove(&index).unwrap_or_else(unanswered)).collect()
     }
 }
 

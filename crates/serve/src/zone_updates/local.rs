@@ -4,6 +4,7 @@
 //! number. The name server makes a change durable before it answers with it, so nothing is saved here.
 
 use super::LocalZoneReader;
+use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RrSetReplacement;
@@ -51,34 +52,25 @@ fn fault(error: &ChangeError) -> Fault {
     Fault::new(class, error.to_string())
 }
 
+#[async_trait]
 impl RrSetAdapter for LocalProvider {
-    fn find_zone<'a>(
-        &'a self,
-        zone: Option<&'a DomainName>,
-        name: &'a DomainName,
-    ) -> BoxFuture<'a, Result<ProviderZone, Fault>> {
+    async fn find_zone(&self, zone: Option<&DomainName>, name: &DomainName) -> Result<ProviderZone, Fault> {
         let zone = zone.cloned().or_else(|| {
             let zones = self.0.get().zones();
             name.longest_zone(zones.iter().map(|zone| &zone.name)).cloned()
         });
         let none = || Fault::new(FaultClass::NoSuchZone, format!("{name} is not in a zone of this server"));
-        Box::pin(std::future::ready(
-            zone.map(|name| ProviderZone { id: name.to_string(), name }).ok_or_else(none),
-        ))
+        zone.map(|name| ProviderZone { id: name.to_string(), name }).ok_or_else(none)
     }
 
-    fn get<'a>(&'a self, _: &'a ProviderZone, key: &'a RrSetKey) -> BoxFuture<'a, Result<RrSet, Fault>> {
+    async fn get(&self, _: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
         let set = self.0.get().rrset(&key.name, key.rtype);
         let set = set.unwrap_or_else(|| RrSet { key: key.clone(), ttl: None, values: Vec::new() });
-        Box::pin(std::future::ready(Ok(set)))
+        Ok(set)
     }
 
-    fn replace<'a>(
-        &'a self,
-        zone: &'a ProviderZone,
-        step: &'a RrSetReplacement,
-    ) -> BoxFuture<'a, Result<(), Fault>> {
-        Box::pin(self.change(zone, vec![change(step)]))
+    async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
+        self.change(zone, vec![change(step)]).await
     }
 
     fn replace_all<'a>(

@@ -5,6 +5,7 @@ mod late_writes;
 mod shared;
 
 use super::*;
+use async_trait::async_trait;
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::quorum::QuorumRules;
 use dynflare_core::record::RrSet;
@@ -36,54 +37,42 @@ struct Held {
 
 struct Fake(Arc<Held>);
 
+#[async_trait]
 impl RrSetAdapter for Fake {
-    fn find_zone<'a>(
-        &'a self,
-        zone: Option<&'a DomainName>,
-        _: &'a DomainName,
-    ) -> BoxFuture<'a, Result<ProviderZone, Fault>> {
+    async fn find_zone(&self, zone: Option<&DomainName>, _: &DomainName) -> Result<ProviderZone, Fault> {
         let name = zone.expect("the zone is given").clone();
-        Box::pin(async move { Ok(ProviderZone { id: name.to_string(), name }) })
+        Ok(ProviderZone { id: name.to_string(), name })
     }
 
-    fn get<'a>(&'a self, _: &'a ProviderZone, key: &'a RrSetKey) -> BoxFuture<'a, Result<RrSet, Fault>> {
-        Box::pin(async move {
-            self.0.reads.fetch_add(1, Ordering::SeqCst);
-            let _open = self.0.lock.read().await;
-            if let Some(fault) = self.0.fault.lock().expect("no panic").clone() {
-                return Err(fault);
-            }
-            let values = self.0.sets.lock().expect("no panic").get(key).cloned().unwrap_or_default();
-            Ok(RrSet { key: key.clone(), ttl: (!values.is_empty()).then_some(60), values })
-        })
+    async fn get(&self, _: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
+        self.0.reads.fetch_add(1, Ordering::SeqCst);
+        let _open = self.0.lock.read().await;
+        if let Some(fault) = self.0.fault.lock().expect("no panic").clone() {
+            return Err(fault);
+        }
+        let values = self.0.sets.lock().expect("no panic").get(key).cloned().unwrap_or_default();
+        Ok(RrSet { key: key.clone(), ttl: (!values.is_empty()).then_some(60), values })
     }
 
-    fn replace<'a>(
-        &'a self,
-        _: &'a ProviderZone,
-        step: &'a RrSetReplacement,
-    ) -> BoxFuture<'a, Result<(), Fault>> {
-        Box::pin(async move {
-            self.0.writes.fetch_add(1, Ordering::SeqCst);
-            if *self.0.denied_type.lock().expect("no panic") == Some(step.expect.key.rtype) {
-                return Err(Fault::new(FaultClass::Denied, "the server refused the update"));
-            }
-            if self
-                .0
-                .stalled_writes
-                .fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1))
-                .is_ok()
-            {
-                return Err(Fault::new(FaultClass::Unconfirmed, "no response"));
-            }
-            self.0.sets.lock().expect("no panic").insert(step.expect.key.clone(), step.values.clone());
-            Ok(())
-        })
+    async fn replace(&self, _: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
+        self.0.writes.fetch_add(1, Ordering::SeqCst);
+        if *self.0.denied_type.lock().expect("no panic") == Some(step.expect.key.rtype) {
+            return Err(Fault::new(FaultClass::Denied, "the server refused the update"));
+        }
+        if self
+            .0
+            .stalled_writes
+            .fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1))
+            .is_ok()
+        {
+            return Err(Fault::new(FaultClass::Unconfirmed, "no response"));
+        }
+        self.0.sets.lock().expect("no panic").insert(step.expect.key.clone(), step.values.clone());
+        Ok(())
     }
 
-    fn close(&self) -> BoxFuture<'_, ()> {
+    async fn close(&self) {
         self.0.ended_sessions.fetch_add(1, Ordering::SeqCst);
-        Box::pin(std::future::ready(()))
     }
 }
 
