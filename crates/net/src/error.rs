@@ -208,6 +208,16 @@ pub enum RequestEffect {
     Write,
 }
 
+impl RequestEffect {
+    /// The class of the fault if the response is not understood. A write may have been applied nevertheless.
+    pub fn unclear_class(self) -> FaultClass {
+        match self {
+            Self::Read => FaultClass::Unexpected,
+            Self::Write => FaultClass::Unconfirmed,
+        }
+    }
+}
+
 impl NetError {
     /// Whether the server may have received the request.
     pub fn may_have_been_sent(&self) -> bool {

@@ -56,8 +56,6 @@ pub struct StunAttribute<'a> {
     pub kind: u16,
     /// The value without padding.
     pub value: &'a [u8],
-    /// Whether it is a correct FINGERPRINT at the end of the message.
-    pub is_fingerprint: bool,
 }
 
 /// An attribute that exceeds the message, or a FINGERPRINT that is incorrect or not the last attribute.
@@ -68,19 +66,12 @@ pub struct InvalidStunAttribute;
 pub fn attributes(octets: &[u8]) -> impl Iterator<Item = Result<StunAttribute<'_>, InvalidStunAttribute>> {
     let mut offset = HEADER;
     std::iter::from_fn(move || {
-        if offset >= octets.len() {
-            return (offset > octets.len()).then(|| {
-                // The padding of the last attribute is missing. This is reported once.
-                offset = octets.len();
-                Err(InvalidStunAttribute)
-            });
-        }
-        let read = attribute(octets, offset);
-        offset = match read {
-            Some((_, next)) => next,
-            None => octets.len(),
-        };
-        Some(read.map(|(attribute, _)| attribute).ok_or(InvalidStunAttribute))
+        // If the padding of the last attribute is missing, the offset is after the end. That is an error, too.
+        (offset != octets.len()).then(|| {
+            let read = attribute(octets, offset);
+            offset = read.map_or(octets.len(), |(_, next)| next);
+            read.map(|(attribute, _)| attribute).ok_or(InvalidStunAttribute)
+        })
     })
 }
 
@@ -90,14 +81,13 @@ fn attribute(octets: &[u8], offset: usize) -> Option<(StunAttribute<'_>, usize)>
     let length = usize::from(u16::from_be_bytes([head[2], head[3]]));
     let value = octets.get(offset + 4..offset + 4 + length)?;
     let next = offset + 4 + length.next_multiple_of(4);
-    let is_fingerprint = kind == FINGERPRINT;
-    if is_fingerprint {
+    if kind == FINGERPRINT {
         let sum = u32::from_be_bytes(value.try_into().ok()?);
         if sum != crc32(&octets[..offset]) ^ FINGERPRINT_XOR || next != octets.len() {
             return None;
         }
     }
-    Some((StunAttribute { kind, value, is_fingerprint }, next))
+    Some((StunAttribute { kind, value }, next))
 }
 
 /// Adds an attribute and updates the length in the header.

@@ -10,8 +10,8 @@ use dynflare_datagram::{AllowedRate, DatagramServer, IncomingDatagram, KeyedRate
 use dynflare_net::accept::{AcceptLimits, accept_connections};
 use dynflare_net::http_server::connection_slots::{ConnectionSlot, ConnectionSlots};
 use dynflare_net::stun::{
-    ERROR, ERROR_CODE, HEADER, MAPPED_ADDRESS, MESSAGE_INTEGRITY, MESSAGE_INTEGRITY_SHA256, REQUEST, SUCCESS,
-    UNKNOWN_ATTRIBUTES, XOR_MAPPED_ADDRESS, append_fingerprint, attributes, body_length,
+    ERROR, ERROR_CODE, FINGERPRINT, HEADER, MAPPED_ADDRESS, MESSAGE_INTEGRITY, MESSAGE_INTEGRITY_SHA256,
+    REQUEST, SUCCESS, UNKNOWN_ATTRIBUTES, XOR_MAPPED_ADDRESS, append_fingerprint, attributes, body_length,
     body_length_any_version, encode_address, push,
 };
 use std::io;
@@ -140,7 +140,7 @@ fn answer(octets: &[u8], from: SocketAddr) -> Option<Vec<u8>> {
     let (mut unknown, mut is_signed, mut has_fingerprint) = (Vec::new(), false, false);
     for attribute in attributes(octets) {
         let attribute = attribute.ok()?;
-        has_fingerprint |= attribute.is_fingerprint;
+        has_fingerprint |= attribute.kind == FINGERPRINT;
         match attribute.kind {
             MESSAGE_INTEGRITY | MESSAGE_INTEGRITY_SHA256 => is_signed = true,
             // Attributes after the message integrity are ignored (§14.5).

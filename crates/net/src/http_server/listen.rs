@@ -7,7 +7,6 @@
 
 use super::connection_slots::{ConnectionSlot, ConnectionSlots};
 use super::tls::TlsIdentity;
-use super::write_timeout::WriteTimeoutStream;
 use super::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
 use crate::ByteStream;
 use crate::accept::{AcceptLimits, accept_until};
@@ -30,6 +29,7 @@ use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinSet;
+use tokio_io_timeout::TimeoutWriter;
 
 /// The limits of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -225,7 +225,7 @@ impl ConnectionHandler {
                 Ok::<_, Infallible>(response(self.reply(request, caller, slot).await, is_last))
             }
         });
-        let stream = TokioIo::new(WriteTimeoutStream::new(stream, self.limits.step_timeout));
+        let stream = TokioIo::new(with_write_timeout(stream, self.limits.step_timeout));
         let connection = http1::Builder::new()
             .timer(TokioTimer::new())
             .header_read_timeout(self.limits.step_timeout)
@@ -308,6 +308,13 @@ impl ConnectionHandler {
     }
 }
 
+/// Ends a connection whose client does not read the response for this long.
+fn with_write_timeout(stream: impl ByteStream, timeout: Duration) -> impl ByteStream {
+    let mut stream = TimeoutWriter::new(stream);
+    stream.set_timeout(Some(timeout));
+    Box::pin(stream)
+}
+
 fn response(reply: ServerResponse, is_last: bool) -> Response<Full<Bytes>> {
     let ServerResponse { status, content_type, body, headers: extra_headers } = reply;
     let mut response = Response::new(Full::from(body));
@@ -323,4 +330,33 @@ fn response(reply: ServerResponse, is_last: bool) -> Response<Full<Bytes>> {
         headers.insert(CONNECTION, HeaderValue::from_static("close"));
     }
     response
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+    /// Advances the paused clock of the test.
+    async fn pass(time: Duration) {
+        tokio::time::sleep(time).await;
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_client_that_reads_nothing_times_out() {
+        let (server, mut client) = tokio::io::duplex(8);
+        let mut stream = with_write_timeout(server, Duration::from_secs(5));
+        let reader = tokio::spawn(async move {
+            let mut buffer = [0; 4];
+            for _ in 0..4 {
+                pass(Duration::from_secs(4)).await;
+                client.read_exact(&mut buffer).await.expect("the data arrives");
+            }
+            client
+        });
+        stream.write_all(&[7; 24]).await.expect("the client reads every four seconds");
+        let _client = reader.await.expect("the reader ends");
+        let error = stream.write_all(&[7; 24]).await.expect_err("the client has stopped reading");
+        assert_eq!(error.kind(), io::ErrorKind::TimedOut);
+    }
 }

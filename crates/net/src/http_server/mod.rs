@@ -9,7 +9,6 @@ pub mod host_header;
 pub mod listen;
 pub mod metrics;
 pub mod tls;
-mod write_timeout;
 
 use crate::BoxFuture;
 use hyper::HeaderMap;

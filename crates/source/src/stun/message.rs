@@ -141,7 +141,7 @@ impl<'a> Attributes<'a> {
         let mut found = Self::default();
         let mut signed = false;
         for attribute in stun::attributes(octets) {
-            let stun::StunAttribute { kind, value, .. } = attribute.ok()?;
+            let stun::StunAttribute { kind, value } = attribute.ok()?;
             match kind {
                 FINGERPRINT => {}
                 MESSAGE_INTEGRITY | MESSAGE_INTEGRITY_SHA256 => signed = true,
@@ -183,24 +183,8 @@ impl<'a> Attributes<'a> {
 /// Whether the client must understand an attribute of this type (§14) but does not. Known types include those
 /// that only matter for other methods or with credentials, and those of RFC 3489, which are obsolete (§18.3).
 fn is_unknown_and_mandatory(kind: u16) -> bool {
-    const KNOWN: [u16; 15] = [
-        0x0001,
-        0x0002,
-        0x0003,
-        0x0004,
-        0x0005,
-        0x0006,
-        0x0007,
-        0x000a,
-        0x000b,
-        0x0014,
-        0x0015,
-        0x001d,
-        0x001e,
-        ERROR_CODE,
-        XOR_MAPPED_ADDRESS,
-    ];
-    kind < 0x8000 && !KNOWN.contains(&kind)
+    kind < 0x8000
+        && !matches!(kind, 0x01..=0x07 | 0x09..=0x0b | 0x14 | 0x15 | 0x1d | 0x1e | XOR_MAPPED_ADDRESS)
 }
 
 /// Entry point of the fuzz target. It checks that an address has the requested family, and that the same
