@@ -2,7 +2,9 @@
 
 use crate::info::ProviderInfo;
 use dynflare_core::account_field::FieldVisibility;
+use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::BaseUrl;
+use dynflare_net::http::header::HeaderValue;
 use dynflare_net::secret::Secret;
 use ring::digest;
 use std::collections::BTreeMap;
@@ -68,6 +70,16 @@ impl ProviderAccount {
         context.update(salt);
         context.finish().as_ref().try_into().expect("invariant: SHA-256 gives 32 octets")
     }
+}
+
+/// The value of a header that contains credentials. It is marked as sensitive.
+pub(crate) fn credential_header(text: &str) -> Result<HeaderValue, Fault> {
+    let mut value = HeaderValue::from_str(text).map_err(|_| {
+        Fault::new(FaultClass::Denied, "the credentials contain a character that cannot be sent")
+            .with_hint("copy them again: they contain a line break or another invisible character")
+    })?;
+    value.set_sensitive(true);
+    Ok(value)
 }
 
 #[cfg(test)]

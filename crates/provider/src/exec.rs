@@ -13,7 +13,6 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::{RrSet, RrSetKey, presentation_form};
-use dynflare_net::BoxFuture;
 use dynflare_net::RequestEffect;
 use dynflare_net::program::{ProgramCommand, ProgramCommandError, ProgramOutput};
 use serde::Deserialize;
@@ -168,18 +167,16 @@ fn read(name: &str, output: &ProgramOutput, effect: RequestEffect) -> Result<Val
     let fault = match (&answer, output.status.success()) {
         (Some(_), true) => return Ok(answer.unwrap_or_default()),
         (None, true) => {
-            let class =
-                if effect == RequestEffect::Write { FaultClass::Unconfirmed } else { FaultClass::Unexpected };
             let output =
                 output.last_error_line().unwrap_or_else(|| output.stdout.trim().chars().take(200).collect());
-            return Err(Fault::new(class, format!("{name} did not return a JSON object")).with_reply(output));
+            return Err(Fault::new(effect.unclear_class(), format!("{name} did not return a JSON object"))
+                .with_reply(output));
         }
         (_, false) => {
             let later = output.status.code() == Some(TEMPORARY_FAILURE);
             let class = match effect {
-                RequestEffect::Write => FaultClass::Unconfirmed,
                 RequestEffect::Read if later => FaultClass::Unavailable,
-                RequestEffect::Read => FaultClass::Unexpected,
+                _ => effect.unclear_class(),
             };
             Fault::new(class, format!("{name} failed")).with_status(output.status.to_string())
         }
@@ -192,18 +189,18 @@ fn read(name: &str, output: &ProgramOutput, effect: RequestEffect) -> Result<Val
 
 fn refused(name: &str, error: &Value, effect: RequestEffect) -> Fault {
     let Ok(ErrorReply { class, message, retry_after }) = serde_json::from_value(error.clone()) else {
-        let class =
-            if effect == RequestEffect::Write { FaultClass::Unconfirmed } else { FaultClass::Unexpected };
-        return Fault::new(class, format!("{name} returned an error without a valid `class`"))
-            .with_reply(error.to_string());
+        return Fault::new(
+            effect.unclear_class(),
+            format!("{name} returned an error without a valid `class`"),
+        )
+        .with_reply(error.to_string());
     };
     let known = FaultClass::ALL.into_iter().find(|known| known.as_str() == class);
     let class = match (known, effect) {
         // A read changes nothing, so its effect cannot be unknown.
         (Some(FaultClass::Unconfirmed), RequestEffect::Read) => FaultClass::Unavailable,
         (Some(class), _) => class,
-        (None, RequestEffect::Write) => FaultClass::Unconfirmed,
-        (None, RequestEffect::Read) => FaultClass::Unexpected,
+        (None, _) => effect.unclear_class(),
     };
     let description = match known {
         Some(_) => format!("{name} reported the error class `{class}`"),

@@ -17,7 +17,6 @@ pub mod cloudflare;
 pub mod custom_api;
 pub mod exec;
 mod info;
-mod join_all;
 pub mod name_servers;
 pub mod permissions;
 pub mod push;

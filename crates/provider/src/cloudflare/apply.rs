@@ -11,12 +11,13 @@ use super::json::{self, PatchScope};
 use super::misplaced;
 use super::records::{conflicting_record, path, segment};
 use crate::ProviderZone;
-use crate::join_all::join_all;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RecordChange;
 use dynflare_core::record::{RecordAttributes, RrSetKey};
 use dynflare_net::http::Method;
+use futures_util::future::join_all;
+use futures_util::stream::{self, StreamExt};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
@@ -47,7 +48,7 @@ pub(super) async fn apply(
         }
     }
     if steps.len() == 1 {
-        outcomes.extend(writer.one_by_one(vec![steps], PatchScope::Partial).await);
+        outcomes.extend(writer.one_by_one(vec![steps]).await);
     } else {
         let batches = batches(by_key(steps));
         for done in join_all(batches.into_iter().map(|batch| writer.batch(batch))).await {
@@ -144,7 +145,7 @@ impl Writer<'_> {
                 groups.into_iter().flatten().map(|(index, _)| (index, Err(fault.clone()))).collect()
             }
             // The rejected transaction changed nothing, and its response only contains the first error.
-            Err(_) => self.one_by_one(groups, PatchScope::Partial).await,
+            Err(_) => self.one_by_one(groups).await,
         }
     }
 
@@ -163,32 +164,20 @@ impl Writer<'_> {
     }
 
     /// Sends each change separately. Changes of the same name and type are sent in order, others in parallel.
-    async fn one_by_one(&self, groups: Vec<Steps<'_>>, scope: PatchScope) -> Vec<(usize, Outcome)> {
-        let mut queues_of_steps: Vec<Vec<Steps<'_>>> =
-            (0..MAX_PARALLEL.min(groups.len())).map(|_| Vec::new()).collect();
-        let count = queues_of_steps.len().max(1);
-        for (number, group) in groups.into_iter().enumerate() {
-            queues_of_steps[number % count].push(group);
-        }
-        let queues = queues_of_steps.into_iter().map(|queue| async move {
-            let mut outcomes = Vec::new();
-            for group in queue {
-                outcomes.extend(self.group(group, scope).await);
-            }
-            outcomes
-        });
-        join_all(queues).await.into_iter().flatten().collect()
+    async fn one_by_one(&self, groups: Vec<Steps<'_>>) -> Vec<(usize, Outcome)> {
+        let groups: Vec<_> = groups.into_iter().map(|group| self.group(group)).collect();
+        stream::iter(groups).buffer_unordered(MAX_PARALLEL).concat().await
     }
 
     /// Sends the changes of one name and type. After a failure, nothing more is deleted, because the name
     /// could lose its last record.
-    async fn group(&self, steps: Steps<'_>, scope: PatchScope) -> Vec<(usize, Outcome)> {
+    async fn group(&self, steps: Steps<'_>) -> Vec<(usize, Outcome)> {
         let mut outcomes = Vec::new();
         let mut failed: Option<Fault> = None;
         for (index, change) in steps {
             let outcome = match (self.fatal_fault.get(), &failed, change) {
                 (Some(fault), ..) | (None, Some(fault), RecordChange::Delete { .. }) => Err(untried(fault)),
-                (None, ..) => self.single(change, scope).await,
+                (None, ..) => self.single(change).await,
             };
             if let Err(fault) = &outcome {
                 failed.get_or_insert_with(|| fault.clone());
@@ -198,10 +187,11 @@ impl Writer<'_> {
         outcomes
     }
 
-    async fn single(&self, change: &RecordChange, scope: PatchScope) -> Outcome {
-        let mut sent = self.send_single(change, scope).await;
-        let partial = scope == PatchScope::Partial && matches!(change, RecordChange::Update { .. });
-        if partial && sent.as_ref().is_err_and(CloudflareError::may_want_whole_record) {
+    async fn single(&self, change: &RecordChange) -> Outcome {
+        let mut sent = self.send_single(change, PatchScope::Partial).await;
+        if matches!(change, RecordChange::Update { .. })
+            && sent.as_ref().is_err_and(CloudflareError::may_want_whole_record)
+        {
             sent = self.send_single(change, PatchScope::Whole).await;
         }
         let failure = match sent {

@@ -240,16 +240,8 @@ pub(super) fn unreadable(
 pub(super) fn malformed(response: &HttpResponse, reason: &str, effect: RequestEffect) -> CloudflareError {
     let description = format!("unexpected response from the API: {reason}");
     CloudflareError::other(
-        Fault::new(unknown(effect), description).with_status(format!("HTTP {}", response.status)),
+        Fault::new(effect.unclear_class(), description).with_status(format!("HTTP {}", response.status)),
     )
-}
-
-/// The class for a response that leaves the outcome unknown.
-fn unknown(effect: RequestEffect) -> FaultClass {
-    match effect {
-        RequestEffect::Read => FaultClass::Unexpected,
-        RequestEffect::Write => FaultClass::Unconfirmed,
-    }
 }
 
 fn by_status(
@@ -260,7 +252,7 @@ fn by_status(
     let fault = |class, description: &str| Fault::new(class, fill(description, context));
     match status {
         200..=299 => (
-            fault(unknown(effect), "the API reported neither success nor an error"),
+            fault(effect.unclear_class(), "the API reported neither success nor an error"),
             CloudflareErrorKind::Other,
         ),
         300..=399 => (
@@ -339,7 +331,7 @@ fn not_the_api(media: Option<&str>, effect: RequestEffect) -> Fault {
         Some(media) => format!("the response is {media} and does not come from the API"),
         None => "the response does not come from the API".to_owned(),
     };
-    Fault::new(unknown(effect), description)
+    Fault::new(effect.unclear_class(), description)
         .with_hint("check `base_url`, and any proxy or login page between this machine and Cloudflare")
 }
 

@@ -16,14 +16,8 @@ pub(super) struct Envelope<T> {
     pub(super) success: bool,
     #[serde(default, deserialize_with = "null_as_empty")]
     pub(super) errors: Vec<EnvelopeError>,
-    #[serde(default = "none")]
     pub(super) result: Option<T>,
-    #[serde(default)]
     pub(super) result_info: Option<ResultInfo>,
-}
-
-fn none<T>() -> Option<T> {
-    None
 }
 
 fn null_as_empty<'de, D: Deserializer<'de>, T: Deserialize<'de>>(from: D) -> Result<Vec<T>, D::Error> {
@@ -46,7 +40,6 @@ pub(super) struct EnvelopeError {
 pub(super) struct ResultInfo {
     pub(super) per_page: u64,
     pub(super) total_count: u64,
-    #[serde(default)]
     pub(super) total_pages: Option<u64>,
 }
 
@@ -64,14 +57,12 @@ pub(super) struct CloudflareZone {
     pub(super) name: String,
     #[serde(default)]
     pub(super) status: String,
-    #[serde(default)]
     pub(super) plan: Option<CloudflarePlan>,
 }
 
 /// The plan of a zone.
 #[derive(Clone, Debug, Deserialize)]
 pub(super) struct CloudflarePlan {
-    #[serde(default)]
     pub(super) legacy_id: Option<String>,
 }
 
@@ -82,17 +73,11 @@ pub(super) struct CloudflareRecord {
     pub(super) name: String,
     #[serde(rename = "type")]
     pub(super) rtype: String,
-    #[serde(default)]
     pub(super) content: Option<String>,
-    #[serde(default)]
     priority: Option<u16>,
-    #[serde(default)]
     data: Option<Value>,
-    #[serde(default)]
     ttl: Option<u32>,
-    #[serde(default)]
     proxied: Option<bool>,
-    #[serde(default)]
     comment: Option<String>,
     #[serde(default, deserialize_with = "null_as_empty")]
     tags: Vec<String>,

@@ -3,10 +3,10 @@
 use super::client::{CloudflareClient, CloudflareListRequest};
 use super::errors::CloudflareError;
 use super::json::CloudflareRecord;
-use crate::join_all::join_all;
 use crate::{ProviderZone, RecordFilter};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RecordType, RrSetKey};
+use futures_util::future::join_all;
 use std::collections::BTreeSet;
 
 /// The page size for a whole zone. The API allows up to 5,000,000 (default 100). 5,000 is more than every
@@ -26,14 +26,14 @@ pub(super) async fn fetch_records(
     zone: &ProviderZone,
     scope: RecordFilter<'_>,
 ) -> Result<Vec<Record>, CloudflareError> {
-    let RecordFilter::Keys(keys) = scope else { return whole_zone(api, zone).await };
+    let RecordFilter::Keys(keys) = scope else { return read(api, zone, None).await };
     let wanted: BTreeSet<&RrSetKey> = keys.iter().collect();
     let names: BTreeSet<&DomainName> = keys.iter().map(|key| &key.name).collect();
     let mut records = Vec::new();
     if names.len() > MAX_SINGLE_READS {
-        records = whole_zone(api, zone).await?;
+        records = read(api, zone, None).await?;
     } else {
-        for found in join_all(names.into_iter().map(|name| at_name(api, zone, name))).await {
+        for found in join_all(names.into_iter().map(|name| read(api, zone, Some(name)))).await {
             records.extend(found?);
         }
     }
@@ -46,31 +46,27 @@ fn is_in_the_way(key: &RrSetKey, wanted: &BTreeSet<&RrSetKey>) -> bool {
     key.rtype == RecordType::Cname && (asked_for(RecordType::A) || asked_for(RecordType::Aaaa))
 }
 
-async fn at_name(
-    api: &CloudflareClient,
-    zone: &ProviderZone,
-    name: &DomainName,
-) -> Result<Vec<Record>, CloudflareError> {
-    let path = format!("{}?name.exact={}&", path(zone), escape(name));
-    read(api, &CloudflareListRequest { path, size: KEY_PAGE, zone: Some(zone.name.as_str()) }).await
-}
-
-async fn whole_zone(api: &CloudflareClient, zone: &ProviderZone) -> Result<Vec<Record>, CloudflareError> {
-    let path = format!("{}?", path(zone));
-    read(api, &CloudflareListRequest { path, size: WHOLE_ZONE_PAGE, zone: Some(zone.name.as_str()) }).await
-}
-
 async fn read(
     api: &CloudflareClient,
-    pages: &CloudflareListRequest<'_>,
+    zone: &ProviderZone,
+    name: Option<&DomainName>,
 ) -> Result<Vec<Record>, CloudflareError> {
     let mut seen = BTreeSet::new();
-    let records = api.list::<CloudflareRecord>(pages).await?;
+    let records = api.list::<CloudflareRecord>(&list_request(zone, name)).await?;
     Ok(records
         .into_iter()
         .filter(|record| seen.insert(record.id.clone()))
         .filter_map(CloudflareRecord::into_record)
         .collect())
+}
+
+/// The request for the records of one name, or of the whole zone.
+fn list_request<'a>(zone: &'a ProviderZone, name: Option<&DomainName>) -> CloudflareListRequest<'a> {
+    let (filter, size) = match name {
+        Some(name) => (format!("name.exact={}&", segment(name.as_str())), KEY_PAGE),
+        None => (String::new(), WHOLE_ZONE_PAGE),
+    };
+    CloudflareListRequest { path: format!("{}?{filter}", path(zone)), size, zone: Some(zone.name.as_str()) }
 }
 
 /// Describes the record that prevents a record with this name and type: "a CNAME record to www.example.net".
@@ -80,8 +76,7 @@ pub(super) async fn conflicting_record(
     zone: &ProviderZone,
     key: &RrSetKey,
 ) -> Option<String> {
-    let path = format!("{}?name.exact={}&", path(zone), escape(&key.name));
-    let pages = CloudflareListRequest { path, size: KEY_PAGE, zone: Some(zone.name.as_str()) };
+    let pages = list_request(zone, Some(&key.name));
     let (found, _) = api.first_page::<CloudflareRecord>(&pages).await.ok()?;
     let excludes = |rtype: &str| match key.rtype {
         RecordType::Cname => matches!(rtype, "A" | "AAAA" | "CNAME" | "NS"),
@@ -109,8 +104,4 @@ pub(super) fn path(zone: &ProviderZone) -> String {
 /// Encodes an ID as a path segment. An invalid ID in the settings must not change the path.
 pub(super) fn segment(id: &str) -> String {
     form_urlencoded::byte_serialize(id.as_bytes()).collect()
-}
-
-fn escape(name: &DomainName) -> String {
-    form_urlencoded::byte_serialize(name.as_str().as_bytes()).collect()
 }

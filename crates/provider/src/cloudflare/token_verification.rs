@@ -27,9 +27,7 @@ struct ZoneWithPermissions {
     name: String,
     #[serde(default)]
     status: String,
-    #[serde(default)]
     permissions: Option<Vec<String>>,
-    #[serde(default)]
     account: Option<ZoneAccount>,
 }
 
@@ -43,9 +41,7 @@ struct ZoneAccount {
 struct VerifiedToken {
     #[serde(default)]
     status: String,
-    #[serde(default)]
     not_before: Option<String>,
-    #[serde(default)]
     expires_on: Option<String>,
 }
 

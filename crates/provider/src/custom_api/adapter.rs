@@ -8,13 +8,13 @@ use crate::push::{
     PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError, ReplyScope,
     ShortDigest,
 };
+use crate::rest::unquoted;
 use crate::{ProviderZone, RrSetAdapter};
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey, presentation_form};
-use dynflare_net::BoxFuture;
 use dynflare_net::http::header::{ACCEPT, CONTENT_TYPE, HeaderName, HeaderValue};
 use dynflare_net::http::{Client, HttpRequest, HttpResponse};
 use dynflare_net::http_date::retry_after;
@@ -271,13 +271,7 @@ impl TemplateValues<'_> {
             "type" => rtype.as_str().to_owned(),
             "ttl" => self.ttl.to_string(),
             // APIs expect the plain text, without the quotes and escapes of zone files.
-            "value" | "ip" if *rtype == RecordType::Txt => {
-                let inner = self.value.strip_prefix('"').and_then(|value| value.strip_suffix('"'));
-                inner.map_or_else(
-                    || self.value.to_owned(),
-                    |inner| inner.replace("\" \"", "").replace("\\\"", "\"").replace("\\\\", "\\"),
-                )
-            }
+            "value" | "ip" if *rtype == RecordType::Txt => unquoted(self.value),
             _ => self.value.to_owned(),
         }
     }

@@ -9,7 +9,6 @@ use super::response::{ApiResponse, JsonExt};
 use super::row::{ApiWrites, BulkRequest};
 use super::rrset_writes::{new_sets, write_rrsets};
 use super::zones::RestZoneCache;
-use crate::join_all::join_all;
 use crate::{ListedRecord, ProviderZone, RrSetAdapter};
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -17,6 +16,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_net::{BoxFuture, RequestEffect};
+use futures_util::future::join_all;
 use serde_json::Value;
 
 /// The maximum number of names and types in one request. All of them are read first, which must not take long.

@@ -7,6 +7,7 @@ use super::response::{ApiResponse, InvalidResponse, ListPage};
 use super::row::{RestApi, RestProvider};
 use super::sign::totp;
 use crate::ProviderAccount;
+use crate::account::credential_header;
 use crate::budgets::{CredentialRequestBudget, RequestBudgets};
 use crate::info::{AccountField, ProviderInfo};
 use dynflare_core::account_field::FieldRequirement;
@@ -204,7 +205,7 @@ impl ApiClient {
 
     /// The fault for a list that cannot be read. If the response is a refusal, the zone does not exist.
     pub(super) fn unread(&self, response: &ApiResponse, error: &InvalidResponse) -> Fault {
-        if (self.api.refusal)(response).is_some() {
+        if self.refusal(response).is_some() {
             let description =
                 format!("{} has no such zone, or the credentials cannot access it", self.info.name);
             let fault =
@@ -216,9 +217,10 @@ impl ApiClient {
 
     /// The fault for a response with missing or invalid data.
     pub(super) fn invalid_response_fault(&self, error: &InvalidResponse, effect: RequestEffect) -> Fault {
-        let class =
-            if effect == RequestEffect::Write { FaultClass::Unconfirmed } else { FaultClass::Unexpected };
-        Fault::new(class, format!("unexpected response from {}: {}", self.info.name, error.0))
+        Fault::new(
+            effect.unclear_class(),
+            format!("unexpected response from {}: {}", self.info.name, error.0),
+        )
     }
 
     async fn ask(&self, request: ApiRequest, effect: RequestEffect) -> Result<ApiResult, Fault> {
@@ -273,7 +275,7 @@ impl ApiClient {
             let response = ApiResponse::new(
                 client.send_with_effect(request, effect).await.map_err(|error| error.into_fault(effect))?,
             );
-            Ok(match (self.api.refusal)(&response) {
+            Ok(match self.refusal(&response) {
                 None => Ok(response),
                 Some(refusal) => Err((response, refusal)),
             })
@@ -290,6 +292,10 @@ impl ApiClient {
     /// The API's time in seconds since 1970-01-01 UTC, as far as it is known.
     fn now(&self) -> u64 {
         (self.clock)().saturating_add_signed(self.clock_offset.load(Ordering::Relaxed))
+    }
+
+    fn refusal(&self, response: &ApiResponse) -> Option<ApiRefusal> {
+        (self.api.refusal)(response).or_else(|| (self.api.refusal_in_body)(response))
     }
 
     /// How long a refusal of this class asks to wait.
@@ -455,17 +461,10 @@ impl ApiClient {
 
 /// Converts a request into its HTTP form.
 fn request(request: &ApiRequest, timeout: Duration) -> Result<HttpRequest, Fault> {
-    let unfit = |_| {
-        let description = "the credentials contain a character that cannot be sent";
-        Fault::new(FaultClass::Denied, description)
-            .with_hint("copy them again: they contain a line break or another invisible character")
-    };
     let mut headers = Vec::new();
     for (name, value) in &request.headers {
         let name = HeaderName::from_bytes(name.as_bytes()).expect("invariant: header names are valid");
-        let mut value = HeaderValue::from_str(value).map_err(unfit)?;
-        value.set_sensitive(true);
-        headers.push((name, value));
+        headers.push((name, credential_header(value)?));
     }
     let payload = request.payload();
     if let Some((media, _)) = payload

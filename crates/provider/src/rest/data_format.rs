@@ -43,7 +43,7 @@ impl RestProvider {
         let Some(host) = host_name(rtype, value) else { return value.to_owned() };
         let name = &value[host.clone()];
         let has_dot = name.ends_with('.');
-        let needs_dot = match self.host_names {
+        let needs_dot = match self.api.host_names {
             HostNameFormat::TrailingDot => true,
             HostNameFormat::NoTrailingDot => false,
             HostNameFormat::TrailingDotInSrv => rtype == RecordType::Srv,
@@ -63,7 +63,8 @@ impl RestProvider {
         let value = presentation_form(rtype, value);
         match host_name(rtype, &value) {
             Some(host)
-                if self.host_names == HostNameFormat::TrailingDot && !value[..host.end].ends_with('.') =>
+                if self.api.host_names == HostNameFormat::TrailingDot
+                    && !value[..host.end].ends_with('.') =>
             {
                 let complete = match &value[host.clone()] {
                     "@" => format!("{}.", zone.name),
@@ -103,7 +104,7 @@ fn replaced(value: &str, place: Range<usize>, text: &str) -> String {
 }
 
 /// The text without quotes and escapes.
-fn unquoted(value: &str) -> String {
+pub(crate) fn unquoted(value: &str) -> String {
     match value.strip_prefix('"').and_then(|value| value.strip_suffix('"')) {
         Some(inner) => inner.replace("\" \"", "").replace("\\\"", "\"").replace("\\\\", "\\"),
         None => value.to_owned(),
@@ -113,11 +114,12 @@ fn unquoted(value: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::super::api::ROWS;
+    use super::super::row::RestApi;
     use super::*;
     use dynflare_core::name::DomainName;
 
     fn row(host_names: HostNameFormat, texts: TextFormat) -> RestProvider {
-        RestProvider { host_names, texts, ..*ROWS[0] }
+        RestProvider { texts, api: RestApi { host_names, ..RestApi::DEFAULT }, ..*ROWS[0] }
     }
 
     fn zone() -> ProviderZone {
@@ -128,7 +130,7 @@ mod tests {
     fn every_provider_declares_the_formats_that_it_needs() {
         for row in ROWS {
             let has_host_names = row.info.types.iter().any(|rtype| host_name_index(*rtype).is_some());
-            assert_eq!(has_host_names, row.host_names != HostNameFormat::Unused, "{}", row.info.id);
+            assert_eq!(has_host_names, row.api.host_names != HostNameFormat::Unused, "{}", row.info.id);
             let has_texts = row.info.types.contains(&RecordType::Txt);
             assert_eq!(has_texts, row.texts != TextFormat::Unused, "{}", row.info.id);
         }

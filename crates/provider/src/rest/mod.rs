@@ -36,6 +36,7 @@ mod zones;
 use super::{Adapter, ProviderAccount, RequestBudgets};
 use adapter::RestAdapter;
 use api_client::ApiClient;
+pub(crate) use data_format::unquoted;
 pub use data_format::{HostNameFormat, TextFormat};
 use dynflare_net::Network;
 use dynflare_net::base_url::{BaseUrl, BaseUrlError};

@@ -27,8 +27,6 @@ pub struct RestProvider {
     pub info: &'static ProviderInfo,
     /// The default base URL of its API.
     pub base: &'static str,
-    /// How the API writes host names in record data.
-    pub host_names: HostNameFormat,
     /// How the API writes TXT data.
     pub texts: TextFormat,
     pub(super) api: RestApi,
@@ -49,10 +47,15 @@ pub(super) struct RestApi {
     /// Why the credentials cannot be used. Nothing is sent in this case.
     pub(super) credential_error: fn(&ProviderAccount) -> Option<&'static str>,
     pub(super) auth: ApiAuth,
+    /// How the API writes host names in record data, if the provider supports types that have them.
+    pub(super) host_names: HostNameFormat,
     /// `None` if the API has no sessions.
     pub(super) login: Option<ApiLogin>,
     /// The refusal in a response, if it is one. Most APIs only report it by status.
     pub(super) refusal: fn(&ApiResponse) -> Option<ApiRefusal>,
+    /// The refusal in a response in which `refusal` has found none, if the API also reports them with a successful
+    /// status.
+    pub(super) refusal_in_body: fn(&ApiResponse) -> Option<ApiRefusal>,
     /// How long to wait after too many requests, if the API does not say it in `Retry-After`. The number is the
     /// current time in seconds since 1970-01-01 UTC.
     pub(super) rate_limit_delay: fn(&ApiResponse, u64) -> Option<Duration>,
@@ -83,8 +86,10 @@ impl RestApi {
         settings_error: |_| None,
         credential_error: |_| None,
         auth: ApiAuth::Custom(|_, _, _| {}),
+        host_names: HostNameFormat::Unused,
         login: None,
         refusal: ApiRefusal::from_status,
+        refusal_in_body: |_| None,
         rate_limit_delay: |_, _| None,
         has_aliases: true,
         nearest_ttl: |ttl| ttl,

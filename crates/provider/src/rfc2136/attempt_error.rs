@@ -23,10 +23,7 @@ impl AttemptError {
     }
 
     pub(super) fn fault(self, server: &Rfc2136Server, effect: RequestEffect) -> Fault {
-        let class = match effect {
-            RequestEffect::Read => FaultClass::Unexpected,
-            RequestEffect::Write => FaultClass::Unconfirmed,
-        };
+        let class = effect.unclear_class();
         match self {
             Self::Net(error) => error.into_fault(effect),
             Self::Truncated => {

@@ -1,15 +1,16 @@
 //! Replaces many RRsets with few messages. A server writes its zone to the disk for each message, which takes most of the
 //! time.
 
-use super::message::{Rfc2136Request, WireReplacement, WireRrSet};
-use super::{Rfc2136, encoded};
+use super::Rfc2136;
+use super::message::{Rfc2136Request, WireReplacement};
 use crate::ProviderZone;
-use crate::join_all::join_all;
+use crate::RrSetAdapter;
 use domain::base::iana::Rcode;
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_net::RequestEffect;
 use dynflare_net::dns::encode_name;
+use futures_util::future::join_all;
 
 /// The maximum number of RRsets in a message.
 const MAX_RRSETS: usize = 64;
@@ -36,25 +37,13 @@ impl Rfc2136 {
 
     async fn replace_batch(&self, zone: &ProviderZone, steps: &[RrSetReplacement]) -> Vec<Result<(), Fault>> {
         let each = || join_all(steps.iter().map(|step| self.replace(zone, step)));
-        let encode = |step: &RrSetReplacement| {
-            let rtype = step.expect.key.rtype;
-            Ok((encoded(rtype, &step.expect.values)?, encoded(rtype, &step.values)?))
-        };
-        let values: Result<Vec<_>, Fault> = steps.iter().map(encode).collect();
-        let (Ok(values), true) = (values, steps.len() > 1) else { return each().await };
-        let sets = steps.iter().zip(&values);
-        let replacements: Vec<WireReplacement<'_>> = sets
-            .clone()
-            .map(|(RrSetReplacement { expect, ttl, .. }, (before, after))| WireReplacement {
-                expect: WireRrSet { name: &expect.key.name, rtype: expect.key.rtype, values: before },
-                values: after,
-                ttl: *ttl,
-            })
-            .collect();
+        let replacements: Result<Vec<_>, Fault> = steps.iter().map(WireReplacement::encode).collect();
+        let (Ok(replacements), true) = (replacements, steps.len() > 1) else { return each().await };
         let request = Rfc2136Request::replace(&encode_name(&zone.name), &replacements, self.signer.as_ref());
         match self.send(&request, RequestEffect::Write).await {
             Ok(response) if response.rcode == Rcode::NOERROR => {
-                join_all(sets.map(|(step, (_, after))| self.confirm(zone, &step.expect.key, after))).await
+                let sets = steps.iter().zip(&replacements);
+                join_all(sets.map(|(step, new)| self.confirm(zone, &step.expect.key, &new.values))).await
             }
             // One RRset made the whole message fail. Single messages show which.
             Ok(_) => each().await,

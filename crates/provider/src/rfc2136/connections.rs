@@ -1,13 +1,12 @@
 //! Exchanges messages over TLS (RFC 7858, RFC 9103 §9.3) or through a proxy. Such connections take several round trips
 //! to open, so they are used again for the next requests (RFC 7766 §6.2.1).
 
+use super::Rfc2136;
 use super::attempt_error::AttemptError;
 use super::message::{Rfc2136Request, Rfc2136Response, Rfc2136ResponseMatch};
-use super::settings::{Rfc2136Server, Rfc2136Transport};
+use super::settings::Rfc2136Transport;
 use dynflare_net::dns::exchange::{read_message, write_message};
-use dynflare_net::{
-    ByteStream, ConnectionRoute, Endpoint, NetError, Network, RequestPhase, TransportSecurity,
-};
+use dynflare_net::{ByteStream, Endpoint, NetError, Network, RequestPhase, TransportSecurity};
 use std::io;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -36,34 +35,34 @@ impl IdleConnections {
     fn put(&self, stream: Box<dyn ByteStream>) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).push((stream, Instant::now()));
     }
+}
 
+impl Rfc2136 {
     /// Sends a request to the server and waits for the response.
-    pub(super) async fn exchange(
+    pub(super) async fn exchange_on_connection(
         &self,
-        (server, transport): (&Rfc2136Server, Rfc2136Transport),
-        (network, route): (&Network, ConnectionRoute),
         request: &Rfc2136Request,
     ) -> Result<Rfc2136Response, AttemptError> {
-        let to = server.to_string();
+        let (network, to) = (&self.network, self.server.to_string());
         let mut is_repeated = false;
-        while let Some(mut stream) = self.take() {
+        while let Some(mut stream) = self.connections.take() {
             network.request_counter().increment();
             match exchange(network, &mut stream, &to, request).await {
                 // The connection may have ended while it was idle. If the server has processed an update nevertheless,
                 // the repeated one fails its prerequisites.
                 Err(AttemptError::Net(_)) => is_repeated = true,
                 result => {
-                    self.put(stream);
+                    self.connections.put(stream);
                     return result;
                 }
             }
         }
         network.request_counter().increment();
-        let result = match connect((server, transport), (network, route)).await {
+        let result = match self.connect().await {
             Ok(mut stream) => {
                 let result = exchange(network, &mut stream, &to, request).await;
                 if result.is_ok() {
-                    self.put(stream);
+                    self.connections.put(stream);
                 }
                 result
             }
@@ -77,25 +76,25 @@ impl IdleConnections {
             result => result,
         }
     }
-}
 
-async fn connect(
-    (server, transport): (&Rfc2136Server, Rfc2136Transport),
-    (network, route): (&Network, ConnectionRoute),
-) -> Result<Box<dyn ByteStream>, NetError> {
-    let endpoint = Endpoint {
-        host: server.host.clone(),
-        port: server.port,
-        certificate_name: server.certificate_name.clone(),
-    };
-    let security = match transport {
-        Rfc2136Transport::Tls => TransportSecurity::Tls,
-        Rfc2136Transport::Auto | Rfc2136Transport::Tcp | Rfc2136Transport::Udp => TransportSecurity::Plain,
-    };
-    let mut phase = RequestPhase::Connect;
-    let connected =
-        network.timeout(CONNECT_TIMEOUT, endpoint.connect(network, route, security, &mut phase)).await;
-    connected.unwrap_or_else(|after| Err(endpoint.timeout_error(network, phase, after)))
+    async fn connect(&self) -> Result<Box<dyn ByteStream>, NetError> {
+        let Self { server, transport, network, route, .. } = self;
+        let endpoint = Endpoint {
+            host: server.host.clone(),
+            port: server.port,
+            certificate_name: server.certificate_name.clone(),
+        };
+        let security = match transport {
+            Rfc2136Transport::Tls => TransportSecurity::Tls,
+            Rfc2136Transport::Auto | Rfc2136Transport::Tcp | Rfc2136Transport::Udp => {
+                TransportSecurity::Plain
+            }
+        };
+        let mut phase = RequestPhase::Connect;
+        let connected =
+            network.timeout(CONNECT_TIMEOUT, endpoint.connect(network, *route, security, &mut phase)).await;
+        connected.unwrap_or_else(|after| Err(endpoint.timeout_error(network, phase, after)))
+    }
 }
 
 /// Sends a request on an open connection, and waits for the response.

@@ -4,31 +4,67 @@
 //! `refusal` interprets error codes, and the adapter decides what to do next.
 
 use domain::base::iana::{Class, Opcode, Rcode, TsigRcode};
-use domain::base::message_builder::{AdditionalBuilder, PushError};
+use domain::base::message_builder::{AdditionalBuilder, AnswerBuilder, PushError};
 use domain::base::name::FlattenInto;
-use domain::base::wire::ParseError;
 use domain::base::{Message, MessageBuilder, Question, Rtype, Ttl, UnknownRecordData};
 use domain::rdata::tsig::{Time48, Tsig};
 use domain::tsig::{ClientTransaction, Key, ValidationError};
-use dynflare_core::name::DomainName as CoreName;
-use dynflare_core::record::RecordType;
-use dynflare_net::dns::{EncodedName, answer_values, encode_name};
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::plan::RrSetReplacement;
+use dynflare_core::record::{RecordType, RrSet};
+use dynflare_net::dns::{EncodedName, encode_name};
+use dynflare_presentation::to_wire;
 use std::sync::Arc;
 
 /// An RRset with its data in wire format.
-pub(super) struct WireRrSet<'a> {
-    pub(super) name: &'a CoreName,
-    pub(super) rtype: RecordType,
-    pub(super) values: &'a [Vec<u8>],
+pub(super) struct WireRrSet {
+    owner: EncodedName,
+    rtype: Rtype,
+    values: Vec<Vec<u8>>,
 }
 
 /// The replacement of an RRset.
-pub(super) struct WireReplacement<'a> {
+pub(super) struct WireReplacement {
     /// The values that it must still have.
-    pub(super) expect: WireRrSet<'a>,
+    expect: WireRrSet,
     /// The new values.
-    pub(super) values: &'a [Vec<u8>],
-    pub(super) ttl: u32,
+    pub(super) values: Vec<Vec<u8>>,
+    ttl: u32,
+}
+
+impl WireRrSet {
+    pub(super) fn encode(set: &RrSet) -> Result<Self, Fault> {
+        let (owner, rtype) = (encode_name(&set.key.name), Rtype::from_int(set.key.rtype.code()));
+        Ok(Self { owner, rtype, values: encoded(set.key.rtype, &set.values)? })
+    }
+
+    /// Adds the prerequisites that the RRset has exactly these values.
+    fn require(&self, builder: &mut AnswerBuilder<Vec<u8>>) -> Result<(), PushError> {
+        if self.values.is_empty() {
+            builder.push((&self.owner, Class::NONE, Ttl::ZERO, data(self.rtype, &[])))?;
+        }
+        // The TTL must be zero (RFC 2136 §2.4.2), because a prerequisite only compares data.
+        for value in &self.values {
+            builder.push((&self.owner, Class::IN, Ttl::ZERO, data(self.rtype, value)))?;
+        }
+        Ok(())
+    }
+}
+
+impl WireReplacement {
+    pub(super) fn encode(RrSetReplacement { expect, values, ttl }: &RrSetReplacement) -> Result<Self, Fault> {
+        Ok(Self { expect: WireRrSet::encode(expect)?, values: encoded(expect.key.rtype, values)?, ttl: *ttl })
+    }
+}
+
+/// Converts values to wire format.
+pub(super) fn encoded(rtype: RecordType, values: &[String]) -> Result<Vec<Vec<u8>>, Fault> {
+    let encode = |value: &String| {
+        to_wire(rtype, value).map_err(|error| {
+            Fault::new(FaultClass::Invalid, format!("{value:?} is not a valid {rtype} record: {error}"))
+        })
+    };
+    values.iter().map(encode).collect()
 }
 
 /// An encoded message. It can be sent several times.
@@ -106,24 +142,26 @@ impl Rfc2136Request {
     /// (§2.5.1); the server applies it completely or not (§3.4).
     pub(super) fn replace(
         zone: &EncodedName,
-        replacements: &[WireReplacement<'_>],
+        replacements: &[WireReplacement],
         signer: Option<&Arc<Key>>,
     ) -> Self {
-        let owner = |expect: &WireRrSet<'_>| (encode_name(expect.name), Rtype::from_int(expect.rtype.code()));
-        let owners: Vec<(EncodedName, Rtype)> =
-            replacements.iter().map(|replacement| owner(&replacement.expect)).collect();
         let question = Question::new(zone.clone(), Rtype::SOA, Class::IN);
         Self::build(Opcode::UPDATE, question, signer, |mut builder| {
-            for ((owner, rtype), replacement) in owners.iter().zip(replacements) {
-                builder = prerequisites(builder, owner, *rtype, replacement.expect.values)?;
+            for replacement in replacements {
+                replacement.expect.require(&mut builder)?;
             }
             let mut update = builder.authority();
-            for ((owner, rtype), WireReplacement { expect, values, ttl }) in owners.iter().zip(replacements) {
+            for WireReplacement { expect, values, ttl } in replacements {
                 if !expect.values.is_empty() {
-                    update.push((owner, Class::ANY, Ttl::ZERO, data(*rtype, &[])))?;
+                    update.push((&expect.owner, Class::ANY, Ttl::ZERO, data(expect.rtype, &[])))?;
                 }
-                for value in *values {
-                    update.push((owner, Class::IN, Ttl::from_secs(*ttl), data(*rtype, value)))?;
+                for value in values {
+                    update.push((
+                        &expect.owner,
+                        Class::IN,
+                        Ttl::from_secs(*ttl),
+                        data(expect.rtype, value),
+                    ))?;
                 }
             }
             Ok(update.additional())
@@ -134,13 +172,13 @@ impl Rfc2136Request {
     /// not just a wildcard, has the values in `expect`.
     pub(super) fn prerequisites_only(
         zone: &EncodedName,
-        expect: &WireRrSet<'_>,
+        expect: &WireRrSet,
         signer: Option<&Arc<Key>>,
     ) -> Self {
-        let (owner, rtype) = (encode_name(expect.name), Rtype::from_int(expect.rtype.code()));
         let question = Question::new(zone.clone(), Rtype::SOA, Class::IN);
-        Self::build(Opcode::UPDATE, question, signer, |builder| {
-            Ok(prerequisites(builder, &owner, rtype, expect.values)?.additional())
+        Self::build(Opcode::UPDATE, question, signer, |mut builder| {
+            expect.require(&mut builder)?;
+            Ok(builder.additional())
         })
     }
 
@@ -148,9 +186,7 @@ impl Rfc2136Request {
         opcode: Opcode,
         question: Question<EncodedName>,
         signer: Option<&Arc<Key>>,
-        fill: impl FnOnce(
-            domain::base::message_builder::AnswerBuilder<Vec<u8>>,
-        ) -> Result<AdditionalBuilder<Vec<u8>>, PushError>,
+        fill: impl FnOnce(AnswerBuilder<Vec<u8>>) -> Result<AdditionalBuilder<Vec<u8>>, PushError>,
     ) -> Self {
         let mut message = MessageBuilder::new_vec();
         let mut id = [0; 2];
@@ -225,24 +261,6 @@ impl Rfc2136Request {
     }
 }
 
-type VecAnswerBuilder = domain::base::message_builder::AnswerBuilder<Vec<u8>>;
-
-fn prerequisites(
-    mut builder: VecAnswerBuilder,
-    owner: &EncodedName,
-    rtype: Rtype,
-    expect: &[Vec<u8>],
-) -> Result<VecAnswerBuilder, PushError> {
-    if expect.is_empty() {
-        builder.push((owner, Class::NONE, Ttl::ZERO, data(rtype, &[])))?;
-    }
-    for value in expect {
-        // The TTL must be zero (RFC 2136 §2.4.2), because a prerequisite only compares data.
-        builder.push((owner, Class::IN, Ttl::ZERO, data(rtype, value)))?;
-    }
-    Ok(builder)
-}
-
 fn data(rtype: Rtype, octets: &[u8]) -> UnknownRecordData<&[u8]> {
     UnknownRecordData::from_octets(rtype, octets).expect("record data is at most 65535 octets long")
 }
@@ -254,15 +272,6 @@ fn tsig_error(message: &Message<Vec<u8>>) -> Option<TsigRcode> {
 }
 
 impl Rfc2136Response {
-    /// TTL and text of the records with this name and type in the answer section.
-    pub(super) fn values(
-        &self,
-        name: &EncodedName,
-        rtype: RecordType,
-    ) -> Result<Vec<(u32, String)>, MalformedRecord> {
-        Ok(answer_values(&self.message, name, rtype)?)
-    }
-
     /// The owner of the SOA record in the answer or authority section. It is the zone that contains the name
     /// (RFC 2308 §2). `None` for an alias, because the SOA record then belongs to the zone of its target.
     pub(super) fn soa_owner(&self) -> Option<EncodedName> {
@@ -273,15 +282,5 @@ impl Rfc2136Response {
         let authority = self.message.authority().into_iter().flatten().filter_map(Result::ok);
         let soa = answer().chain(authority).find(|record| record.rtype() == Rtype::SOA)?;
         soa.owner().try_flatten_into().ok()
-    }
-}
-
-/// A record whose data is invalid for its type.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct MalformedRecord;
-
-impl From<ParseError> for MalformedRecord {
-    fn from(_: ParseError) -> Self {
-        Self
     }
 }

@@ -35,9 +35,10 @@ use dynflare_core::name::DomainName;
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_net::BoxFuture;
+use dynflare_net::dns::answer_values;
 use dynflare_net::dns::{EncodedName, PAYLOAD, delegated_zone, encode_name};
 use dynflare_net::{ConnectionRoute, Network, RequestEffect};
-use dynflare_presentation::to_wire;
+use message::encoded;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 
@@ -91,10 +92,7 @@ impl Rfc2136 {
 
     async fn send(&self, request: &Rfc2136Request, effect: RequestEffect) -> Result<Rfc2136Response, Fault> {
         let _permit = self.permits.acquire().await.expect("invariant: the semaphore is never closed");
-        let Self { server, transport, route, network, connections, .. } = self;
-        let client =
-            transport::Rfc2136Client { server, transport: *transport, route: *route, network, connections };
-        client.exchange(request, effect).await
+        self.exchange(request, effect).await
     }
 
     async fn ask(&self, name: &EncodedName, rtype: Rtype) -> Result<Rfc2136Response, Fault> {
@@ -121,9 +119,9 @@ impl Rfc2136 {
         self.check_zone(&response, &zone.name, &key.name)?;
         let unreadable =
             |_| Fault::new(FaultClass::Unexpected, format!("cannot read the server's response for {key}"));
-        let aliases = response.values(&owner, RecordType::Cname).map_err(unreadable)?;
+        let aliases = answer_values(&response.message, &owner, RecordType::Cname).map_err(unreadable)?;
         let (rtype, mut records) = if aliases.is_empty() {
-            (key.rtype, response.values(&owner, key.rtype).map_err(unreadable)?)
+            (key.rtype, answer_values(&response.message, &owner, key.rtype).map_err(unreadable)?)
         } else {
             (RecordType::Cname, aliases)
         };
@@ -163,8 +161,7 @@ impl Rfc2136 {
 
     /// Whether the name itself has these values, and not just a wildcard.
     async fn is_explicit(&self, zone: &ProviderZone, set: &RrSet) -> Result<bool, Fault> {
-        let values = encoded(set.key.rtype, &set.values)?;
-        let expect = WireRrSet { name: &set.key.name, rtype: set.key.rtype, values: &values };
+        let expect = WireRrSet::encode(set)?;
         let probe =
             Rfc2136Request::prerequisites_only(&encode_name(&zone.name), &expect, self.signer.as_ref());
         let response = self.send(&probe, RequestEffect::Read).await?;
@@ -224,16 +221,6 @@ fn without_alias(set: RrSet, key: &RrSetKey) -> Result<RrSet, Fault> {
     }
 }
 
-/// Converts values to wire format.
-fn encoded(rtype: RecordType, values: &[String]) -> Result<Vec<Vec<u8>>, Fault> {
-    let encode = |value: &String| {
-        to_wire(rtype, value).map_err(|error| {
-            Fault::new(FaultClass::Invalid, format!("{value:?} is not a valid {rtype} record: {error}"))
-        })
-    };
-    values.iter().map(encode).collect()
-}
-
 fn refused(response: &Rfc2136Response, effect: RequestEffect) -> Fault {
     let Rfc2136Response { rcode, tsig, signature, .. } = *response;
     Rfc2136Refusal { rcode, tsig, signature, effect }.fault()
@@ -288,18 +275,17 @@ impl RrSetAdapter for Rfc2136 {
     }
 
     async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
-        let RrSetReplacement { expect, values, ttl } = step;
-        let rtype = expect.key.rtype;
-        let before = encoded(rtype, &expect.values)?;
-        let after = encoded(rtype, values)?;
-        let set = WireRrSet { name: &expect.key.name, rtype, values: &before };
-        let replacement = WireReplacement { expect: set, values: &after, ttl: *ttl };
-        let request = Rfc2136Request::replace(&encode_name(&zone.name), &[replacement], self.signer.as_ref());
+        let replacement = WireReplacement::encode(step)?;
+        let request = Rfc2136Request::replace(
+            &encode_name(&zone.name),
+            std::slice::from_ref(&replacement),
+            self.signer.as_ref(),
+        );
         let response = self.send(&request, RequestEffect::Write).await?;
         if response.rcode != Rcode::NOERROR {
             return Err(refused(&response, RequestEffect::Write));
         }
-        self.confirm(zone, &expect.key, &after).await
+        self.confirm(zone, &step.expect.key, &replacement.values).await
     }
 
     fn replace_all<'a>(

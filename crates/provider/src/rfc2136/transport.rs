@@ -6,15 +6,16 @@
 //! already applied the first copy of an update, the second copy fails its prerequisites, and the caller reads
 //! the RRset again.
 
+use super::Rfc2136;
 use super::attempt_error::AttemptError;
-use super::connections::{self, IdleConnections};
+use super::connections::{self};
 use super::message::{Rfc2136Request, Rfc2136Response, Rfc2136ResponseMatch};
-use super::settings::{Rfc2136Server, Rfc2136Transport};
+use super::settings::Rfc2136Transport;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::dns::PAYLOAD;
 use dynflare_net::resolve::resolve;
 use dynflare_net::udp::connect_udp;
-use dynflare_net::{ConnectionRoute, NetError, Network, RequestEffect, RequestPhase, dial};
+use dynflare_net::{NetError, RequestEffect, RequestPhase, dial};
 use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -27,23 +28,14 @@ const MAX_SENDS: u32 = 3;
 /// The time limit for opening a TCP connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Sends requests to one server.
-pub(super) struct Rfc2136Client<'a> {
-    pub(super) server: &'a Rfc2136Server,
-    pub(super) transport: Rfc2136Transport,
-    pub(super) route: ConnectionRoute,
-    pub(super) network: &'a Network,
-    pub(super) connections: &'a IdleConnections,
-}
-
-impl Rfc2136Client<'_> {
+impl Rfc2136 {
     /// Sends a request and returns the server's answer.
     pub(super) async fn exchange(
         &self,
         request: &Rfc2136Request,
         effect: RequestEffect,
     ) -> Result<Rfc2136Response, Fault> {
-        let Self { server, .. } = self;
+        let server = &self.server;
         let proxy = self.network.proxies().for_other(&server.host);
         match (self.transport, proxy) {
             (Rfc2136Transport::Udp, Some(proxy)) => {
@@ -52,8 +44,7 @@ impl Rfc2136Client<'_> {
                 return Err(Fault::new(FaultClass::Invalid, description).with_hint(hint));
             }
             (Rfc2136Transport::Tls, _) | (_, Some(_)) => {
-                let (to, by) = ((*server, self.transport), (self.network, self.route));
-                let response = self.connections.exchange(to, by, request).await;
+                let response = self.exchange_on_connection(request).await;
                 return response.map_err(|error| error.fault(server, effect));
             }
             (_, None) => {}
@@ -148,7 +139,7 @@ impl Rfc2136Client<'_> {
             .await
             .map_err(late)?;
         let mut stream = connected.map_err(AttemptError::Net)?;
-        connections::exchange(self.network, &mut stream, &address.to_string(), request).await
+        connections::exchange(&self.network, &mut stream, &address.to_string(), request).await
     }
 
     /// The time for all copies of a datagram.

@@ -9,6 +9,7 @@ use super::reply::ProviderReply;
 use super::settings_text;
 use super::template::{TemplateTarget, UpdateUrlPlaceholder, UpdateUrlTemplate, UpdateUrlValues};
 use crate::ProviderAccount;
+use crate::account::credential_header;
 use crate::budgets::{CredentialRequestBudget, short_rate_limit_wait};
 use crate::push::{
     PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError, RefusalKind,
@@ -285,11 +286,11 @@ impl UpdateUrlAdapter {
             && let Some(text) = basic.fill(values, TemplateTarget::Plain)
         {
             let value = format!("Basic {}", base64::encode_string(&text));
-            headers.push((AUTHORIZATION, sensitive(&value)?));
+            headers.push((AUTHORIZATION, credential_header(&value)?));
         }
         for (name, template) in &self.variant.headers {
             if let Some(text) = template.fill(values, TemplateTarget::Plain) {
-                headers.push((name.clone(), sensitive(&text)?));
+                headers.push((name.clone(), credential_header(&text)?));
             }
         }
         Ok(headers)
@@ -323,7 +324,7 @@ impl UpdateUrlAdapter {
         let user = self.account.find_value("username").filter(|name| name.contains('@'));
         let Some(contact) = self.account.find_value(CONTACT).or(user) else { return Ok(None) };
         let agent = format!("dynflare/{} ({contact})", env!("CARGO_PKG_VERSION"));
-        Ok(Some((USER_AGENT, sensitive(&agent)?)))
+        Ok(Some((USER_AGENT, credential_header(&agent)?)))
     }
 }
 
@@ -569,13 +570,4 @@ pub(crate) fn servers(definition: &UpdateUrlDefinition, account: &ProviderAccoun
 fn basic(variant: &RequestVariant, fqdn: &str, fields: &BTreeMap<&'static str, Secret>) -> Option<String> {
     let values = UpdateUrlValues { fqdn, host: None, zone: None, ipv4: None, ipv6: None, fields };
     variant.basic.as_ref()?.fill(&values, TemplateTarget::Plain)
-}
-
-fn sensitive(text: &str) -> Result<HeaderValue, Fault> {
-    let mut value = HeaderValue::from_str(text).map_err(|_| {
-        Fault::new(FaultClass::Denied, "the credentials contain a character that cannot be sent")
-            .with_hint("copy them again: they contain a line break or another invisible character")
-    })?;
-    value.set_sensitive(true);
-    Ok(value)
 }

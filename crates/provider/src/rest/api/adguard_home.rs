@@ -29,7 +29,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost/control",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Unused,
     api: RestApi {
         base_url: |account| Some(server_base_url(account.find_value("server")?, "/control")),

@@ -24,7 +24,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://napi.arvancloud.ir/cdn/4.0",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Unused,
     api: RestApi {
         auth: ApiAuth::Custom(|account, request, _| {

@@ -30,7 +30,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.cloudns.net",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
     api: RestApi {
         credential_error: |account| {

@@ -28,7 +28,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost:2083/execute",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
     api: RestApi {
         base_url: |account| Some(server_base_url(account.find_value("server")?, "/execute")),
@@ -36,7 +35,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             let (user, token) = (account.value("username"), account.value("token"));
             request.header("authorization", format!("cpanel {user}:{token}"));
         }),
-        refusal,
+        refusal_in_body,
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -63,10 +62,7 @@ fn name_of(text: &str, zone: &ProviderZone) -> Option<DomainName> {
     if text.ends_with('.') { parse_name(text) } else { parse_relative_name(text, zone) }
 }
 
-fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    if let Some(refusal) = ApiRefusal::from_status(response) {
-        return Some(refusal);
-    }
+fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     let output = response.json.optional_text("/errors/0").unwrap_or_default();
     match response.json.number("/status") {
         Some(1) => None,

@@ -30,9 +30,9 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://desec.io/api/v1",
-    host_names: HostNameFormat::TrailingDot,
     texts: TextFormat::Quoted,
     api: RestApi {
+        host_names: HostNameFormat::TrailingDot,
         auth: ApiAuth::Custom(|account, request, _| {
             request.header("authorization", format!("Token {}", account.value("token")));
         }),

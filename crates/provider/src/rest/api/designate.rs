@@ -35,9 +35,9 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost:9001",
-    host_names: HostNameFormat::TrailingDot,
     texts: TextFormat::Quoted,
     api: RestApi {
+        host_names: HostNameFormat::TrailingDot,
         base_url: |account| {
             // Some catalogs contain the endpoint with the version, others without it.
             let server = account.find_value("server")?.trim().trim_end_matches('/');

@@ -29,12 +29,11 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost:2222",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
     api: RestApi {
         base_url: |account| Some(server_base_url(account.find_value("server")?, "")),
         auth: ApiAuth::Basic("username", "password"),
-        refusal,
+        refusal_in_body,
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -85,10 +84,7 @@ fn record(new: &NewRecord<'_>) -> Vec<(String, String)> {
     form
 }
 
-fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    if let Some(refusal) = ApiRefusal::from_status(response) {
-        return Some(refusal);
-    }
+fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     match response.json.pointer("/error") {
         None | Some(Value::Null) => None,
         Some(Value::String(none)) if none.is_empty() || none == "0" => None,

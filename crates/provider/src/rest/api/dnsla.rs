@@ -26,9 +26,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.dns.la/api",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
-    api: RestApi { auth: ApiAuth::Basic("api_id", "api_secret"), refusal, ..RestApi::DEFAULT },
+    api: RestApi { auth: ApiAuth::Basic("api_id", "api_secret"), refusal_in_body, ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::List,
         request: |query| paged(ApiRequest::get("/domainList"), query.page),
@@ -92,10 +91,7 @@ fn results(response: &ApiResponse) -> Result<&[Value], InvalidResponse> {
     }
 }
 
-fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    if let Some(refusal) = ApiRefusal::from_status(response) {
-        return Some(refusal);
-    }
+fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     let code = response.json.number("/code");
     let class = match code {
         Some(200) => return None,

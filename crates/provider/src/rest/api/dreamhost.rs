@@ -24,13 +24,12 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.dreamhost.com",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
     api: RestApi {
         auth: ApiAuth::Custom(|account, request, _| {
             request.query.push(("key".to_owned(), account.value("api_key").to_owned()));
         }),
-        refusal,
+        refusal_in_body,
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -74,10 +73,7 @@ fn change(name: &str, key: &RrSetKey, value: &str) -> ApiRequest {
     command(name).query("record", &key.name).query("type", key.rtype).query("value", value)
 }
 
-fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    if let Some(refusal) = ApiRefusal::from_status(response) {
-        return Some(refusal);
-    }
+fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     let result = response.json.optional_text("/result");
     if result == Some("success") {
         return None;

@@ -37,9 +37,9 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://akab.luna.akamaiapis.net/config-dns/v2",
-    host_names: HostNameFormat::TrailingDot,
     texts: TextFormat::Quoted,
     api: RestApi {
+        host_names: HostNameFormat::TrailingDot,
         base_url: |account| Some(server_base_url(account.find_value("host")?, "/config-dns/v2")),
         auth: ApiAuth::Custom(authorize),
         ..RestApi::DEFAULT

@@ -53,9 +53,9 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://kubernetes.default.svc",
-    host_names: HostNameFormat::TrailingDotInSrv,
     texts: TextFormat::Plain,
     api: RestApi {
+        host_names: HostNameFormat::TrailingDotInSrv,
         base_url: |account| account.find_value("server").map(str::to_owned),
         settings_error,
         auth: ApiAuth::Custom(|account, request, _| {

@@ -23,9 +23,12 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.gandi.net/v5/livedns",
-    host_names: HostNameFormat::TrailingDot,
     texts: TextFormat::Quoted,
-    api: RestApi { auth: ApiAuth::Bearer("token"), ..RestApi::DEFAULT },
+    api: RestApi {
+        host_names: HostNameFormat::TrailingDot,
+        auth: ApiAuth::Bearer("token"),
+        ..RestApi::DEFAULT
+    },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| {

@@ -27,7 +27,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.gis.gehirn.jp/dns/v1",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
     api: RestApi {
         auth: ApiAuth::Basic("token_id", "token_secret"),

@@ -23,7 +23,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.glesys.com",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
     api: RestApi { auth: ApiAuth::Basic("api_user", "api_key"), refusal, ..RestApi::DEFAULT },
     zones: Some(ZoneList {

@@ -33,7 +33,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.godaddy.com/v3",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
     api: RestApi {
         settings_error: |account| {
@@ -216,18 +215,10 @@ fn classic_read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> Pag
 }
 
 fn classic_read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let mut items = Vec::new();
     if response.status == 404 {
-        return Ok(ListPage::last(items));
+        return Ok(ListPage::last(Vec::new()));
     }
-    for record in response.items("")? {
-        let here = query.has_relative_name(record.text("/name")?);
-        if here && query.has_type(record.text("/type")?) {
-            let value = record.text("/data")?.to_owned();
-            items.push(ApiRecord { value, ttl: record.ttl("/ttl"), ..ApiRecord::default() });
-        }
-    }
-    Ok(ListPage::last(items))
+    RecordPointers { id: None, ..RECORD }.read_records(response.items("")?, query).map(ListPage::last)
 }
 
 #[cfg(test)]

@@ -36,9 +36,9 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: DEFAULT_BASE,
-    host_names: HostNameFormat::TrailingDot,
     texts: TextFormat::Quoted,
     api: RestApi {
+        host_names: HostNameFormat::TrailingDot,
         credential_error,
         auth: ApiAuth::SessionBearer,
         login: Some(ApiLogin { request: login_request, read: Session::from_access_token }),

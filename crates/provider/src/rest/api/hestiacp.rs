@@ -29,7 +29,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost:8083/api",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Quoted,
     api: RestApi {
         base_url: |account| Some(server_base_url(account.find_value("server")?, "/api")),

@@ -28,9 +28,9 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.hetzner.cloud/v1",
-    host_names: HostNameFormat::TrailingDot,
     texts: TextFormat::Quoted,
     api: RestApi {
+        host_names: HostNameFormat::TrailingDot,
         auth: ApiAuth::Bearer("token"),
         refusal,
         progress: |_, _, response| {

@@ -24,7 +24,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://secure.hosting.de/api/dns/v1/json",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Quoted,
     api: RestApi {
         auth: ApiAuth::Custom(|account, request, _| {
@@ -32,7 +31,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
                 body["authToken"] = account.value("api_key").into();
             }
         }),
-        refusal,
+        refusal_in_body,
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -67,10 +66,7 @@ fn next(response: &ApiResponse) -> Option<String> {
     response.next_page_number("/response/page", "/response/totalPages")
 }
 
-fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    if let Some(refusal) = ApiRefusal::from_status(response) {
-        return Some(refusal);
-    }
+fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     // The status of a change in progress is `pending`.
     if matches!(response.json.optional_text("/status"), Some("success" | "pending")) {
         return None;

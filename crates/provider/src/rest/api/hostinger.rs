@@ -29,9 +29,9 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://developers.hostinger.com/api",
-    host_names: HostNameFormat::TrailingDot,
     texts: TextFormat::Plain,
     api: RestApi {
+        host_names: HostNameFormat::TrailingDot,
         auth: ApiAuth::Custom(|account, request, _| {
             request.bearer(account.value("token"));
             // The description requires it for all requests, even without a body.

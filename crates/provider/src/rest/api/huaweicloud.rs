@@ -28,9 +28,9 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://dns.myhuaweicloud.com",
-    host_names: HostNameFormat::TrailingDot,
     texts: TextFormat::Quoted,
     api: RestApi {
+        host_names: HostNameFormat::TrailingDot,
         base_url: |account| {
             account.find_value("region").map(|region| format!("https://dns.{region}.myhuaweicloud.com"))
         },

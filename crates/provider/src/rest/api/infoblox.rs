@@ -34,7 +34,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://infoblox.localdomain/wapi/v2.10",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Quoted,
     api: RestApi {
         base_url: |account| {

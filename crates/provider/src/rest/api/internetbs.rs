@@ -25,7 +25,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.internet.bs",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
     api: RestApi {
         auth: ApiAuth::Custom(|account, request, _| {
@@ -33,7 +32,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             request.form_field("Password", account.value("password"));
             request.form_field("ResponseFormat", "JSON");
         }),
-        refusal,
+        refusal_in_body,
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -73,10 +72,7 @@ fn call(action: &str, form: &[(&str, &str)]) -> ApiRequest {
     ApiRequest::post_form(format!("/Domain/{action}"), form)
 }
 
-fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    if let Some(refusal) = ApiRefusal::from_status(response) {
-        return Some(refusal);
-    }
+fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     let json = &response.json;
     let code = json.number("/code");
     let class = match (json.optional_text("/status"), code) {

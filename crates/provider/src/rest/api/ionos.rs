@@ -20,7 +20,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.hosting.ionos.com/dns/v1",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Quoted,
     api: RestApi { auth: ApiAuth::Header { name: "x-api-key", field: "api_key" }, ..RestApi::DEFAULT },
     zones: Some(ZoneList {

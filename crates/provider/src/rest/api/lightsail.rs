@@ -39,7 +39,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://lightsail.us-east-1.amazonaws.com",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Quoted,
     api: RestApi { auth: ApiAuth::Custom(authorize), refusal, ..RestApi::DEFAULT },
     zones: Some(ZoneList {

@@ -23,13 +23,12 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://www.namesilo.com/api",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
     api: RestApi {
         auth: ApiAuth::Custom(|account, request, _| {
             request.query.push(("key".to_owned(), account.value("api_key").to_owned()));
         }),
-        refusal,
+        refusal_in_body,
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -69,10 +68,7 @@ fn of_zone(name: &str, zone: &ProviderZone) -> ApiRequest {
     operation(name).query("domain", &zone.id)
 }
 
-fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    if let Some(refusal) = ApiRefusal::from_status(response) {
-        return Some(refusal);
-    }
+fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     let Ok(root) = response.xml() else {
         return Some(ApiRefusal::new(FaultClass::Unexpected, "the response is not an XML document"));
     };

@@ -25,7 +25,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.netcup.com/v1",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Quoted,
     api: RestApi { auth: ApiAuth::Bearer("api_key"), refusal, ..RestApi::DEFAULT },
     zones: Some(ZoneList {

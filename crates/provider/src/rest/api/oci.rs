@@ -35,9 +35,9 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://dns.us-ashburn-1.oci.oraclecloud.com",
-    host_names: HostNameFormat::TrailingDot,
     texts: TextFormat::Quoted,
     api: RestApi {
+        host_names: HostNameFormat::TrailingDot,
         base_url: |account| {
             account.find_value("region").map(|region| format!("https://dns.{region}.oci.oraclecloud.com"))
         },

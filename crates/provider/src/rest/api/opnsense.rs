@@ -30,12 +30,11 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://opnsense.localdomain/api/unbound",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Unused,
     api: RestApi {
         base_url: |account| Some(server_base_url(account.find_value("server")?, "/api/unbound")),
         auth: ApiAuth::Basic("api_key", "api_secret"),
-        refusal,
+        refusal_in_body,
         // An alias of a host override has the same addresses as the host, and allows other ones.
         has_aliases: false,
         publish: |_| Some(ApiRequest::post("/service/reconfigure", json!({}))),
@@ -63,10 +62,7 @@ fn halves(name: &DomainName) -> (&str, &str) {
     name.as_str().split_once('.').unwrap_or((name.as_str(), ""))
 }
 
-fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    if let Some(refusal) = ApiRefusal::from_status(response) {
-        return Some(refusal);
-    }
+fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     let class = match response.json.optional_text("/result").or(response.json.optional_text("/status")) {
         Some("saved" | "deleted" | "ok") | None => return None,
         Some("not found") => FaultClass::NoSuchName,

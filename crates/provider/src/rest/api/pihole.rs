@@ -40,7 +40,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://pi.hole/api",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Unused,
     api: RestApi {
         base_url: |account| Some(server_base_url(account.find_value("server")?, "/api")),

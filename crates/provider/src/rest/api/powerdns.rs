@@ -35,9 +35,9 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost:8081/api/v1",
-    host_names: HostNameFormat::TrailingDot,
     texts: TextFormat::Quoted,
     api: RestApi {
+        host_names: HostNameFormat::TrailingDot,
         base_url: |account| account.find_value("server").map(|server| server_base_url(server, "/api/v1")),
         auth: ApiAuth::Header { name: "x-api-key", field: "api_key" },
         refusal,

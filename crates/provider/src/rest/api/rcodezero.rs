@@ -25,9 +25,13 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://my.rcodezero.at/api/v1",
-    host_names: HostNameFormat::TrailingDot,
     texts: TextFormat::Quoted,
-    api: RestApi { auth: ApiAuth::Bearer("token"), bulk: Some(change), ..RestApi::DEFAULT },
+    api: RestApi {
+        host_names: HostNameFormat::TrailingDot,
+        auth: ApiAuth::Bearer("token"),
+        bulk: Some(change),
+        ..RestApi::DEFAULT
+    },
     zones: Some(ZoneList {
         search: ZoneSearch::ByRequest(|_, name| ApiRequest::get(format!("/zones/{name}"))),
         request: |query| {

@@ -56,9 +56,9 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://route53.amazonaws.com",
-    host_names: HostNameFormat::Any,
     texts: TextFormat::Quoted,
     api: RestApi {
+        host_names: HostNameFormat::Any,
         auth: ApiAuth::Custom(authorize),
         refusal,
         extras: &Extras,

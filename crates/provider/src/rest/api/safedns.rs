@@ -20,7 +20,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.ukfast.io/safedns/v1",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Quoted,
     api: RestApi { auth: ApiAuth::Header { name: "authorization", field: "token" }, ..RestApi::DEFAULT },
     zones: Some(ZoneList {

@@ -26,7 +26,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.scaleway.com/domain/v2beta1",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Quoted,
     api: RestApi { auth: ApiAuth::Header { name: "x-auth-token", field: "secret_key" }, ..RestApi::DEFAULT },
     zones: Some(ZoneList {

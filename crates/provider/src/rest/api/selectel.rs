@@ -28,7 +28,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: DEFAULT_BASE,
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Quoted,
     api: RestApi {
         auth: ApiAuth::SessionHeader("x-auth-token"),

@@ -25,7 +25,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.servercow.de/dns/v1/domains",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
     api: RestApi {
         auth: ApiAuth::Custom(|account, request, _| {
@@ -33,7 +32,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             request.header("x-auth-username", account.value("username"));
             request.header("x-auth-password", account.value("password"));
         }),
-        refusal,
+        refusal_in_body,
         ..RestApi::DEFAULT
     },
     zones: None,
@@ -50,10 +49,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
 };
 
-fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    if let Some(refusal) = ApiRefusal::from_status(response) {
-        return Some(refusal);
-    }
+fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     let output = response.json.optional_text("/error")?;
     let is_denied = output.to_ascii_lowercase().contains("auth");
     Some(ApiRefusal::new(if is_denied { FaultClass::Denied } else { FaultClass::Invalid }, output))

@@ -26,13 +26,12 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.simply.com/2",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
     api: RestApi { auth: ApiAuth::Basic("account", "api_key"), ..RestApi::DEFAULT },
     zones: None,
     records: RecordList {
         request: |query| ApiRequest::get(path(query.zone)),
-        read: RecordListReader::Custom(read_records),
+        read: RecordListReader::Json { list: "/records", item: RECORD, next: NextPage::None },
     },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| ApiRequest::post(path(new.zone), record(new)),
@@ -40,6 +39,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         delete: |query, item| ApiRequest::delete(format!("{}{}/", path(query.zone), item.id)),
     }),
 };
+
+const RECORD: RecordPointers =
+    RecordPointers { id: Some("/record_id"), value: "/data", ..RecordPointers::DEFAULT };
 
 fn path(zone: &ProviderZone) -> String {
     format!("/my/products/{}/dns/records/", zone.id)
@@ -50,23 +52,7 @@ fn record(new: &NewRecord<'_>) -> Value {
     json!({ "name": name, "type": new.rtype(), "data": new.value, "ttl": new.ttl })
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let mut items = Vec::new();
-    for record in response.items("/records")? {
-        let is_here = query.has_relative_name(record.text("/name")?);
-        if is_here && query.has_type(record.text("/type")?) {
-            let (id, value) = (record.id("/record_id")?, record.text("/data")?.to_owned());
-            let (ttl, json) = (record.ttl("/ttl"), record["comment"].clone());
-            items.push(ApiRecord { id, value, ttl, json, ..ApiRecord::default() });
-        }
-    }
-    Ok(ListPage::last(items))
-}
-
 fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
-    let mut body = record(new);
-    if !item.json.is_null() {
-        body["comment"] = item.json.clone();
-    }
+    let body = with_members(record(new), &item.json, &["comment"]);
     ApiRequest::put(format!("{}{}/", path(new.zone), item.id), body)
 }

@@ -30,7 +30,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: DEFAULT_BASE,
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Unused,
     api: RestApi {
         credential_error: |account| {

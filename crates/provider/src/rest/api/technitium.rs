@@ -25,14 +25,13 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost:53443/api",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
     api: RestApi {
         base_url: |account| Some(server_base_url(account.find_value("server")?, "/api")),
         auth: ApiAuth::Custom(|account, request, _| {
             request.form_field("token", account.value("token"));
         }),
-        refusal,
+        refusal_in_body,
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -87,10 +86,7 @@ fn new_value_field(rtype: RecordType) -> &'static str {
     if rtype == RecordType::Txt { "newText" } else { "newIpAddress" }
 }
 
-fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    if let Some(refusal) = ApiRefusal::from_status(response) {
-        return Some(refusal);
-    }
+fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     let output = response.json.optional_text("/errorMessage").unwrap_or_default();
     let class = match response.json.optional_text("/status") {
         Some("ok") => return None,

@@ -35,9 +35,9 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.ultradns.com",
-    host_names: HostNameFormat::TrailingDot,
     texts: TextFormat::Plain,
     api: RestApi {
+        host_names: HostNameFormat::TrailingDot,
         auth: ApiAuth::SessionBearer,
         login: Some(ApiLogin { request: |account, _| Some(login_request(account)), read: read_session }),
         refusal,

@@ -22,7 +22,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.vultr.com/v2",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Quoted,
     api: RestApi { auth: ApiAuth::Bearer("api_key"), ..RestApi::DEFAULT },
     zones: Some(ZoneList {

@@ -38,9 +38,9 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "http://localhost:8888",
-    host_names: HostNameFormat::TrailingDotInSrv,
     texts: TextFormat::Quoted,
     api: RestApi {
+        host_names: HostNameFormat::TrailingDotInSrv,
         base_url: |account| account.find_value("url").map(str::to_owned),
         settings_error,
         auth: ApiAuth::Custom(|account, request, _| {

@@ -30,7 +30,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://rest.websupport.sk",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
     api: RestApi { auth: ApiAuth::Custom(authorize), refusal, ..RestApi::DEFAULT },
     zones: Some(ZoneList {

@@ -36,11 +36,10 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.wedos.com/wapi",
-    host_names: HostNameFormat::Unused,
     texts: TextFormat::Plain,
     api: RestApi {
         auth: ApiAuth::Custom(authorize),
-        refusal,
+        refusal_in_body,
         publish: |zone| Some(command("dns-domain-commit", &json!({ "name": zone.id }))),
         ..RestApi::DEFAULT
     },
@@ -112,10 +111,7 @@ fn authorize(account: &ProviderAccount, api_request: &mut ApiRequest, signing: &
         RequestBody::Form(vec![("request".to_owned(), json!({ "request": request }).to_string())]);
 }
 
-fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    if let Some(refusal) = ApiRefusal::from_status(response) {
-        return Some(refusal);
-    }
+fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     let code = response.json.number("/response/code");
     let class = match code {
         Some(1000..=1999) => return None,

@@ -109,7 +109,6 @@ const fn row<R: Resource>(info: &'static ProviderInfo) -> RestProvider {
     RestProvider {
         info,
         base: BASE,
-        host_names: HostNameFormat::Unused,
         texts: TextFormat::Unused,
         api: RestApi {
             settings_error: |account| unfit(account).or_else(|| unfit_length(account, 1)),
