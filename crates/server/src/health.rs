@@ -7,6 +7,7 @@ use crate::database::{Database, DatabaseError};
 use crate::name_server::{NameServerStats, NameServerStatsFn};
 use crate::update::counters::UpdateCounters;
 use crate::update::handler::{ZoneQueueStatus, ZoneWriter};
+use arc_swap::ArcSwap;
 use dynflare_core::name::DomainName;
 use dynflare_net::http_server::host_header::is_address_or_localhost;
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
@@ -17,7 +18,7 @@ use dynflare_net::http_server::{
 use serde_json::{Value, json};
 use std::io;
 use std::net::SocketAddr;
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
+use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -31,52 +32,38 @@ pub(crate) struct HealthInputs {
     pub(crate) certificate: Option<watch::Receiver<CertificateStatus>>,
 }
 
-/// Reports the status of the current services. New options can replace them. Cheap to clone.
-#[derive(Clone)]
-pub(crate) struct HealthReporter(Arc<RwLock<HealthInputs>>);
-
 struct HealthPages {
-    reporter: HealthReporter,
+    /// New options can replace them.
+    inputs: Arc<ArcSwap<HealthInputs>>,
     /// Whether the listener is on a loopback address. It then only accepts requests to an IP address or
     /// `localhost`.
     is_loopback: bool,
 }
 
-impl HealthReporter {
-    pub(crate) fn new(inputs: HealthInputs) -> Self {
-        Self(Arc::new(RwLock::new(inputs)))
-    }
+/// Serves the pages at an open listener. Needs a tokio runtime.
+pub(crate) fn serve_health(
+    inputs: Arc<ArcSwap<HealthInputs>>,
+    listener: TcpListener,
+) -> io::Result<HttpServer> {
+    let is_loopback = listener.local_addr()?.ip().to_canonical().is_loopback();
+    let pages = HealthPages { inputs, is_loopback };
+    HttpServer::start(listener, None, HttpServerLimits::for_status_pages(), Arc::new(pages))
+}
 
-    pub(crate) fn replace(&self, inputs: HealthInputs) {
-        *self.0.write().unwrap_or_else(PoisonError::into_inner) = inputs;
-    }
-
-    /// Serves the pages at an open listener. Needs a tokio runtime.
-    pub(crate) fn serve(&self, listener: TcpListener) -> io::Result<HttpServer> {
-        let is_loopback = listener.local_addr()?.ip().to_canonical().is_loopback();
-        let pages = HealthPages { reporter: self.clone(), is_loopback };
-        HttpServer::start(listener, None, HttpServerLimits::for_status_pages(), Arc::new(pages))
-    }
-
-    fn inputs(&self) -> RwLockReadGuard<'_, HealthInputs> {
-        self.0.read().unwrap_or_else(PoisonError::into_inner)
-    }
-
+impl HealthInputs {
     fn health(&self) -> ServerResponse {
-        let inputs = self.inputs();
-        let certificate = inputs.certificate.as_ref().map(|status| status.borrow().clone());
-        let database_error = inputs.database.as_ref().and_then(|database| database.current_error());
+        let certificate = self.certificate.as_ref().map(|status| status.borrow().clone());
+        let database_error = self.database.as_ref().and_then(|database| database.current_error());
         let (is_healthy, details) =
-            health(&inputs.writer.status(), certificate, database_error, SystemTime::now());
+            health(&self.writer.status(), certificate, database_error, SystemTime::now());
         ServerResponse::new(if is_healthy { 200 } else { 503 }, "application/json", format!("{details}\n"))
     }
 
     fn metrics(&self) -> ServerResponse {
-        let inputs = self.inputs();
-        let certificate = inputs.certificate.as_ref().map(|status| status.borrow().clone());
-        let name_server = inputs.name_server.as_ref().map(|stats| stats());
-        let mut families = families(&inputs.writer.status(), name_server.as_ref(), certificate.as_ref());
-        families.extend(inputs.counters.read());
+        let certificate = self.certificate.as_ref().map(|status| status.borrow().clone());
+        let name_server = self.name_server.as_ref().map(|stats| stats());
+        let mut families = families(&self.writer.status(), name_server.as_ref(), certificate.as_ref());
+        families.extend(self.counters.read());
         let format = MetricsFormat::Prometheus;
         ServerResponse::new(200, format.media_type(), metrics::text(&families, format))
     }
@@ -89,8 +76,8 @@ impl HttpService for HealthPages {
             return ServerResponse::text(421, message).into();
         }
         match request.path {
-            "/healthz" => self.reporter.health(),
-            "/metrics" => self.reporter.metrics(),
+            "/healthz" => self.inputs.load().health(),
+            "/metrics" => self.inputs.load().metrics(),
             _ => ServerResponse::text(404, "not found; available paths: /healthz and /metrics"),
         }
         .into()

@@ -6,6 +6,7 @@
 use crate::options::{DnsKeyOptions, LocalZoneOptions, NamePattern, ServerOptions};
 use crate::sockets::{InheritedSockets, listen_error};
 use crate::start_error::ServerStartError;
+use arc_swap::ArcSwap;
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
@@ -20,30 +21,13 @@ use dynflare_nameserver::{
 use std::io;
 use std::net::{IpAddr, SocketAddr, TcpListener, UdpSocket};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 /// The TTL of the records of the server itself, in seconds.
 const HOST_TTL: u32 = 3600;
 
 /// The current name server. New options can replace it. Cheap to clone.
-#[derive(Clone)]
-pub struct CurrentNameServer(Arc<RwLock<NameServer>>);
-
-impl CurrentNameServer {
-    /// Starts with this name server.
-    pub fn new(server: NameServer) -> Self {
-        Self(Arc::new(RwLock::new(server)))
-    }
-
-    /// The name server.
-    pub fn get(&self) -> NameServer {
-        self.0.read().unwrap_or_else(PoisonError::into_inner).clone()
-    }
-
-    fn replace(&self, server: NameServer) {
-        *self.0.write().unwrap_or_else(PoisonError::into_inner) = server;
-    }
-}
+pub type CurrentNameServer = Arc<ArcSwap<NameServer>>;
 
 /// The name server, if one is configured.
 pub(crate) struct NameServerService(Option<Instance>);
@@ -95,7 +79,13 @@ impl NameServerService {
         let sockets = sockets(options, &[], inherited)?;
         let server = open(contents.clone(), file.as_ref())?;
         let listener = Arc::new(start(server.clone(), &sockets, listener)?);
-        Ok(Self(Some(Instance { server: CurrentNameServer::new(server), listener, sockets, contents, file })))
+        Ok(Self(Some(Instance {
+            server: Arc::new(ArcSwap::from_pointee(server)),
+            listener,
+            sockets,
+            contents,
+            file,
+        })))
     }
 
     /// Applies other options without interrupting the service. After an error, the previous server continues.
@@ -119,7 +109,7 @@ impl NameServerService {
         let new_sockets =
             if addresses_changed { Some(sockets(options, &instance.sockets, inherited)?) } else { None };
         let server = if instance.file == file || file.is_none() {
-            let server = instance.server.get();
+            let server = NameServer::clone(&instance.server.load());
             if instance.contents != contents {
                 let result = server.reconfigure(contents.zones.clone(), contents.keys.clone()).await;
                 result.map_err(|error| format!("cannot change the name server\n  cause: {error}"))?;
@@ -128,7 +118,7 @@ impl NameServerService {
         } else {
             // The zones move to another file.
             let server = open(contents.clone(), file.as_ref()).map_err(|error| error.text)?;
-            instance.server.replace(server.clone());
+            instance.server.store(Arc::new(server.clone()));
             instance.file = file;
             server
         };
@@ -160,7 +150,7 @@ impl NameServerService {
         let (server, listener) = (instance.server.clone(), Arc::downgrade(&instance.listener));
         Some(Arc::new(move || {
             let counters = listener.upgrade().map(|listener| listener.counters()).unwrap_or_default();
-            NameServerStats { zones: server.get().zones(), counters }
+            NameServerStats { zones: server.load().zones(), counters }
         }))
     }
 }

@@ -4,11 +4,11 @@
 use crate::database::Database;
 use crate::echo::EchoService;
 use crate::event::{ServerEvent, ServerEventSink};
-use crate::health::{HealthInputs, HealthReporter};
+use crate::health::{HealthInputs, serve_health};
 use crate::https_identity::{HTTP_PORT, HttpsIdentity, HttpsIdentityInputs};
 use crate::name_server::{CurrentNameServer, NameServerService};
 use crate::options::ServerOptions;
-use crate::services::{HttpServices, ListenerAccess, ServiceRouter, SharedServices};
+use crate::services::{HttpServices, ListenerAccess, ServiceRouter};
 use crate::sockets::{InheritedSockets, listen_error, open_each};
 use crate::start_error::ServerStartError;
 #[cfg(unix)]
@@ -18,6 +18,7 @@ use crate::update::counters::UpdateCounters;
 use crate::update::endpoint::{UpdateEndpoint, UpdateEndpointSettings};
 use crate::update::handler::{UpdateHandler, ZoneWriter};
 use crate::update::permissions::UpdatePermissions;
+use arc_swap::ArcSwap;
 use dynflare_net::echo_signature::EchoSigner;
 use dynflare_net::http_server::HttpService;
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
@@ -40,13 +41,13 @@ pub struct Server {
     audit_log: Weak<AuditLog>,
     counters: Arc<UpdateCounters>,
     endpoint: Arc<UpdateEndpoint>,
-    services: Arc<SharedServices>,
+    services: Arc<ArcSwap<HttpServices>>,
     web: BTreeMap<SocketAddr, WebListener>,
     status: BTreeMap<SocketAddr, HttpServer>,
     name_server: NameServerService,
     database: Option<Arc<Database>>,
     identity: Option<HttpsIdentity>,
-    health: HealthReporter,
+    health: Arc<ArcSwap<HealthInputs>>,
     #[cfg(unix)]
     stun: BTreeMap<SocketAddr, StunResponder>,
 }
@@ -112,13 +113,8 @@ impl Server {
         let handler = Arc::clone(&writer) as Arc<dyn UpdateHandler>;
         let endpoint = UpdateEndpoint::new(endpoint_settings, handler, audit_log, Arc::clone(&counters));
         let endpoint = Arc::new(endpoint.map_err(|error| no_random_numbers(&error))?.refusing_after_pauses());
-        let services = SharedServices::new(http_services(options, identity.as_ref(), &endpoint)?);
-        let health = HealthReporter::new(health_inputs(
-            (&writer, database.as_ref()),
-            &counters,
-            &name_server,
-            identity.as_ref(),
-        ));
+        let services = http_services(options, identity.as_ref(), &endpoint)?;
+        let health = health_inputs((&writer, database.as_ref()), &counters, &name_server, identity.as_ref());
         let mut server = Self {
             inherited,
             event_sink,
@@ -126,13 +122,13 @@ impl Server {
             audit_log: weak_audit_log,
             counters,
             endpoint,
-            services,
+            services: Arc::new(ArcSwap::from_pointee(services)),
             web: BTreeMap::new(),
             status: BTreeMap::new(),
             name_server,
             database,
             identity,
-            health,
+            health: Arc::new(ArcSwap::from_pointee(health)),
             #[cfg(unix)]
             stun: BTreeMap::new(),
         };
@@ -189,14 +185,15 @@ impl Server {
         let endpoint = self.endpoint.reconfigure(endpoint_settings);
         let mut errors: Vec<String> =
             endpoint.map_err(|error| no_random_numbers(&error)).err().into_iter().collect();
-        self.services.replace(services);
+        self.services.store(Arc::new(services));
         errors.extend(self.listen(options, new_listeners));
-        self.health.replace(health_inputs(
-            (&self.writer, self.database.as_ref()),
+        let zones = (&self.writer, self.database.as_ref());
+        self.health.store(Arc::new(health_inputs(
+            zones,
             &self.counters,
             &self.name_server,
             self.identity.as_ref(),
-        ));
+        )));
         Ok(errors)
     }
 
@@ -265,7 +262,9 @@ impl Server {
         }
         self.status.retain(|address, _| options.status.contains(address));
         for (address, listener) in new_listeners.status {
-            match TcpListener::from_std(listener).and_then(|listener| self.health.serve(listener)) {
+            match TcpListener::from_std(listener)
+                .and_then(|listener| serve_health(self.health.clone(), listener))
+            {
                 Ok(server) => drop(self.status.insert(address, server)),
                 Err(error) => errors.push(listen_error(address, &error)),
             }

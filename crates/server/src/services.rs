@@ -6,10 +6,11 @@
 
 use super::echo::EchoService;
 use super::update::endpoint::UpdateEndpoint;
+use arc_swap::ArcSwap;
 use dynflare_net::http_server::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
 use hyper::header::{AUTHORIZATION, HOST, HeaderValue, LOCATION};
 use std::net::SocketAddr;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 /// The current services.
 pub struct HttpServices {
@@ -24,9 +25,6 @@ pub struct HttpServices {
 /// Returns the response for a path if it belongs to a pending challenge (RFC 8555 §8.3).
 pub type ChallengeLookup = Arc<dyn Fn(&str) -> Option<String> + Send + Sync>;
 
-/// The services that all listeners share.
-pub struct SharedServices(RwLock<Arc<HttpServices>>);
-
 /// Which clients a listener accepts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ListenerAccess {
@@ -40,26 +38,10 @@ pub enum ListenerAccess {
 
 /// The services at one listener.
 pub struct ServiceRouter {
-    /// The shared services.
-    pub services: Arc<SharedServices>,
+    /// The services that all listeners share. New options replace them for all further requests.
+    pub services: Arc<ArcSwap<HttpServices>>,
     /// Which clients it accepts.
     pub access: ListenerAccess,
-}
-
-impl SharedServices {
-    /// Creates the shared state.
-    pub fn new(services: HttpServices) -> Arc<Self> {
-        Arc::new(Self(RwLock::new(Arc::new(services))))
-    }
-
-    /// Replaces the services for all further requests.
-    pub fn replace(&self, services: HttpServices) {
-        *self.0.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(services);
-    }
-
-    fn services(&self) -> Arc<HttpServices> {
-        Arc::clone(&self.0.read().unwrap_or_else(PoisonError::into_inner))
-    }
 }
 
 impl ServiceRouter {
@@ -116,7 +98,7 @@ fn redirect(request: &IncomingRequest<'_>) -> ServerResponse {
 
 impl HttpService for ServiceRouter {
     fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
-        let services = self.services.services();
+        let services = self.services.load();
         if let Some(response) = self.early_response(&services, request) {
             return EventualResponse::Now(response);
         }
@@ -133,15 +115,15 @@ impl HttpService for ServiceRouter {
     }
 
     fn begins_with_proxy_header(&self, peer: SocketAddr) -> bool {
-        self.services.services().echo.begins_with_proxy_header(peer)
+        self.services.load().echo.begins_with_proxy_header(peer)
     }
 
     fn is_proxy(&self, peer: SocketAddr) -> bool {
-        self.services.services().echo.is_proxy(peer)
+        self.services.load().echo.is_proxy(peer)
     }
 
     fn max_form_size(&self, path: &str) -> Option<usize> {
-        let services = self.services.services();
+        let services = self.services.load();
         services.update.as_ref().filter(|_| UpdateEndpoint::owns(path))?.max_form_size(path)
     }
 }

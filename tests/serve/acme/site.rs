@@ -12,7 +12,7 @@ use dynflare_server::acme::{
 };
 use dynflare_server::echo::EchoService;
 use dynflare_server::event::ServerEvent;
-use dynflare_server::services::{HttpServices, ListenerAccess, ServiceRouter, SharedServices};
+use dynflare_server::services::{HttpServices, ListenerAccess, ServiceRouter};
 use dynflare_testkit::pebble::{Pebble, PebbleOptions};
 use dynflare_testkit::port;
 use dynflare_testkit::tls::CertificateAuthority;
@@ -97,8 +97,9 @@ impl Place {
             let open = listen(self.http_port).await;
             let proofs = site.acme.challenge_lookup();
             let echo = EchoService { trusted_proxies: TrustedProxies::default(), signer: None };
-            let services =
-                SharedServices::new(HttpServices { echo, update: None, challenge_lookup: Some(proofs) });
+            let services = Arc::new(
+                Arc::new(HttpServices { echo, update: None, challenge_lookup: Some(proofs) }).into(),
+            );
             let gate = ServiceRouter { services, access: ListenerAccess::RedirectToTls };
             let server = HttpServer::start(open, None, HttpServerLimits::default(), Arc::new(gate))
                 .expect("the server starts");

@@ -7,10 +7,11 @@
 use super::limit::{RateLimitAction, ResponseRateLimiter, ResponseRateLimits, truncate_answer};
 use super::whoami::Whoami;
 use crate::server::{DnsRequestOutcome, DnsTransport, NameServer};
+use arc_swap::{ArcSwap, Cache};
 use dynflare_core::name::DomainName;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
 /// How the listener treats requests before the name server sees them.
@@ -53,9 +54,7 @@ struct Backend {
 
 /// The state that all sockets and connections share.
 pub(super) struct DnsListenerState {
-    backend: RwLock<Arc<Backend>>,
-    /// Increases each time the backend is replaced.
-    generation: AtomicUsize,
+    backend: Arc<ArcSwap<Backend>>,
     started: Instant,
     /// One entry for all TCP connections, then one for each UDP thread.
     counts: Mutex<Vec<Arc<Count>>>,
@@ -63,48 +62,39 @@ pub(super) struct DnsListenerState {
 
 /// Handles the requests of one connection or one UDP thread.
 pub(super) struct DnsRequestHandler {
-    state: Arc<DnsListenerState>,
-    generation: usize,
-    backend: Arc<Backend>,
+    backend: Cache<Arc<ArcSwap<Backend>>, Arc<Backend>>,
+    started: Instant,
     count: Arc<Count>,
 }
 
 impl DnsListenerState {
     pub(super) fn new(server: NameServer, settings: DnsListenerSettings) -> Self {
         Self {
-            backend: RwLock::new(Arc::new(Backend::new(server, settings))),
-            generation: AtomicUsize::new(0),
+            backend: Arc::new(ArcSwap::from_pointee(Backend::new(server, settings))),
             started: Instant::now(),
             counts: Mutex::new(vec![Arc::default()]),
         }
     }
 
     pub(super) fn replace_name_server(&self, server: NameServer, settings: DnsListenerSettings) {
-        let backend = Arc::new(Backend::new(server, settings));
-        *self.backend.write().unwrap_or_else(PoisonError::into_inner) = backend;
-        self.generation.fetch_add(1, Ordering::Release);
+        self.backend.store(Arc::new(Backend::new(server, settings)));
     }
 
     /// Creates the handler for a TCP connection.
-    pub(super) fn tcp_handler(self: &Arc<Self>) -> DnsRequestHandler {
+    pub(super) fn tcp_handler(&self) -> DnsRequestHandler {
         let count = self.counts.lock().unwrap_or_else(PoisonError::into_inner)[0].clone();
         self.open(count)
     }
 
     /// Creates the handler for a UDP thread.
-    pub(super) fn udp_handler(self: &Arc<Self>) -> DnsRequestHandler {
+    pub(super) fn udp_handler(&self) -> DnsRequestHandler {
         let count = Arc::new(Count::default());
         self.counts.lock().unwrap_or_else(PoisonError::into_inner).push(Arc::clone(&count));
         self.open(count)
     }
 
-    fn open(self: &Arc<Self>, count: Arc<Count>) -> DnsRequestHandler {
-        let generation = self.generation.load(Ordering::Acquire);
-        DnsRequestHandler { state: Arc::clone(self), generation, backend: self.front(), count }
-    }
-
-    fn front(&self) -> Arc<Backend> {
-        Arc::clone(&self.backend.read().unwrap_or_else(PoisonError::into_inner))
+    fn open(&self, count: Arc<Count>) -> DnsRequestHandler {
+        DnsRequestHandler { backend: Cache::new(Arc::clone(&self.backend)), started: self.started, count }
     }
 
     pub(super) fn counters(&self) -> DnsCounters {
@@ -137,25 +127,24 @@ impl DnsRequestHandler {
         transport: DnsTransport,
         out: &mut Vec<u8>,
     ) -> DnsRequestOutcome {
-        let generation = self.state.generation.load(Ordering::Acquire);
-        if generation != self.generation {
-            (self.generation, self.backend) = (generation, self.state.front());
-        }
+        let backend = self.backend.load();
         let counter = match transport {
             DnsTransport::Udp => &self.count.datagrams,
             DnsTransport::Tcp => &self.count.requests,
         };
         counter.fetch_add(1, Ordering::Relaxed);
-        if self.backend.whoami.answer(request, from.ip(), out) {
+        if backend.whoami.answer(request, from.ip(), out) {
             return DnsRequestOutcome::Done;
         }
-        self.backend.server.answer(request, from, transport, out)
+        backend.server.answer(request, from, transport, out)
     }
 
     /// Applies the rate limit to the answer to a datagram. The result is empty if nothing may be sent.
-    pub(super) fn limit(&self, answer: &mut Vec<u8>, to: IpAddr) {
-        let Some(limiter) = self.backend.limiter.as_ref().filter(|_| !answer.is_empty()) else { return };
-        match limiter.decide(answer, to, self.state.started.elapsed()) {
+    pub(super) fn limit(&mut self, answer: &mut Vec<u8>, to: IpAddr) {
+        let Some(limiter) = self.backend.load().limiter.as_ref().filter(|_| !answer.is_empty()) else {
+            return;
+        };
+        match limiter.decide(answer, to, self.started.elapsed()) {
             RateLimitAction::Send => {}
             RateLimitAction::Slip => {
                 self.count.truncated.fetch_add(1, Ordering::Relaxed);

@@ -1,7 +1,7 @@
 //! Creates the contexts of the zones in `[serve]` from the settings.
 
 use super::local::LocalProvider;
-use super::{LocalZoneReader, UpToDateCheck, UpdateDispatcher, ZoneContext};
+use super::{UpToDateCheck, UpdateDispatcher, ZoneContext};
 use dynflare_config::Settings;
 use dynflare_config::round_setup::{detection_setup, network, open};
 use dynflare_config::serve::{ServeSettings, ZoneBackend};
@@ -45,7 +45,7 @@ fn zone_contexts(
     let reader = inputs.name_server.map(|server| {
         let local = LocalProvider::new(server);
         accounts.insert(LOCAL_ACCOUNT.to_owned(), Adapter::RrSets(Arc::new(local.clone())));
-        Arc::new(local) as Arc<dyn LocalZoneReader>
+        local
     });
     let accounts = Arc::new(accounts);
     let mut detection = detection_setup(settings, &network, &SavedState::default());
@@ -58,7 +58,7 @@ fn zone_contexts(
             (ZoneBackend::Account(account), _) => (account.clone(), zone.ttl, UpToDateCheck::EarlierRounds),
             (ZoneBackend::Local(_), Some(reader)) => {
                 let ttl = zone.ttl.unwrap_or(LOCAL_TTL);
-                (LOCAL_ACCOUNT.to_owned(), Some(ttl), UpToDateCheck::LocalZone(Arc::clone(reader)))
+                (LOCAL_ACCOUNT.to_owned(), Some(ttl), UpToDateCheck::LocalZone(reader.clone()))
             }
             (ZoneBackend::Local(_), None) => continue,
         };

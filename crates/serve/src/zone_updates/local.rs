@@ -3,7 +3,6 @@
 //! All records of a round are written in one change, which causes one write to the disk and one new serial
 //! number. The name server makes a change durable before it answers with it, so nothing is saved here.
 
-use super::LocalZoneReader;
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
@@ -25,8 +24,19 @@ impl LocalProvider {
         Self(server)
     }
 
+    /// The addresses of a record.
+    pub(super) fn addresses(&self, key: &RrSetKey) -> Vec<IpAddr> {
+        let set = self.0.load().rrset(&key.name, key.rtype);
+        set.map(|set| set.values.iter().filter_map(|value| value.parse().ok()).collect()).unwrap_or_default()
+    }
+
+    /// The number of names with records below this one, counted up to `limit`.
+    pub(super) fn count_names_below(&self, parent: &DomainName, limit: usize) -> usize {
+        self.0.load().count_names_below(parent, limit)
+    }
+
     async fn change(&self, zone: &ProviderZone, changes: Vec<ZoneRrSetChange>) -> Result<(), Fault> {
-        self.0.get().change(&zone.name, changes).await.map(|_| ()).map_err(|error| fault(&error))
+        self.0.load_full().change(&zone.name, changes).await.map(|_| ()).map_err(|error| fault(&error))
     }
 }
 
@@ -56,7 +66,7 @@ fn fault(error: &ChangeError) -> Fault {
 impl RrSetAdapter for LocalProvider {
     async fn find_zone(&self, zone: Option<&DomainName>, name: &DomainName) -> Result<ProviderZone, Fault> {
         let zone = zone.cloned().or_else(|| {
-            let zones = self.0.get().zones();
+            let zones = self.0.load().zones();
             name.longest_zone(zones.iter().map(|zone| &zone.name)).cloned()
         });
         let none = || Fault::new(FaultClass::NoSuchZone, format!("{name} is not in a zone of this server"));
@@ -64,7 +74,7 @@ impl RrSetAdapter for LocalProvider {
     }
 
     async fn get(&self, _: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
-        let set = self.0.get().rrset(&key.name, key.rtype);
+        let set = self.0.load().rrset(&key.name, key.rtype);
         let set = set.unwrap_or_else(|| RrSet { key: key.clone(), ttl: None, values: Vec::new() });
         Ok(set)
     }
@@ -94,16 +104,5 @@ impl RrSetAdapter for LocalProvider {
                 }
             }
         }))
-    }
-}
-
-impl LocalZoneReader for LocalProvider {
-    fn addresses(&self, key: &RrSetKey) -> Vec<IpAddr> {
-        let set = self.0.get().rrset(&key.name, key.rtype);
-        set.map(|set| set.values.iter().filter_map(|value| value.parse().ok()).collect()).unwrap_or_default()
-    }
-
-    fn count_names_below(&self, parent: &DomainName, limit: usize) -> usize {
-        self.0.get().count_names_below(parent, limit)
     }
 }

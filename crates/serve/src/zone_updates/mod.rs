@@ -28,6 +28,7 @@ mod zone_round;
 #[cfg(test)]
 mod tests;
 
+use arc_swap::ArcSwap;
 use dynflare_core::address::Family;
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -47,9 +48,8 @@ use dynflare_server::update::handler::{
 use dynflare_server::update::permissions::UpdatePermissions;
 use outcome::WriteOutcome;
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 use std::path::PathBuf;
-use std::sync::{Arc, PoisonError, RwLock, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 use zone_queue::ZoneQueue;
@@ -107,21 +107,12 @@ pub enum UpToDateCheck {
     /// From the results of earlier rounds.
     EarlierRounds,
     /// By reading the records of the built-in name server.
-    LocalZone(Arc<dyn LocalZoneReader>),
-}
-
-/// Reads the records of a zone of the built-in name server.
-pub trait LocalZoneReader: Send + Sync {
-    /// The addresses of a record.
-    fn addresses(&self, key: &RrSetKey) -> Vec<IpAddr>;
-
-    /// The number of names with records below this one, counted up to `limit`.
-    fn count_names_below(&self, parent: &DomainName, limit: usize) -> usize;
+    LocalZone(local::LocalProvider),
 }
 
 /// Distributes updates to the queues of their zones.
 pub struct UpdateDispatcher {
-    queues: RwLock<Arc<BTreeMap<DomainName, Arc<ZoneQueue>>>>,
+    queues: ArcSwap<BTreeMap<DomainName, Arc<ZoneQueue>>>,
     folder: Option<PathBuf>,
     log_sender: mpsc::UnboundedSender<LogEvent>,
     /// The request limits of the providers, which also apply across new settings.
@@ -132,14 +123,14 @@ impl UpdateDispatcher {
     /// Creates a dispatcher without zones. `folder` is the directory for saved state. Without one, pending updates
     /// are lost when the process ends.
     pub fn new(folder: Option<PathBuf>, log_sender: mpsc::UnboundedSender<LogEvent>) -> Self {
-        Self { queues: RwLock::default(), folder, log_sender, budgets: RequestBudgets::new() }
+        Self { queues: ArcSwap::default(), folder, log_sender, budgets: RequestBudgets::new() }
     }
 
     /// Replaces the zones and their settings. All records are checked again, and pending updates are retried
     /// immediately, including those of earlier runs. A zone that was removed finishes its current round. Needs a
     /// tokio runtime.
     pub fn reconfigure(&self, zones: BTreeMap<DomainName, ZoneContext>) {
-        let previous = self.queues();
+        let previous = self.queues.load_full();
         let mut queues = BTreeMap::new();
         for (zone, context) in zones {
             let current = previous.get(&zone).filter(|queue| queue.has_database_of(&context));
@@ -157,16 +148,12 @@ impl UpdateDispatcher {
                 queue.stop_worker();
             }
         }
-        *self.queues.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(queues);
-    }
-
-    fn queues(&self) -> Arc<BTreeMap<DomainName, Arc<ZoneQueue>>> {
-        Arc::clone(&self.queues.read().unwrap_or_else(PoisonError::into_inner))
+        self.queues.store(Arc::new(queues));
     }
 
     /// Starts an update. Returns a receiver for each record that may not be up to date, or `None` if there is no zone.
     fn start_update(&self, update: &HostnameUpdate) -> Option<Vec<oneshot::Receiver<UpdateOutcome>>> {
-        let queues = self.queues();
+        let queues = self.queues.load_full();
         let mut zones = std::iter::successors(Some(update.name.clone()), DomainName::parent);
         let queue = zones.find_map(|zone| queues.get(&zone))?;
         let mut receivers = Vec::new();
@@ -189,17 +176,9 @@ impl UpdateDispatcher {
     }
 }
 
-impl std::fmt::Debug for UpdateDispatcher {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("UpdateDispatcher")
-            .field("zones", &self.queues().keys().collect::<Vec<_>>())
-            .finish_non_exhaustive()
-    }
-}
-
 impl Drop for UpdateDispatcher {
     fn drop(&mut self) {
-        for queue in self.queues().values() {
+        for queue in self.queues.load_full().values() {
             queue.stop_worker();
         }
     }
@@ -235,12 +214,12 @@ impl UpdateHandler for UpdateDispatcher {
 
 impl ZoneWriter for UpdateDispatcher {
     fn status(&self) -> Vec<(DomainName, ZoneQueueStatus)> {
-        self.queues().iter().map(|(zone, queue)| (zone.clone(), queue.status())).collect()
+        self.queues.load_full().iter().map(|(zone, queue)| (zone.clone(), queue.status())).collect()
     }
 
     /// Also ends the sessions at the providers.
     fn finish(&self, timeout: Duration) -> BoxFuture<'_, ()> {
-        let queues = self.queues();
+        let queues = self.queues.load_full();
         queues.values().for_each(|queue| queue.stop_worker());
         Box::pin(async move {
             let ended = async {

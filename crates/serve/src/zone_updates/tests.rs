@@ -10,13 +10,13 @@ use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::quorum::QuorumRules;
 use dynflare_core::record::RrSet;
 use dynflare_engine::round::DetectionSetup;
-use dynflare_net::BoxFuture;
 use dynflare_net::secret::Secret;
 use dynflare_net::{Network, NetworkSettings};
 use dynflare_provider::{ProviderZone, RrSetAdapter};
 use dynflare_server::update::account::UpdateAccount;
 use dynflare_server::update::password::HashedToken;
 use std::collections::HashMap;
+use std::net::IpAddr;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -477,7 +477,6 @@ async fn a_wildcard_covers_a_limited_number_of_names() {
 #[tokio::test]
 async fn a_full_wildcard_still_allows_existing_and_explicitly_listed_names() {
     use dynflare_nameserver::{NameServer, NameServerSettings, ServedZoneSettings, StorageLocation};
-    use dynflare_server::name_server::CurrentNameServer;
     let stage = stage("full");
     let mut zone = ServedZoneSettings::new(name("example.org"), name("ns.example.org"));
     let rrset = |number| RrSet {
@@ -488,7 +487,7 @@ async fn a_full_wildcard_still_allows_existing_and_explicitly_listed_names() {
     zone.initial = (0..10_000).map(rrset).collect();
     let settings = NameServerSettings { zones: vec![zone], keys: Vec::new(), store: StorageLocation::Memory };
     let server = NameServer::open(settings).expect("a zone");
-    let local = local::LocalProvider::new(CurrentNameServer::new(server));
+    let local = local::LocalProvider::new(Arc::new(arc_swap::ArcSwap::from_pointee(server)));
     let adapter = Adapter::RrSets(Arc::new(local.clone()));
     let context = ZoneContext {
         accounts: Arc::new(BTreeMap::from([("fake".to_owned(), adapter)])),
@@ -496,7 +495,7 @@ async fn a_full_wildcard_still_allows_existing_and_explicitly_listed_names() {
             &["*.lab.example.org", "nas.lab.example.org"],
             "token",
         )]),
-        up_to_date_check: UpToDateCheck::LocalZone(Arc::new(local)),
+        up_to_date_check: UpToDateCheck::LocalZone(local),
         ..context(&stage.provider)
     };
     let (dispatcher, _said) = start(context, &stage.folder);

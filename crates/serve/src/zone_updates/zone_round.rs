@@ -1,8 +1,9 @@
 //! Runs one round for the updates of a zone.
 
+use super::local::LocalProvider;
 use super::outcome::{RetryReason, RetryScope, WriteOutcome, to_write_outcome};
 use super::unsettled::UnsettledWrites;
-use super::{LocalZoneReader, UpToDateCheck, ZoneContext};
+use super::{UpToDateCheck, ZoneContext};
 use dynflare_core::address::{DetectedAddress, Family};
 use dynflare_core::desired::{AgreedAddresses, DriftPolicy, RecordTemplate};
 use dynflare_core::fault::FaultClass;
@@ -59,9 +60,7 @@ impl ZoneRound<'_> {
                 }
                 self.state.clone()
             }
-            UpToDateCheck::LocalZone(reader) => {
-                StateHandle::new(self.local_state(reader.as_ref(), &updates), None)
-            }
+            UpToDateCheck::LocalZone(reader) => StateHandle::new(self.local_state(reader, &updates), None),
         };
         let events = self.round(&updates, &state, RoundMode::Apply).run().await.records;
         match &self.context.up_to_date_check {
@@ -150,7 +149,7 @@ impl ZoneRound<'_> {
 
     /// The saved state for a local zone, in which all records count as managed: only clients that the same
     /// configuration permits can write them.
-    fn local_state(&self, reader: &dyn LocalZoneReader, updates: &[OpenUpdate]) -> SavedState {
+    fn local_state(&self, reader: &LocalProvider, updates: &[OpenUpdate]) -> SavedState {
         let mut state = SavedState::default();
         for key in updates.iter().map(|update| &update.request.key) {
             let record_key = self.account_rrset_key(key);

@@ -11,7 +11,7 @@ use crate::update::shared_logins::SharedAccounts;
 use dynflare_core::record::RecordType;
 use dynflare_net::secret::Secret;
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use tokio_postgres::Row;
 
 const LOAD: &str = "SELECT s.accounts, a.name, a.password, a.token, a.names, a.types \
@@ -38,7 +38,7 @@ const REMOVE: &str = "WITH removed AS (DELETE FROM dynflare.account WHERE name =
 impl Database {
     /// The accounts as they were last read.
     pub fn accounts(&self) -> Arc<SharedAccounts> {
-        Arc::clone(&self.accounts.read().unwrap_or_else(PoisonError::into_inner))
+        self.accounts.load_full()
     }
 
     /// Reads the accounts again if `version` is not the last one that was read.
@@ -56,7 +56,7 @@ impl Database {
         let accounts: Vec<UpdateAccount> = accounts.collect();
         let permissions = UpdatePermissions::of(&accounts);
         let loaded = Arc::new(SharedAccounts { version, accounts, permissions });
-        *self.accounts.write().unwrap_or_else(PoisonError::into_inner) = Arc::clone(&loaded);
+        self.accounts.store(Arc::clone(&loaded));
         Ok(loaded)
     }
 

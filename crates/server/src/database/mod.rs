@@ -38,11 +38,12 @@ pub use url::InvalidDatabaseUrl;
 
 use crate::event::ServerEventSink;
 use crate::update::shared_logins::SharedAccounts;
+use arc_swap::ArcSwap;
 use connection::DatabaseConnection;
 use dynflare_core::name::DomainName;
 use dynflare_net::Network;
 use dynflare_net::secret::Secret;
-use std::sync::{Arc, RwLock};
+use std::sync::Arc;
 use url::DatabaseUrl;
 
 /// A shared database. The connection is opened with the first statement.
@@ -50,7 +51,7 @@ pub struct Database {
     connection: DatabaseConnection,
     /// The names of this server, which wildcards in accounts do not include.
     own_names: Arc<[DomainName]>,
-    accounts: RwLock<Arc<SharedAccounts>>,
+    accounts: ArcSwap<SharedAccounts>,
 }
 
 impl std::fmt::Debug for Database {
@@ -68,7 +69,7 @@ impl Database {
         event_sink: ServerEventSink,
     ) -> Result<Self, InvalidDatabaseUrl> {
         let connection = DatabaseConnection::new(DatabaseUrl::parse(url)?, network, event_sink);
-        Ok(Self { connection, own_names: own_names.into(), accounts: RwLock::default() })
+        Ok(Self { connection, own_names: own_names.into(), accounts: ArcSwap::default() })
     }
 
     /// Whether the settings for [`Self::new`] would create the same.
