@@ -5,13 +5,12 @@ use dynflare_core::name::DomainName;
 use instant_acme::CertificateIdentifier;
 use rustls::client::verify_server_name;
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, Der, IpAddr, PrivateKeyDer, ServerName};
+use rustls::pki_types::{CertificateDer, Der, PrivateKeyDer, ServerName};
 use rustls::server::ParsedCertificate;
 use rustls::sign::CertifiedKey;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
-use yasna::tags::{TAG_BOOLEAN, TAG_UTCTIME};
-use yasna::{ASN1Result, BERReader, BERReaderSeq, Tag};
+use std::time::{Duration, UNIX_EPOCH};
+use x509_parser::prelude::{ASN1Time, ParsedExtension, X509Certificate, parse_x509_certificate};
 
 /// A valid certificate with its private key.
 #[derive(Clone, Debug)]
@@ -33,16 +32,14 @@ impl AcmeCertificate {
         let chain = chain.map_err(|_| "it contains invalid PEM data".to_owned())?;
         let Some(leaf) = chain.first() else { return Err("it contains no certificate".to_owned()) };
         let key = PrivateKeyDer::from_pem_slice(pem).map_err(|_| "it contains no private key".to_owned())?;
-        let fields = fields(leaf).map_err(|_| "the certificate is invalid".to_owned())?;
+        let (_, fields) =
+            parse_x509_certificate(leaf).map_err(|_| "the certificate is invalid".to_owned())?;
         let digest = ring::digest::digest(&ring::digest::SHA256, leaf);
         let jitter = digest.as_ref().first_chunk().map_or(0, |octets| u32::from_be_bytes(*octets));
-        let identifier = fields.authority.as_deref().map(|authority| {
-            CertificateIdentifier::new(Der::from_slice(authority), Der::from_slice(&fields.serial))
-                .into_owned()
-        });
+        let (validity, identifier) = (validity(&fields), identifier(&fields));
         let pair = CertifiedKey::from_der(chain, key, &dynflare_tls::crypto_provider())
             .map_err(|error| format!("the key and the certificate cannot be used: {error}"))?;
-        Ok(Self { certified_key: Arc::new(pair), validity: fields.validity, identifier, jitter })
+        Ok(Self { certified_key: Arc::new(pair), validity, identifier, jitter })
     }
 
     /// Whether clients accept the certificate for this name.
@@ -53,87 +50,20 @@ impl AcmeCertificate {
     }
 }
 
-pub(super) struct CertificateFields {
-    pub(super) serial: Vec<u8>,
-    pub(super) validity: TimeRange,
-    pub(super) authority: Option<Vec<u8>>,
+/// The validity of a certificate. Times before 1970 are mapped to 1970.
+pub(super) fn validity(certificate: &X509Certificate<'_>) -> TimeRange {
+    let time =
+        |time: ASN1Time| UNIX_EPOCH + Duration::from_secs(u64::try_from(time.timestamp()).unwrap_or(0));
+    TimeRange { start: time(certificate.validity().not_before), end: time(certificate.validity().not_after) }
 }
 
-/// Parses `Certificate` of RFC 5280 §4.1.
-pub(super) fn fields(der: &[u8]) -> ASN1Result<CertificateFields> {
-    yasna::parse_der(der, |certificate| {
-        certificate.read_sequence(|parts| {
-            let fields = parts.next().read_sequence(to_be_signed)?;
-            // Skip the signature algorithm and the signature.
-            parts.next().read_der()?;
-            parts.next().read_der()?;
-            Ok(fields)
-        })
-    })
-}
-
-#[expect(
-    clippy::redundant_closure_for_method_calls,
-    reason = "the methods are not generic over the lifetime that the closures need"
-)]
-fn to_be_signed(parts: &mut BERReaderSeq<'_, '_>) -> ASN1Result<CertificateFields> {
-    let _version =
-        parts.read_optional(|version| version.read_tagged(Tag::context(0), |version| version.read_u8()))?;
-    let serial = parts.next().read_tagged_der()?.value().to_vec();
-    // Skip the signature algorithm and the issuer.
-    parts.next().read_der()?;
-    parts.next().read_der()?;
-    let validity = parts
-        .next()
-        .read_sequence(|times| Ok(TimeRange { start: time(times.next())?, end: time(times.next())? }))?;
-    // Skip the subject and its public key.
-    parts.next().read_der()?;
-    parts.next().read_der()?;
-    for unique_identifier in [1, 2] {
-        let tag = Tag::context(unique_identifier);
-        parts.read_optional(|one| one.read_tagged_implicit(tag, |bits| bits.read_bitvec_bytes()))?;
-    }
-    let mut authority = None;
-    parts.read_optional(|extensions| {
-        extensions.read_tagged(Tag::context(3), |extensions| {
-            extensions.read_sequence_of(|extension| {
-                extension.read_sequence(|extension| {
-                    let kind = extension.next().read_oid()?;
-                    if extension.next().lookahead_tag()? == TAG_BOOLEAN {
-                        extension.next().read_bool()?;
-                    }
-                    let content = extension.next().read_bytes()?;
-                    // authorityKeyIdentifier (RFC 5280 §4.2.1.1)
-                    if kind.components().as_slice() == [2, 5, 29, 35] {
-                        authority = key_identifier(&content)?;
-                    }
-                    Ok(())
-                })
-            })
-        })
-    })?;
-    Ok(CertificateFields { serial, validity, authority })
-}
-
-fn key_identifier(content: &[u8]) -> ASN1Result<Option<Vec<u8>>> {
-    yasna::parse_der(content, |identifier| {
-        let mut key = None;
-        identifier.read_sequence_of(|part| {
-            let part = part.read_tagged_der()?;
-            if part.tag() == Tag::context(0) {
-                key = Some(part.value().to_vec());
-            }
-            Ok(())
+/// The key identifier of the authority (RFC 5280 §4.2.1.1) and the serial number.
+pub(super) fn identifier(certificate: &X509Certificate<'_>) -> Option<CertificateIdentifier<'static>> {
+    let authority =
+        certificate.iter_extensions().find_map(|extension| match extension.parsed_extension() {
+            ParsedExtension::AuthorityKeyIdentifier(authority) => authority.key_identifier.as_ref(),
+            _ => None,
         })?;
-        Ok(key)
-    })
-}
-
-fn time(reader: BERReader<'_, '_>) -> ASN1Result<SystemTime> {
-    let seconds = if reader.lookahead_tag()? == TAG_UTCTIME {
-        reader.read_utctime()?.datetime().unix_timestamp()
-    } else {
-        reader.read_generalized_time()?.datetime().unix_timestamp()
-    };
-    Ok(UNIX_EPOCH + Duration::from_secs(u64::try_from(seconds).unwrap_or(0)))
+    let serial = Der::from_slice(certificate.raw_serial());
+    Some(CertificateIdentifier::new(Der::from_slice(authority.0), serial).into_owned())
 }

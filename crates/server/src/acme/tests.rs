@@ -1,12 +1,12 @@
 //! Tests what needs no certificate authority: parsing, storage and messages.
 
-use super::certificate::{AcmeCertificate, fields};
+use super::certificate::{AcmeCertificate, identifier, validity};
 use super::renewer::failure_event;
 use super::store::AcmeStore;
 use crate::event::ServerEvent;
 use dynflare_core::name::DomainName;
+use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, Der};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// The example of RFC 9773, appendix A. It is valid in the year 1.
@@ -37,14 +37,10 @@ fn name(text: &str) -> DomainName {
 #[test]
 fn a_certificate_has_the_identifier_of_the_example_in_rfc_9773() {
     let der = CertificateDer::from_pem_slice(EXAMPLE.as_bytes()).expect("the example is PEM");
-    let fields = fields(&der).expect("the example is a certificate");
-    let authority = fields.authority.expect("the example has an authority key identifier");
-    let identifier = instant_acme::CertificateIdentifier::new(
-        Der::from_slice(&authority),
-        Der::from_slice(&fields.serial),
-    );
+    let (_, fields) = x509_parser::parse_x509_certificate(&der).expect("the example is a certificate");
+    let identifier = identifier(&fields).expect("the example has an authority key identifier");
     assert_eq!(identifier.to_string(), "aYhba4dGQEHhs3uEe6CuLN4ByNQ.AIdlQyE");
-    assert_eq!(fields.validity.end, UNIX_EPOCH, "times before 1970 are mapped to 1970");
+    assert_eq!(validity(&fields).end, UNIX_EPOCH, "times before 1970 are mapped to 1970");
 }
 
 #[test]

@@ -5,7 +5,8 @@
 //! attacker cannot lock an account for other clients. Lockouts double up to one hour, and old failures
 //! expire. Unknown accounts are treated like existing ones.
 
-use super::bounded_cache::BoundedCache;
+use super::bounded_cache::bounded_cache;
+use lru::LruCache;
 use std::collections::HashSet;
 use std::net::IpAddr;
 use std::time::Duration;
@@ -27,9 +28,6 @@ const FAILURE_EXPIRY: Duration = Duration::from_secs(10 * 60);
 
 /// The maximum number of simultaneous password checks for one address.
 const MAX_CONCURRENT_CHECKS: u32 = 4;
-
-/// The minimum number of addresses, and of combinations with accounts, that are remembered.
-const MAX_KEYS: usize = 8192;
 
 /// A short keyed digest of an account name or a secret.
 pub type CredentialDigest = u64;
@@ -92,13 +90,13 @@ impl FailureCount {
 /// The failure counters and lockouts.
 #[derive(Debug)]
 pub struct LoginLockouts {
-    pairs: BoundedCache<LoginOrigin, FailureCount>,
-    addresses: BoundedCache<IpAddr, FailureCount>,
+    pairs: LruCache<LoginOrigin, FailureCount>,
+    addresses: LruCache<IpAddr, FailureCount>,
 }
 
 impl Default for LoginLockouts {
     fn default() -> Self {
-        Self { pairs: BoundedCache::new(MAX_KEYS), addresses: BoundedCache::new(MAX_KEYS) }
+        Self { pairs: bounded_cache(), addresses: bounded_cache() }
     }
 }
 
@@ -108,13 +106,13 @@ impl LoginLockouts {
     /// still admitted.
     pub fn admit(&mut self, pair: LoginOrigin, now: Duration) -> Result<(), Duration> {
         let mut has_logged_in = false;
-        if let Some(count) = self.pairs.get(pair) {
+        if let Some(count) = self.pairs.get(&pair) {
             has_logged_in = count.has_logged_in;
             if let Some(remaining) = count.remaining_lockout(now) {
                 return Err(remaining);
             }
         }
-        match self.addresses.get(pair.0).and_then(|count| count.remaining_lockout(now)) {
+        match self.addresses.get(&pair.0).and_then(|count| count.remaining_lockout(now)) {
             Some(remaining) if !has_logged_in => Err(remaining),
             Some(_) | None => Ok(()),
         }
@@ -128,16 +126,16 @@ impl LoginLockouts {
         secret: CredentialDigest,
         now: Duration,
     ) -> LoginCheckDecision {
-        if self.pairs.get(pair).is_some_and(|count| count.wrong_secrets.contains(&secret)) {
+        if self.pairs.get(&pair).is_some_and(|count| count.wrong_secrets.contains(&secret)) {
             return LoginCheckDecision::Wrong;
         }
-        if let Some(remaining) = self.addresses.get(pair.0).and_then(|count| count.remaining_lockout(now)) {
+        if let Some(remaining) = self.addresses.get(&pair.0).and_then(|count| count.remaining_lockout(now)) {
             // This account has logged in here before, and its correct secret is known. So this one is a
             // guess.
             self.note_wrong_secret(pair, secret, now);
             return LoginCheckDecision::Locked(remaining);
         }
-        let by_address = self.addresses.entry(pair.0);
+        let by_address = self.of_address(pair.0);
         if by_address.checking >= MAX_CONCURRENT_CHECKS {
             return LoginCheckDecision::Busy;
         }
@@ -147,14 +145,14 @@ impl LoginLockouts {
 
     /// Ends a check that [`Self::begin_check`] allowed, whatever its result.
     pub fn end_check(&mut self, address: IpAddr) {
-        if let Some(by_address) = self.addresses.get(address) {
+        if let Some(by_address) = self.addresses.get_mut(&address) {
             by_address.checking = by_address.checking.saturating_sub(1);
         }
     }
 
     /// Counts a wrong secret.
     pub fn note_wrong_secret(&mut self, pair: LoginOrigin, secret: CredentialDigest, now: Duration) {
-        let count = self.pairs.entry(pair);
+        let count = self.of_pair(pair);
         if count.wrong_secrets.contains(&secret) {
             return;
         }
@@ -163,26 +161,26 @@ impl LoginLockouts {
         }
         count.wrong_secrets.push(secret);
         count.fail(FREE_PAIR_FAILURES, now);
-        self.addresses.entry(pair.0).fail(FREE_ADDRESS_FAILURES, now);
+        self.of_address(pair.0).fail(FREE_ADDRESS_FAILURES, now);
     }
 
     /// Notes a correct secret. Earlier failures still count until they expire, so that an attacker behind the
     /// same address as the legitimate user gains no additional attempts.
     pub fn note_right_secret(&mut self, pair: LoginOrigin) {
-        self.pairs.entry(pair).has_logged_in = true;
+        self.of_pair(pair).has_logged_in = true;
     }
 
     /// Replaces what is known about a client with the logins from its address, oldest first. The time `now` must be later
     /// than the age of each.
     pub fn restore(&mut self, pair: LoginOrigin, logins: &[PastLogin], now: Duration) {
-        let earlier = self.pairs.entry(pair);
+        let earlier = self.of_pair(pair);
         *earlier = FailureCount { has_logged_in: earlier.has_logged_in, ..FailureCount::default() };
-        let earlier = self.addresses.entry(pair.0);
+        let earlier = self.of_address(pair.0);
         *earlier = FailureCount { checking: earlier.checking, ..FailureCount::default() };
         let mut counted = HashSet::new();
         for PastLogin { account, wrong_secret, age } in logins {
             let Some(secret) = wrong_secret else {
-                self.pairs.entry(pair).has_logged_in |= *account == pair.1;
+                self.of_pair(pair).has_logged_in |= *account == pair.1;
                 continue;
             };
             if !counted.insert((account, secret)) {
@@ -192,14 +190,22 @@ impl LoginLockouts {
             if *account == pair.1 {
                 self.note_wrong_secret(pair, *secret, at);
             } else {
-                self.addresses.entry(pair.0).fail(FREE_ADDRESS_FAILURES, at);
+                self.of_address(pair.0).fail(FREE_ADDRESS_FAILURES, at);
             }
         }
     }
 
     /// Forgets which secrets are wrong, because passwords may have changed. Lockouts stay.
     pub fn forget_secrets(&mut self) {
-        self.pairs.for_each(|pair| pair.wrong_secrets.clear());
+        self.pairs.iter_mut().for_each(|(_, pair)| pair.wrong_secrets.clear());
+    }
+
+    fn of_pair(&mut self, pair: LoginOrigin) -> &mut FailureCount {
+        self.pairs.get_or_insert_mut(pair, FailureCount::default)
+    }
+
+    fn of_address(&mut self, address: IpAddr) -> &mut FailureCount {
+        self.addresses.get_or_insert_mut(address, FailureCount::default)
     }
 }
 

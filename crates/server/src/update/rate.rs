@@ -4,7 +4,8 @@
 //! the accepted requests have used up the rate. Rejected requests are added up separately. A client that
 //! keeps sending them is blocked until that time has passed.
 
-use super::bounded_cache::BoundedCache;
+use super::bounded_cache::bounded_cache;
+use lru::LruCache;
 use std::hash::Hash;
 use std::time::Duration;
 
@@ -19,9 +20,6 @@ pub struct ClientRateLimit {
 
 /// A client is blocked after this many bursts of rejected requests.
 const ABUSE_FACTOR: u32 = 20;
-
-/// The minimum number of keys that are remembered.
-const MAX_KEYS: usize = 8192;
 
 /// Whether a request is accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,15 +42,15 @@ struct KeyState {
 
 /// The rate limiter for all keys.
 #[derive(Debug)]
-pub struct ClientRateLimiter<K> {
+pub struct ClientRateLimiter<K: Hash + Eq> {
     rate: ClientRateLimit,
-    clients: BoundedCache<K, KeyState>,
+    clients: LruCache<K, KeyState>,
 }
 
 impl<K: Hash + Eq> ClientRateLimiter<K> {
     /// Creates a limiter with the same limit for each key.
     pub fn new(rate: ClientRateLimit) -> Self {
-        Self { rate, clients: BoundedCache::new(MAX_KEYS) }
+        Self { rate, clients: bounded_cache() }
     }
 
     /// Changes the limit.
@@ -63,7 +61,7 @@ impl<K: Hash + Eq> ClientRateLimiter<K> {
     /// Checks a request at the time `now` of a monotonic clock.
     pub fn check(&mut self, key: K, now: Duration) -> RateDecision {
         let ClientRateLimit { burst, interval } = self.rate;
-        let client = self.clients.entry(key);
+        let client = self.clients.get_or_insert_mut(key, KeyState::default);
         let allowance = interval.saturating_mul(burst.saturating_sub(1));
         let debt = client.debt.saturating_sub(now);
         let max_debt = interval.saturating_mul(burst.saturating_mul(ABUSE_FACTOR));
