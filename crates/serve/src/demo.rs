@@ -304,14 +304,10 @@ async fn run_interactively(
                 }
             }
         };
-        let block = |center: Ipv4Addr| {
-            Prefix::covering(IpAddr::V4(center), 24).expect("invariant: 24 is a valid prefix length")
-        };
-        if ![REAL_ADDRESS, FALSE_ADDRESS].iter().any(|center| block(*center).contains(IpAddr::V4(address))) {
+        let [real, other] = demo_networks();
+        if !real.contains(address.into()) && !other.contains(address.into()) {
             output.error(&format!(
-                "error: {address} cannot be used in the demo\n  hint: use an address in {} or {}",
-                block(REAL_ADDRESS),
-                block(FALSE_ADDRESS)
+                "error: {address} cannot be used in the demo\n  hint: use an address in {real} or {other}"
             ));
             continue;
         }

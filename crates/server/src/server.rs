@@ -320,8 +320,7 @@ fn open_stun(address: SocketAddr, inherited: &mut InheritedSockets) -> io::Resul
     if let Some(listener) = inherited.inherit_tcp(address) {
         StunResponder::start(inherited.inherit_udp(address)?, vec![listener?])
     } else {
-        let listener = crate::sockets::open_tcp(address)?;
-        StunResponder::start(dynflare_datagram::bind(listener.local_addr()?, 1)?, vec![listener])
+        StunResponder::bind(&[address])
     }
 }
 

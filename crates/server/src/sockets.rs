@@ -3,6 +3,7 @@
 //! They are matched by address, not by name, and stay open while the program runs: without root privileges,
 //! it could not open them again after a reload.
 
+use dynflare_nameserver::net::listen;
 use std::io;
 use std::net::{SocketAddr, TcpListener, UdpSocket};
 
@@ -31,7 +32,7 @@ impl InheritedSockets {
     pub(crate) fn inherit_or_open_tcp(&mut self, address: SocketAddr) -> io::Result<TcpListener> {
         let listener = match self.inherit_tcp(address) {
             Some(listener) => listener?,
-            None => open_tcp(address)?,
+            None => listen(address)?,
         };
         listener.set_nonblocking(true)?;
         Ok(listener)
@@ -89,20 +90,6 @@ impl InheritedSockets {
             })
             .collect()
     }
-}
-
-/// Opens a TCP listener. `[::]` accepts IPv6 and IPv4, regardless of the system's default.
-pub(crate) fn open_tcp(address: SocketAddr) -> io::Result<TcpListener> {
-    use socket2::{Domain, Protocol, Socket, Type};
-    let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
-    #[cfg(unix)]
-    socket.set_reuse_address(true)?;
-    if address.ip().is_ipv6() && address.ip().is_unspecified() {
-        socket.set_only_v6(false)?;
-    }
-    socket.bind(&address.into())?;
-    socket.listen(1024)?;
-    Ok(socket.into())
 }
 
 /// Opens each address with `open`. Optional addresses are skipped if this machine does not have them, unless none is

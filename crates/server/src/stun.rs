@@ -54,11 +54,8 @@ impl StunResponder {
     pub fn bind(addresses: &[SocketAddr]) -> io::Result<Self> {
         let (mut udp, mut tcp) = (Vec::new(), Vec::new());
         for address in addresses {
-            let to_error = |error: io::Error| {
-                io::Error::new(error.kind(), format!("cannot listen on {address}: {error}"))
-            };
-            let listener = TcpListener::bind(address).map_err(to_error)?;
-            udp.extend(dynflare_datagram::bind(listener.local_addr()?, 1).map_err(to_error)?);
+            let listener = dynflare_nameserver::net::listen(*address)?;
+            udp.extend(dynflare_datagram::bind(listener.local_addr()?, 1)?);
             tcp.push(listener);
         }
         Self::start(udp, tcp)

@@ -70,12 +70,12 @@ fn both(address: SocketAddr, count: usize) -> io::Result<(TcpListener, Vec<UdpSo
 }
 
 /// Opens a TCP listener. An IPv6 wildcard address also receives IPv4, whatever the default of the system.
-fn listen(address: SocketAddr) -> io::Result<TcpListener> {
+pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
     #[cfg(unix)]
     socket.set_reuse_address(true)?;
-    if address.is_ipv6() {
-        socket.set_only_v6(!address.ip().is_unspecified())?;
+    if address.is_ipv6() && address.ip().is_unspecified() {
+        socket.set_only_v6(false)?;
     }
     socket.bind(&address.into())?;
     socket.listen(TCP_BACKLOG)?;

@@ -78,9 +78,6 @@ struct StoredFailures {
     not_before: Option<u64>,
 }
 
-/// Prevents parallel orders of several processes that use the same directory. Dropping it releases the lock.
-pub(super) struct AcmeLock(#[expect(dead_code, reason = "closing the file releases the lock")] File);
-
 impl AcmeStore {
     /// Loads the state and creates the directory if it is missing. The second value describes a state file that
     /// cannot be used.
@@ -143,9 +140,9 @@ impl AcmeStore {
     }
 
     /// Acquires the lock for orders. `None` if another process has it.
-    pub(super) fn lock(&self) -> io::Result<Option<AcmeLock>> {
+    pub(super) fn lock(&self) -> io::Result<Option<File>> {
         let file = atomic_file::open_lock(&self.folder.join("acme.lock"))?;
-        Ok(file.try_lock().is_ok().then_some(AcmeLock(file)))
+        Ok(file.try_lock().is_ok().then_some(file))
     }
 
     /// Loads the state again, because another process may have changed it.

@@ -10,7 +10,6 @@ use crate::event::{ServerEvent, ServerEventSink};
 use dynflare_net::http_server::tls::load_certified_key;
 use dynflare_net::tls::handshake_error;
 use dynflare_net::{Network, RequestEffect};
-use std::fmt;
 use std::future::Future;
 use std::io;
 use std::pin::Pin;
@@ -37,7 +36,8 @@ const PAUSE: Duration = Duration::from_secs(1);
 const ALPN: &[u8] = b"postgresql";
 
 /// Why a statement failed. It is temporary, or an error in the setup that the user can correct at the database.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the database does not work: {0}")]
 pub struct DatabaseError(String);
 
 impl DatabaseError {
@@ -48,12 +48,6 @@ impl DatabaseError {
     /// The reason alone.
     pub(super) fn reason(&self) -> &str {
         &self.0
-    }
-}
-
-impl fmt::Display for DatabaseError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the database does not work: {}", self.0)
     }
 }
 

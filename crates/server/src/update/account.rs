@@ -202,12 +202,6 @@ fn text(user: &str, secret: &str) -> Secret {
     Secret::new(format!("{}:{user}{secret}", user.len()))
 }
 
-impl fmt::Debug for UpdateAccounts {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_list().entries(self.by_name.keys()).finish()
-    }
-}
-
 impl UpdateAccounts {
     /// Creates the account list. With the previous list and its key, accepted passwords stay accepted as long
     /// as their hash is unchanged.

@@ -124,12 +124,6 @@ struct Limiters {
     lockouts: LoginLockouts,
 }
 
-impl std::fmt::Debug for UpdateEndpoint {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("UpdateEndpoint").field("accounts", &self.state().accounts).finish_non_exhaustive()
-    }
-}
-
 /// The authenticated client of a request.
 struct Caller {
     client_address: IpAddr,

@@ -52,8 +52,8 @@ impl HostnameUpdate {
     /// The requested state of one family.
     pub fn for_family(&self, family: Family) -> DesiredAddress<IpAddr> {
         match family {
-            Family::V4 => self.v4.into(),
-            Family::V6 => self.v6.into(),
+            Family::V4 => self.v4.of_any_family(),
+            Family::V6 => self.v6.of_any_family(),
         }
     }
 
@@ -67,22 +67,12 @@ impl HostnameUpdate {
     }
 }
 
-impl From<DesiredAddress<Ipv4Addr>> for DesiredAddress<IpAddr> {
-    fn from(desired: DesiredAddress<Ipv4Addr>) -> Self {
-        match desired {
-            DesiredAddress::Keep => Self::Keep,
-            DesiredAddress::Address(address) => Self::Address(address.into()),
-            DesiredAddress::Offline => Self::Offline,
-        }
-    }
-}
-
-impl From<DesiredAddress<Ipv6Addr>> for DesiredAddress<IpAddr> {
-    fn from(desired: DesiredAddress<Ipv6Addr>) -> Self {
-        match desired {
-            DesiredAddress::Keep => Self::Keep,
-            DesiredAddress::Address(address) => Self::Address(address.into()),
-            DesiredAddress::Offline => Self::Offline,
+impl<A: Into<IpAddr>> DesiredAddress<A> {
+    fn of_any_family(self) -> DesiredAddress<IpAddr> {
+        match self {
+            Self::Keep => DesiredAddress::Keep,
+            Self::Address(address) => DesiredAddress::Address(address.into()),
+            Self::Offline => DesiredAddress::Offline,
         }
     }
 }

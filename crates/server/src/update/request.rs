@@ -10,7 +10,6 @@ use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_net::idn;
 use dynflare_net::secret::Secret;
-use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::str::FromStr;
 
@@ -62,27 +61,20 @@ pub enum RequestedAddresses {
 }
 
 /// Why a request is invalid.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Dyndns2RequestError {
     /// A value is not an address, or not of the parameter's family.
+    #[error("invalid address {0}")]
     NoAddress(String),
     /// The prefix of the home network is invalid or too long.
+    #[error("{0} is not an IPv6 prefix with a length of up to 64")]
     NoLanPrefix(String),
     /// There are two different addresses of the same family.
+    #[error("{0} and {1} cannot both be set")]
     Conflict(IpAddr, IpAddr),
     /// The value of `offline` is unknown.
+    #[error("offline must be YES or NO")]
     Offline,
-}
-
-impl fmt::Display for Dyndns2RequestError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NoAddress(text) => write!(f, "invalid address {text}"),
-            Self::NoLanPrefix(text) => write!(f, "{text} is not an IPv6 prefix with a length of up to 64"),
-            Self::Conflict(one, other) => write!(f, "{one} and {other} cannot both be set"),
-            Self::Offline => f.write_str("offline must be YES or NO"),
-        }
-    }
 }
 
 impl Dyndns2Request {
