@@ -1,6 +1,6 @@
 //! Converts definitions into rows of the provider registry.
 
-use super::builtin::ROWS;
+use super::ROWS;
 use super::definition::{RequestVariant, UpdateUrlDefinition, UpdateUrlField, WildcardHandling};
 use crate::info::{
     ADDRESSES, AccountField, AdapterKind, ProviderCapabilities, ProviderInfo, ProviderTestEvidence,

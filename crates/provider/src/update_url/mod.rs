@@ -1,11 +1,10 @@
 //! Providers that need only one GET or POST request per update, described by TOML files.
 //!
-//! A provider is a TOML file in this folder and a line in `builtin`. `docs/guide/own-provider.md` describes the
+//! A provider is a TOML file in this folder. `docs/guide/own-provider.md` describes the
 //! format, and CONTRIBUTING.md the additional keys. `adapter` turns updates into requests according to such a definition.
 //! The caller decides which updates are needed.
 
 mod adapter;
-mod builtin;
 mod call;
 mod check;
 mod definition;
@@ -25,11 +24,13 @@ pub use info::OWN;
 pub(super) use info::{all as infos, find as info, with_variables};
 
 use super::{Adapter, ProviderAccount};
-use builtin::ROWS;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_net::Network;
 use std::sync::{Arc, OnceLock};
+
+/// The ID and the TOML text of each built-in definition, sorted by ID. `build.rs` lists them.
+const ROWS: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/update_urls.rs"));
 
 /// The built-in definitions. They are parsed on demand, because most runs need only one.
 static DEFINITIONS: [OnceLock<UpdateUrlDefinition>; ROWS.len()] = [const { OnceLock::new() }; ROWS.len()];

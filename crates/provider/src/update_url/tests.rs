@@ -1,8 +1,8 @@
 //! Tests for all built-in definitions: each one is valid, complete and builds correct requests. Parsing a
 //! definition also checks its example replies.
 
+use super::ROWS;
 use super::adapter::UpdateUrlAdapter;
-use super::builtin::ROWS;
 use super::call;
 use super::definition::{
     CredentialReach, ReplyMeaning, RequestVariant, UpdateUrlDefinition, UrlBase, WildcardHandling,
@@ -43,7 +43,7 @@ fn rows_are_sorted_and_list_every_file() {
         .collect();
     let rows: BTreeSet<String> = ROWS.iter().map(|row| row.0.to_owned()).collect();
     let differences: Vec<&String> = rows.symmetric_difference(&files).collect();
-    assert!(differences.is_empty(), "missing as a file or as a line of `ROWS`: {differences:?}");
+    assert!(differences.is_empty(), "the files differ from `ROWS`: {differences:?}");
 }
 
 #[test]
@@ -56,9 +56,8 @@ fn every_definition_is_valid_and_has_the_id_of_its_file() {
 #[test]
 fn every_definition_has_examples_of_success_and_rejected_credentials() {
     for definition in all() {
-        let has = |wanted: &[ReplyMeaning]| {
-            definition.reply_examples.iter().any(|one| wanted.contains(&one.meaning))
-        };
+        let has =
+            |wanted: &[ReplyMeaning]| definition.reply_examples.iter().any(|one| wanted.contains(&one.means));
         assert!(has(&[ReplyMeaning::Updated, ReplyMeaning::Unchanged]), "{}: no success", definition.id);
         assert!(has(&[ReplyMeaning::Denied]), "{}: no refusal", definition.id);
     }
