@@ -44,17 +44,7 @@ impl ProviderAccount {
 
     /// Masks all secrets in `text`, both in plain and in URL-encoded form.
     pub(super) fn mask_text(&self, text: &str) -> String {
-        let mut text = text.to_owned();
-        let secrets = self.secrets();
-        let mut secrets: Vec<&str> =
-            secrets.iter().map(Secret::expose).filter(|secret| !secret.is_empty()).collect();
-        // Longest first: one secret may contain another.
-        secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
-        for secret in secrets {
-            let encoded: String = form_urlencoded::byte_serialize(secret.as_bytes()).collect();
-            text = text.replace(secret, "***").replace(&encoded, "***");
-        }
-        text
+        mask(text, self.secrets().iter().map(Secret::expose))
     }
 
     /// Identifies the account without revealing its credentials. The digest depends on provider, base URL,
@@ -70,6 +60,16 @@ impl ProviderAccount {
         context.update(salt);
         context.finish().as_ref().try_into().expect("invariant: SHA-256 gives 32 octets")
     }
+}
+
+/// Replaces secrets in a provider's text, also where they are encoded as in a form.
+pub(crate) fn mask<'s>(text: &str, secrets: impl IntoIterator<Item = &'s str>) -> String {
+    let mut secrets: Vec<&str> = secrets.into_iter().filter(|secret| !secret.is_empty()).collect();
+    secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
+    secrets.into_iter().fold(text.to_owned(), |text, secret| {
+        let encoded: String = form_urlencoded::byte_serialize(secret.as_bytes()).collect();
+        text.replace(secret, "***").replace(&encoded, "***")
+    })
 }
 
 /// The value of a header that contains credentials. It is marked as sensitive.

@@ -1,5 +1,6 @@
 //! Settings of a Cloudflare account: base URL and credential.
 
+use crate::account::mask;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::http::BaseUrl;
 use dynflare_net::http::header::{AUTHORIZATION, HeaderName, HeaderValue};
@@ -104,17 +105,10 @@ impl CloudflareCredential {
 
     /// Masks the credential in `text`.
     pub(super) fn mask_text(&self, text: &str) -> String {
-        let parts = match self {
-            Self::Token(token) => [token.expose(), ""],
-            Self::GlobalKey { email, key } => [key.expose(), email.as_str()],
-        };
-        let mut text = text.to_owned();
-        for part in parts {
-            if !part.is_empty() {
-                text = text.replace(part, "***");
-            }
+        match self {
+            Self::Token(token) => mask(text, [token.expose()]),
+            Self::GlobalKey { email, key } => mask(text, [key.expose(), email]),
         }
-        text
     }
 
     /// A hint if the credential looks like one of the other kind. It is only used after a rejection: formats

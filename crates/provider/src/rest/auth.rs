@@ -90,7 +90,7 @@ impl LoginRequest {
 }
 
 /// A session that a login started.
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 pub(super) struct Session {
     /// The token that authorizes requests. It is secret.
     pub(super) token: Secret,
@@ -103,11 +103,5 @@ impl Session {
     pub(super) fn from_access_token(response: &ApiResponse) -> Result<Self, InvalidResponse> {
         let token = Secret::new(response.json.text("/access_token")?);
         Ok(Self { token, lifetime: response.json.number("/expires_in") })
-    }
-}
-
-impl std::fmt::Debug for Session {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Session").finish_non_exhaustive()
     }
 }

@@ -94,6 +94,8 @@ pub(super) enum RecordListReader {
         ttl: &'static str,
     },
     Custom(fn(&RecordQuery<'_>, &ApiResponse) -> PageResult<ApiRecord>),
+    /// Like `Custom`, for an API that answers with status 404 if there are no such records.
+    CustomIfFound(fn(&RecordQuery<'_>, &ApiResponse) -> PageResult<ApiRecord>),
     /// Also reads the other data that a write must send back. The pages may contain different kinds of data.
     WholeZone(fn(&RecordQuery<'_>, &ApiResponse) -> PageResult<ZoneEntry>),
 }
@@ -105,7 +107,9 @@ impl RecordListReader {
                 let all = response.items(list)?;
                 next.page(item.read_records(all, query)?, all.len(), query.page, response)
             }
-            Self::RrSet { .. } if response.status == 404 => ListPage::last(Vec::new()),
+            Self::RrSet { .. } | Self::CustomIfFound(_) if response.status == 404 => {
+                ListPage::last(Vec::new())
+            }
             Self::RrSet { values, ttl } => {
                 let mut items = Vec::new();
                 for value in response.items(values)? {
@@ -114,7 +118,7 @@ impl RecordListReader {
                 }
                 ListPage::last(items)
             }
-            Self::Custom(read) => read(query, response)?,
+            Self::Custom(read) | Self::CustomIfFound(read) => read(query, response)?,
             Self::WholeZone(read) => return read(query, response),
         };
         Ok(ListPage { items: items.into_iter().map(ZoneEntry::Record).collect(), next })

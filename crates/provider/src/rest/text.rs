@@ -11,12 +11,7 @@ pub(super) fn base64(octets: &[u8]) -> String {
 
 /// The name relative to its zone. `apex` is the result for the name of the zone.
 pub(super) fn relative_name<'n>(name: &'n DomainName, zone: &ProviderZone, apex: &'n str) -> &'n str {
-    let complete = name.as_str();
-    if *name == zone.name {
-        return apex;
-    }
-    let rest = complete.strip_suffix(zone.name.as_str()).and_then(|rest| rest.strip_suffix('.'));
-    rest.unwrap_or(complete)
+    if *name == zone.name { apex } else { name.relative_to(&zone.name).unwrap_or(name.as_str()) }
 }
 
 /// A name as a segment of a path. `@` and `*` stay as they are (RFC 3986 §3.3), because some APIs do not decode them.

@@ -7,7 +7,7 @@ use super::definition::{
 };
 use super::reply::ProviderReply;
 use super::settings_text;
-use super::template::{TemplateTarget, UpdateUrlPlaceholder, UpdateUrlTemplate, UpdateUrlValues};
+use super::template::{TemplateTarget, UpdateUrlTemplate, UpdateUrlValues};
 use crate::ProviderAccount;
 use crate::account::credential_header;
 use crate::budgets::{CredentialRequestBudget, short_rate_limit_wait};
@@ -20,7 +20,6 @@ use domain::utils::base64;
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
-use dynflare_net::BoxFuture;
 use dynflare_net::encoding::percent;
 use dynflare_net::http::header::{AUTHORIZATION, CONTENT_TYPE, HeaderName, HeaderValue, USER_AGENT};
 use dynflare_net::http::{BaseUrl, Client, HttpRequest, HttpResponse, Method};
@@ -401,16 +400,10 @@ fn first_fault(results: &NameResults) -> Option<&Fault> {
 /// The configured granularity, if the account has one.
 fn granularity(account: &ProviderAccount) -> Result<Option<PushFamilyScope>, UpdateUrlAccountError> {
     let Some(word) = account.find_value(GRANULARITY) else { return Ok(None) };
-    let granularity = match word.trim() {
-        "one-family" => PushFamilyScope::OneFamily,
-        "both-families" => PushFamilyScope::BothFamilies,
-        "whole-name" => PushFamilyScope::WholeName,
-        _ => {
-            let why = "expected `one-family`, `both-families` or `whole-name`".to_owned();
-            return Err(UpdateUrlAccountError::Invalid { key: GRANULARITY.to_owned(), why });
-        }
-    };
-    Ok(Some(granularity))
+    toml::Value::from(word.trim()).try_into().map(Some).map_err(|_| {
+        let why = "expected `one-family`, `both-families` or `whole-name`".to_owned();
+        UpdateUrlAccountError::Invalid { key: GRANULARITY.to_owned(), why }
+    })
 }
 
 /// How a server of a generic account handles the two addresses of a name, if another definition describes it.

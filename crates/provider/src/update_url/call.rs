@@ -37,7 +37,7 @@ pub(super) enum UpdateUrlCallKind {
 
 /// The updates of one name: IPv4, then IPv6.
 #[derive(Default)]
-struct NameSteps<'a>([Option<(usize, &'a PushUpdate)>; 2]);
+struct NameSteps<'a>(BTreeMap<Family, (usize, &'a PushUpdate)>);
 
 type Refusals = Vec<(usize, PushUpdateError)>;
 
@@ -51,7 +51,7 @@ pub(super) fn plan(
     let mut names: BTreeMap<&DomainName, NameSteps<'_>> = BTreeMap::new();
     for (index, step) in steps.iter().enumerate() {
         match suits(definition, variant, step) {
-            Ok(family) => names.entry(&step.key.name).or_default().0[place(family)] = Some((index, step)),
+            Ok(family) => drop(names.entry(&step.key.name).or_default().0.insert(family, (index, step))),
             Err(description) => refusals.push((index, refused(description))),
         }
     }
@@ -84,13 +84,6 @@ pub(super) fn plan(
 /// A refusal of an update that the provider does not support.
 fn refused(description: String) -> PushUpdateError {
     PushUpdateError::unsent(Fault::new(FaultClass::Invalid, description))
-}
-
-fn place(family: Family) -> usize {
-    match family {
-        Family::V4 => 0,
-        Family::V6 => 1,
-    }
 }
 
 /// Checks that the provider supports the update, and returns its address family.
@@ -150,18 +143,18 @@ pub(super) fn bare_name(name: &DomainName) -> &str {
 
 impl<'a> NameSteps<'a> {
     fn steps(&self) -> impl Iterator<Item = (usize, &'a PushUpdate)> {
-        self.0.iter().flatten().copied()
+        self.0.values().copied()
     }
 
     fn of(&self, family: Family) -> Option<(usize, &'a PushUpdate)> {
-        self.0[place(family)]
+        self.0.get(&family).copied()
     }
 
     /// The address that the name has in this family after its updates, if it is known.
     fn after(&self, family: Family) -> Option<&'a String> {
         match self.of(family) {
             Some((_, step)) => step.values.first(),
-            None => self.of(other(family)).and_then(|(_, step)| step.other_family_values.first()),
+            None => self.steps().next().and_then(|(_, step)| step.other_family_values.first()),
         }
     }
 
@@ -263,13 +256,6 @@ impl<'a> NameSteps<'a> {
                 }
             }
         }
-    }
-}
-
-fn other(family: Family) -> Family {
-    match family {
-        Family::V4 => Family::V6,
-        Family::V6 => Family::V4,
     }
 }
 

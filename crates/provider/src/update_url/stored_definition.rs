@@ -89,13 +89,7 @@ pub enum CredentialReach {
 impl CredentialReach {
     /// Parses the word for it in a definition.
     pub fn from_word(word: &str) -> Option<Self> {
-        let known = [
-            ("account", Self::Account),
-            ("zone", Self::Zone),
-            ("name", Self::Name),
-            ("record", Self::Record),
-        ];
-        known.into_iter().find(|row| row.0 == word).map(|row| row.1)
+        toml::Value::from(word).try_into().ok()
     }
 }
 

@@ -57,7 +57,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     records: RecordList {
         request: |query| rrset(query.account, Method::GET, query.zone, query.key),
-        read: RecordListReader::Custom(read_records),
+        read: RecordListReader::CustomIfFound(read_records),
     },
     writes: ApiWrites::RrSets {
         replace: replace_request,
@@ -168,9 +168,6 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    if response.status == 404 {
-        return Ok(ListPage::last(Vec::new()));
-    }
     let properties = response
         .json
         .pointer("/properties")

@@ -68,7 +68,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: None,
     records: RecordList {
         request: |query| ApiRequest::get(path(query.account, query.key)),
-        read: RecordListReader::Custom(read_records),
+        read: RecordListReader::CustomIfFound(read_records),
     },
     writes: ApiWrites::RrSets {
         replace: replace_request,
@@ -131,9 +131,6 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    if response.status == 404 {
-        return Ok(ListPage::last(Vec::new()));
-    }
     let metadata = json!({
         "uid": response.json.text("/metadata/uid")?,
         "resourceVersion": response.json.text("/metadata/resourceVersion")?,

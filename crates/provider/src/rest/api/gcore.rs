@@ -45,7 +45,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     records: RecordList {
         request: |query| ApiRequest::get(path(query.zone, query.key)),
-        read: RecordListReader::Custom(read_records),
+        read: RecordListReader::CustomIfFound(read_records),
     },
     writes: ApiWrites::RrSets {
         replace: replace_request,
@@ -74,9 +74,6 @@ fn line(record: &Value) -> Option<String> {
 }
 
 fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    if response.status == 404 {
-        return Ok(ListPage::last(Vec::new()));
-    }
     let ttl = response.json.ttl("/ttl");
     let records = response.items("/resource_records")?;
     let part = |at: &str| response.json.pointer(at).cloned().unwrap_or(Value::Null);

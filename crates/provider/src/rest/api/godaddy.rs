@@ -93,7 +93,7 @@ const CLASSIC: RestProvider = RestProvider {
     }),
     records: RecordList {
         request: |query| ApiRequest::get(path(query.zone, query.key)),
-        read: RecordListReader::Custom(classic_read_records),
+        read: RecordListReader::CustomIfFound(classic_read_records),
     },
     writes: ApiWrites::RrSets {
         replace: |set| {
@@ -215,9 +215,6 @@ fn classic_read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> Pag
 }
 
 fn classic_read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    if response.status == 404 {
-        return Ok(ListPage::last(Vec::new()));
-    }
     RecordPointers { id: None, ..RECORD }.read_records(response.items("")?, query).map(ListPage::last)
 }
 

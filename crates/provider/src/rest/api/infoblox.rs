@@ -130,12 +130,7 @@ fn zones_request(query: &ZoneListQuery<'_>) -> ApiRequest {
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
     let all = if response.json.is_array() { response.items("")? } else { response.items("/result")? };
-    let mut zones = Vec::new();
-    for zone in all {
-        // The name of a reverse zone is a network, which is skipped.
-        let id = zone.text("/fqdn")?.to_owned();
-        zones.extend(parse_name(&id).map(|name| ProviderZone { name, id }));
-    }
+    let zones = json_list::zones(all, "/fqdn", "/fqdn")?;
     Ok(ListPage { items: zones, next: response.json.optional_text("/next_page_id").map(str::to_owned) })
 }
 

@@ -44,7 +44,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
                 .query("type", query.key.rtype)
                 .query("host", query.relative_name("@"))
         },
-        read: RecordListReader::Custom(read_records),
+        read: RecordListReader::CustomIfFound(read_records),
     },
     writes: ApiWrites::RrSets {
         replace: replace_request,
@@ -70,9 +70,6 @@ fn login_request(account: &ProviderAccount) -> LoginRequest {
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let mut items = Vec::new();
-    if response.status == 404 {
-        return Ok(ListPage::last(items));
-    }
     for record in response.items("/records")? {
         let is_here = query.has_relative_name(record.text("/host")?);
         if is_here && query.has_type(record.text("/type")?) {

@@ -52,7 +52,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     records: RecordList {
         request: |query| ApiRequest::get(path(query.zone, query.key)),
-        read: RecordListReader::Custom(read_records),
+        read: RecordListReader::CustomIfFound(read_records),
     },
     writes: ApiWrites::RrSets {
         replace: replace_request,
@@ -118,9 +118,6 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
 }
 
 fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    if response.status == 404 {
-        return Ok(ListPage::last(Vec::new()));
-    }
     let mut items = Vec::new();
     for set in response.items("/rrSets")? {
         for (index, value) in set.items("/rdata")?.iter().enumerate() {

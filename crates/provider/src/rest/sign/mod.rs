@@ -25,6 +25,14 @@ pub(super) fn hmac_sha256(key: &[u8], text: &[u8]) -> Vec<u8> {
     hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, key), text).as_ref().to_vec()
 }
 
+/// Signs a text with a key that is derived from the secret and from each part of the scope, such as
+/// `20260101/us-east-1/route53/aws4_request`.
+fn scoped_signature(secret: &str, scope: &str, text: &str) -> String {
+    let key =
+        scope.split('/').fold(secret.as_bytes().to_vec(), |key, part| hmac_sha256(&key, part.as_bytes()));
+    hex(&hmac_sha256(&key, text.as_bytes()))
+}
+
 /// SHA-256 in lower-case hexadecimal.
 pub(super) fn sha256_hex(octets: &[u8]) -> String {
     hex(digest::digest(&digest::SHA256, octets).as_ref())

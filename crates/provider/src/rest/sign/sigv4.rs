@@ -1,10 +1,9 @@
 //! AWS Signature Version 4:
 //! <https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_sigv-create-signed-request.html>.
 
-use super::{CanonicalRequest, canonical_request, format_time, hmac_sha256};
+use super::{CanonicalRequest, canonical_request, format_time, scoped_signature};
 use crate::rest::auth::SigningContext;
 use crate::rest::request::ApiRequest;
-use crate::rest::text::hex;
 
 /// The credentials, region and service for a signature.
 #[derive(Clone, Copy, Debug)]
@@ -33,10 +32,7 @@ pub(in crate::rest) fn sign(
     let day = &time[..8];
     let credential = format!("{day}/{}/{}/aws4_request", scope.region, scope.service);
     let text = format!("AWS4-HMAC-SHA256\n{time}\n{credential}\n{digest}");
-    let key = [day, scope.region, scope.service, "aws4_request"]
-        .into_iter()
-        .fold(format!("AWS4{}", scope.secret).into_bytes(), |key, part| hmac_sha256(&key, part.as_bytes()));
-    let signature = hex(&hmac_sha256(&key, text.as_bytes()));
+    let signature = scoped_signature(&format!("AWS4{}", scope.secret), &credential, &text);
     request.header(
         "authorization",
         format!(

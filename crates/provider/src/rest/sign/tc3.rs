@@ -1,9 +1,8 @@
 //! TC3-HMAC-SHA256 of Tencent Cloud: <https://www.tencentcloud.com/document/product/267/37447>.
 
-use super::{CanonicalRequest, canonical_request, format_time, hmac_sha256};
+use super::{CanonicalRequest, canonical_request, format_time, scoped_signature};
 use crate::rest::auth::SigningContext;
 use crate::rest::request::ApiRequest;
-use crate::rest::text::hex;
 
 /// The media type, which is part of the signature.
 const JSON: &str = "application/json; charset=utf-8";
@@ -24,11 +23,7 @@ pub(in crate::rest) fn sign(
     let CanonicalRequest { digest, headers } = canonical_request(&signed, &request.path, signing.base);
     let scope = format!("{date}/{service}/tc3_request");
     let text = format!("TC3-HMAC-SHA256\n{}\n{scope}\n{digest}", signing.now);
-    let mut key = format!("TC3{secret}").into_bytes();
-    for part in [date.as_str(), service, "tc3_request"] {
-        key = hmac_sha256(&key, part.as_bytes());
-    }
-    let signature = hex(&hmac_sha256(&key, text.as_bytes()));
+    let signature = scoped_signature(&format!("TC3{secret}"), &scope, &text);
     request.header("content-type", JSON);
     request.header("x-tc-timestamp", signing.now.to_string());
     let header =

@@ -1,9 +1,8 @@
 //! HMAC-SHA256 of Volcengine: <https://www.volcengine.com/docs/6369/67269>.
 
-use super::{CanonicalRequest, body_bytes, canonical_request, format_time, hmac_sha256, sha256_hex};
+use super::{CanonicalRequest, body_bytes, canonical_request, format_time, scoped_signature, sha256_hex};
 use crate::rest::auth::SigningContext;
 use crate::rest::request::ApiRequest;
-use crate::rest::text::hex;
 
 /// Signs the request, including its host and all headers. The last pair contains region and service.
 pub(in crate::rest) fn sign(
@@ -21,11 +20,7 @@ pub(in crate::rest) fn sign(
     let day = format_time(signing.now, "%Y%m%d");
     let scope = format!("{day}/{region}/{service}/request");
     let text = format!("HMAC-SHA256\n{date}\n{scope}\n{digest}");
-    let mut key = secret.as_bytes().to_vec();
-    for part in [day.as_str(), region, service, "request"] {
-        key = hmac_sha256(&key, part.as_bytes());
-    }
-    let signature = hex(&hmac_sha256(&key, text.as_bytes()));
+    let signature = scoped_signature(secret, &scope, &text);
     let header =
         format!("HMAC-SHA256 Credential={id}/{scope}, SignedHeaders={headers}, Signature={signature}");
     request.header("authorization", header);
