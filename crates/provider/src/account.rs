@@ -65,6 +65,7 @@ impl ProviderAccount {
 /// Replaces secrets in a provider's text, also where they are encoded as in a form.
 pub(crate) fn mask<'s>(text: &str, secrets: impl IntoIterator<Item = &'s str>) -> String {
     let mut secrets: Vec<&str> = secrets.into_iter().filter(|secret| !secret.is_empty()).collect();
+    // Longest first: one secret may contain another.
     secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
     secrets.into_iter().fold(text.to_owned(), |text, secret| {
         let encoded: String = form_urlencoded::byte_serialize(secret.as_bytes()).collect();

@@ -10,11 +10,9 @@ use std::ops::Range;
 
 /// How an API writes host names in record data, such as the target of a CNAME record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum HostNameFormat {
+pub(super) enum HostNameFormat {
     /// With a trailing dot. A name without it is relative to the zone, or invalid.
     TrailingDot,
-    /// Without a trailing dot. Every name is complete.
-    NoTrailingDot,
     /// With a trailing dot in SRV records, and without one in all others. Every name is complete.
     TrailingDotInSrv,
     /// With or without a trailing dot. Every name is complete.
@@ -25,7 +23,7 @@ pub enum HostNameFormat {
 
 /// How an API writes the data of TXT records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TextFormat {
+pub(super) enum TextFormat {
     /// As quoted strings, like in a zone file.
     Quoted,
     /// As plain text.
@@ -38,14 +36,13 @@ impl RestProvider {
     /// Converts data from presentation form to the format of the API.
     pub(super) fn to_api_format(&self, rtype: RecordType, value: &str) -> String {
         if rtype == RecordType::Txt {
-            return if self.texts == TextFormat::Plain { unquoted(value) } else { value.to_owned() };
+            return if self.api.texts == TextFormat::Plain { unquoted(value) } else { value.to_owned() };
         }
         let Some(host) = host_name(rtype, value) else { return value.to_owned() };
         let name = &value[host.clone()];
         let has_dot = name.ends_with('.');
         let needs_dot = match self.api.host_names {
             HostNameFormat::TrailingDot => true,
-            HostNameFormat::NoTrailingDot => false,
             HostNameFormat::TrailingDotInSrv => rtype == RecordType::Srv,
             HostNameFormat::Any | HostNameFormat::Unused => has_dot,
         };
@@ -119,7 +116,7 @@ mod tests {
     use dynflare_core::name::DomainName;
 
     fn row(host_names: HostNameFormat, texts: TextFormat) -> RestProvider {
-        RestProvider { texts, api: RestApi { host_names, ..RestApi::DEFAULT }, ..*ROWS[0] }
+        RestProvider { api: RestApi { host_names, texts, ..RestApi::DEFAULT }, ..*ROWS[0] }
     }
 
     fn zone() -> ProviderZone {
@@ -132,13 +129,13 @@ mod tests {
             let has_host_names = row.info.types.iter().any(|rtype| host_name_index(*rtype).is_some());
             assert_eq!(has_host_names, row.api.host_names != HostNameFormat::Unused, "{}", row.info.id);
             let has_texts = row.info.types.contains(&RecordType::Txt);
-            assert_eq!(has_texts, row.texts != TextFormat::Unused, "{}", row.info.id);
+            assert_eq!(has_texts, row.api.texts != TextFormat::Unused, "{}", row.info.id);
         }
     }
 
     #[test]
     fn writes_host_names_in_the_format_of_the_api() {
-        use HostNameFormat::{Any, NoTrailingDot, TrailingDot, TrailingDotInSrv};
+        use HostNameFormat::{Any, TrailingDot, TrailingDotInSrv};
         for (format, rtype, value, expected) in [
             (TrailingDot, RecordType::Cname, "www.example.net", "www.example.net."),
             (TrailingDot, RecordType::Mx, "10 mail.example.net", "10 mail.example.net."),
@@ -147,9 +144,7 @@ mod tests {
             (TrailingDot, RecordType::Https, "1 . alpn=h2", "1 . alpn=h2"),
             (TrailingDot, RecordType::Https, "1 a.example.net  alpn=h2", "1 a.example.net.  alpn=h2"),
             (TrailingDot, RecordType::A, "192.0.2.1", "192.0.2.1"),
-            (NoTrailingDot, RecordType::Cname, "www.example.net.", "www.example.net"),
-            (NoTrailingDot, RecordType::Mx, "0 .", "0 ."),
-            (NoTrailingDot, RecordType::Srv, "0 5 443 a.example.net.", "0 5 443 a.example.net"),
+            (TrailingDotInSrv, RecordType::Mx, "0 .", "0 ."),
             (TrailingDotInSrv, RecordType::Cname, "www.example.net.", "www.example.net"),
             (TrailingDotInSrv, RecordType::Srv, "0 5 443 a.example.net", "0 5 443 a.example.net."),
             (Any, RecordType::Cname, "www.example.net", "www.example.net"),
@@ -170,7 +165,7 @@ mod tests {
         ] {
             assert_eq!(dotted.to_presentation_form(&zone(), rtype, value), expected);
         }
-        let bare = row(HostNameFormat::NoTrailingDot, TextFormat::Quoted);
+        let bare = row(HostNameFormat::TrailingDotInSrv, TextFormat::Quoted);
         assert_eq!(bare.to_presentation_form(&zone(), RecordType::Cname, "a.example.net"), "a.example.net");
     }
 

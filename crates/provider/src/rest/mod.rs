@@ -37,7 +37,6 @@ use super::{Adapter, ProviderAccount, RequestBudgets};
 use adapter::RestAdapter;
 use api_client::ApiClient;
 pub(crate) use data_format::unquoted;
-pub use data_format::{HostNameFormat, TextFormat};
 use dynflare_net::Network;
 use dynflare_net::base_url::{BaseUrl, BaseUrlError};
 pub use row::RestProvider;

@@ -34,12 +34,6 @@ impl ApiRefusal {
         Self { code: code.map(|code| code.to_string()), ..self }
     }
 
-    /// Replaces the message, if the response contains a better one.
-    #[must_use]
-    pub(super) fn with_message(self, message: Option<&str>) -> Self {
-        Self { message: message.map_or(self.message, str::to_owned), ..self }
-    }
-
     #[must_use]
     pub(super) fn with_hint(self, hint: &'static str) -> Self {
         Self { hint: Some(hint), ..self }
@@ -75,6 +69,13 @@ impl ApiRefusal {
             _ => FaultClass::Unexpected,
         };
         Some(Self::new(class, error_message(response)))
+    }
+
+    /// Like [`Self::from_status`], with message and code from the first of these JSON Pointers that has a text.
+    pub(super) fn from_members(response: &ApiResponse, message: &[&str], code: &[&str]) -> Option<Self> {
+        let find = |pointers: &[&str]| pointers.iter().find_map(|at| response.json.pointer(at)?.as_str());
+        let refusal = Self::from_status(response)?.with_optional_code(find(code));
+        Some(Self { message: find(message).map_or(refusal.message, str::to_owned), ..refusal })
     }
 }
 

@@ -27,8 +27,6 @@ pub struct RestProvider {
     pub info: &'static ProviderInfo,
     /// The default base URL of its API.
     pub base: &'static str,
-    /// How the API writes TXT data.
-    pub texts: TextFormat,
     pub(super) api: RestApi,
     /// `None` if the API cannot list zones. The name of a zone is then its identifier.
     pub(super) zones: Option<ZoneList>,
@@ -36,7 +34,7 @@ pub struct RestProvider {
     pub(super) writes: ApiWrites,
 }
 
-/// How to talk to an API: authentication, errors, limits, and the steps around a write.
+/// How to talk to an API: authentication, formats, errors, limits, and the steps around a write.
 #[derive(Clone, Copy)]
 pub(super) struct RestApi {
     /// The base URL of the API, if a field of the account determines it: a region, or a server of the user.
@@ -49,6 +47,8 @@ pub(super) struct RestApi {
     pub(super) auth: ApiAuth,
     /// How the API writes host names in record data, if the provider supports types that have them.
     pub(super) host_names: HostNameFormat,
+    /// How the API writes TXT data.
+    pub(super) texts: TextFormat,
     /// `None` if the API has no sessions.
     pub(super) login: Option<ApiLogin>,
     /// The refusal in a response, if it is one. Most APIs only report it by status.
@@ -80,13 +80,15 @@ pub(super) struct RestApi {
 }
 
 impl RestApi {
-    /// An API at a fixed URL, without credentials, that reports errors by status and applies changes at once.
+    /// An API at a fixed URL, without credentials, that has TXT data as plain text, reports errors by status and
+    /// applies changes at once.
     pub(super) const DEFAULT: Self = Self {
         base_url: |_| None,
         settings_error: |_| None,
         credential_error: |_| None,
         auth: ApiAuth::Custom(|_, _, _| {}),
         host_names: HostNameFormat::Unused,
+        texts: TextFormat::Plain,
         login: None,
         refusal: ApiRefusal::from_status,
         refusal_in_body: |_| None,

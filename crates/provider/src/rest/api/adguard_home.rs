@@ -29,8 +29,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost/control",
-    texts: TextFormat::Unused,
     api: RestApi {
+        texts: TextFormat::Unused,
         base_url: |account| Some(server_base_url(account.find_value("server")?, "/control")),
         auth: ApiAuth::Basic("username", "password"),
         ..RestApi::DEFAULT

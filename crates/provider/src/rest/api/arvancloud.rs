@@ -24,8 +24,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://napi.arvancloud.ir/cdn/4.0",
-    texts: TextFormat::Unused,
     api: RestApi {
+        texts: TextFormat::Unused,
         auth: ApiAuth::Custom(|account, request, _| {
             let key = account.value("api_key").trim();
             let key = key.rsplit(' ').next().unwrap_or(key);

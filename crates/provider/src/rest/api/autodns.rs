@@ -27,13 +27,14 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.autodns.com/v1",
-    texts: TextFormat::Plain,
     api: RestApi {
         auth: ApiAuth::Custom(|account, request, _| {
             request.basic(account.value("username"), account.value("password"));
             request.header("x-domainrobot-context", account.find_value("context").unwrap_or("4"));
         }),
-        refusal,
+        refusal: |response| {
+            ApiRefusal::from_members(response, &["/messages/0/text", "/status/text"], &["/status/code"])
+        },
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -88,13 +89,6 @@ fn change(set: &NewRrSet<'_>) -> ApiRequest {
 fn search(filters: &Value, skip: usize) -> ApiRequest {
     let body = json!({ "filters": filters, "view": { "offset": skip, "limit": PAGE } });
     ApiRequest::post("/zone/_search", body)
-}
-
-fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = ApiRefusal::from_status(response)?;
-    let message =
-        response.json.optional_text("/messages/0/text").or(response.json.optional_text("/status/text"));
-    Some(refusal.with_message(message).with_optional_code(response.json.optional_text("/status/code")))
 }
 
 fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {

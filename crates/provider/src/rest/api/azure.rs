@@ -33,7 +33,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: CLOUDS[0].0,
-    texts: TextFormat::Plain,
     api: RestApi {
         auth: ApiAuth::SessionBearer,
         login: Some(ApiLogin {

@@ -22,8 +22,11 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.civo.com/v2",
-    texts: TextFormat::Plain,
-    api: RestApi { auth: ApiAuth::Bearer("api_key"), refusal, ..RestApi::DEFAULT },
+    api: RestApi {
+        auth: ApiAuth::Bearer("api_key"),
+        refusal: |response| ApiRefusal::from_members(response, &["/reason"], &["/code"]),
+        ..RestApi::DEFAULT
+    },
     zones: Some(ZoneList {
         search: ZoneSearch::List,
         request: |_| ApiRequest::get("/dns"),
@@ -48,9 +51,4 @@ const RECORD: RecordPointers =
 fn body(new: &NewRecord<'_>) -> Value {
     let name = new.relative_name("@");
     json!({ "type": new.rtype(), "name": name, "value": new.value, "ttl": new.ttl })
-}
-
-fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = ApiRefusal::from_status(response)?.with_message(response.json.optional_text("/reason"));
-    Some(refusal.with_optional_code(response.json.optional_text("/code")))
 }

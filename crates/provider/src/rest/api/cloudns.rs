@@ -30,7 +30,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.cloudns.net",
-    texts: TextFormat::Plain,
     api: RestApi {
         credential_error: |account| {
             let has_user = USERS.iter().any(|(field, _)| account.find_value(field).is_some());

@@ -27,7 +27,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://dns-service.c3j1.conoha.io",
-    texts: TextFormat::Plain,
     api: RestApi {
         base_url: |account| Some(format!("https://dns-service.{}.conoha.io", region(account))),
         auth: ApiAuth::SessionHeader("x-auth-token"),

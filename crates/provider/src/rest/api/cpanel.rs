@@ -28,7 +28,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost:2083/execute",
-    texts: TextFormat::Plain,
     api: RestApi {
         base_url: |account| Some(server_base_url(account.find_value("server")?, "/execute")),
         auth: ApiAuth::Custom(|account, request, _| {

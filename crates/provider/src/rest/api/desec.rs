@@ -30,8 +30,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://desec.io/api/v1",
-    texts: TextFormat::Quoted,
     api: RestApi {
+        texts: TextFormat::Quoted,
         host_names: HostNameFormat::TrailingDot,
         auth: ApiAuth::Custom(|account, request, _| {
             request.header("authorization", format!("Token {}", account.value("token")));

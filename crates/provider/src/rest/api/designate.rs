@@ -35,8 +35,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost:9001",
-    texts: TextFormat::Quoted,
     api: RestApi {
+        texts: TextFormat::Quoted,
         host_names: HostNameFormat::TrailingDot,
         base_url: |account| {
             // Some catalogs contain the endpoint with the version, others without it.

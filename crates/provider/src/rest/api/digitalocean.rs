@@ -25,7 +25,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.digitalocean.com/v2",
-    texts: TextFormat::Plain,
     api: RestApi {
         auth: ApiAuth::Bearer("token"),
         rate_limit_delay: |response, now| response.time_until("ratelimit-reset", now),

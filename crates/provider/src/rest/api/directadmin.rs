@@ -29,7 +29,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost:2222",
-    texts: TextFormat::Plain,
     api: RestApi {
         base_url: |account| Some(server_base_url(account.find_value("server")?, "")),
         auth: ApiAuth::Basic("username", "password"),

@@ -26,7 +26,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.dnsimple.com/v2",
-    texts: TextFormat::Plain,
     api: RestApi {
         auth: ApiAuth::Custom(|account, request, signing| {
             let of_token = signing.session.map(|session| session.token.expose());

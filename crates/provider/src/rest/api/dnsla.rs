@@ -26,7 +26,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.dns.la/api",
-    texts: TextFormat::Plain,
     api: RestApi { auth: ApiAuth::Basic("api_id", "api_secret"), refusal_in_body, ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::List,

@@ -34,7 +34,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://dnsapi.cn",
-    texts: TextFormat::Plain,
     api: RestApi {
         auth: ApiAuth::Custom(authorize),
         refusal,

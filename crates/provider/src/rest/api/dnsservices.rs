@@ -24,7 +24,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://dns.services/api",
-    texts: TextFormat::Plain,
     api: RestApi {
         auth: ApiAuth::SessionBearer,
         login: Some(ApiLogin { request: |account, _| Some(login_request(account)), read: read_session }),

@@ -23,10 +23,9 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.domeneshop.no/v0",
-    texts: TextFormat::Plain,
     api: RestApi {
         auth: ApiAuth::Basic("token", "secret"),
-        refusal,
+        refusal: |response| ApiRefusal::from_members(response, &["/help"], &["/code"]),
         nearest_ttl: |ttl| ttl.min(MAX_TTL).div_ceil(TTL_STEP) * TTL_STEP,
         ..RestApi::DEFAULT
     },
@@ -62,9 +61,4 @@ const RECORD: RecordPointers =
 fn body(new: &NewRecord<'_>) -> Value {
     let name = new.relative_name("@");
     json!({ "host": name, "ttl": new.ttl, "type": new.rtype(), "data": new.value })
-}
-
-fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = ApiRefusal::from_status(response)?.with_message(response.json.optional_text("/help"));
-    Some(refusal.with_optional_code(response.json.optional_text("/code")))
 }

@@ -27,7 +27,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.dynu.com/v2",
-    texts: TextFormat::Plain,
     api: RestApi { auth: ApiAuth::Header { name: "api-key", field: "api_key" }, refusal, ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::List,

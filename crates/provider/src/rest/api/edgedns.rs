@@ -37,8 +37,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://akab.luna.akamaiapis.net/config-dns/v2",
-    texts: TextFormat::Quoted,
     api: RestApi {
+        texts: TextFormat::Quoted,
         host_names: HostNameFormat::TrailingDot,
         base_url: |account| Some(server_base_url(account.find_value("host")?, "/config-dns/v2")),
         auth: ApiAuth::Custom(authorize),

@@ -53,7 +53,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://kubernetes.default.svc",
-    texts: TextFormat::Plain,
     api: RestApi {
         host_names: HostNameFormat::TrailingDotInSrv,
         base_url: |account| account.find_value("server").map(str::to_owned),

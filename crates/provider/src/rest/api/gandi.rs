@@ -23,8 +23,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.gandi.net/v5/livedns",
-    texts: TextFormat::Quoted,
     api: RestApi {
+        texts: TextFormat::Quoted,
         host_names: HostNameFormat::TrailingDot,
         auth: ApiAuth::Bearer("token"),
         ..RestApi::DEFAULT

@@ -27,7 +27,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.gis.gehirn.jp/dns/v1",
-    texts: TextFormat::Plain,
     api: RestApi {
         auth: ApiAuth::Basic("token_id", "token_secret"),
         // The path of an existing RRset contains the version, but that of a new one must be determined.

@@ -23,8 +23,11 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.glesys.com",
-    texts: TextFormat::Plain,
-    api: RestApi { auth: ApiAuth::Basic("api_user", "api_key"), refusal, ..RestApi::DEFAULT },
+    api: RestApi {
+        auth: ApiAuth::Basic("api_user", "api_key"),
+        refusal: |response| ApiRefusal::from_members(response, &["/response/status/text"], &[]),
+        ..RestApi::DEFAULT
+    },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |_| ApiRequest::get("/domain/list").query("format", "json"),
@@ -61,11 +64,6 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 
 fn ask(description: &str, body: Value) -> ApiRequest {
     ApiRequest::post(format!("/domain/{description}"), body).query("format", "json")
-}
-
-fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = ApiRefusal::from_status(response)?;
-    Some(refusal.with_message(response.json.optional_text("/response/status/text")))
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {

@@ -33,7 +33,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.godaddy.com/v3",
-    texts: TextFormat::Plain,
     api: RestApi {
         settings_error: |account| {
             (!account.fields.contains_key("token"))

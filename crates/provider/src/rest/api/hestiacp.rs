@@ -29,8 +29,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost:8083/api",
-    texts: TextFormat::Quoted,
     api: RestApi {
+        texts: TextFormat::Quoted,
         base_url: |account| Some(server_base_url(account.find_value("server")?, "/api")),
         auth: ApiAuth::Custom(|account, request, _| {
             request.form_field(

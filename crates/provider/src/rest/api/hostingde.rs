@@ -24,8 +24,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://secure.hosting.de/api/dns/v1/json",
-    texts: TextFormat::Quoted,
     api: RestApi {
+        texts: TextFormat::Quoted,
         auth: ApiAuth::Custom(|account, request, _| {
             if let RequestBody::Json(body) = &mut request.body {
                 body["authToken"] = account.value("api_key").into();

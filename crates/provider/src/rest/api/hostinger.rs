@@ -29,7 +29,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://developers.hostinger.com/api",
-    texts: TextFormat::Plain,
     api: RestApi {
         host_names: HostNameFormat::TrailingDot,
         auth: ApiAuth::Custom(|account, request, _| {

@@ -28,8 +28,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://dns.myhuaweicloud.com",
-    texts: TextFormat::Quoted,
     api: RestApi {
+        texts: TextFormat::Quoted,
         host_names: HostNameFormat::TrailingDot,
         base_url: |account| {
             account.find_value("region").map(|region| format!("https://dns.{region}.myhuaweicloud.com"))
@@ -41,7 +41,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
                 (account.value("access_key_id"), account.value("secret_access_key")),
             );
         }),
-        refusal,
+        refusal: |response| {
+            ApiRefusal::from_members(response, &["/error_msg", "/message"], &["/error_code", "/code"])
+        },
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -85,15 +87,6 @@ const PAGE: usize = 500;
 
 fn sets(zone: &ProviderZone) -> String {
     format!("/v2.1/zones/{}/recordsets", zone.id)
-}
-
-fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = ApiRefusal::from_status(response)?;
-    let output =
-        response.json.optional_text("/error_msg").or_else(|| response.json.optional_text("/message"));
-    let code = response.json.optional_text("/error_code").or_else(|| response.json.optional_text("/code"));
-    let refusal = refusal.with_message(output);
-    Some(refusal.with_optional_code(code))
 }
 
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {

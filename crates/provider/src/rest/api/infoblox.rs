@@ -34,8 +34,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://infoblox.localdomain/wapi/v2.10",
-    texts: TextFormat::Quoted,
     api: RestApi {
+        texts: TextFormat::Quoted,
         base_url: |account| {
             let version = account.find_value("version").unwrap_or("2.10");
             Some(server_base_url(account.find_value("server")?, &format!("/wapi/v{version}")))
@@ -130,6 +130,7 @@ fn zones_request(query: &ZoneListQuery<'_>) -> ApiRequest {
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
     let all = if response.json.is_array() { response.items("")? } else { response.items("/result")? };
+    // The name of a reverse zone is a network, which is skipped.
     let zones = json_list::zones(all, "/fqdn", "/fqdn")?;
     Ok(ListPage { items: zones, next: response.json.optional_text("/next_page_id").map(str::to_owned) })
 }

@@ -25,7 +25,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.infomaniak.com/2",
-    texts: TextFormat::Plain,
     api: RestApi { auth: ApiAuth::Bearer("token"), refusal, ..RestApi::DEFAULT },
     zones: None,
     records: RecordList {

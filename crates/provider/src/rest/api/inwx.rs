@@ -34,7 +34,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.domrobot.com",
-    texts: TextFormat::Plain,
     api: RestApi {
         credential_error: |account| {
             let key = account.find_value("totp_secret")?;

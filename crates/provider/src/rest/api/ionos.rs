@@ -20,8 +20,11 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.hosting.ionos.com/dns/v1",
-    texts: TextFormat::Quoted,
-    api: RestApi { auth: ApiAuth::Header { name: "x-api-key", field: "api_key" }, ..RestApi::DEFAULT },
+    api: RestApi {
+        texts: TextFormat::Quoted,
+        auth: ApiAuth::Header { name: "x-api-key", field: "api_key" },
+        ..RestApi::DEFAULT
+    },
     zones: Some(ZoneList {
         search: ZoneSearch::List,
         request: |_| ApiRequest::get("/zones"),

@@ -25,8 +25,13 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://dns.de-fra.ionos.com",
-    texts: TextFormat::Plain,
-    api: RestApi { auth: ApiAuth::Bearer("token"), refusal, ..RestApi::DEFAULT },
+    api: RestApi {
+        auth: ApiAuth::Bearer("token"),
+        refusal: |response| {
+            ApiRefusal::from_members(response, &["/messages/0/message"], &["/messages/0/errorCode"])
+        },
+        ..RestApi::DEFAULT
+    },
     zones: Some(ZoneList {
         search: ZoneSearch::ByRequest(|_, name| ApiRequest::get("/zones").query("filter.zoneName", name)),
         request: |query| paged(ApiRequest::get("/zones"), query.page),
@@ -71,12 +76,6 @@ fn record(new: &NewRecord<'_>) -> Value {
         "name": new.relative_name(""), "type": new.rtype(), "content": new.value, "ttl": new.ttl,
         "enabled": true,
     })
-}
-
-fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal =
-        ApiRefusal::from_status(response)?.with_message(response.json.optional_text("/messages/0/message"));
-    Some(refusal.with_optional_code(response.json.optional_text("/messages/0/errorCode")))
 }
 
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {

@@ -39,8 +39,7 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://lightsail.us-east-1.amazonaws.com",
-    texts: TextFormat::Quoted,
-    api: RestApi { auth: ApiAuth::Custom(authorize), refusal, ..RestApi::DEFAULT },
+    api: RestApi { texts: TextFormat::Quoted, auth: ApiAuth::Custom(authorize), refusal, ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| {

@@ -21,7 +21,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.linode.com/v4",
-    texts: TextFormat::Plain,
     api: RestApi {
         auth: ApiAuth::Bearer("token"),
         nearest_ttl: |ttl| nearest(&TTLS, ttl),

@@ -24,7 +24,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.mythic-beasts.com/dns/v2",
-    texts: TextFormat::Plain,
     api: RestApi {
         auth: ApiAuth::SessionBearer,
         login: Some(ApiLogin {

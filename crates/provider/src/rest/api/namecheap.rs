@@ -43,7 +43,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.namecheap.com",
-    texts: TextFormat::Plain,
     api: RestApi { auth: ApiAuth::Custom(authorize), refusal, extras: &Extras, ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,

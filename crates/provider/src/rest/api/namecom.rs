@@ -23,7 +23,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.name.com/core/v1",
-    texts: TextFormat::Plain,
     api: RestApi { auth: ApiAuth::Basic("username", "token"), ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,

@@ -40,7 +40,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://ccp.netcup.net/run/webservice/servers",
-    texts: TextFormat::Plain,
     api: RestApi {
         auth: ApiAuth::Custom(|account, request, signing| {
             let session = signing.session.map(|session| session.token.expose()).unwrap_or_default();

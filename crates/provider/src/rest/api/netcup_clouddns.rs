@@ -25,8 +25,7 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.netcup.com/v1",
-    texts: TextFormat::Quoted,
-    api: RestApi { auth: ApiAuth::Bearer("api_key"), refusal, ..RestApi::DEFAULT },
+    api: RestApi { texts: TextFormat::Quoted, auth: ApiAuth::Bearer("api_key"), refusal, ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::ByRequest(|_, name| ApiRequest::get("/domain").query("fqdn", name)),
         request: |query| paged("/domain".to_owned(), query.page.unwrap_or("1")),

@@ -25,7 +25,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.netlify.com/api/v1",
-    texts: TextFormat::Plain,
     api: RestApi { auth: ApiAuth::Bearer("token"), ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::List,

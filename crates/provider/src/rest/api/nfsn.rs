@@ -32,7 +32,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.nearlyfreespeech.net",
-    texts: TextFormat::Plain,
     api: RestApi { auth: ApiAuth::Custom(authorize), ..RestApi::DEFAULT },
     zones: None,
     records: RecordList {

@@ -22,7 +22,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.nsone.net/v1",
-    texts: TextFormat::Plain,
     api: RestApi { auth: ApiAuth::Header { name: "x-nsone-key", field: "api_key" }, ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,

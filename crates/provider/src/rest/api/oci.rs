@@ -35,8 +35,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://dns.us-ashburn-1.oci.oraclecloud.com",
-    texts: TextFormat::Quoted,
     api: RestApi {
+        texts: TextFormat::Quoted,
         host_names: HostNameFormat::TrailingDot,
         base_url: |account| {
             account.find_value("region").map(|region| format!("https://dns.{region}.oci.oraclecloud.com"))

@@ -30,8 +30,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://opnsense.localdomain/api/unbound",
-    texts: TextFormat::Unused,
     api: RestApi {
+        texts: TextFormat::Unused,
         base_url: |account| Some(server_base_url(account.find_value("server")?, "/api/unbound")),
         auth: ApiAuth::Basic("api_key", "api_secret"),
         refusal_in_body,

@@ -44,7 +44,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://eu.api.ovh.com/1.0",
-    texts: TextFormat::Plain,
     api: RestApi {
         base_url,
         auth: ApiAuth::Custom(authorize),

@@ -40,8 +40,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://pi.hole/api",
-    texts: TextFormat::Unused,
     api: RestApi {
+        texts: TextFormat::Unused,
         base_url: |account| Some(server_base_url(account.find_value("server")?, "/api")),
         auth: ApiAuth::SessionHeader("x-ftl-sid"),
         login: Some(ApiLogin { request: |account, _| Some(login_request(account)), read: read_session }),

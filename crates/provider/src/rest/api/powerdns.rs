@@ -35,8 +35,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost:8081/api/v1",
-    texts: TextFormat::Quoted,
     api: RestApi {
+        texts: TextFormat::Quoted,
         host_names: HostNameFormat::TrailingDot,
         base_url: |account| account.find_value("server").map(|server| server_base_url(server, "/api/v1")),
         auth: ApiAuth::Header { name: "x-api-key", field: "api_key" },

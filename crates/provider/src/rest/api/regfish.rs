@@ -21,7 +21,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.regfish.de",
-    texts: TextFormat::Plain,
     api: RestApi { auth: ApiAuth::Header { name: "x-api-key", field: "api_key" }, ..RestApi::DEFAULT },
     zones: None,
     records: RecordList {

@@ -56,8 +56,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://route53.amazonaws.com",
-    texts: TextFormat::Quoted,
     api: RestApi {
+        texts: TextFormat::Quoted,
         host_names: HostNameFormat::Any,
         auth: ApiAuth::Custom(authorize),
         refusal,

@@ -20,8 +20,11 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.ukfast.io/safedns/v1",
-    texts: TextFormat::Quoted,
-    api: RestApi { auth: ApiAuth::Header { name: "authorization", field: "token" }, ..RestApi::DEFAULT },
+    api: RestApi {
+        texts: TextFormat::Quoted,
+        auth: ApiAuth::Header { name: "authorization", field: "token" },
+        ..RestApi::DEFAULT
+    },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| {

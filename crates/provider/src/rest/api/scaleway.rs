@@ -26,8 +26,11 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.scaleway.com/domain/v2beta1",
-    texts: TextFormat::Quoted,
-    api: RestApi { auth: ApiAuth::Header { name: "x-auth-token", field: "secret_key" }, ..RestApi::DEFAULT },
+    api: RestApi {
+        texts: TextFormat::Quoted,
+        auth: ApiAuth::Header { name: "x-auth-token", field: "secret_key" },
+        ..RestApi::DEFAULT
+    },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| {

@@ -28,14 +28,16 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: DEFAULT_BASE,
-    texts: TextFormat::Quoted,
     api: RestApi {
+        texts: TextFormat::Quoted,
         auth: ApiAuth::SessionHeader("x-auth-token"),
         login: Some(ApiLogin {
             request: |account, signing| Some(login_request(account, signing)),
             read: read_session,
         }),
-        refusal,
+
+        // `error` is only a code such as `bad_request`.
+        refusal: |response| ApiRefusal::from_members(response, &["/description"], &[]),
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -103,12 +105,6 @@ fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
     let token =
         response.header("x-subject-token").ok_or_else(|| InvalidResponse("there is no token".to_owned()))?;
     Ok(Session { token: Secret::new(token), lifetime: Some(SESSION_LIFETIME) })
-}
-
-fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = ApiRefusal::from_status(response)?;
-    // `error` is only a code such as `bad_request`.
-    Some(refusal.with_message(response.json.optional_text("/description")))
 }
 
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {

@@ -26,7 +26,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.simply.com/2",
-    texts: TextFormat::Plain,
     api: RestApi { auth: ApiAuth::Basic("account", "api_key"), ..RestApi::DEFAULT },
     zones: None,
     records: RecordList {

@@ -30,8 +30,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: DEFAULT_BASE,
-    texts: TextFormat::Unused,
     api: RestApi {
+        texts: TextFormat::Unused,
         credential_error: |account| {
             let key = file(account).optional_text("/credentials/privateKey").and_then(rsa::parse_private_key);
             key.is_none()

@@ -30,7 +30,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.transip.nl/v6",
-    texts: TextFormat::Plain,
     api: RestApi {
         credential_error: |account| {
             let key = rsa::parse_private_key(account.value("private_key"));

@@ -35,7 +35,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.ultradns.com",
-    texts: TextFormat::Plain,
     api: RestApi {
         host_names: HostNameFormat::TrailingDot,
         auth: ApiAuth::SessionBearer,

@@ -31,7 +31,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://unifi/proxy/network",
-    texts: TextFormat::Plain,
     api: RestApi {
         base_url: |account| Some(server_base_url(account.find_value("server")?, "/proxy/network")),
         auth: ApiAuth::Header { name: "x-api-key", field: "api_key" },

@@ -31,7 +31,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://open.volcengineapi.com",
-    texts: TextFormat::Plain,
     api: RestApi { auth: ApiAuth::Custom(authorize), refusal, ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::ByAsciiRequest(|_, name| {

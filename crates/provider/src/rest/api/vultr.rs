@@ -22,8 +22,7 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.vultr.com/v2",
-    texts: TextFormat::Quoted,
-    api: RestApi { auth: ApiAuth::Bearer("api_key"), ..RestApi::DEFAULT },
+    api: RestApi { texts: TextFormat::Quoted, auth: ApiAuth::Bearer("api_key"), ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| paged(ApiRequest::get("/domains"), query.page),

@@ -38,8 +38,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "http://localhost:8888",
-    texts: TextFormat::Quoted,
     api: RestApi {
+        texts: TextFormat::Quoted,
         host_names: HostNameFormat::TrailingDotInSrv,
         base_url: |account| account.find_value("url").map(str::to_owned),
         settings_error,

@@ -30,8 +30,11 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://rest.websupport.sk",
-    texts: TextFormat::Plain,
-    api: RestApi { auth: ApiAuth::Custom(authorize), refusal, ..RestApi::DEFAULT },
+    api: RestApi {
+        auth: ApiAuth::Custom(authorize),
+        refusal: |response| ApiRefusal::from_members(response, &["/title"], &[]),
+        ..RestApi::DEFAULT
+    },
     zones: Some(ZoneList {
         search: ZoneSearch::List,
         request: |_| ApiRequest::get("/v1/user/self/service"),
@@ -67,11 +70,6 @@ fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &Sign
     request.header("accept-language", "en_us");
     request.header("date", moment.unwrap_or_default().to_string());
     request.basic(account.value("api_key"), &signature);
-}
-
-fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = ApiRefusal::from_status(response)?;
-    Some(refusal.with_message(response.json.optional_text("/title")))
 }
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {

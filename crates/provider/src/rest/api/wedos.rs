@@ -36,7 +36,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.wedos.com/wapi",
-    texts: TextFormat::Plain,
     api: RestApi {
         auth: ApiAuth::Custom(authorize),
         refusal_in_body,

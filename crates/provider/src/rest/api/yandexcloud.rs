@@ -32,8 +32,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: DEFAULT_BASE,
-    texts: TextFormat::Quoted,
     api: RestApi {
+        texts: TextFormat::Quoted,
         credential_error,
         auth: ApiAuth::Custom(|account, request, signing| match signing.session {
             Some(session) => request.bearer(session.token.expose()),

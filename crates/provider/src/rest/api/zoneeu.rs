@@ -25,7 +25,6 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.zone.eu/v2",
-    texts: TextFormat::Plain,
     api: RestApi { auth: ApiAuth::Basic("user", "api_key"), ..RestApi::DEFAULT },
     zones: None,
     records: RecordList {

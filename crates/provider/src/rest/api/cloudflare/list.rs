@@ -51,8 +51,8 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: BASE,
-    texts: TextFormat::Unused,
     api: RestApi {
+        texts: TextFormat::Unused,
         settings_error: |account| unfit(account).or_else(|| unfit_length(account, 12)),
         auth: ApiAuth::Bearer("token"),
         refusal: read_refusal,

@@ -109,8 +109,8 @@ const fn row<R: Resource>(info: &'static ProviderInfo) -> RestProvider {
     RestProvider {
         info,
         base: BASE,
-        texts: TextFormat::Unused,
         api: RestApi {
+            texts: TextFormat::Unused,
             settings_error: |account| unfit(account).or_else(|| unfit_length(account, 1)),
             auth: ApiAuth::Bearer("token"),
             refusal,
