@@ -5,12 +5,12 @@
 use crate::answer::AnswerWriter;
 use crate::change::{self, ChangeError, EncodedRrSetChange};
 use crate::draft::{PendingNames, ZoneDraft, ZoneDraftOutcome};
+use crate::journal::JournalStore;
 use crate::message::{ParsedDnsRequest, Rcode};
 use crate::name::WireName;
 use crate::open::ReconfigurationPlan;
 use crate::settings::{KeySettings, NameServerSetupError, ServedZoneSettings};
 use crate::state::{SharedZoneTable, ZoneTable};
-use crate::store::Storage;
 use crate::tsig::{self, TsigSigner};
 use crate::update::DnsUpdateRequest;
 use std::collections::BTreeMap;
@@ -109,7 +109,7 @@ enum CommitOutcome {
 /// Runs the commit thread until all senders are dropped.
 pub(crate) fn run_zone_writer(
     shared: &Arc<SharedZoneTable>,
-    mut storage: Storage,
+    mut journal: Option<JournalStore>,
     mut commands: Receiver<ZoneWriterCommand>,
 ) {
     let mut batch = Vec::with_capacity(MAX_BATCH);
@@ -119,33 +119,37 @@ pub(crate) fn run_zone_writer(
             match command {
                 ZoneWriterCommand::Job(zone, job) => jobs.push((zone, job)),
                 ZoneWriterCommand::Settings(zones, keys, sender) => {
-                    commit(shared, &mut storage, std::mem::take(&mut jobs));
+                    commit(shared, journal.as_mut(), std::mem::take(&mut jobs));
                     // The receiver may have been dropped.
-                    let _: Result<(), _> = sender.send(arrange(shared, &mut storage, zones, keys));
+                    let _: Result<(), _> = sender.send(arrange(shared, journal.as_mut(), zones, keys));
                 }
             }
         }
-        commit(shared, &mut storage, jobs);
+        commit(shared, journal.as_mut(), jobs);
     }
 }
 
 /// Applies new settings to the zones.
 fn arrange(
     shared: &Arc<SharedZoneTable>,
-    storage: &mut Storage,
+    journal: Option<&mut JournalStore>,
     zones: Vec<ServedZoneSettings>,
     keys: Vec<KeySettings>,
 ) -> Result<(), NameServerSetupError> {
     let state = shared.read();
     let plan = ReconfigurationPlan::new(&state, zones, keys)?;
-    storage.commit(&state, &plan.changes()).map_err(|error| storage.failed(&error))?;
+    plan.save(&state, journal)?;
     drop(state);
     shared.reconfigure(|state| plan.apply(state));
     Ok(())
 }
 
 /// Applies changes one after the other, writes them together, and reports the results.
-fn commit(shared: &Arc<SharedZoneTable>, storage: &mut Storage, jobs: Vec<(Box<[u8]>, ZoneWriterJob)>) {
+fn commit(
+    shared: &Arc<SharedZoneTable>,
+    journal: Option<&mut JournalStore>,
+    jobs: Vec<(Box<[u8]>, ZoneWriterJob)>,
+) {
     let mut pending: BTreeMap<Box<[u8]>, PendingNames> = BTreeMap::new();
     // This thread is the only writer, so the state read here is still current when the changes are applied
     // below.
@@ -156,7 +160,8 @@ fn commit(shared: &Arc<SharedZoneTable>, storage: &mut Storage, jobs: Vec<(Box<[
         .iter()
         .filter_map(|(zone, names)| Some((state.zones[state.zone_index(zone)?].zone.origin(), names)))
         .collect();
-    let written = if changes.is_empty() { Ok(()) } else { storage.commit(&state, &changes) };
+    let written =
+        journal.filter(|_| !changes.is_empty()).map_or(Ok(()), |journal| journal.commit(&state, &changes));
     drop(state);
     if written.is_ok() && !pending.is_empty() {
         shared.apply(&pending);

@@ -39,7 +39,6 @@ mod rrsets;
 mod server;
 mod settings;
 mod state;
-mod store;
 mod transfer;
 mod tsig;
 mod update;

@@ -10,7 +10,6 @@ use crate::settings::{
     KeySettings, NameServerSettings, NameServerSetupError, ServedZoneSettings, Soa, StorageLocation,
 };
 use crate::state::{AuthoritativeZone, ZoneTable};
-use crate::store::Storage;
 use crate::tsig;
 use crate::zone::ZoneContents;
 use dynflare_core::record::RrSet;
@@ -18,24 +17,27 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// Opens the store and applies the settings to its zones. The result is durable when this returns.
-pub(crate) fn load_zones(settings: NameServerSettings) -> Result<(ZoneTable, Storage), NameServerSetupError> {
-    let (mut storage, mut zones) = match settings.store {
-        StorageLocation::Memory => (Storage::Memory, Vec::new()),
+/// Opens the store and applies the settings to its zones. The result is durable when this returns. Zones that
+/// are only in memory have no journal.
+pub(crate) fn load_zones(
+    settings: NameServerSettings,
+) -> Result<(ZoneTable, Option<JournalStore>), NameServerSetupError> {
+    let (mut journal, mut zones) = match settings.store {
+        StorageLocation::Memory => (None, Vec::new()),
         StorageLocation::File(path) => {
             let (journal, zones) = JournalStore::open(&path).map_err(|error| match error {
                 JournalError::Unavailable(reason) => NameServerSetupError::Store { path, reason },
                 JournalError::Invalid(reason) => NameServerSetupError::InvalidStore { path, reason },
             })?;
-            (Storage::File(Box::new(journal)), zones)
+            (Some(journal), zones)
         }
     };
     zones.sort_by(|one, other| one.zone.origin_key().cmp(other.zone.origin_key()));
     let mut state = ZoneTable { zones, keys: Vec::new() };
     let plan = ReconfigurationPlan::new(&state, settings.zones, settings.keys)?;
-    storage.commit(&state, &plan.changes()).map_err(|error| storage.failed(&error))?;
+    plan.save(&state, journal.as_mut())?;
     plan.apply(&mut state);
-    Ok((state, storage))
+    Ok((state, journal))
 }
 
 /// The changes that new settings require.
@@ -99,11 +101,20 @@ impl ReconfigurationPlan {
         Ok(Self { zones: planned, removed, keys })
     }
 
-    /// The changes to zone contents, which must be written to the store first.
-    pub(crate) fn changes(&self) -> Vec<(&WireName, &PendingNames)> {
+    /// Writes the changes to zone contents to the journal, if there is one. This must precede [`Self::apply`].
+    pub(crate) fn save(
+        &self,
+        state: &ZoneTable,
+        journal: Option<&mut JournalStore>,
+    ) -> Result<(), NameServerSetupError> {
         let served = self.zones.iter().map(|(zone, _, pending)| (zone, pending));
         let changes = served.chain(self.removed.iter().map(|(zone, pending)| (zone, pending)));
-        changes.filter(|(_, pending)| !pending.is_empty()).collect()
+        let changes: Vec<_> = changes.filter(|(_, pending)| !pending.is_empty()).collect();
+        let Some(journal) = journal.filter(|_| !changes.is_empty()) else { return Ok(()) };
+        journal.commit(state, &changes).map_err(|error| NameServerSetupError::Store {
+            path: journal.path().to_owned(),
+            reason: format!("could not be written: {error}"),
+        })
     }
 
     /// Applies the settings. Zones that are no longer in the settings stay in the store, but are not served.

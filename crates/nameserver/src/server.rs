@@ -85,13 +85,13 @@ pub struct ServedZoneInfo {
 impl NameServer {
     /// Opens the store and applies the settings to its zones.
     pub fn open(settings: NameServerSettings) -> Result<Self, NameServerSetupError> {
-        let (state, storage) = open::load_zones(settings)?;
+        let (state, journal) = open::load_zones(settings)?;
         let shared = Arc::new(SharedZoneTable::new(state));
         let (jobs, waiting) = mpsc::channel(MAX_WAITING);
         let writer_state = Arc::clone(&shared);
         let thread = thread::Builder::new()
             .name("dns-commit".to_owned())
-            .spawn(move || commit::run_zone_writer(&writer_state, storage, waiting))
+            .spawn(move || commit::run_zone_writer(&writer_state, journal, waiting))
             .map_err(NameServerSetupError::Thread)?;
         let transfers = Arc::new(Semaphore::new(MAX_TRANSFERS));
         Ok(Self { shared, transfers, jobs, _committer: Arc::new(Committer(Some(thread))) })
