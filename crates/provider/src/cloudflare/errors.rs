@@ -177,10 +177,7 @@ pub(super) fn refused(
         (_, Some(row)) => (by_row(row, response, context), verdict(row)),
         (status, None) => by_status(status, effect, context),
     };
-    let fault = fault.with_status(status);
-    let fault =
-        if output.is_empty() { fault } else { fault.with_reply(context.credential.mask_text(&output)) };
-    CloudflareError { fault: Box::new(suspect(fault, context)), kind, code }
+    CloudflareError { fault: Box::new(with_details(fault.with_status(status), &output, context)), kind, code }
 }
 
 fn by_row(row: &Row, response: &HttpResponse, context: CloudflareErrorContext<'_>) -> Fault {
@@ -230,10 +227,11 @@ pub(super) fn unreadable(
         }
         (status, None) => by_status(status, effect, context),
     };
-    let fault = fault.with_status(status);
-    let fault =
-        if output.is_empty() { fault } else { fault.with_reply(context.credential.mask_text(&output)) };
-    CloudflareError { fault: Box::new(suspect(fault, context)), kind, code: None }
+    CloudflareError {
+        fault: Box::new(with_details(fault.with_status(status), &output, context)),
+        kind,
+        code: None,
+    }
 }
 
 /// The error for a response in the envelope whose content does not have the documented types.
@@ -249,30 +247,25 @@ fn by_status(
     effect: RequestEffect,
     context: CloudflareErrorContext<'_>,
 ) -> (Fault, CloudflareErrorKind) {
-    let fault = |class, description: &str| Fault::new(class, fill(description, context));
-    match status {
-        200..=299 => (
-            fault(effect.unclear_class(), "the API reported neither success nor an error"),
-            CloudflareErrorKind::Other,
-        ),
-        300..=399 => (
-            fault(FaultClass::Unexpected, "the API returned a redirect, which is not followed")
-                .with_hint("check `base_url`"),
-            CloudflareErrorKind::Other,
-        ),
-        401 | 403 => (
-            fault(FaultClass::Denied, "the API rejected the {who}")
-                .with_hint(fill(REPLACE_OR_GIVE_EDIT, context)),
-            CloudflareErrorKind::Other,
-        ),
-        404 | 405 => (
-            fault(FaultClass::Unexpected, "the API does not support this request")
-                .with_hint("check `base_url`"),
-            CloudflareErrorKind::Unsupported,
-        ),
-        408 => (outage(effect), CloudflareErrorKind::Other),
-        _ => (fault(FaultClass::Invalid, "the API rejected the request"), CloudflareErrorKind::Refused),
-    }
+    let wrong_url =
+        |description| Fault::new(FaultClass::Unexpected, description).with_hint("check `base_url`");
+    let fault = match status {
+        200..=299 => Fault::new(effect.unclear_class(), "the API reported neither success nor an error"),
+        300..=399 => wrong_url("the API returned a redirect, which is not followed"),
+        401 | 403 => Fault::new(FaultClass::Denied, fill("the API rejected the {who}", context))
+            .with_hint(fill(REPLACE_OR_GIVE_EDIT, context)),
+        404 | 405 => {
+            return (wrong_url("the API does not support this request"), CloudflareErrorKind::Unsupported);
+        }
+        408 => outage(effect),
+        _ => {
+            return (
+                Fault::new(FaultClass::Invalid, "the API rejected the request"),
+                CloudflareErrorKind::Refused,
+            );
+        }
+    };
+    (fault, CloudflareErrorKind::Other)
 }
 
 fn outage(effect: RequestEffect) -> Fault {
@@ -383,8 +376,9 @@ fn status(status: u16, codes: &[i64]) -> String {
     if codes.is_empty() { format!("HTTP {status}") } else { format!("HTTP {status}, {}", codes.join("/")) }
 }
 
-/// Replaces the hint if the rejected credential looks like one of the other kind.
-fn suspect(fault: Fault, context: CloudflareErrorContext<'_>) -> Fault {
+/// Adds the reply without the credentials. If these look like the other kind, the hint says so.
+fn with_details(fault: Fault, reply: &str, context: CloudflareErrorContext<'_>) -> Fault {
+    let fault = if reply.is_empty() { fault } else { fault.with_reply(context.credential.mask_text(reply)) };
     match context.credential.wrong_kind_hint() {
         Some(hint) if fault.class == FaultClass::Denied => fault.with_hint(hint),
         _ => fault,

@@ -329,7 +329,7 @@ impl UpdateEndpoint {
                 CachedLoginOutcome::Right(account) => Ok(account),
                 CachedLoginOutcome::Wrong | CachedLoginOutcome::Unknown(_) => {
                     self.limiters().lockouts.note_wrong_secret((client, user), secret, self.now());
-                    Err(Refusal::Wrong(Repetition::First))
+                    Err(Refusal::Wrong)
                 }
             };
         }
@@ -339,19 +339,19 @@ impl UpdateEndpoint {
                 self.limiters().lockouts.note_right_secret((client, user));
                 return Ok(account);
             }
-            CachedLoginOutcome::Wrong => return Err(Refusal::Wrong(Repetition::First)),
+            CachedLoginOutcome::Wrong => return Err(Refusal::Wrong),
             CachedLoginOutcome::Unknown(hash) => hash,
         };
         let verdict = self.limiters().lockouts.begin_check((client, user), secret, self.now());
         match verdict {
             LoginCheckDecision::Check => {}
-            LoginCheckDecision::Wrong => return Err(Refusal::Wrong(Repetition::Repeated)),
+            LoginCheckDecision::Wrong => return Err(Refusal::WrongAgain),
             LoginCheckDecision::Locked(wait) => return Err(Refusal::Locked(wait)),
             LoginCheckDecision::Busy => return Err(Refusal::Busy),
         }
         let _checking = PasswordCheck { endpoint: self, client };
         let ClientCredential::Password { secret: password, .. } = credential else {
-            return Err(Refusal::Wrong(Repetition::First));
+            return Err(Refusal::Wrong);
         };
         let result = self.password_checker.check(hash.clone(), password.clone()).await;
         let is_match = result.map_err(|PasswordCheckerBusy| Refusal::Busy)?;
@@ -369,7 +369,7 @@ impl UpdateEndpoint {
             return Ok(account);
         }
         limiters.lockouts.note_wrong_secret((client, user), secret, self.now());
-        Err(Refusal::Wrong(Repetition::First))
+        Err(Refusal::Wrong)
     }
 
     fn refuse(
@@ -381,9 +381,9 @@ impl UpdateEndpoint {
     ) -> ServerResponse {
         let (credential, location) = sent;
         match refusal {
-            Refusal::Wrong(repetition) => {
+            Refusal::Wrong | Refusal::WrongAgain => {
                 self.counters.count_answer(Dyndns2Code::Badauth);
-                if repetition == Repetition::First {
+                if matches!(refusal, Refusal::Wrong) {
                     let account = state.accounts.account_name(credential);
                     self.note(AuditEntry::refused(account.as_deref(), from, Dyndns2Code::Badauth));
                 }
@@ -521,16 +521,11 @@ impl Drop for PasswordCheck<'_> {
 /// Why the credentials are not accepted.
 #[derive(Clone, Copy)]
 enum Refusal {
-    Wrong(Repetition),
+    Wrong,
+    /// The same wrong secret was tried before, so the audit log already contains it.
+    WrongAgain,
     Locked(Duration),
     Busy,
-}
-
-/// Whether the same wrong secret was tried before. The audit log then already contains it.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Repetition {
-    First,
-    Repeated,
 }
 
 /// The HTTP status. Clients that send credentials in the query only read the body, and may ignore it unless
