@@ -1,11 +1,11 @@
 //! The certificate of the web listeners: from files, or from a certificate authority by ACME.
 
+use crate::acme::ChallengeLookup;
 use crate::acme::{
     self, AcmeDependencies, AcmeSettings, CertificateStatus, ChallengeKind, LETS_ENCRYPT, ManagedCertificate,
 };
 use crate::event::ServerEventSink;
 use crate::options::{ServeAcmeSettings, ServeTlsSettings, ServerOptions};
-use crate::services::ChallengeLookup;
 use dynflare_core::name::DomainName;
 use dynflare_net::http_server::tls::{FileCertificate, TlsIdentity};
 use std::sync::Arc;

@@ -6,6 +6,7 @@
 
 use super::echo::EchoService;
 use super::update::endpoint::UpdateEndpoint;
+use crate::acme::ChallengeLookup;
 use arc_swap::ArcSwap;
 use dynflare_net::http_server::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
 use hyper::header::{AUTHORIZATION, HOST, HeaderValue, LOCATION};
@@ -21,9 +22,6 @@ pub struct HttpServices {
     /// Finds the response to a challenge of the certificate authority.
     pub challenge_lookup: Option<ChallengeLookup>,
 }
-
-/// Returns the response for a path if it belongs to a pending challenge (RFC 8555 §8.3).
-pub type ChallengeLookup = Arc<dyn Fn(&str) -> Option<String> + Send + Sync>;
 
 /// Which clients a listener accepts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

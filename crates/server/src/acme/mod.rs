@@ -24,7 +24,6 @@ mod transport;
 pub use settings::{AcmeSettings, AcmeSettingsError, ChallengeKind, ExternalAccountBinding, LETS_ENCRYPT};
 
 use crate::event::ServerEventSink;
-use crate::services::ChallengeLookup;
 use dynflare_net::Network;
 use dynflare_net::http_server::tls::TlsIdentity;
 use identity::AcmeTlsIdentity;
@@ -60,6 +59,9 @@ pub struct CertificateStatus {
     /// The number of failed attempts since the start.
     pub failed: u64,
 }
+
+/// Returns the response for a path if it belongs to a pending challenge (RFC 8555 §8.3).
+pub type ChallengeLookup = Arc<dyn Fn(&str) -> Option<String> + Send + Sync>;
 
 /// The environment of the client.
 #[derive(Clone)]
