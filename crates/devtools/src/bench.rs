@@ -25,7 +25,7 @@ const ROUND_TRIP: Duration = Duration::from_millis(50);
 
 /// The targets for a single run.
 const CPU_LIMIT: Duration = Duration::from_millis(8);
-const SIZE_LIMIT: u64 = 15_000_000;
+const SIZE_LIMIT: u64 = 17_000_000;
 const REQUEST_LIMIT: usize = 16;
 
 /// A case to measure.
@@ -180,24 +180,16 @@ fn measured(program: &Path) -> Result<(probe::Probe, Vec<BenchOutcome>, Vec<Benc
     })
 }
 
-/// Builds the program with the profile for published programs.
+/// Builds the program with the release profile.
 fn build(root: &Path) -> Result<PathBuf, String> {
     let cargo = option_env!("CARGO").unwrap_or("cargo");
     let mut command = Command::new(cargo);
-    command.current_dir(root).args([
-        "build",
-        "--profile",
-        "dist",
-        "--package",
-        "dynflare",
-        "--target-dir",
-        "target",
-    ]);
+    command.current_dir(root).args(["build", "--release", "--package", "dynflare", "--target-dir", "target"]);
     let status = command.status().map_err(|error| format!("cannot run cargo: {error}"))?;
     if !status.success() {
         return Err("the release build failed".to_owned());
     }
-    Ok(root.join("target/dist/dynflare"))
+    Ok(root.join("target/release/dynflare"))
 }
 
 /// Runs every case `count` times. The cases alternate, and each starts with one additional run as a warm-up.

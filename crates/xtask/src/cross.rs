@@ -85,7 +85,7 @@ impl CrossTools {
     ) -> Result<PathBuf, String> {
         let mut cargo = self.cargo("zigbuild", repository, platform, size);
         let (profile, name) = match size {
-            Size::Full => ("dist", format!("dynflare-{}", platform.name())),
+            Size::Full => ("release", format!("dynflare-{}", platform.name())),
             Size::Small => ("minimal", format!("dynflare-small-{}", platform.name())),
         };
         cargo.args(["--package", "dynflare", "--bin", "dynflare", "--profile", profile]);

@@ -21,12 +21,12 @@ const TESTS: [&str; 9] = [
 /// The demo detects an address, decides, and updates a record at its own name server.
 const DEMO: [&str; 5] = ["--bin", "dynflare", "--", "demo", "--once"];
 
-/// Builds and runs the tests and the demo.
+/// Builds and runs the demo and the tests.
 pub(crate) fn run(platform: &str) -> Result<(), String> {
     let platform = LinuxPlatform::find(platform)?;
     let tools = CrossTools::find()?;
     let runner = format!("target.{}.runner={:?}", platform.target, platform.emulator);
-    for (command, arguments) in [("test", &TESTS[..]), ("run", &DEMO)] {
+    for (command, arguments) in [("run", &DEMO[..]), ("test", &TESTS)] {
         run_command(
             tools.cargo(command, root(), platform, Size::Full).args(["--config", &runner]).args(arguments),
         )?;

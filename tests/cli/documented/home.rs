@@ -163,7 +163,7 @@ impl Home {
     /// Prepares a shell in this home directory that runs a documented command line.
     fn shell(&self, line: &str) -> Command {
         let line = line
-            .replace("cargo run --release --", "dynflare")
+            .replace("cargo run --profile quick --", "dynflare")
             .replace("/etc/dynflare", &format!("{}/etc/dynflare", self.folder.display()))
             .replace("/var/lib/dynflare", &format!("{}/state", self.folder.display()))
             .replace("127.0.0.1:9153", &format!("127.0.0.1:{}", self.port));

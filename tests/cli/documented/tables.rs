@@ -143,6 +143,7 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
 pub(crate) const FOREIGN: &[Foreign] = &[
     ("CONTRIBUTING.md", "printf '#!/bin/sh", CROSS, OTHER_SYSTEMS),
     ("CONTRIBUTING.md", "export CC_aarch64_apple_darwin=", CROSS, OTHER_SYSTEMS),
+    ("", "install -m 755 target/quick/dynflare /usr/local/bin/$", "it writes to the system", None),
     ("", "install -m 755 target/release/dynflare /usr/local/bin/$", "it writes to the system", None),
     (
         "docs/guide/installation.md",

@@ -101,10 +101,10 @@ fn build() -> Result<PathBuf, String> {
     let root = root()?;
     let status = Command::new(option_env!("CARGO").unwrap_or("cargo"))
         .current_dir(root)
-        .args(["build", "--profile", "dist", "--package", "dynflare-nameserver", "--example", "measured"])
+        .args(["build", "--release", "--package", "dynflare-nameserver", "--example", "measured"])
         .status()
         .map_err(|error| format!("cannot run cargo: {error}"))?;
-    let built = root.join("target/dist/examples/measured");
+    let built = root.join("target/release/examples/measured");
     if status.success() { Ok(built) } else { Err("the release build failed".to_owned()) }
 }
 
