@@ -8,8 +8,8 @@
 use super::diagnostic::Diagnostic;
 use super::origin::{ConfigInput, ConfigLocation, ConfigText};
 use super::{mask, pasted};
+use dynflare_core::quantity::{parse_duration, show_duration};
 use dynflare_net::secret::Secret;
-use dynflare_report::time_format::parse_duration;
 use std::fmt::Display;
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
@@ -225,17 +225,4 @@ pub(super) fn split_list(text: &str, location: &ConfigLocation) -> Vec<LocatedVa
         offset += item.len() + 1;
     }
     items
-}
-
-/// Formats a duration as in the configuration.
-pub(super) fn show_duration(duration: Duration) -> String {
-    let milliseconds = duration.as_millis();
-    match milliseconds {
-        0 => "0s".to_owned(),
-        ms if ms % 86_400_000 == 0 => format!("{}d", ms / 86_400_000),
-        ms if ms % 3_600_000 == 0 => format!("{}h", ms / 3_600_000),
-        ms if ms % 60_000 == 0 => format!("{}m", ms / 60_000),
-        ms if ms % 1_000 == 0 => format!("{}s", ms / 1_000),
-        ms => format!("{ms}ms"),
-    }
 }

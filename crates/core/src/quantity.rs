@@ -1,7 +1,8 @@
-//! Formats counts and durations for people.
+//! Formats counts and durations for people, and parses durations.
 
 use alloc::format;
 use alloc::string::String;
+use core::time::Duration;
 
 /// Formats a count: `1 record`, `2 records`.
 pub fn pluralize(number: usize, noun: &str) -> String {
@@ -49,6 +50,45 @@ pub fn format_rounded_duration(seconds: u64) -> String {
         120..=7199 => count(seconds / 60, "minute"),
         7200..=172_799 => count(seconds / 3600, "hour"),
         _ => count(seconds / 86_400, "day"),
+    }
+}
+
+/// Parses numbers with units, such as `90s`, `1h30m`, `1.5h` or `2 weeks`.
+#[doc(hidden)]
+pub fn parse_duration(text: &str) -> Option<Duration> {
+    let (mut rest, mut duration) = (text.trim(), Duration::ZERO);
+    loop {
+        let (number, after) = rest.split_at(rest.find(|c: char| !c.is_ascii_digit() && c != '.')?);
+        let after = after.trim_start();
+        let (unit, after) = after.split_at(after.find(|c: char| !c.is_alphabetic()).unwrap_or(after.len()));
+        let seconds = match unit {
+            "ms" => 0.001,
+            "s" | "sec" | "second" | "seconds" => 1.0,
+            "m" | "min" | "minute" | "minutes" => 60.0,
+            "h" | "hour" | "hours" => 3600.0,
+            "d" | "day" | "days" => 86_400.0,
+            "w" | "week" | "weeks" => 604_800.0,
+            _ => return None,
+        };
+        let part = Duration::try_from_secs_f64(number.parse::<f64>().ok()? * seconds).ok()?;
+        (rest, duration) = (after.trim_start(), duration.checked_add(part)?);
+        if rest.is_empty() {
+            return Some(duration);
+        }
+    }
+}
+
+/// Formats a duration as in the configuration.
+#[doc(hidden)]
+pub fn show_duration(duration: Duration) -> String {
+    let milliseconds = duration.as_millis();
+    match milliseconds {
+        0 => "0s".into(),
+        ms if ms % 86_400_000 == 0 => format!("{}d", ms / 86_400_000),
+        ms if ms % 3_600_000 == 0 => format!("{}h", ms / 3_600_000),
+        ms if ms % 60_000 == 0 => format!("{}m", ms / 60_000),
+        ms if ms % 1_000 == 0 => format!("{}s", ms / 1_000),
+        ms => format!("{ms}ms"),
     }
 }
 

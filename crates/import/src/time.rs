@@ -3,6 +3,8 @@
 use crate::draft::ImportDraft;
 use crate::shell::ShellWord;
 use crate::tree::NamedScalar;
+use dynflare_core::quantity::{parse_duration, show_duration};
+use std::time::Duration;
 
 /// The shortest interval that Dynflare accepts, in seconds.
 const MIN_INTERVAL: u64 = 10;
@@ -21,8 +23,8 @@ const CRON_FIELDS: [(u32, &str); 5] = [
 /// The settings for the times of checks. They exclude each other.
 const TIME_SETTINGS: [&str; 2] = ["interval", "schedule"];
 
-/// Parses a number of seconds: `300`, `300.0`, `5m`, `1h30m`, `2 minutes`, `500ms` (rounded up). If it is too large for
-/// the type, returns the largest one.
+/// Parses a number of seconds: `300`, `300.0`, `5m`, `1h30m`, `2 minutes`, `500ms` (rounded up). A number without a unit
+/// that is too large for the type becomes the largest one.
 pub(crate) fn parse_seconds(text: &str) -> Option<u64> {
     let text = text.trim().trim_matches('"');
     let whole = text.split_once('.').filter(|(_, rest)| rest.bytes().all(|b| b == b'0'));
@@ -33,32 +35,8 @@ pub(crate) fn parse_seconds(text: &str) -> Option<u64> {
     if whole.bytes().all(|b| b.is_ascii_digit()) {
         return Some(whole.parse().unwrap_or(u64::MAX));
     }
-    let mut rest = text;
-    let mut milliseconds = 0_f64;
-    while !rest.is_empty() {
-        let digits = rest.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(rest.len());
-        let number: f64 = rest[..digits].parse().ok()?;
-        rest = rest[digits..].trim_start();
-        let unit = rest.find(|c: char| !c.is_alphabetic()).unwrap_or(rest.len());
-        let factor = match rest[..unit].to_ascii_lowercase().as_str() {
-            "ms" => 1.0,
-            "s" | "sec" | "second" | "seconds" => 1_000.0,
-            "m" | "min" | "minute" | "minutes" => 60_000.0,
-            "h" | "hour" | "hours" => 3_600_000.0,
-            "d" | "day" | "days" => 86_400_000.0,
-            "w" | "week" | "weeks" => 604_800_000.0,
-            _ => return None,
-        };
-        milliseconds += number * factor;
-        rest = rest[unit..].trim_start();
-    }
-    #[expect(
-        clippy::cast_possible_truncation,
-        clippy::cast_sign_loss,
-        reason = "the number is not negative, and the conversion returns the largest value if it is too large"
-    )]
-    let seconds = (milliseconds / 1000.0).ceil() as u64;
-    Some(seconds)
+    let duration = parse_duration(&text.to_ascii_lowercase())?;
+    Some(duration.as_secs() + u64::from(duration.subsec_millis() > 0))
 }
 
 /// Parses a number of minutes, or a duration with a unit.
@@ -69,13 +47,7 @@ pub(crate) fn parse_minutes(text: &str) -> Option<u64> {
 
 /// A duration in Dynflare's syntax.
 pub(crate) fn format_duration(seconds: u64) -> String {
-    match seconds {
-        0 => "0s".to_owned(),
-        _ if seconds.is_multiple_of(86_400) => format!("{}d", seconds / 86_400),
-        _ if seconds.is_multiple_of(3_600) => format!("{}h", seconds / 3_600),
-        _ if seconds.is_multiple_of(60) => format!("{}m", seconds / 60),
-        _ => format!("{seconds}s"),
-    }
+    show_duration(Duration::from_secs(seconds))
 }
 
 /// Whether the times of checks have already been set.
@@ -260,7 +232,7 @@ mod tests {
             ("0s", Some(0)),
             (".5", None),
             ("99999999999999999999999", Some(u64::MAX)),
-            ("99999999999999999999999h", Some(u64::MAX)),
+            ("99999999999999999999999h", None),
         ] {
             assert_eq!(parse_seconds(text), expected, "{text}");
         }

@@ -1,10 +1,9 @@
 //! Formats and parses times: in the local time zone, or relative to now.
 
-use dynflare_core::quantity::format_rounded_duration;
+use dynflare_core::quantity::{format_rounded_duration, parse_duration};
 use jiff::civil::{Date, DateTime};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, fmt::strtime};
-use std::time::Duration;
 
 /// A time zone for formatting and parsing.
 #[derive(Clone, Debug)]
@@ -64,30 +63,6 @@ impl TimeFormatter {
             Err(_) => text.parse::<Date>().ok()?.at(0, 0, 0, 0),
         };
         self.0.to_timestamp(datetime).ok()
-    }
-}
-
-/// Parses numbers with units, such as `90s`, `1h30m`, `1.5h` or `2 weeks`.
-pub fn parse_duration(text: &str) -> Option<Duration> {
-    let (mut rest, mut duration) = (text.trim(), Duration::ZERO);
-    loop {
-        let (number, after) = rest.split_at(rest.find(|c: char| !c.is_ascii_digit() && c != '.')?);
-        let after = after.trim_start();
-        let (unit, after) = after.split_at(after.find(|c: char| !c.is_alphabetic()).unwrap_or(after.len()));
-        let seconds = match unit {
-            "ms" => 0.001,
-            "s" | "sec" | "second" | "seconds" => 1.0,
-            "m" | "min" | "minute" | "minutes" => 60.0,
-            "h" | "hour" | "hours" => 3600.0,
-            "d" | "day" | "days" => 86_400.0,
-            "w" | "week" | "weeks" => 604_800.0,
-            _ => return None,
-        };
-        let part = Duration::try_from_secs_f64(number.parse::<f64>().ok()? * seconds).ok()?;
-        (rest, duration) = (after.trim_start(), duration.checked_add(part)?);
-        if rest.is_empty() {
-            return Some(duration);
-        }
     }
 }
 

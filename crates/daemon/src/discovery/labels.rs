@@ -2,6 +2,7 @@
 //! external-dns (<https://kubernetes-sigs.github.io/external-dns/latest/docs/annotations/annotations/>).
 
 use super::{Service, ServiceObstacle};
+use dynflare_core::quantity::parse_duration;
 use dynflare_net::suggest;
 use std::collections::BTreeMap;
 
@@ -97,7 +98,7 @@ fn read_external_dns(labels: &BTreeMap<&str, &str>, hosts: &mut Vec<String>, ser
     service.obstacle = target.map(|target| ServiceObstacle::Target(shorten(target)));
     service.names = names;
     if let Some(ttl) = value("ttl") {
-        let seconds = seconds(ttl).map_or_else(|| ttl.to_owned(), |seconds| seconds.to_string());
+        let seconds = parse_duration(ttl).map_or_else(|| ttl.to_owned(), |ttl| ttl.as_secs().to_string());
         service.options.insert("ttl".to_owned(), seconds);
     }
     if let Some(proxied) = value("cloudflare-proxied") {
@@ -111,26 +112,6 @@ fn split_names(text: &str) -> Vec<String> {
 
 fn shorten(text: &str) -> String {
     text.chars().take(MAX_LENGTH).collect()
-}
-
-/// Converts a duration such as `1h30m` to seconds.
-fn seconds(text: &str) -> Option<u64> {
-    let (mut total, mut number) = (0_u64, String::new());
-    for character in text.chars() {
-        let unit = match character {
-            '0'..='9' => {
-                number.push(character);
-                continue;
-            }
-            'h' => 3600,
-            'm' => 60,
-            's' => 1,
-            _ => return None,
-        };
-        total = total.checked_add(number.parse::<u64>().ok()?.checked_mul(unit)?)?;
-        number.clear();
-    }
-    (number.is_empty() && !text.is_empty()).then_some(total)
 }
 
 #[cfg(test)]
