@@ -8,10 +8,7 @@ mod records;
 use std::fmt;
 use toml_edit::visit::Visit;
 use toml_edit::visit_mut::{self, VisitMut};
-use toml_edit::{Array, Decor, DocumentMut, Formatted, Item, RawString, Table, TableLike, Value};
-
-/// The indentation of the items of a new list.
-const INDENT: &str = "  ";
+use toml_edit::{Decor, DocumentMut, Formatted, Item, RawString, Table, TableLike, Value};
 
 /// A configuration file. The default is empty.
 #[derive(Clone, Debug, Default)]
@@ -51,15 +48,6 @@ impl ConfigEditor {
             *value.decor_mut() = previous.decor().clone();
         }
         self.insert(path, Item::Value(value));
-    }
-
-    /// Sets a list with a line for each item.
-    pub fn set_lines(&mut self, path: &[&str], items: &[String]) {
-        let line = |item: &String| Value::from(item).decorated(format!("\n{INDENT}"), "");
-        let mut list: Array = items.iter().map(line).collect();
-        list.set_trailing_comma(true);
-        list.set_trailing("\n");
-        self.set(path, list);
     }
 
     /// Adds an empty table at the end of the file.

@@ -21,9 +21,6 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 use toml_edit::Value;
 
-/// The prefix of the variables that contain the secrets while a new configuration is checked.
-const VARIABLE_PREFIX: &str = "service.";
-
 /// A configuration without its secrets, and the secrets.
 #[derive(Clone, Debug, Default)]
 pub struct SeparatedConfig {
@@ -71,18 +68,6 @@ impl SeparatedConfig {
                 self.file.set(&["providers", name, key], value);
             }
         }
-    }
-
-    /// A text and an environment with the same meaning, which can be loaded before the secrets have files.
-    pub fn with_secrets_in_variables(&self) -> (String, Environment) {
-        let mut file = self.file.clone();
-        file.replace_strings(|text| {
-            self.secret(text).map(|(name, _)| format!("env:{VARIABLE_PREFIX}{name}"))
-        });
-        let environment = self.secrets.iter().fold(Environment::default(), |environment, (name, secret)| {
-            environment.with(&format!("{VARIABLE_PREFIX}{name}"), secret.expose())
-        });
-        (file.to_string(), environment)
     }
 }
 
@@ -322,7 +307,11 @@ mod tests {
                     [providers.own]\ntype = \"get\"\nlike = \"dyndns2\"\nurl = \"https://dns.example.org/nic/update\"\n\
                     credentials = { username = \"a\", password = \"l1teral\" }\n";
         let separated = separated("get", text);
-        let (text, environment) = separated.with_secrets_in_variables();
+        let text = separated.file.to_string().replace("credential:", "env:");
+        let add = |environment: Environment, (name, secret): &(String, Secret)| {
+            environment.with(name, secret.expose())
+        };
+        let environment = separated.secrets.iter().fold(Environment::default(), add);
         assert!(!text.contains("l1teral") && text.contains("like = \"dyndns2\""), "{text}");
         let loaded = load_text(
             &environment,

@@ -60,6 +60,8 @@ enum BackgroundOutcome {
     Loaded(Box<ConfigLoadResult>),
     SentinelAnswered(DetectionPath, Option<IpAddr>),
     Withdrawn(Option<Box<RoundOutcome>>),
+    /// The loop does not have to react.
+    None,
 }
 
 /// What ended the wait of the loop.
@@ -115,10 +117,8 @@ pub(super) struct Daemon {
     withdrawing: Vec<ManagedRecord>,
     /// The records that were being written when their round was cancelled.
     unconfirmed: Vec<ManagedRecord>,
-    background: JoinSet<()>,
+    background: JoinSet<BackgroundOutcome>,
     confirmations: Confirmations,
-    background_sender: mpsc::UnboundedSender<BackgroundOutcome>,
-    background_results: mpsc::UnboundedReceiver<BackgroundOutcome>,
     snapshot: watch::Sender<Arc<DaemonStatus>>,
 }
 
@@ -140,7 +140,6 @@ impl Daemon {
                 .with_incidents(&state.get().troubles, now);
         let mut tracker = StatusTracker::new(now.wall);
         tracker.configure(&settings, &setup.records, &state.get(), now.wall);
-        let (background_sender, background_results) = mpsc::unbounded_channel();
         let (late_sender, late_results) = mpsc::unbounded_channel();
         let status = tracker.status(&scheduler, now);
         let (snapshot, receiver) = watch::channel(status);
@@ -171,8 +170,6 @@ impl Daemon {
             unconfirmed: Vec::new(),
             background: JoinSet::new(),
             confirmations: Confirmations::new(confirmer),
-            background_sender,
-            background_results,
             snapshot,
         };
         (daemon, receiver)
@@ -224,13 +221,15 @@ impl Daemon {
     /// Waits for the next event.
     async fn next(&mut self) -> DaemonEvent {
         loop {
-            while self.background.try_join_next().is_some() {}
             let due = self.scheduler.next_wake_up().map(|due| self.clock.instant_of(due));
             let wake_up = tokio::select! {
                 biased;
                 () = self.dependencies.service.wait_for_watchdog() => WakeUp::Watchdog,
                 trigger = self.dependencies.triggers.recv() => WakeUp::Event(self.triggered(trigger.as_ref())),
-                Some(background) = self.background_results.recv() => WakeUp::Background(background),
+                Some(ended) = self.background.join_next() => {
+                    // A task that has panicked has no result.
+                    WakeUp::Background(ended.unwrap_or(BackgroundOutcome::None))
+                }
                 results = self.confirmations.next_results(self.setup.records.len()) => WakeUp::Confirmed(results),
                 // A late outcome of a round must be processed after the end of the round.
                 result = round_result(&mut self.running) => WakeUp::RoundEnded(Box::new(result)),
@@ -248,8 +247,8 @@ impl Daemon {
                 {
                     return self.apply_loaded_config(*config);
                 }
-                // The daemon is already stopping.
-                WakeUp::Background(BackgroundOutcome::Loaded(_)) => {}
+                // If a configuration is no longer expected, the daemon is already stopping.
+                WakeUp::Background(BackgroundOutcome::Loaded(_) | BackgroundOutcome::None) => {}
                 WakeUp::Background(BackgroundOutcome::SentinelAnswered(path, address)) => {
                     return DaemonEvent::Sighted(path, address);
                 }
@@ -424,10 +423,7 @@ impl Daemon {
 
     fn ask_sentinel(&mut self, path: DetectionPath) {
         let answer = self.dependencies.actions.ask(Arc::clone(&self.sentinel), path.clone());
-        let sender = self.background_sender.clone();
-        self.background.spawn(async move {
-            let _ended = sender.send(BackgroundOutcome::SentinelAnswered(path, answer.await));
-        });
+        self.background.spawn(async move { BackgroundOutcome::SentinelAnswered(path, answer.await) });
     }
 
     fn confirm(&mut self, event: &RecordEvent) {

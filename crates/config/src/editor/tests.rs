@@ -68,11 +68,11 @@ fn writes_a_new_file_with_comments() {
     file.comment(&["version"], "Two\nlines.");
     file.add_table(&["serve", "zones", "example.org"]);
     file.comment(&["serve", "zones", "example.org"], "A zone.");
-    file.set_lines(&["records"], &["a.org".to_owned(), "b.org".to_owned()]);
+    file.add_record("a.org");
     file.begin_paragraph(&["records"], "Names.");
     assert_eq!(
         file.to_string(),
-        "# Two\n# lines.\nversion = 1\n\n# Names.\nrecords = [\n  \"a.org\",\n  \"b.org\",\n]\n\n\
+        "# Two\n# lines.\nversion = 1\n\n# Names.\nrecords = [\"a.org\"]\n\n\
          # A zone.\n[serve.zones.\"example.org\"]\n"
     );
 }

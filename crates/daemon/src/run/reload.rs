@@ -21,11 +21,8 @@ impl Daemon {
             return;
         }
         self.dependencies.service.reloading();
-        let (load, sender) = (Arc::clone(&self.dependencies.load_config), self.background_sender.clone());
-        let result = self.dependencies.actions.load(load);
-        self.background.spawn(async move {
-            let _ended = sender.send(BackgroundOutcome::Loaded(Box::new(result.await)));
-        });
+        let result = self.dependencies.actions.load(Arc::clone(&self.dependencies.load_config));
+        self.background.spawn(async move { BackgroundOutcome::Loaded(Box::new(result.await)) });
     }
 
     /// Applies the loaded configuration, or reports the error.
@@ -66,7 +63,10 @@ impl Daemon {
     /// Continues with other records or settings.
     pub(super) fn replace_settings(&mut self, setup: RoundSetup, settings: Settings) {
         let previous = std::mem::replace(&mut self.setup, setup);
-        self.background.spawn(async move { previous.close().await });
+        self.background.spawn(async move {
+            previous.close().await;
+            BackgroundOutcome::None
+        });
         self.settings = settings;
         self.tracker.configure(&self.settings, &self.setup.records, &self.state.get(), self.clock.now().wall);
         self.last_attempts.retain(&self.setup.records);

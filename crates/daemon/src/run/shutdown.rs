@@ -46,13 +46,11 @@ impl Daemon {
         self.close_late_results();
         self.withdrawing = round.iter().flat_map(|round| round.records.clone()).collect();
         let task = round.map(|round| self.dependencies.actions.withdraw(round));
-        let sender = self.background_sender.clone();
         self.background.spawn(async move {
-            let outcome = match task {
+            BackgroundOutcome::Withdrawn(match task {
                 Some(task) => Some(Box::new(task.await)),
                 None => None,
-            };
-            let _ended = sender.send(BackgroundOutcome::Withdrawn(outcome));
+            })
         });
     }
 
