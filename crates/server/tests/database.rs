@@ -155,12 +155,10 @@ async fn the_next_instance_checks_the_records_of_one_that_was_killed_again() {
     let url = server.add_database("dynflare");
     let (killed, next) = (connect(&url), connect(&url));
     assert_eq!(stored_count(&killed, &[update("home", "198.18.0.1")]).await, 1);
-    let lease = Duration::from_secs(1);
-    let claimed = killed.claim(&zone(), "killed", lease).await.expect("the database works").state;
-    assert!(matches!(claimed, ZoneClaimState::Held(_)), "{claimed:?}");
+    assert_eq!(claim(&killed, "killed").await.len(), 1);
     let busy = next.claim(&zone(), "next", LEASE).await.expect("the database works").state;
     assert!(matches!(busy, ZoneClaimState::Busy), "{busy:?}");
-    wait_for(&server, "SELECT held_until < now() FROM dynflare.zone", "t").await;
+    server.sql("dynflare", "UPDATE dynflare.zone SET held_until = now()");
     assert!(matches!(&claim(&next, "next").await[..], [record] if record.is_recheck));
     assert!(!killed.renew(&zone(), "killed", LEASE).await.expect("the database works"));
 }
