@@ -1,5 +1,5 @@
 //! The inputs in `fuzz/inputs`: one per line, escaped as in a Rust string. Fuzzing found them, and together they
-//! reach all code that it has reached so far. `tests/fuzz_inputs.rs` also uses this file.
+//! reach all code that it has reached so far. `tests/fuzz_inputs` also uses this file.
 
 /// The inputs in a file.
 pub(crate) fn parse(text: &str) -> Vec<Vec<u8>> {

@@ -4,7 +4,7 @@ use dynflare::fuzzing;
 use dynflare_import::{Tool, fuzzing as import};
 use std::path::Path;
 
-#[path = "../crates/xtask/src/fuzz/inputs.rs"]
+#[path = "../../crates/xtask/src/fuzz/inputs.rs"]
 mod inputs;
 
 /// The number of changed copies of each input.
