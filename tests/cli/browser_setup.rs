@@ -270,7 +270,7 @@ async fn the_form_works_by_keyboard_on_a_phone_and_without_scripts() {
         activate(browser, "Cloudflare", "Access to Cloudflare").await;
         for (token, expected) in [("wrong", "Cannot add"), (TOKEN, "Check and save")] {
             fill(browser, "token", token).await;
-            browser.press("Enter").await;
+            browser.follow().await;
             wait_for_text(browser, expected).await;
             inspect(browser, &format!("setup-{}", expected.replace(' ', "-")), width).await;
         }

@@ -181,8 +181,7 @@ async fn reload_until(browser: &mut Browser, text: &str) {
             return;
         }
         tokio::time::sleep(Duration::from_millis(500)).await;
-        browser.evaluate("document.body.remove(); location.reload()").await;
-        browser.wait_until("document.readyState === 'complete' && document.body !== null").await;
+        browser.reload().await;
     }
     panic!("the page does not show {text:?}");
 }
@@ -229,7 +228,7 @@ async fn change_accounts(browser: &mut Browser, home: &Home, width: u64) {
     activate(browser, "Credentials", "Replace credentials").await;
     for (token, expected) in [(NET_TOKEN, "failed"), (NEW_TOKEN, "Replaced the credentials")] {
         fill(browser, "0.token", token).await;
-        browser.press("Enter").await;
+        browser.follow().await;
         wait_for_text(browser, expected).await;
         inspect(browser, &format!("tasks-{}", expected.replace(' ', "-")), width).await;
     }

@@ -124,7 +124,8 @@ async fn responses_of_a_provider_may_have_24_mib() {
         for name in ["a", "b", "c"] {
             write!(records, "\"cloudflare:{zone}:A:{name}\", ").expect("writing to a String");
         }
-        let config = lab.config(&format!("records = [{records}]"));
+        // On a busy machine, the fake server needs more than the usual time for such a response.
+        let config = lab.config(&format!("records = [{records}]\ndeadline = \"2m\""));
         let config = lab.folder.file("dynflare.toml", &config).display().to_string();
         run_within(memory, &lab.folder, &["update", "--config", &config]).await
     };

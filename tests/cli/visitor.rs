@@ -89,7 +89,7 @@ pub(crate) async fn activate(browser: &mut Browser, text: &str, expected: &str) 
         format!("[...document.querySelectorAll('a, button')].find(one => one.textContent === {text:?})");
     browser.wait_until(&format!("{find} !== undefined")).await;
     browser.evaluate(&format!("{find}.focus()")).await;
-    browser.press("Enter").await;
+    browser.follow().await;
     wait_for_text(browser, expected).await;
 }
 

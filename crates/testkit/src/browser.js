@@ -41,6 +41,8 @@ const flags = ["--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-ru
       return true;
     },
     async press({ key }) { await page.keyboard.press(key); return true; },
+    async follow() { await Promise.all([page.waitForEvent("load", { timeout: 120000 }), page.keyboard.press("Enter")]); return true; },
+    async reload() { await page.reload(); return true; },
     async picture({ file }) { await page.screenshot({ path: file, fullPage: true }); return true; },
     // Every rule of axe, with the best practices; what it found, in short.
     async axe() {

@@ -100,6 +100,16 @@ impl Browser {
         self.done("press", json!({ "key": key })).await;
     }
 
+    /// Presses Enter on a link or in a form, and waits until the next page is loaded.
+    pub async fn follow(&mut self) {
+        self.done("follow", json!({})).await;
+    }
+
+    /// Loads the page again.
+    pub async fn reload(&mut self) {
+        self.done("reload", json!({})).await;
+    }
+
     /// Saves a screenshot of the whole page in `target/screenshots`.
     pub async fn picture(&mut self, name: &str) -> PathBuf {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/screenshots");
