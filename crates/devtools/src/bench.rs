@@ -25,7 +25,7 @@ const ROUND_TRIP: Duration = Duration::from_millis(50);
 
 /// The targets for a single run.
 const CPU_LIMIT: Duration = Duration::from_millis(8);
-const SIZE_LIMIT: u64 = 17_000_000;
+const SIZE_LIMIT: u64 = 15_000_000;
 const REQUEST_LIMIT: usize = 16;
 
 /// A case to measure.
