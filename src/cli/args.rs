@@ -10,6 +10,8 @@ use clap::{Arg, ArgAction, ArgMatches, Args, CommandFactory, FromArgMatches, Par
 use dynflare_command::options::{Invocation, OutputFormat, StepMode, Verbosity};
 use dynflare_config::ConfigArguments;
 use dynflare_net::secret::Secret;
+#[cfg(feature = "setup")]
+use dynflare_setup::reach::ServiceTarget;
 use std::convert::Infallible;
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
@@ -75,7 +77,14 @@ pub enum CliCommand {
     Detect(crate::cli::detect::Args),
     /// Check configuration, credentials, records and network, and suggest fixes
     #[cfg(feature = "setup")]
+    #[command(
+        after_help = "With a port or a URL, it finds out why visitors cannot connect:\n  sudo dynflare doctor home.example.org:443\n  sudo dynflare doctor home.example.org:51820/udp"
+    )]
     Doctor(dynflare_setup::doctor::Args),
+    /// `doctor` with a name and a port.
+    #[cfg(feature = "setup")]
+    #[command(skip)]
+    Reach(ServiceTarget),
     /// Check the configuration without contacting any service
     Check,
     /// List the services that report your address, with their past results
@@ -355,6 +364,9 @@ pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<ParsedArgument
     };
     #[cfg(feature = "setup")]
     let global = with_names_of_service(global, &command);
+    #[cfg(feature = "setup")]
+    let (command, names) = with_service_target(command, names)
+        .map_err(|message| EarlyExit(clap_command().error(ErrorKind::InvalidValue, message)))?;
     let mut arguments = arguments(global, names);
     if let CliCommand::Run(run) = &command {
         arguments.set_values("listen", "--listen", run.listen.clone());
@@ -379,6 +391,22 @@ fn with_names_of_service(mut global: Global, command: &CliCommand) -> Global {
         global.record.splice(..0, names.iter().cloned());
     }
     global
+}
+
+/// Separates a service, such as `home.example.org:443`, from the names of `doctor`.
+#[cfg(feature = "setup")]
+fn with_service_target(command: CliCommand, names: Vec<String>) -> Result<(CliCommand, Vec<String>), String> {
+    let CliCommand::Doctor(doctor) = command else { return Ok((command, names)) };
+    let (services, names): (Vec<_>, Vec<_>) =
+        names.into_iter().partition(|word| ServiceTarget::is_meant(word));
+    match services.as_slice() {
+        [] => Ok((command, names)),
+        [_] if doctor.write => Err("--write tests the providers, and cannot be used with a port".to_owned()),
+        [service] => ServiceTarget::parse(service)
+            .map(|target| (CliCommand::Reach(target), names))
+            .map_err(|reason| format!("the argument of `doctor` is invalid: {reason}")),
+        _ => Err("`doctor` checks one port at a time".to_owned()),
+    }
 }
 
 /// The definition of the command line, also for completions and the man page.

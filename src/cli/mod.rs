@@ -41,7 +41,7 @@ pub use dynflare_setup::import;
 #[cfg(feature = "setup")]
 use dynflare_setup::manage::{self, EditCommand};
 #[cfg(feature = "setup")]
-use dynflare_setup::{doctor, generate, init, service, terminal::TerminalSession};
+use dynflare_setup::{doctor, generate, init, reach, service, terminal::TerminalSession};
 use exit::Exit;
 use std::ffi::OsString;
 use std::io::{self};
@@ -157,6 +157,10 @@ fn dispatch(
         CliCommand::Doctor(arguments) => {
             block_on(format, doctor::run(*arguments, invocation, environment, format))
         }
+        #[cfg(feature = "setup")]
+        CliCommand::Reach(target) => with_config(SecretsToRead::Sources, &|settings, output| {
+            block_on(format, reach::run(target, settings, output))
+        }),
         CliCommand::Sources => with_config(SecretsToRead::None, &sources::run),
         CliCommand::Config => with_config(SecretsToRead::None, &check::print_settings),
         CliCommand::Notify { command: args::NotifyCommand::Test { names } } => {

@@ -70,6 +70,34 @@ async fn reports_ok_for_every_subject_if_everything_works_and_writes_nothing() {
 }
 
 #[tokio::test]
+async fn notes_a_ttl_above_five_minutes() {
+    for (ttl, is_noted) in [(300, false), (3600, true)] {
+        let lab = Lab::new().await;
+        lab.cloudflare.add_zone(FakeZone::new("example.org"));
+        lab.cloudflare
+            .add_record("example.org", FakeRecord::new("A", "home.example.org", "203.0.113.7").ttl(ttl));
+        let ran = exits(lab.run(RECORD, &["doctor", "-v"]).await, 0);
+        let notes: Vec<&str> =
+            about(&ran, "record").into_iter().filter(|line| line.contains("visitors")).collect();
+        let note = "note: record: visitors of home.example.org keep an old address for up to 60 minutes";
+        assert_eq!(notes, is_noted.then_some(note).as_slice());
+    }
+}
+
+#[tokio::test]
+async fn rejects_an_invalid_service_before_it_contacts_anything() {
+    let lab = right().await;
+    for (arguments, expected) in [
+        (["https://me:hunter2@home.example.org:0", "-q"], "expected a port from 1 to 65535"),
+        (["home.example.org:443", "home.example.org:80"], "one port at a time"),
+        (["home.example.org:443", "--write"], "cannot be used with a port"),
+    ] {
+        let ran = lab.run(RECORD, &["doctor", arguments[0], arguments[1]]).await.exits(2);
+        assert!(ran.stderr.contains(expected) && !ran.stderr.contains("hunter2"), "{}", ran.stderr);
+    }
+}
+
+#[tokio::test]
 async fn shows_a_pending_update_without_applying_it() {
     let lab = right().await;
     (0..5).for_each(|source| lab.say(source, "203.0.113.8"));

@@ -10,6 +10,7 @@ mod home_ipv6;
 mod interface;
 mod named_interfaces;
 mod panel;
+mod reach;
 mod router;
 mod running;
 mod self_test;

@@ -131,6 +131,15 @@ fn serves_a_certificate_from_files() {
 }
 
 #[test]
+fn connects_back_only_with_a_key_that_clients_can_sign_with() {
+    let key = format!("ed25519:{}", "7".repeat(64));
+    let ran = program(&["serve", "--echo", "--connect-back", "--key", "env:KEY"]).env("KEY", key).output();
+    let ran = ran.expect("the program can be started");
+    assert_eq!(ran.status.code(), Some(2));
+    assert!(text(&ran.stderr).contains("`--connect-back` requires a shared key"), "{}", text(&ran.stderr));
+}
+
+#[test]
 fn reports_invalid_arguments_before_it_listens() {
     for (arguments, expected) in [
         (vec!["--key", "a-literal-secret"], "`--key` requires a reference"),
@@ -145,6 +154,7 @@ fn reports_invalid_arguments_before_it_listens() {
         ),
         (vec!["--tls-cert", "/nowhere/a"], "--tls-key"),
         (vec!["--client-from", "forwarded"], "--trusted-proxy"),
+        (vec!["--connect-back"], "--key"),
     ] {
         let mut all = vec!["serve", "--echo"];
         all.extend(arguments);

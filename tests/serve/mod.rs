@@ -43,7 +43,7 @@ async fn serve(signer: Option<EchoSigner>, proxies: &[&str], method: ForwardingM
     let proxies = proxies.iter().map(|text| text.parse().expect("a prefix")).collect();
     start(
         "127.0.0.1:0",
-        EchoService { trusted_proxies: TrustedProxies { proxies, method }, signer },
+        EchoService { trusted_proxies: TrustedProxies { proxies, method }, signer, connect_back: None },
         HttpServerLimits::default(),
     )
     .await

@@ -26,7 +26,10 @@ pub enum Exit {
 /// All codes with their meaning, for the documentation.
 pub const MEANINGS: &[(Exit, &str)] = &[
     (Exit::Success, "success: the records have the current address; warnings do not change the exit code"),
-    (Exit::Failed, "a record failed, and repeating the command will not help; `doctor`: there are errors"),
+    (
+        Exit::Failed,
+        "a record failed, and repeating the command will not help; `doctor`: there are errors, or a link to the service is broken",
+    ),
     (Exit::Usage, "the command line or the configuration is invalid"),
     (
         Exit::NotAgreed,

@@ -1,6 +1,6 @@
 //! Creates what a round needs from the settings: adapters, sources, network and saved state.
 
-use crate::{ProviderCallRoute, Settings};
+use crate::{ProviderCallRoute, RecordSettings, Settings};
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::desired::AgreedAddresses;
 use dynflare_core::quorum::QuorumTimeouts;
@@ -130,30 +130,31 @@ fn provider_call_uplink(settings: &Settings, selection: &UplinkSelection) -> Opt
 
 /// The records, in the order of the settings.
 pub fn managed_records(settings: &Settings) -> Vec<ManagedRecord> {
-    settings
-        .records
-        .iter()
-        .map(|record| ManagedRecord {
-            uplink_selection: record.uplink_selection.clone(),
-            provider_uplink: provider_call_uplink(settings, &record.uplink_selection),
-            up_to_date_rrset: None,
-            addresses: match &record.source {
-                _ if record.has_ended() => AddressInput::Given(AgreedAddresses::new(
-                    DetectedAddress::NoAddress,
-                    DetectedAddress::NoAddress,
-                )),
-                Some(source) => AddressInput::Source(source.clone()),
-                None => AddressInput::Pool,
-            },
-            policy: record.policy,
-            account: record.account.clone(),
-            zone: record.zone.clone(),
-            zone_id: record.zone_id.clone(),
-            template: record.template.clone(),
-            text: Some(record.text.as_str().into()),
-            family_requirement: record.family_requirement,
-        })
-        .collect()
+    settings.records.iter().map(|record| managed_record(settings, record)).collect()
+}
+
+/// One of the records.
+pub fn managed_record(settings: &Settings, record: &RecordSettings) -> ManagedRecord {
+    ManagedRecord {
+        uplink_selection: record.uplink_selection.clone(),
+        provider_uplink: provider_call_uplink(settings, &record.uplink_selection),
+        up_to_date_rrset: None,
+        addresses: match &record.source {
+            _ if record.has_ended() => AddressInput::Given(AgreedAddresses::new(
+                DetectedAddress::NoAddress,
+                DetectedAddress::NoAddress,
+            )),
+            Some(source) => AddressInput::Source(source.clone()),
+            None => AddressInput::Pool,
+        },
+        policy: record.policy,
+        account: record.account.clone(),
+        zone: record.zone.clone(),
+        zone_id: record.zone_id.clone(),
+        template: record.template.clone(),
+        text: Some(record.text.as_str().into()),
+        family_requirement: record.family_requirement,
+    }
 }
 
 /// The parts that all rounds of a configuration share.

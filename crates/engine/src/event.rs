@@ -94,6 +94,8 @@ pub struct ExistingValues {
     pub values: Vec<String>,
     /// Whether the provider's proxy answers for one of them.
     pub is_proxied: bool,
+    /// The longest TTL in seconds, if it is known.
+    pub ttl: Option<u32>,
 }
 
 /// The attributes of existing records that these steps change.

@@ -11,6 +11,7 @@
 pub mod accept;
 pub mod atomic_file;
 pub mod base_url;
+pub mod connect_back;
 mod connection_log;
 mod connection_pool;
 #[cfg(target_os = "linux")]
@@ -29,6 +30,7 @@ pub mod http_server;
 pub mod idn;
 pub mod interfaces;
 pub mod local_address;
+pub mod port_probe;
 pub mod program;
 pub mod proxy;
 pub mod proxy_protocol;

@@ -47,6 +47,16 @@ pub fn is_available(family: Family, binding: SocketBinding) -> bool {
     }
 }
 
+/// Whether an address belongs to this machine or to a private network, such as that of the router's status page.
+pub fn is_in_local_network(address: IpAddr) -> bool {
+    match address {
+        IpAddr::V4(address) => address.is_private() || address.is_loopback() || address.is_link_local(),
+        IpAddr::V6(address) => {
+            address.is_unique_local() || address.is_loopback() || address.is_unicast_link_local()
+        }
+    }
+}
+
 /// Whether `from` can be used for connections to `to`: both have the same family, and neither is limited to this machine
 /// or link. Responses from there could otherwise take a different route.
 pub(crate) fn is_usable_source(from: IpAddr, to: IpAddr) -> bool {

@@ -13,7 +13,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 pub struct NatObservation {
     /// The address family.
     pub family: Family,
-    /// The external address that the router reports, if any.
+    /// The external address that the router reports, if any. `0.0.0.0` if it reports that it has none.
     pub router: Option<IpAddr>,
     /// The addresses of the interface with the default route, with their prefix lengths.
     pub local_addresses: Vec<(IpAddr, u8)>,
@@ -34,6 +34,8 @@ pub enum Reachability {
     DoubleNat,
     /// The Internet provider shares one address among several customers.
     CarrierGrade,
+    /// The router reports that it has no public address, but not why.
+    NoPublicAddress,
     /// The traffic leaves through another connection, such as a VPN or proxy.
     VpnOrProxy,
     /// The interface has an address of this family, but no external service can be reached.
@@ -124,6 +126,7 @@ impl NatObservation {
             return Reachability::Public;
         }
         match router {
+            _ if self.router.is_some_and(|router| router.is_unspecified()) => Reachability::NoPublicAddress,
             Some(AddressScope::Private) => Reachability::DoubleNat,
             Some(AddressScope::Global) if self.router == Some(public) => Reachability::BehindNat,
             Some(AddressScope::Global) => Reachability::VpnOrProxy,
@@ -159,6 +162,7 @@ impl Reachability {
             Self::Translated => "translated",
             Self::DoubleNat => "double-nat",
             Self::CarrierGrade => "carrier-grade-nat",
+            Self::NoPublicAddress => "no-public-address",
             Self::VpnOrProxy => "vpn-or-proxy",
             Self::Unknown => "unseen",
             Self::None => "none",
@@ -171,12 +175,18 @@ impl Reachability {
         match self {
             Self::Public | Self::BehindNat | Self::DoubleNat => Some(true),
             Self::CarrierGrade | Self::VpnOrProxy | Self::None => Some(false),
-            Self::Translated | Self::Unknown => None,
+            Self::Translated | Self::NoPublicAddress | Self::Unknown => None,
         }
     }
 }
 
 impl NatReport {
+    /// Whether visitors cannot reach this machine even if the nearest router forwards a port.
+    pub fn is_obstructed(&self) -> bool {
+        use Reachability::{CarrierGrade, DoubleNat, NoPublicAddress, VpnOrProxy};
+        matches!(self.reachability, CarrierGrade | DoubleNat | NoPublicAddress | VpnOrProxy)
+    }
+
     /// A suggestion, if something can be improved.
     pub fn advice(&self) -> Option<&'static str> {
         match self.reachability {
@@ -194,6 +204,10 @@ impl NatReport {
             ),
             Reachability::CarrierGrade => Some(
                 "ask your Internet provider for a public IPv4 address, publish AAAA records, or use a tunnel",
+            ),
+            Reachability::NoPublicAddress => Some(
+                "if you have a second router, switch it to bridge mode; otherwise ask your Internet provider for a \
+                 public IPv4 address, publish AAAA records, or use a tunnel",
             ),
             Reachability::VpnOrProxy => Some(
                 "exclude Dynflare from the VPN or proxy (for example with an uplink for the interface), so that \
@@ -232,6 +246,11 @@ impl NatReport {
                  provider assigned the shared address {}",
                 describe(router.or_else(|| local_address(AddressScope::Carrier)))
             ),
+            Reachability::NoPublicAddress => {
+                format!(
+                    "the router has no public {family} address (carrier-grade NAT, DS-Lite or a second router)"
+                )
+            }
             Reachability::VpnOrProxy => {
                 let own = router
                     .or_else(|| local_address(AddressScope::Global))
@@ -302,7 +321,8 @@ mod tests {
             ("", "203.0.113.5/24", "203.0.113.5", "public"),
             ("203.0.113.5", private, "203.0.113.5", "behind-nat"),
             ("", private, "203.0.113.5", "translated"),
-            ("0.0.0.0", private, "203.0.113.5", "translated"),
+            ("0.0.0.0", private, "203.0.113.5", "no-public-address"),
+            ("0.0.0.0", private, "", "unseen"),
             ("192.168.1.2", private, "203.0.113.5", "double-nat"),
             ("10.7.7.7", private, "203.0.113.5", "double-nat"),
             ("100.64.9.2", private, "203.0.113.200", "carrier-grade-nat"),

@@ -49,6 +49,9 @@ pub struct Args {
     /// Key for signing answers, as a reference: file:PATH, env:NAME, credential:NAME or cmd:PROGRAM
     #[arg(long, requires = "echo", value_name = "REFERENCE", conflicts_with = "new_key")]
     pub key: Option<String>,
+    /// Connect back to clients that test a port with dynflare doctor NAME:PORT; needs a key of the kind hmac-sha256
+    #[arg(long, requires_all = ["echo", "key"])]
+    pub connect_back: bool,
     /// Create a signing key and print it with its settings: ed25519 or hmac-sha256
     #[arg(long, value_name = "KIND", num_args = 0..=1, default_missing_value = "ed25519", value_parser = parse_key_kind)]
     pub new_key: Option<SigningKeyKind>,

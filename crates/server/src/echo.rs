@@ -3,11 +3,13 @@
 //! `GET /` and `/ip` return the address alone, `/trace` returns lines of `key=value` like Cloudflare's
 //! `/cdn-cgi/trace`, and `/json` returns a JSON document. With `/json?nonce=…` (64 lowercase hexadecimal
 //! digits), the document also contains the server's time and a signature over the nonce, the address and the
-//! time.
+//! time. `/connect-back` belongs to [`crate::connect_back`].
 
+use crate::connect_back::ConnectBackService;
 use crate::options::DEFAULT_LISTEN;
 use crate::sockets::{InheritedSockets, open_each};
 use dynflare_core::address::Family;
+use dynflare_net::connect_back;
 use dynflare_net::echo_signature::{EchoSigner, EchoStatement, Nonce, SigningKeyKind};
 use dynflare_net::http_server::client_address::{ForwardingMethod, TrustedProxies};
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
@@ -20,12 +22,14 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::net::TcpListener;
 
 /// The echo service.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct EchoService {
     /// The proxies whose forwarded addresses are accepted.
     pub trusted_proxies: TrustedProxies,
     /// The key that signs the responses.
     pub signer: Option<EchoSigner>,
+    /// Connects back to clients, if the owner has turned this on.
+    pub connect_back: Option<ConnectBackService>,
 }
 
 /// Serves only echo requests, at these addresses or at the default ones. Needs a tokio runtime.
@@ -44,13 +48,25 @@ pub fn start(
 }
 
 impl EchoService {
-    /// Responds to a request.
+    /// Responds to a request for [`connect_back::PATH`].
+    pub(crate) async fn connect_back(&self, request: &IncomingRequest<'_>) -> ServerResponse {
+        match (&self.connect_back, self.trusted_proxies.client(request)) {
+            (Some(service), Some(client)) => service.reply(request.query.unwrap_or_default(), client).await,
+            (Some(_), None) => unknown_client(),
+            (None, _) => ServerResponse::text(
+                404,
+                "this is off; turn it on with --connect-back or connect_back = true",
+            ),
+        }
+    }
+
+    /// Responds to any other request.
     pub fn reply(&self, request: &IncomingRequest<'_>) -> ServerResponse {
         if !matches!(request.path, "/" | "/ip" | "/json" | "/trace" | "/cdn-cgi/trace") {
             return ServerResponse::text(404, "not found; available paths: /, /ip, /json and /trace");
         }
         let Some(address) = self.trusted_proxies.client(request) else {
-            return ServerResponse::text(400, "the proxy does not forward the client's address correctly");
+            return unknown_client();
         };
         if request.path.ends_with("/trace") {
             let time = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
@@ -86,7 +102,10 @@ impl EchoService {
 
 impl HttpService for EchoService {
     fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
-        self.reply(request).into()
+        match request.path {
+            connect_back::PATH => EventualResponse::Later(Box::pin(self.connect_back(request))),
+            _ => self.reply(request).into(),
+        }
     }
 
     fn is_proxy(&self, peer: SocketAddr) -> bool {
@@ -97,6 +116,10 @@ impl HttpService for EchoService {
         self.trusted_proxies.method == ForwardingMethod::ProxyProtocol
             && self.trusted_proxies.is_trusted(peer.ip())
     }
+}
+
+fn unknown_client() -> ServerResponse {
+    ServerResponse::text(400, "the proxy does not forward the client's address correctly")
 }
 
 fn nonce(query: &str) -> Option<&str> {

@@ -10,6 +10,7 @@
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
 pub mod acme;
+pub mod connect_back;
 pub mod database;
 pub mod echo;
 pub mod event;

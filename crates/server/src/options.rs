@@ -51,6 +51,8 @@ pub struct ServerOptions {
     pub whoami: Option<DomainName>,
     /// The key that signs echo responses.
     pub echo_key: Option<Secret>,
+    /// Whether the echo service connects back to clients that ask for it.
+    pub connects_back: bool,
     /// The source of the certificate.
     pub tls: Option<ServeTlsSettings>,
     /// The URL of the database that several instances share.

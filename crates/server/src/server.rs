@@ -1,6 +1,7 @@
 //! Runs all services of `dynflare serve`, and applies other options without interrupting the services that they do not
 //! change.
 
+use crate::connect_back::ConnectBackService;
 use crate::database::Database;
 use crate::echo::EchoService;
 use crate::event::{ServerEvent, ServerEventSink};
@@ -344,8 +345,10 @@ fn http_services(
 ) -> Result<HttpServices, String> {
     let signer = options.echo_key.as_ref().map(EchoSigner::parse).transpose();
     let signer = signer.map_err(|error| format!("`echo_key` {error}"))?;
+    let connect_back = options.connects_back.then(|| ConnectBackService::new(signer.as_ref())).transpose();
+    let connect_back = connect_back.map_err(|error| format!("`connect_back` {error}"))?;
     Ok(HttpServices {
-        echo: EchoService { trusted_proxies: options.trusted_proxies.clone(), signer },
+        echo: EchoService { trusted_proxies: options.trusted_proxies.clone(), signer, connect_back },
         update: Some(Arc::clone(endpoint) as Arc<dyn HttpService>),
         challenge_lookup: identity.and_then(HttpsIdentity::challenge_lookup),
     })

@@ -8,6 +8,7 @@ use super::echo::EchoService;
 use super::update::endpoint::UpdateEndpoint;
 use crate::acme::ChallengeLookup;
 use arc_swap::ArcSwap;
+use dynflare_net::connect_back;
 use dynflare_net::http_server::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
 use hyper::header::{AUTHORIZATION, HOST, HeaderValue, LOCATION};
 use std::net::SocketAddr;
@@ -96,9 +97,14 @@ fn redirect(request: &IncomingRequest<'_>) -> ServerResponse {
 
 impl HttpService for ServiceRouter {
     fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
-        let services = self.services.load();
+        let services = self.services.load_full();
         if let Some(response) = self.early_response(&services, request) {
             return EventualResponse::Now(response);
+        }
+        if request.path == connect_back::PATH {
+            return EventualResponse::Later(Box::pin(
+                async move { services.echo.connect_back(request).await },
+            ));
         }
         let is_update = UpdateEndpoint::owns(request.path);
         match services.update.as_ref().filter(|_| is_update).map(Arc::clone) {

@@ -12,6 +12,7 @@ pub(crate) mod add;
 pub(crate) mod draft;
 pub(crate) mod file_edit;
 pub(crate) mod lookup;
+mod nat_warning;
 pub(crate) mod prepared;
 pub(crate) mod request;
 pub(crate) mod tasks;

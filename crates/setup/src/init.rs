@@ -137,7 +137,8 @@ async fn set_up(arguments: &Args, terminal: &TerminalSession<'_>) -> Result<Exit
     }
     let overwrites = exists || arguments.force;
     if arguments.browser {
-        return browser::run(arguments, (draft, options), (given_start, overwrites), terminal).await;
+        return Box::pin(browser::run(arguments, (draft, options), (given_start, overwrites), terminal))
+            .await;
     }
     options.records = ask_names(&options.records, terminal).await?;
     let mut edit = manage::names::add(draft, options, &arguments.credentials, terminal).await?;

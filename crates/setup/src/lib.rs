@@ -17,6 +17,7 @@ mod other_instances;
 mod output_file;
 mod prompt;
 mod providers;
+pub mod reach;
 pub mod service;
 pub mod terminal;
 pub mod web;

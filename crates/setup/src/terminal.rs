@@ -2,6 +2,7 @@
 
 use crate::edit::EditError;
 use crate::edit::prepared::{DnsEffect, PreparedEdit};
+use crate::findings::record::describe_long_ttl;
 use crate::prompt::{self, PromptError};
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, StepMode};
@@ -9,7 +10,6 @@ use dynflare_command::output::Output;
 use dynflare_command::progress;
 use dynflare_config::Environment;
 use dynflare_config::record::full_name;
-use dynflare_core::quantity::format_rounded_duration;
 use dynflare_report::human::error_text;
 
 /// The input and the output of a command.
@@ -147,11 +147,7 @@ fn note_long_ttls(edit: &mut PreparedEdit) {
 
 /// What a long TTL means, for each name that has one.
 pub(crate) fn describe_long_ttls(edit: &PreparedEdit) -> Vec<String> {
-    let describe = |(selector, ttl, _): &(String, u32, u32)| {
-        let time = format_rounded_duration(u64::from(*ttl));
-        format!("visitors of {} keep an old address for up to {time}", full_name(selector))
-    };
-    edit.long_ttls.iter().map(describe).collect()
+    edit.long_ttls.iter().map(|(selector, ttl, _)| describe_long_ttl(&full_name(selector), *ttl)).collect()
 }
 
 /// Runs the questions until SIGINT, SIGTERM or SIGHUP. The handlers stay installed, so that these signals cannot

@@ -8,6 +8,7 @@ pub(crate) mod form;
 pub(crate) mod layout;
 pub(crate) mod notification_fields;
 pub(crate) mod password;
+mod reach;
 pub(crate) mod sessions;
 mod tasks;
 

@@ -3,6 +3,8 @@
 //! Each request contains a fresh nonce. An answer is accepted if the server signed that nonce, the address
 //! and its time, if the address is of the requested family, and if the two clocks differ by at most five
 //! minutes. Without a key, the answer is accepted like that of any web service.
+//!
+//! With a shared key, the server can also be asked to connect back.
 
 use super::family_endpoints::{FamilyEndpoints, is_reachable_over};
 use super::http::check_status;
@@ -11,14 +13,15 @@ use super::{Engine, LIMIT, Source, SourceError, SourceQuestion, excerpt, one_add
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::{Opinion, VotingRight};
-use dynflare_net::BoxFuture;
 use dynflare_net::base_url::UrlScheme;
+use dynflare_net::connect_back::{ConnectBackKey, ConnectBackRequest};
 use dynflare_net::echo_signature::{EchoStatement, EchoVerifier, Nonce, SigningKeyKind, WINDOW};
 use dynflare_net::http::{BaseUrl, Client, HttpRequest};
 use dynflare_net::resource::Resource;
+use dynflare_net::{BoxFuture, ConnectionRoute, Network, RequestEffect};
 use serde::Deserialize;
-use std::net::IpAddr;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::net::{IpAddr, SocketAddr};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// The URLs of the server, and the key that verifies its answers.
 #[derive(Clone, Debug)]
@@ -76,10 +79,45 @@ impl Engine for EchoEngine {
             let request = HttpRequest::get(&format!("/json?nonce={}", nonce.as_str()), timeout, LIMIT);
             let response = client.send(request).await?;
             check_status(&response)?;
-            let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
-            Ok(Opinion::Address(read(&response.body, family, &nonce, self.verifier.as_ref(), now)?))
+            Ok(Opinion::Address(read(&response.body, family, &nonce, self.verifier.as_ref(), now())?))
         })
     }
+
+    fn connect_back_server(&self, family: Family) -> Option<ConnectBackServer> {
+        let key = ConnectBackKey::of_client(self.verifier.as_ref()?)?;
+        Some(ConnectBackServer { url: self.urls.get(family).ok()?.clone(), key })
+    }
+}
+
+/// An echo server that can be asked to connect back.
+#[derive(Clone, Debug)]
+pub struct ConnectBackServer {
+    url: BaseUrl,
+    key: ConnectBackKey,
+}
+
+impl ConnectBackServer {
+    /// Whether the server can open a TCP connection to this public address, which must be that of the request.
+    pub async fn ask(&self, to: SocketAddr, network: &Network, timeout: Duration) -> Result<bool, Fault> {
+        // The system would prefer a temporary IPv6 address to the published one.
+        let source_address = to.is_ipv6().then_some(to.ip());
+        let route = ConnectionRoute { source_address, ..ConnectionRoute::for_family(Family::of(to.ip())) };
+        let request = ConnectBackRequest { nonce: Nonce::fresh()?, to, time: now() };
+        let client = Client::new(network, self.url.clone(), route);
+        let response = client.send(HttpRequest::get(&request.path(&self.key), timeout, LIMIT)).await;
+        let response = response.map_err(|error| error.into_fault(RequestEffect::Read))?;
+        let answer = String::from_utf8_lossy(&response.body);
+        request.read_answer(&answer, &self.key).ok_or_else(|| {
+            Fault::new(FaultClass::Unexpected, "the server returned no signed result")
+                .with_status(format!("HTTP {}", response.status))
+                .with_reply(excerpt(answer.trim()))
+        })
+    }
+}
+
+/// This machine's time, in seconds since 1970.
+fn now() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs())
 }
 
 /// Reads the address from the answer to a request with this nonce. `now` is this machine's time.

@@ -38,6 +38,7 @@ mod tunnel;
 
 pub use detection::{AddressFilters, Detection, DetectionContext, SourceAnswer};
 pub use dns::DnsSpecError;
+pub use echo::ConnectBackServer;
 pub use failure::SourceError;
 pub use interface::InterfaceSpecError;
 pub use pattern::{LinePattern, LinePatternError};
@@ -145,6 +146,11 @@ pub trait Engine: fmt::Debug + Send + Sync {
 
     /// Sets the addresses in the records. `None` if the source never has a choice between several addresses.
     fn with_published_addresses(&self, _published: &[IpAddr]) -> Option<Arc<dyn Engine>> {
+        None
+    }
+
+    /// The server that can connect back over this family, if the source is one.
+    fn connect_back_server(&self, _family: Family) -> Option<ConnectBackServer> {
         None
     }
 
@@ -264,6 +270,11 @@ impl Source {
     pub fn with_base(&self, families: &[Family], base: &BaseUrl) -> Option<Self> {
         let engine = self.engine.with_base(families, base)?;
         Some(Self { engine, ..self.clone() })
+    }
+
+    /// The server that can connect back over this family: the user's own echo server, if it has a shared key.
+    pub fn connect_back_server(&self, family: Family) -> Option<ConnectBackServer> {
+        self.engine.connect_back_server(family).filter(|_| self.supports_family(family))
     }
 
     /// Whether it can be asked for addresses of this family.

@@ -8,6 +8,7 @@
 pub mod announce;
 pub mod events;
 mod exchange;
+mod forwarding;
 mod gateway;
 mod nat_pmp;
 mod pcp;
@@ -15,6 +16,7 @@ mod ssdp;
 mod upnp;
 mod xml;
 
+pub use forwarding::{RouterForwarding, query_forwarding};
 pub use gateway::all as gateways;
 
 /// Exports for the fuzz targets.

@@ -33,6 +33,8 @@ pub(crate) const FILLED: &[(&str, &str)] = &[
     ("[NAME …]", ""),
     ("account add NAME", "account add nas --host nas.dyn.example.org --server dyn.example.org"),
     ("DIRECTORY", "made"),
+    ("NAME:PORT", "home.example.org:443"),
+    ("'[::]:8053'", "[::]:8053"),
 ];
 
 /// Commands that are not run here: beginning of the page's path, beginning of the command, reason, and the test that
@@ -59,7 +61,15 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
     ("", "dynflare page", "it changes the configuration", "tests/cli/everyday.rs", "\"page\""),
     ("", "dynflare doctor --write", "it is interactive", "tests/cli/doctor_write.rs", "--write"),
     ("", "dynflare demo$", "it waits for keyboard input", "tests/cli/demo.rs", ".arg(\"demo\")"),
-    ("", "dynflare detect --router", "it asks the router", "tests/lab/router.rs", "--router"),
+    (
+        "",
+        "dynflare doctor home.example.org:",
+        "it asks the router",
+        "tests/lab/reach.rs",
+        "home.example.org:8000",
+    ),
+    ("", "dynflare doctor NAME:PORT", "it asks the router", "tests/lab/reach.rs", "home.example.org:8000"),
+    ("", "dynflare serve --echo --connect-back", "it is a daemon", REACH, "recipes(\"Test from outside\")"),
     ("", "dynflare init$", "it is interactive", "tests/cli/init.rs", "conversation.py"),
     (
         "",
@@ -239,6 +249,14 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         "it reads a file of the system",
         Some(("tests/import/guides.rs", "sudo cat /etc/ddclient.conf")),
     ),
+    ("docs/guide/reach.md", "nft ", ROUTER, Some((REACH, "recipes(\"Forward a port\")"))),
+    ("docs/guide/reach.md", "ssh -N -R ", SEPARATE_SYSTEM, Some((REACH, "recipes(\"Carrier-grade NAT\")"))),
+    (
+        "docs/guide/reach.md",
+        "wg set ",
+        SEPARATE_SYSTEM,
+        Some((REACH, "recipes(\"Let WireGuard follow the name\")")),
+    ),
     ("docs/guide/status-page.md", "ssh -L 9153:", "it needs a second machine", None),
 ];
 
@@ -249,6 +267,7 @@ const CLUSTER_SERVERS: &str = "it needs the servers";
 const CLUSTER: Option<(&str, &str)> = Some(("crates/testkit/src/cluster.rs", "blocks(\"sh\")"));
 const SEPARATE_SYSTEM: &str = "it needs a separate system";
 const SOCKET: Option<(&str, &str)> = Some(("tests/machine/daemon_service.rs", "\"dynflare.socket\""));
+const REACH: &str = "tests/lab/reach/guide.rs";
 const ROUTER: &str = "it needs a router";
 const OPENWRT: Option<(&str, &str)> = Some(("tests/install/openwrt/test.sh", "/etc/init.d/dynflare restart"));
 const DOWNLOAD: &str = "it needs the Internet";

@@ -2,7 +2,6 @@
 
 use super::site::Place;
 use crate::serve::body;
-use dynflare_net::http_server::client_address::TrustedProxies;
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::http_server::tls::{FileCertificate, TlsIdentity};
 use dynflare_server::echo::EchoService;
@@ -20,7 +19,7 @@ use tokio_rustls::client::TlsStream;
 
 async fn serve(identity: Arc<dyn TlsIdentity>, limits: HttpServerLimits) -> HttpServer {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("loopback has free ports");
-    let echo = EchoService { trusted_proxies: TrustedProxies::default(), signer: None };
+    let echo = EchoService::default();
     HttpServer::start(listener, Some(identity), limits, Arc::new(echo)).expect("the server starts")
 }
 

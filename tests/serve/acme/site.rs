@@ -2,7 +2,6 @@
 
 use dynflare_core::name::DomainName;
 use dynflare_net::http::{Client, HttpRequest, Method};
-use dynflare_net::http_server::client_address::TrustedProxies;
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::secret::Secret;
 use dynflare_net::{BaseUrl, ConnectionRoute, Network, NetworkSettings};
@@ -81,7 +80,7 @@ impl Place {
     /// Starts a server on all its ports.
     pub(super) async fn open(&self, settings: AcmeSettings) -> Site {
         let mut site = self.keep(settings);
-        let echo = || Arc::new(EchoService { trusted_proxies: TrustedProxies::default(), signer: None });
+        let echo = || Arc::new(EchoService::default());
         for loopback in ["127.0.0.1", "::1"] {
             let loopback: IpAddr = loopback.parse().expect("an address");
             let listen = async |port| {
@@ -96,7 +95,7 @@ impl Place {
             site.servers.push(server);
             let open = listen(self.http_port).await;
             let proofs = site.acme.challenge_lookup();
-            let echo = EchoService { trusted_proxies: TrustedProxies::default(), signer: None };
+            let echo = EchoService::default();
             let services = Arc::new(
                 Arc::new(HttpServices { echo, update: None, challenge_lookup: Some(proofs) }).into(),
             );

@@ -54,6 +54,14 @@ pub(super) fn check(serve: &ServeSettings, table: &ConfigTable, errors: &mut Vec
             hint.to_owned(),
         );
     }
+    if serve.connect_back.value && table.get("echo_key").is_none() {
+        let hint = "create one with `dynflare serve --new-key hmac-sha256`";
+        report(
+            "`connect_back` requires `echo_key`".to_owned(),
+            table.location_of("connect_back"),
+            hint.to_owned(),
+        );
+    }
     if serve.whoami.is_some() && serve.dns.value.is_empty() {
         let hint = "add `dns = [\"[::]:53\"]`";
         report("`whoami` requires `dns`".to_owned(), &table.location, hint.to_owned());

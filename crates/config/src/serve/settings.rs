@@ -42,6 +42,12 @@ declare_keys! {
         description: "how trusted proxies report the client's address: `x-forwarded-for` (default), `forwarded`, \
             `cf-connecting-ip` or `proxy-protocol`",
     }
+    connect_back: bool {
+        parse: LocatedValue::boolean,
+        default: "false",
+        description: "`true`: connect back to clients that test a port with `dynflare doctor NAME:PORT`; requires an \
+            `echo_key` of the kind `hmac-sha256`",
+    }
     database: Secret {
         parse: |value| read_database(value, secrets),
         visibility: Secret,

@@ -42,6 +42,12 @@ fn mistakes(text: &str) -> String {
 }
 
 #[test]
+fn connecting_back_needs_a_key() {
+    let found = mistakes("version = 1\n[serve]\nconnect_back = true\n");
+    assert!(found.contains("`connect_back` requires `echo_key`"), "{found}");
+}
+
+#[test]
 fn a_database_needs_a_url_and_zones_that_all_instances_can_update() {
     let url = "postgres://dynflare:s3cretPassword@db.example.org/dynflare";
     let zone = "[serve.zones.\"example.org\"]\nprovider = \"cloudflare\"\n";

@@ -2,13 +2,14 @@
 
 use super::Confirmer;
 use super::ask::query_server;
-use super::servers::ServerSearchOutcome;
+use super::servers::{ServerSearchOutcome, addresses};
 use domain::base::Message;
 use domain::base::iana::Rcode;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RrSet, RrSetKey};
+use dynflare_net::NetError;
 use dynflare_net::dns::{answer_values, delegated_zone, encode_name};
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
 
@@ -17,24 +18,45 @@ impl Confirmer {
     /// takes precedence. `None` if no server returns a record before the deadline.
     pub async fn look_up(&self, key: &RrSetKey, values: &[String], deadline: Instant) -> Option<RrSet> {
         let (_, servers) = timeout_at(deadline, self.find_zone(key.name.clone())).await.ok()??;
-        let binding = self.network.socket_binding();
-        let mut answers = JoinSet::new();
-        for (server, _) in servers {
-            let key = key.clone();
-            answers.spawn(async move {
-                let message = query_server(server, binding, &key).await.ok()?;
-                read_rrset(&message, key)
-            });
-        }
+        let mut answers = self.query_all(servers, key);
         let mut other = None;
         while let Ok(Some(answer)) = timeout_at(deadline, answers.join_next()).await {
-            let Some(rrset) = answer.ok().flatten() else { continue };
+            let Ok(Ok(message)) = answer else { continue };
+            let Some(rrset) = read_rrset(&message, key.clone()) else { continue };
             if rrset.contains_all(values) {
                 return Some(rrset);
             }
             other.get_or_insert(rrset);
         }
         other
+    }
+
+    /// The addresses of a name at each name server that answers before the deadline. A server may return none.
+    pub async fn look_up_addresses(&self, key: &RrSetKey, deadline: Instant) -> Vec<Vec<IpAddr>> {
+        let zone = timeout_at(deadline, self.find_zone(key.name.clone())).await.ok().flatten();
+        let mut answers = self.query_all(zone.map(|(_, servers)| servers).unwrap_or_default(), key);
+        let mut found = Vec::new();
+        while let Ok(Some(answer)) = timeout_at(deadline, answers.join_next()).await {
+            let Ok(Ok(message)) = answer else { continue };
+            if message.header().aa() && matches!(message.header().rcode(), Rcode::NOERROR | Rcode::NXDOMAIN) {
+                found.push(addresses(&message));
+            }
+        }
+        found
+    }
+
+    /// Sends one query to each server.
+    fn query_all(
+        &self,
+        servers: Vec<(SocketAddr, String)>,
+        key: &RrSetKey,
+    ) -> JoinSet<Result<Message<Vec<u8>>, NetError>> {
+        let binding = self.network.socket_binding();
+        let query = |(server, _)| {
+            let key = key.clone();
+            async move { query_server(server, binding, &key).await }
+        };
+        servers.into_iter().map(query).collect()
     }
 
     /// The part of the zone that contains this name and is delegated to other name servers. `None` if there is none, or
@@ -51,12 +73,7 @@ impl Confirmer {
         let ServerSearchOutcome::Found(servers) = timeout_at(deadline, finder.search()).await.ok()? else {
             return None;
         };
-        let binding = self.network.socket_binding();
-        let mut answers = JoinSet::new();
-        for (server, _) in servers {
-            let key = key.clone();
-            answers.spawn(async move { query_server(server, binding, &key).await });
-        }
+        let mut answers = self.query_all(servers, key);
         while let Ok(Some(answer)) = timeout_at(deadline, answers.join_next()).await {
             let Ok(Ok(message)) = answer else { continue };
             let delegated = delegated_zone(&message, zone, &key.name);

@@ -12,10 +12,12 @@
 mod ask;
 mod confirmation;
 mod lookup;
+mod resolution;
 mod resolvers;
 mod servers;
 mod tally;
 
+pub use resolution::ResolverAnswer;
 pub use resolvers::Resolvers;
 
 use ask::{ConfirmationProbe, ExpectedValues};

@@ -110,7 +110,7 @@ impl ZoneServerFinder {
     }
 
     /// Asks the resolvers in order until one answers.
-    async fn resolve(&self, name: &EncodedName, rtype: Rtype) -> Result<Message<Vec<u8>>, String> {
+    pub(super) async fn resolve(&self, name: &EncodedName, rtype: Rtype) -> Result<Message<Vec<u8>>, String> {
         let lookup = DnsLookup {
             name,
             rtype,
@@ -153,7 +153,7 @@ fn names(message: &Message<Vec<u8>>, zone: &EncodedName) -> Vec<EncodedName> {
 
 /// The addresses in an answer. Their owner names are not compared with the question, because the resolver is
 /// trusted and has followed aliases.
-fn addresses(message: &Message<Vec<u8>>) -> Vec<IpAddr> {
+pub(super) fn addresses(message: &Message<Vec<u8>>) -> Vec<IpAddr> {
     let mut addresses = Vec::new();
     for record in message.answer().into_iter().flatten().filter_map(Result::ok) {
         if let Ok(Some(a)) = record.to_record::<A>() {

@@ -26,9 +26,10 @@ impl ZoneReconciler<'_> {
             // The last update is assumed to be in effect.
             for (_, event) in &mut events {
                 if let RecordOutcome::Unchanged(values) = &event.outcome {
-                    event
-                        .existing
-                        .get_or_insert_with(|| ExistingValues { values: values.clone(), is_proxied: false });
+                    event.existing.get_or_insert_with(|| ExistingValues {
+                        values: values.clone(),
+                        ..ExistingValues::default()
+                    });
                 }
             }
             return events;
@@ -71,8 +72,11 @@ impl ZoneReconciler<'_> {
                 let knowledge_origin =
                     if is_unchanged { KnowledgeOrigin::Provider } else { checked.knowledge_origin };
                 let in_dns = reconciler.in_dns.get(&event.key);
-                let existing =
-                    in_dns.map(|set| ExistingValues { values: set.values.clone(), is_proxied: false });
+                let existing = in_dns.map(|set| ExistingValues {
+                    values: set.values.clone(),
+                    is_proxied: false,
+                    ttl: set.ttl,
+                });
                 *event = RecordEvent { detections, desired, existing, knowledge_origin, ..checked };
             }
         }

@@ -45,9 +45,10 @@ impl ExistingRecords {
                 for record in records.iter().filter(|record| record.key == *template.key()) {
                     existing.values.push(record.content.clone());
                     existing.is_proxied |= record.attributes.proxied == Some(true);
+                    existing.ttl = existing.ttl.max(record.attributes.ttl);
                 }
             }
-            ObservedRecords::RrSet(set) => existing.values.clone_from(&set.values),
+            ObservedRecords::RrSet(set) => (existing.values, existing.ttl) = (set.values.clone(), set.ttl),
             ObservedRecords::Accepted { .. } => return None,
         }
         let kind = template.empty_rrset();

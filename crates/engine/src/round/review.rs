@@ -8,6 +8,7 @@ use dynflare_core::detour::{Detour, DetourDecision, PublishedMatch, RouteHistory
 use dynflare_core::quorum::AddressPart;
 use dynflare_core::saved_state::SavedState;
 use dynflare_net::BoxFuture;
+use dynflare_net::local_address::is_in_local_network;
 use dynflare_source::AddressFilters;
 use dynflare_source::interface::local_network::LocalNetwork;
 use std::collections::{BTreeMap, BTreeSet};
@@ -171,16 +172,6 @@ fn detour_of_result(report: &DetectionReport, vpn: Option<&String>) -> Option<De
         }
     }
     detour
-}
-
-/// Whether a server is on this machine or in its network, such as the status page of the router.
-fn is_in_local_network(server: IpAddr) -> bool {
-    match server {
-        IpAddr::V4(server) => server.is_private() || server.is_loopback() || server.is_link_local(),
-        IpAddr::V6(server) => {
-            server.is_unique_local() || server.is_loopback() || server.is_unicast_link_local()
-        }
-    }
 }
 
 /// Saves on which way the public address was detected.

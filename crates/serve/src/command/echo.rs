@@ -12,6 +12,7 @@ use dynflare_core::address::Prefix;
 use dynflare_net::echo_signature::{self, EchoSigner, SigningKeyKind};
 use dynflare_net::http_server::client_address::TrustedProxies;
 use dynflare_net::http_server::tls::{FileCertificate, TlsIdentity};
+use dynflare_server::connect_back::ConnectBackService;
 use dynflare_server::echo::{self, EchoService};
 use serde_json::json;
 use std::io;
@@ -73,6 +74,8 @@ fn prepare(
             Some(EchoSigner::parse(&key).map_err(|error| usage(format!("the key {error}")))?)
         }
     };
+    let connect_back = arguments.connect_back.then(|| ConnectBackService::new(signer.as_ref())).transpose();
+    let connect_back = connect_back.map_err(|error| usage(format!("`--connect-back` {error}")))?;
     let identity = match (&arguments.tls_cert, &arguments.tls_key) {
         (Some(chain), Some(key)) => {
             let loaded = FileCertificate::load(chain, key)
@@ -82,7 +85,7 @@ fn prepare(
         (Some(_) | None, None) | (None, Some(_)) => None,
     };
     let trusted_proxies = TrustedProxies { proxies, method: arguments.client_from.unwrap_or_default() };
-    Ok((EchoService { trusted_proxies, signer }, identity))
+    Ok((EchoService { trusted_proxies, signer, connect_back }, identity))
 }
 
 /// The signals that stop a server gracefully.

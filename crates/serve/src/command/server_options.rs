@@ -31,6 +31,7 @@ pub(super) fn server_options(settings: &Settings, serve: &ServeSettings) -> Serv
         },
         whoami: serve.whoami.clone(),
         echo_key: serve.echo_key.clone(),
+        connects_back: serve.connect_back.value,
         tls: serve.tls.clone(),
         database: serve.database.clone(),
         local_zones: local_zones.collect(),

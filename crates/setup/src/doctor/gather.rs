@@ -153,18 +153,13 @@ async fn check_detection(
             }
         });
     }
-    let was_asked = if router.is_some() {
-        connection::RouterQueryState::Sent
-    } else {
-        connection::RouterQueryState::NotSent
-    };
     let connection = detect_nat(&reports, router.and_then(|view| view.external)).await;
     let default_report =
         |family: Family| reports.iter().find(|report| report.uplink.is_none() && report.family() == family);
     for report in &connection {
         let direct = default_report(report.observation.family).filter(|report| report.detour.is_none());
         let need = direct.and_then(need_of);
-        findings.extend(connection::judge_reachability(report, need, was_asked));
+        findings.extend(connection::judge_reachability(report, need));
     }
     let address = |family: Family| default_report(family).and_then(DetectionReport::address);
     let (chosen, plain) = tokio::join!(

@@ -2,6 +2,7 @@
 
 use super::draft::{ConfigDraft, numbered};
 use super::file_edit::{FileEdit, option_pairs, provider_of, selects, with_options};
+use super::nat_warning::nat_warning;
 use super::prepared::PreparedEdit;
 use super::{EditError, lookup};
 use dynflare_command::exit::Exit;
@@ -11,7 +12,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RecordType, RrSetKey};
 use dynflare_core::record_notation::{RecordNotation, split_options};
-use dynflare_engine::event::RecordOutcome;
+use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_engine::round::RoundMode;
 use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
 use dynflare_report::clean::Cleaner;
@@ -129,7 +130,10 @@ pub(crate) async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<
         (false, Some(account)) => format!("added {}, and the account `{account}`", join_and(&added)),
     };
     if options.types.is_none() && !added.is_empty() {
-        leave_out_unknown_ipv6(&mut edit).await?;
+        let settings = edit.draft.settings(SecretsToRead::ReadRecords)?;
+        let (events, _) = edit.round(&settings, RoundMode::Plan).await;
+        leave_out_unknown_ipv6(&mut edit, &events)?;
+        edit.notes.extend(Box::pin(nat_warning(&settings, &events)).await);
     }
     Ok(edit)
 }
@@ -402,9 +406,7 @@ fn complete_text(account: &str, zone: Option<&DomainName>, types: &str, name: &D
 
 /// Limits the new records to IPv4 if the IPv6 address cannot be found. A family that this machine certainly lacks is
 /// skipped until it has one, but an unknown address would be reported as a failure in every check.
-async fn leave_out_unknown_ipv6(edit: &mut PreparedEdit) -> Result<(), EditError> {
-    let settings = edit.draft.settings(SecretsToRead::ReadRecords)?;
-    let (events, _) = edit.round(&settings, RoundMode::Plan).await;
+fn leave_out_unknown_ipv6(edit: &mut PreparedEdit, events: &[RecordEvent]) -> Result<(), EditError> {
     let is_unknown = |outcome: &RecordOutcome| matches!(outcome, RecordOutcome::NotAgreed(_));
     let with_ipv4 =
         events.iter().filter(|event| event.key.rtype == RecordType::A && !is_unknown(&event.outcome));

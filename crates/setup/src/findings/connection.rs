@@ -8,40 +8,20 @@ use dynflare_report::clean::Cleaner;
 use dynflare_report::detection::DetectionReport;
 use dynflare_report::nat::{NatReport, Reachability};
 
-/// Whether the router was asked for its own address.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RouterQueryState {
-    /// It was.
-    Sent,
-    /// It was not, because the user did not request it.
-    NotSent,
-}
-
 /// The finding about an address family that a record needs, if enough is known. `quorum` reports a missing
 /// family and a missing agreement.
-pub fn judge_reachability(
-    report: &NatReport,
-    need: Option<FamilyRequirement>,
-    router: RouterQueryState,
-) -> Option<Finding> {
+pub fn judge_reachability(report: &NatReport, need: Option<FamilyRequirement>) -> Option<Finding> {
     need?;
-    let level = match report.reachability {
-        Reachability::Public | Reachability::BehindNat => FindingLevel::Ok,
-        Reachability::Translated => FindingLevel::Note,
+    let finding = |level| Finding::new(level, FindingSubject::Connection, report.to_string());
+    let port_hint = "to check whether visitors can reach a service, run `dynflare doctor NAME:PORT`";
+    match report.reachability {
         // The update works, but the name does not lead to this machine.
-        Reachability::DoubleNat | Reachability::CarrierGrade | Reachability::VpnOrProxy => {
-            FindingLevel::Warning
-        }
-        Reachability::Unknown | Reachability::None => return None,
-    };
-    let finding = Finding::new(level, FindingSubject::Connection, report.to_string());
-    let hint = match (report.reachability, router) {
-        (Reachability::Translated, RouterQueryState::NotSent) => Some(
-            "to reach services on this machine from outside, forward their ports on the router; `dynflare doctor --router` checks for double NAT",
-        ),
-        _ => report.advice(),
-    };
-    Some(Finding { hint: hint.map(str::to_owned), ..finding })
+        _ if report.is_obstructed() => Some(finding(FindingLevel::Warning).hint(report.advice()?)),
+        Reachability::Public => Some(finding(FindingLevel::Ok)),
+        Reachability::BehindNat => Some(finding(FindingLevel::Ok).hint(port_hint)),
+        Reachability::Translated => Some(finding(FindingLevel::Note).hint(port_hint)),
+        _ => None,
+    }
 }
 
 /// The finding if a VPN or a transparent proxy prevents updates.
@@ -93,26 +73,13 @@ mod tests {
             ("", "", "", None),
         ] {
             let report = report(router, local_address, public);
-            let found =
-                judge_reachability(&report, Some(FamilyRequirement::IfPresent), RouterQueryState::NotSent);
+            let found = judge_reachability(&report, Some(FamilyRequirement::IfPresent));
             let lacks_hint = found
                 .as_ref()
                 .is_some_and(|finding| finding.level > FindingLevel::Ok && finding.hint.is_none());
             assert!(!lacks_hint, "{found:?}");
             assert_eq!(found.map(|one| one.level), level, "{report}");
-            assert_eq!(judge_reachability(&report, None, RouterQueryState::Sent), None);
+            assert_eq!(judge_reachability(&report, None), None);
         }
-    }
-
-    #[test]
-    fn suggests_to_ask_the_router_only_if_that_was_not_done() {
-        let report = report("", "192.168.77.50", "203.0.113.5");
-        let hint = |router| {
-            judge_reachability(&report, Some(FamilyRequirement::Required), router)
-                .and_then(|finding| finding.hint)
-                .unwrap_or_default()
-        };
-        assert!(hint(RouterQueryState::NotSent).contains("doctor --router"));
-        assert!(!hint(RouterQueryState::Sent).contains("doctor --router"));
     }
 }

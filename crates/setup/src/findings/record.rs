@@ -4,6 +4,7 @@
 use super::{Finding, FindingLevel, FindingSubject};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::PlanNote;
+use dynflare_core::quantity::format_rounded_duration;
 use dynflare_core::record_policy::GraceState;
 use dynflare_report::cause::{guard_cause, left_over_reason};
 use dynflare_report::clean::Cleaner;
@@ -11,6 +12,9 @@ use dynflare_report::event::{RecordEvent, RecordOutcome};
 use dynflare_report::outcome_text::{outcome_text, step_lines};
 use dynflare_report::warning::{has_difference, is_difference, warnings};
 use dynflare_report::words::{group, join_some, refusal_cause, refusal_hint};
+
+/// The longest TTL that needs no note, in seconds.
+const MAX_USUAL_TTL: u32 = 300;
 
 /// The findings about the records, from the results of a round that changes nothing.
 pub fn judge(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
@@ -55,7 +59,27 @@ pub fn judge(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
         Finding { hint: warning.hint, ..Finding::new(FindingLevel::Warning, subject, message) }
     }));
     findings.extend(events.iter().flat_map(|event| note_findings(event, cleaner)));
+    findings.extend(ttl_findings(events));
     findings
+}
+
+/// One note for each name whose old address stays in the caches of resolvers for long.
+fn ttl_findings(events: &[RecordEvent]) -> impl Iterator<Item = Finding> {
+    let long_ttls = events.iter().filter_map(|event| {
+        event.key.rtype.family()?;
+        let ttl = event.existing.as_ref().filter(|existing| !existing.is_proxied)?.ttl?;
+        (ttl > MAX_USUAL_TTL).then_some((&event.key.name, ttl))
+    });
+    group(long_ttls).into_iter().map(|(name, ttls)| {
+        let message = describe_long_ttl(name.as_str(), ttls.into_iter().max().unwrap_or_default());
+        Finding::new(FindingLevel::Note, FindingSubject::Record, message)
+            .hint(format!("if your provider allows a shorter TTL, run `dynflare set {name} ttl=60`"))
+    })
+}
+
+/// What a long TTL means for the visitors of a name.
+pub(crate) fn describe_long_ttl(name: &str, ttl: u32) -> String {
+    format!("visitors of {name} keep an old address for up to {}", format_rounded_duration(ttl.into()))
 }
 
 /// The finding about one record, unless reading it failed.

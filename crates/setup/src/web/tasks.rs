@@ -2,7 +2,7 @@
 
 use super::add::{self, credential_fields, read_credentials};
 use super::layout::{self, FormField, FormPage, choice, hidden};
-use super::{notification_fields, sessions};
+use super::{notification_fields, reach, sessions};
 use crate::edit::add::AddOptions;
 use crate::edit::draft::ConfigDraft;
 use crate::edit::file_edit::{FileEdit, provider_of, selects};
@@ -18,7 +18,7 @@ use dynflare_provider::registry::{AttributeKind, FieldVisibility};
 use maud::{Markup, html};
 
 /// The paths of the pages.
-pub(super) const PATHS: [&str; 5] = ["/add", "/confirm", "/credentials", "/name", "/notifications"];
+pub(super) const PATHS: [&str; 6] = ["/add", "/confirm", "/credentials", "/name", "/notifications", "/reach"];
 
 /// The configuration to change, and the change that waits for a confirmation.
 pub(super) struct TaskPages {
@@ -59,6 +59,7 @@ impl TaskPages {
                 };
             }
             ("/confirm", _) => return self.confirm(page).await,
+            ("/reach", _) => return reach::answer(&draft, page).await,
             ("/name", false) => return name_page(&draft, page, None),
             ("/name", true) => (change_name(draft.clone(), page), name_page),
             ("/credentials", false) => return credentials_page(&draft, page, None),
@@ -190,6 +191,8 @@ fn name_page(
                 button.primary name="task" value="options" { "Save" }
             }))
         }
+        h2 { "Can visitors connect?" }
+        (reach::form(&page))
         h2 { "Pause" }
         p { @if is_paused { "This name is paused, and keeps its last address." } @else { "A paused name keeps its last address." } }
         (form(html! {

@@ -1,5 +1,5 @@
-//! UPnP IGD, versions 1 and 2: calls `GetExternalIPAddress` (WANIPConnection:2 §2.5.18) at the router's
-//! control URL.
+//! UPnP IGD, versions 1 and 2: calls `GetExternalIPAddress` (WANIPConnection:2 §2.5.18) and
+//! `GetSpecificPortMappingEntry` at the router's control URL.
 //!
 //! The description and the control URL must be at the router's address, detected or configured. Nothing else
 //! is requested, and no response may exceed [`LIMIT`]. UPnP has no authentication: any device that can
@@ -12,7 +12,8 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::header_spelling::HeaderSpelling;
 use dynflare_net::http::header::{self, HeaderName, HeaderValue};
 use dynflare_net::http::{BaseUrl, Client, HttpRequest, HttpResponse, Method};
-use std::net::Ipv4Addr;
+use dynflare_net::port_probe::PortProtocol;
+use std::net::{Ipv4Addr, SocketAddr};
 
 /// The largest description or response that is read, in bytes.
 const LIMIT: usize = 64 * 1024;
@@ -84,13 +85,18 @@ pub(super) async fn send(
 }
 
 impl UpnpService {
-    /// Calls an action without arguments (UPnP Device Architecture 2.0 §3.2).
-    async fn call(&self, action: &str, client: RouterClient<'_>) -> Result<HttpResponse, RouterError> {
+    /// Calls an action (UPnP Device Architecture 2.0 §3.2). `arguments` are XML elements.
+    async fn call(
+        &self,
+        action: &str,
+        arguments: &str,
+        client: RouterClient<'_>,
+    ) -> Result<HttpResponse, RouterError> {
         let kind = &self.kind;
         let body = format!(
             "<?xml version=\"1.0\"?>\r\n<s:Envelope xmlns:s=\"http://schemas.xmlsoap.org/soap/envelope/\" \
              s:encodingStyle=\"http://schemas.xmlsoap.org/soap/encoding/\"><s:Body><u:{action} xmlns:u=\"{kind}\">\
-             </u:{action}></s:Body></s:Envelope>\r\n"
+             {arguments}</u:{action}></s:Body></s:Envelope>\r\n"
         );
         let action = HeaderValue::from_str(&format!("\"{kind}#{action}\"")).map_err(|_| {
             Fault::new(
@@ -110,13 +116,34 @@ impl UpnpService {
         send(client, &self.base, request).await
     }
 
+    /// The external address. `None` if the router reports that it has none.
+    pub(super) async fn reported_address(
+        &self,
+        client: RouterClient<'_>,
+    ) -> Result<Option<Ipv4Addr>, RouterError> {
+        let response = self.call("GetExternalIPAddress", "", client).await?;
+        Ok(external(response.status, &response.body)?)
+    }
+
+    /// Where the router forwards a port, if it reports that.
+    pub(super) async fn port_mapping(
+        &self,
+        (port, protocol): (u16, PortProtocol),
+        client: RouterClient<'_>,
+    ) -> Option<SocketAddr> {
+        let arguments = format!(
+            "<NewRemoteHost></NewRemoteHost><NewExternalPort>{port}</NewExternalPort><NewProtocol>{}</NewProtocol>",
+            protocol.as_str()
+        );
+        mapping_destination(&self.call("GetSpecificPortMappingEntry", &arguments, client).await.ok()?.body)
+    }
+
     async fn external_address(&self, client: RouterClient<'_>) -> Result<Ipv4Addr, RouterError> {
-        let response = self.call("GetExternalIPAddress", client).await?;
-        if let Some(address) = external(response.status, &response.body)? {
+        if let Some(address) = self.reported_address(client).await? {
             return Ok(address);
         }
         // The connection status may explain why there is no address.
-        let status = self.call("GetStatusInfo", client).await.ok();
+        let status = self.call("GetStatusInfo", "", client).await.ok();
         let status = status.and_then(|response| connection(&response.body)).unwrap_or_default();
         Err(no_address(&status).into())
     }
@@ -200,6 +227,15 @@ fn external(status: u16, body: &[u8]) -> Result<Option<Ipv4Addr>, Fault> {
     Ok(Some(address).filter(|address| !address.is_unspecified()))
 }
 
+/// Parses the response to `GetSpecificPortMappingEntry`. The answer can be forged, so only private addresses are accepted.
+fn mapping_destination(body: &[u8]) -> Option<SocketAddr> {
+    let leaves = leaves(body)?;
+    let address: Ipv4Addr = single_text(&leaves, "NewInternalClient")?.parse().ok()?;
+    let port = single_text(&leaves, "NewInternalPort")?.parse().ok()?;
+    let is_enabled = matches!(single_text(&leaves, "NewEnabled")?, "1" | "true" | "yes");
+    (is_enabled && address.is_private()).then_some((address, port).into())
+}
+
 /// Parses the response to `GetStatusInfo`, such as `Connected` or `Disconnected`.
 fn connection(body: &[u8]) -> Option<String> {
     let leaves = leaves(body)?;
@@ -218,6 +254,7 @@ pub fn fuzz(document: &[u8]) {
     for status in [200, 500] {
         let _address = external(status, document);
     }
+    assert!(mapping_destination(document).is_none_or(|destination| !destination.ip().is_loopback()));
     assert!(connection(document).is_none_or(|status| status.len() <= 40));
 }
 
@@ -271,6 +308,23 @@ mod tests {
         assert_eq!(events("evt").as_deref(), Some("http://192.168.77.1:5000/d/evt"));
         for nowhere in ["", "http://198.51.100.10/evt", "http://192.168.77.1@198.51.100.10/evt", "/e vt"] {
             assert_eq!(events(nowhere), None, "{nowhere}");
+        }
+    }
+
+    #[test]
+    fn only_accepts_an_enabled_port_mapping_to_a_private_address() {
+        let destination = |client: &str, enabled: &str| {
+            let body = format!(
+                "<u:R><NewInternalPort>80</NewInternalPort><NewInternalClient>{client}</NewInternalClient>\
+                 <NewEnabled>{enabled}</NewEnabled></u:R>"
+            );
+            mapping_destination(body.as_bytes()).map(|destination| destination.to_string())
+        };
+        assert_eq!(destination("192.168.77.60", "1").as_deref(), Some("192.168.77.60:80"));
+        for (client, enabled) in
+            [("192.168.77.60", "0"), ("198.51.100.10", "1"), ("127.0.0.1", "1"), ("nas", "1")]
+        {
+            assert_eq!(destination(client, enabled), None, "{client}");
         }
     }
 

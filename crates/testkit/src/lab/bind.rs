@@ -11,7 +11,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 pub struct LabBind {
     process: LabProcess,
     /// Dropped after the process has ended.
-    _directory: TemporaryDirectory,
+    directory: TemporaryDirectory,
 }
 
 impl LabBind {
@@ -20,6 +20,9 @@ impl LabBind {
 
     /// The IPv6 address, which all hosts can reach.
     pub const V6: &str = "2001:db8:cafe::60";
+
+    /// The address of the resolver that [`Self::start_resolver`] starts.
+    pub const RESOLVER: &str = "198.51.100.70";
 
     /// Starts the server and waits until it answers. Returns `None` if BIND is not installed.
     pub fn start(lab: &Lab) -> Option<Self> {
@@ -32,7 +35,23 @@ impl LabBind {
         command.args(launch.command.get_args()).current_dir(&directory.0);
         let process = LabProcess::start(&mut command);
         process.wait_for(launch.ready);
-        Some(Self { process, _directory: directory })
+        Some(Self { process, directory })
+    }
+
+    /// Starts a second BIND, which caches the answers of this one for their whole TTL. The NS record of the zone then
+    /// leads to this server.
+    pub fn start_resolver(&self, lab: &Lab) -> LabProcess {
+        let (server, resolver, path) = (Self::V4, Self::RESOLVER, self.directory.0.display());
+        self.change(lab, &format!("update delete ns1.{ZONE} A\nupdate add ns1.{ZONE} 3600 A {server}"));
+        let settings = format!(
+            "options {{ directory \"{path}\"; pid-file none; lock-file none; session-keyfile none;\n\
+             listen-on {{ {resolver}; }}; listen-on-v6 {{ none; }}; dnssec-validation no; empty-zones-enable no;\n\
+             allow-recursion {{ any; }}; forward only; forwarders {{ {server}; }}; }};\ncontrols {{ }};\n"
+        );
+        let file = self.directory.file("resolver.conf", &settings);
+        let process = lab.spawn_in(LabHost::INTERNET, &["named", "-4", "-g", "-n", "1", "-c", &file]);
+        process.wait_for("all zones loaded");
+        process
     }
 
     /// The sorted data of the records with this name and type, queried with `dig` from a host.

@@ -59,7 +59,7 @@ impl SshServerFiles {
         let text = format!(
             "ListenAddress {listen}\nHostKey {path}/host\nPidFile {path}/pid\nAuthorizedKeysFile {path}/client.pub\n\
              StrictModes no\nUsePAM no\nPasswordAuthentication no\nPermitRootLogin prohibit-password\n\
-             AllowTcpForwarding remote\nUseDNS no\n"
+             AllowTcpForwarding remote\nGatewayPorts clientspecified\nUseDNS no\n"
         );
         std::fs::write(directory.0.join("sshd_config"), text).expect("the file can be written");
         Self { listen, directory }

@@ -82,6 +82,8 @@ pub const PROGRAMS: &[(&str, &str)] = &[
     ("/usr/bin/turnutils_natdiscovery", "coturn"),
     ("/usr/bin/turnutils_stunclient", "coturn"),
     ("/usr/bin/unshare", "util-linux"),
+    ("/usr/bin/wg", "wireguard-tools"),
+    ("/usr/bin/wireguard-go", "wireguard-go"),
     ("/usr/lib/systemd/systemd", "systemd"),
     ("/usr/sbin/chroot", "coreutils"),
     ("/usr/sbin/dhclient", "isc-dhcp-client"),

@@ -1,0 +1,132 @@
+//! Connects back to a client of the echo service, which learns from this whether its port is open from outside.
+//!
+//! The server only connects to the sender of a signed request, and at a limited rate. It sends no data, and reads none.
+
+use crate::update::rate::{ClientRateLimit, ClientRateLimiter, RateDecision};
+use dynflare_net::connect_back::{ConnectBackKey, ConnectBackRequest};
+use dynflare_net::echo_signature::{EchoSigner, WINDOW};
+use dynflare_net::http_server::ServerResponse;
+use dynflare_net::local_address::is_in_local_network;
+use dynflare_net::port_probe::{PortProtocol, PortState, probe};
+use std::net::IpAddr;
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+
+/// The limit for all clients together. One check needs a connection for each address family.
+const RATE: ClientRateLimit = ClientRateLimit { burst: 10, interval: Duration::from_secs(5) };
+
+/// The service that connects back.
+#[derive(Debug)]
+pub struct ConnectBackService {
+    key: ConnectBackKey,
+    limiter: Mutex<ClientRateLimiter<()>>,
+    start: Instant,
+}
+
+impl ConnectBackService {
+    /// Creates the service. The error is the end of a sentence that begins with the setting that turns it on.
+    pub fn new(signer: Option<&EchoSigner>) -> Result<Self, &'static str> {
+        let key = signer.and_then(ConnectBackKey::of_server).ok_or(
+            "requires a shared key, because clients must sign their requests; create one with `dynflare serve --new-key \
+             hmac-sha256`",
+        )?;
+        Ok(Self { key, limiter: Mutex::new(ClientRateLimiter::new(RATE)), start: Instant::now() })
+    }
+
+    /// Responds to the request of a client.
+    pub(crate) async fn reply(&self, query: &str, client: IpAddr) -> ServerResponse {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
+        let request = match self.accept(query, client, now) {
+            Ok(request) => request,
+            Err(refusal) => return refusal,
+        };
+        match probe(request.to, PortProtocol::Tcp).await {
+            PortState::Unknown => {
+                ServerResponse::text(503, format_args!("this server cannot connect to {client}"))
+            }
+            state => ServerResponse::text(200, request.answer(state == PortState::Open, &self.key)),
+        }
+    }
+
+    /// The request, or the response that refuses it.
+    fn accept(&self, query: &str, client: IpAddr, now: u64) -> Result<ConnectBackRequest, ServerResponse> {
+        let refuse = |reason: &str| ServerResponse::text(403, reason);
+        let request = ConnectBackRequest::from_query(query, &self.key)
+            .ok_or_else(|| refuse("the request is not signed with the key of this server"))?;
+        if now.abs_diff(request.time) > WINDOW {
+            return Err(refuse(&format!("the clocks of client and server differ by more than {WINDOW} s")));
+        }
+        // Behind a proxy that is not declared, the sender would be a machine in the server's own network.
+        if is_in_local_network(client) || client.is_unspecified() {
+            return Err(refuse("the request comes from the server's own network"));
+        }
+        if request.to.ip() != client {
+            return Err(refuse(&format!("this server only connects to the sender of the request, {client}")));
+        }
+        match self.limiter.lock().unwrap_or_else(PoisonError::into_inner).check((), self.start.elapsed()) {
+            RateDecision::Accepted => Ok(request),
+            RateDecision::Rejected(_) | RateDecision::Blocked(_) => {
+                Err(ServerResponse::text(429, "too many requests; try again later"))
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use dynflare_net::echo_signature::{Nonce, SigningKeyKind, generate_key};
+
+    const NOW: u64 = 1_700_000_000;
+    const CLIENT: &str = "203.0.113.7";
+
+    fn service(kind: SigningKeyKind) -> Result<ConnectBackService, &'static str> {
+        let key = generate_key(kind).expect("randomness").server;
+        ConnectBackService::new(Some(&EchoSigner::parse(&key).expect("a key")))
+    }
+
+    fn query(service: &ConnectBackService, to: &str, time: u64) -> String {
+        let to = (to.parse::<IpAddr>().expect("an address"), 443).into();
+        let path =
+            ConnectBackRequest { nonce: Nonce::fresh().expect("randomness"), to, time }.path(&service.key);
+        path.split_once('?').expect("a query").1.to_owned()
+    }
+
+    fn refusal(service: &ConnectBackService, query: &str, client: &str) -> Option<String> {
+        service.accept(query, client.parse().expect("an address"), NOW).err().map(|response| response.body)
+    }
+
+    #[test]
+    fn requires_a_shared_key() {
+        assert!(service(SigningKeyKind::Ed25519).is_err() && ConnectBackService::new(None).is_err());
+    }
+
+    #[test]
+    fn only_accepts_a_recent_signed_request_for_its_public_sender() {
+        let [service, other] = [SigningKeyKind::HmacSha256; 2].map(|kind| service(kind).expect("a service"));
+        assert_eq!(refusal(&service, &query(&service, CLIENT, NOW - WINDOW), CLIENT), None);
+        let own_network = ["127.0.0.1", "10.0.0.1", "0.0.0.0", "::1", "fd00::1"]
+            .map(|client| (query(&service, client, NOW), client, "own network"));
+        let others = [
+            (String::new(), CLIENT, "not signed"),
+            (query(&other, CLIENT, NOW), CLIENT, "not signed"),
+            (query(&service, CLIENT, NOW - WINDOW - 1), CLIENT, "clocks"),
+            (query(&service, CLIENT, NOW + WINDOW + 1), CLIENT, "clocks"),
+            (query(&service, "203.0.113.8", NOW), CLIENT, "only connects to the sender"),
+        ];
+        for (query, client, reason) in own_network.into_iter().chain(others) {
+            let found = refusal(&service, &query, client);
+            assert!(found.as_ref().is_some_and(|found| found.contains(reason)), "{query}: {found:?}");
+        }
+    }
+
+    #[test]
+    fn limits_the_rate_and_does_not_count_requests_without_a_signature() {
+        let service = service(SigningKeyKind::HmacSha256).expect("a service");
+        assert!((0..100).all(|_| refusal(&service, "", CLIENT).is_some()));
+        let query = query(&service, CLIENT, NOW);
+        let refusals: Vec<_> = (0..100).map(|_| refusal(&service, &query, CLIENT)).collect();
+        assert!(refusals[..10].iter().all(Option::is_none), "{refusals:?}");
+        assert!(refusals.iter().flatten().filter(|reason| reason.contains("too many")).count() > 50);
+    }
+}

@@ -1,0 +1,61 @@
+//! The links between a visitor and a service, and the outcome of checking one.
+
+use dynflare_report::style::Style;
+
+/// The names of the links, in the order in which a visitor needs them. They are part of `--json`.
+pub(super) const LINKS: [&str; 7] =
+    ["record", "resolver", "proxy", "connection", "listener", "outside", "inside"];
+
+/// Whether a link works.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum LinkState {
+    Ok,
+    Broken,
+    NotTested,
+}
+
+impl LinkState {
+    pub(crate) fn as_str(self) -> &'static str {
+        match self {
+            Self::Ok => "ok",
+            Self::Broken => "broken",
+            Self::NotTested => "not tested",
+        }
+    }
+
+    pub(super) fn paint(self) -> String {
+        let style = match self {
+            Self::Ok => Style::Good,
+            Self::Broken => Style::Bad,
+            Self::NotTested => Style::Warning,
+        };
+        style.paint(self.as_str())
+    }
+}
+
+/// The result for one link.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct LinkOutcome {
+    pub(crate) state: LinkState,
+    pub(crate) message: String,
+    /// How to fix the link, or how to test it in another way.
+    pub(super) hint: Option<String>,
+}
+
+impl LinkOutcome {
+    pub(super) fn ok(message: impl Into<String>) -> Self {
+        Self { state: LinkState::Ok, message: message.into(), hint: None }
+    }
+
+    pub(super) fn broken(message: impl Into<String>, fix: impl Into<String>) -> Self {
+        Self { state: LinkState::Broken, message: message.into(), hint: Some(fix.into()) }
+    }
+
+    pub(super) fn not_tested(message: impl Into<String>) -> Self {
+        Self { state: LinkState::NotTested, message: message.into(), hint: None }
+    }
+
+    pub(super) fn with_hint(self, hint: impl Into<String>) -> Self {
+        Self { hint: Some(hint.into()), ..self }
+    }
+}

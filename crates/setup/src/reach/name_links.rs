@@ -1,0 +1,124 @@
+//! Judges the links that lead from the name to an address: the record, the resolver and Cloudflare's proxy.
+
+use super::ServiceTarget;
+use super::gather::{VisitorFacts, is_proxy};
+use super::link::LinkOutcome;
+use dynflare_net::port_probe::PortProtocol;
+use dynflare_report::words::{format_duration, join_and};
+use std::net::IpAddr;
+
+/// The ports that Cloudflare's proxy passes, for HTTP and for HTTPS
+/// (<https://developers.cloudflare.com/fundamentals/reference/network-ports/>).
+const PROXY_PORTS: [u16; 13] = [80, 8080, 8880, 2052, 2082, 2086, 2095, 443, 2053, 2083, 2087, 2096, 8443];
+
+const NETWORK_HINT: &str = "to check this machine's network, run `dynflare doctor`";
+
+pub(super) fn judge(target: &ServiceTarget, facts: &VisitorFacts) -> [LinkOutcome; 3] {
+    [judge_record(facts), judge_resolver(facts), judge_proxy(target, facts)]
+}
+
+fn judge_record(facts: &VisitorFacts) -> LinkOutcome {
+    let (name, rtype, family) = (&facts.key.name, facts.key.rtype, facts.family);
+    let Some(first) = facts.published.first() else {
+        return LinkOutcome::not_tested(format!("no name server of {name} has answered"))
+            .with_hint(NETWORK_HINT);
+    };
+    if facts.is_proxied() {
+        return LinkOutcome::not_tested(
+            "the name servers return Cloudflare's proxy, which hides your address",
+        )
+        .with_hint("to compare the address at Cloudflare with yours, run `dynflare plan`");
+    }
+    let fix = match &facts.record {
+        Some(record) if record.is_paused => format!("run `dynflare set {} paused=false`", record.key().name),
+        Some(_) => {
+            "run `dynflare update`; if that changes nothing, check the record at your provider".to_owned()
+        }
+        None => format!("Dynflare does not update this {rtype} record; run `dynflare add {name}`"),
+    };
+    if facts.published.iter().any(Vec::is_empty) {
+        return LinkOutcome::broken(format!("a name server returns no {family} address for {name}"), fix);
+    }
+    let Some(expected) = &facts.expected.addresses else {
+        let message =
+            format!("the name servers return {}, but this connection's address is unknown", list(first));
+        return LinkOutcome::not_tested(message).with_hint(NETWORK_HINT);
+    };
+    match facts.published.iter().find(|addresses| !addresses.iter().all(|address| expected.contains(address)))
+    {
+        None => LinkOutcome::ok(format!("the name servers return {} for {name}", list(first))),
+        Some(wrong) if expected.is_empty() => LinkOutcome::broken(
+            format!(
+                "a name server returns {} for {name}, but this machine has no {family} address",
+                list(wrong)
+            ),
+            format!("delete the {rtype} record at your provider, unless it belongs to another machine"),
+        ),
+        Some(wrong) => LinkOutcome::broken(
+            format!("a name server returns {} for {name} instead of {}", list(wrong), list(expected)),
+            fix,
+        ),
+    }
+}
+
+fn judge_resolver(facts: &VisitorFacts) -> LinkOutcome {
+    let answer = match &facts.resolved {
+        None => return LinkOutcome::not_tested("this machine's resolver has not answered"),
+        Some(Ok(answer)) => answer,
+        Some(Err(reason)) => {
+            let fix = "check this machine's resolver (/etc/resolv.conf); if other names work, check the name servers \
+                       and DNSSEC of your domain at its registrar";
+            return LinkOutcome::broken(reason, fix);
+        }
+    };
+    if let Some(address) = facts.home_address() {
+        return LinkOutcome::ok(format!(
+            "this machine's resolver has its own entry for the home network: {address}"
+        ));
+    }
+    let returned = format!("this machine's resolver returns {}", list(&answer.addresses));
+    let current = match (facts.published.is_empty(), &facts.expected.addresses) {
+        (false, _) => facts.addresses(),
+        (true, Some(expected)) if !facts.is_proxied() => expected.clone(),
+        (true, _) => {
+            return LinkOutcome::not_tested(format!("{returned}, but the current address is unknown"));
+        }
+    };
+    // The proxy has other addresses in each region.
+    let is_current = |address: &IpAddr| current.contains(address) || is_proxy(*address) && facts.is_proxied();
+    if answer.addresses.is_empty() == current.is_empty() && answer.addresses.iter().all(is_current) {
+        return LinkOutcome::ok(returned);
+    }
+    let time = format_duration(answer.ttl.into());
+    let fix = if answer.addresses.is_empty() {
+        format!(
+            "wait {time}; if that does not help, exempt the name from your router's DNS rebind protection"
+        )
+    } else {
+        format!("wait {time}; other resolvers can keep the old address for as long as the TTL of the record")
+    };
+    LinkOutcome::broken(format!("{returned} for another {time}"), fix)
+}
+
+fn judge_proxy(target: &ServiceTarget, facts: &VisitorFacts) -> LinkOutcome {
+    let port = target.port_text();
+    if facts.addresses().is_empty() {
+        LinkOutcome::not_tested("no address of the name is known")
+    } else if !facts.is_proxied() {
+        LinkOutcome::ok("the name does not use Cloudflare's proxy")
+    } else if target.protocol == PortProtocol::Tcp && PROXY_PORTS.contains(&target.port) {
+        LinkOutcome::ok(format!("Cloudflare's proxy passes {port}, for web traffic only"))
+    } else {
+        LinkOutcome::broken(
+            format!("Cloudflare's proxy does not pass {port}"),
+            format!(
+                "turn the proxy off, which reveals your address: `dynflare set {} proxied=false`",
+                facts.key.name
+            ),
+        )
+    }
+}
+
+fn list(addresses: &[IpAddr]) -> String {
+    if addresses.is_empty() { "no address".to_owned() } else { join_and(addresses) }
+}

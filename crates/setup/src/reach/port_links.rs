@@ -1,0 +1,185 @@
+//! Judges the links that lead from the address to the service: the connection, the listener, and the port as it is seen
+//! from outside and from inside.
+//!
+//! A connection from outside proves that the earlier links work, even if this machine cannot see how.
+
+use super::ServiceTarget;
+use super::gather::{PortFacts, VisitorFacts};
+use super::link::LinkOutcome;
+use dynflare_core::address::Family;
+use dynflare_net::port_probe::PortState;
+use dynflare_report::nat::Reachability;
+
+pub(super) fn judge(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) -> [LinkOutcome; 4] {
+    [
+        judge_connection(port),
+        judge_listener(target, port),
+        judge_outside(target, facts, port),
+        judge_inside(target, facts, port),
+    ]
+}
+
+fn judge_connection(port: &PortFacts) -> LinkOutcome {
+    let address = port.address;
+    if port.is_private {
+        return LinkOutcome::not_tested(format!(
+            "{address} is only for your own network or VPN, as configured"
+        ));
+    }
+    match port.nat.as_ref().map(|nat| (nat, nat.reachability)) {
+        Some((nat, Reachability::Public | Reachability::BehindNat)) => LinkOutcome::ok(nat.description()),
+        _ if port.outside == Ok(true) => {
+            LinkOutcome::ok(format!("connections from outside arrive at {address}"))
+        }
+        Some((nat, _)) if nat.is_obstructed() => {
+            LinkOutcome::broken(nat.description(), nat.advice().unwrap_or_default())
+        }
+        Some((_, Reachability::Translated)) => {
+            LinkOutcome::not_tested("the router does not report its address")
+                .with_hint(shared_address_test(port))
+        }
+        _ => LinkOutcome::not_tested(format!("it is unknown how this machine is connected to {address}")),
+    }
+}
+
+/// How the user can tell what the router does not report.
+fn shared_address_test(port: &PortFacts) -> String {
+    format!(
+        "if the router's status page does not show {}, you have carrier-grade NAT or a second router",
+        port.address
+    )
+}
+
+fn judge_listener(target: &ServiceTarget, port: &PortFacts) -> LinkOutcome {
+    let (device, state) = port.device;
+    let forwarding = if port.is_forwarded { ", where the router forwards the port" } else { "" };
+    let place = format!("{device}{forwarding}");
+    let all_addresses = if device.is_ipv4() { "0.0.0.0" } else { "[::]" };
+    let fix = format!("let the program listen on {all_addresses}:{}", device.port());
+    let missing = format!("no program answers at {place}");
+    match (state, port.elsewhere) {
+        (PortState::Open, _) => LinkOutcome::ok(format!("a program answers at {place}")),
+        _ if port.outside == Ok(true) => {
+            LinkOutcome::ok("another device, another port or the router itself answers visitors")
+        }
+        (PortState::Silent, _) => LinkOutcome::not_tested(format!(
+            "{device} is not closed, but a silent UDP service cannot be confirmed"
+        )),
+        (PortState::Unknown, _) => LinkOutcome::not_tested(format!("this machine cannot connect to {place}")),
+        (PortState::Closed, None)
+            if !port.is_forwarded && port.outside.is_err() && port.inside.1 == PortState::Open =>
+        {
+            LinkOutcome::not_tested(format!(
+                "{missing}, but another device or the router answers at {}",
+                port.inside.0
+            ))
+        }
+        (PortState::Closed, _) if port.interface.is_none() => {
+            let alternative =
+                if port.is_forwarded { ", or correct the forwarding in the router" } else { "" };
+            LinkOutcome::broken(
+                missing,
+                format!("start the service on that device and allow it in its firewall{alternative}"),
+            )
+        }
+        (PortState::Closed, None) => LinkOutcome::broken(
+            missing,
+            format!(
+                "start the service on {}; if it runs on another device or outside this container, run this command there",
+                target.port_text()
+            ),
+        ),
+        (PortState::Closed, Some(other)) if other.is_loopback() => {
+            LinkOutcome::broken(format!("{missing}; one listens only on loopback ({other})"), fix)
+        }
+        (PortState::Closed, Some(other)) if other.is_ipv4() != device.is_ipv4() => LinkOutcome::broken(
+            format!("{missing}; one listens only for {}", Family::of(other)),
+            format!("{fix} too, or only publish the {} address", Family::of(other)),
+        ),
+        (PortState::Closed, Some(other)) => {
+            LinkOutcome::broken(format!("{missing}; one listens at {other}"), fix)
+        }
+    }
+}
+
+fn judge_outside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) -> LinkOutcome {
+    let (address, port_text) = (port.address, target.port_text());
+    match &port.outside {
+        Ok(true) => LinkOutcome::ok(format!("your server has connected to {port_text} of {address}")),
+        Ok(false) => {
+            let exception = if facts.is_proxied() {
+                "; no action needed if your firewall only admits Cloudflare".to_owned()
+            } else if port.nat.as_ref().is_some_and(|nat| nat.reachability == Reachability::Translated) {
+                format!("; {}", shared_address_test(port))
+            } else {
+                String::new()
+            };
+            LinkOutcome::broken(
+                format!("your server cannot connect to {port_text} of {address}"),
+                format!("{}{exception}", opening_fix(target, port)),
+            )
+        }
+        Err(reason) if port.is_private => LinkOutcome::not_tested(format!("not tested from outside: {reason}")),
+        Err(reason) => LinkOutcome::not_tested(format!("not tested from outside: {reason}")).with_hint(format!(
+            "to test it from outside, turn off Wi-Fi on your phone, and connect to {}:{} over mobile data",
+            target.name, target.port
+        )),
+    }
+}
+
+/// How to open the port for visitors.
+fn opening_fix(target: &ServiceTarget, port: &PortFacts) -> String {
+    let (device, port_text) = (port.device.0.ip(), target.port_text());
+    if port.is_forwarded {
+        format!("the router forwards the port, so allow it in the firewall of {device}")
+    } else if device != port.address {
+        format!(
+            "in the router, forward {port_text} to {device}; if you have, allow it in this machine's firewall"
+        )
+    } else if device.is_ipv6() {
+        format!(
+            "in the router's IPv6 firewall, allow {port_text} to {device}; if you have, also in that of the machine"
+        )
+    } else {
+        format!("allow {port_text} in this machine's firewall")
+    }
+}
+
+fn judge_inside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) -> LinkOutcome {
+    let (address, state) = port.inside;
+    let subject = format!("{} of {address}", target.port_text());
+    let has_own_entry = facts.home_address().is_some();
+    if facts.is_proxied() && !has_own_entry {
+        return LinkOutcome::not_tested("devices at home use Cloudflare's proxy, too");
+    }
+    let closed = format!("{subject} does not answer from inside");
+    let name = target.name.as_str().trim_start_matches("*.");
+    let loopback_fix = match &port.interface {
+        Some(interface) => {
+            format!("use a second name at home: `dynflare add 'lan.{name}?source=interface:{interface}'`")
+        }
+        None => format!("connect to {} at home", port.device.0),
+    };
+    match state {
+        PortState::Open => LinkOutcome::ok(format!("{subject} answers from inside")),
+        PortState::Silent => LinkOutcome::not_tested("a silent UDP service cannot be confirmed"),
+        PortState::Unknown => LinkOutcome::not_tested(format!("this machine cannot connect to {address}")),
+        PortState::Closed if has_own_entry => {
+            LinkOutcome::broken(closed, format!("correct the entry for {} in your resolver", target.name))
+        }
+        PortState::Closed if port.outside == Ok(true) => LinkOutcome::broken(
+            format!(
+                "{closed}: the router does not lead connections from the home network back into it (NAT loopback)"
+            ),
+            format!("turn on NAT loopback in the router, or {loopback_fix}"),
+        ),
+        PortState::Closed => LinkOutcome::broken(
+            closed,
+            format!(
+                "turn off Wi-Fi on your phone, and try it over mobile data. If that fails, {}. If it works, the router \
+                 does not lead connections from the home network back into it (NAT loopback); then {loopback_fix}",
+                opening_fix(target, port)
+            ),
+        ),
+    }
+}

@@ -1,0 +1,115 @@
+//! The service that the user wants to reach: `NAME:PORT`, `NAME:PORT/udp` or a URL.
+
+use dynflare_core::name::DomainName;
+use dynflare_net::idn;
+use dynflare_net::port_probe::PortProtocol;
+use std::net::IpAddr;
+
+/// A name with a port.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ServiceTarget {
+    pub(super) name: DomainName,
+    pub(super) port: u16,
+    pub(super) protocol: PortProtocol,
+}
+
+impl ServiceTarget {
+    /// Whether an argument stands for a service. In a record, a colon follows an account, and a full name comes later.
+    pub fn is_meant(word: &str) -> bool {
+        let head = word.split('?').next().unwrap_or_default();
+        let is_dotted = |text: &str| text.contains(['.', '。']);
+        let has_port =
+            |(name, port): (&str, &str)| is_dotted(name) && !is_dotted(port) && !port.contains(':');
+        head.contains("://") || head.split_once(':').is_some_and(has_port)
+    }
+
+    /// Parses a service. The error is a clause, and never contains the password of a URL.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        let (address, default_port, protocol) = match text.split_once("://") {
+            Some((scheme, rest)) => {
+                let authority = rest.split(['/', '?', '#']).next().unwrap_or_default();
+                let address = authority.rsplit('@').next().unwrap_or_default();
+                match scheme.to_lowercase().as_str() {
+                    "http" => (address, "80", "tcp"),
+                    "https" => (address, "443", "tcp"),
+                    "udp" => (address, "", "udp"),
+                    _ => (address, "", "tcp"),
+                }
+            }
+            None => {
+                text.split_once('/').map_or((text, "", "tcp"), |(address, protocol)| (address, "", protocol))
+            }
+        };
+        let (host, port) = address.rsplit_once(':').unwrap_or((address, default_port));
+        let is_name = host.parse::<IpAddr>().is_err() && !address.starts_with('[');
+        let name = idn::to_ascii(host).filter(|_| is_name).and_then(|host| DomainName::parse(&host).ok());
+        Ok(Self {
+            name: name.ok_or("expected a name before the port, such as home.example.org:443")?,
+            port: port.parse().ok().filter(|port| *port > 0).ok_or("expected a port from 1 to 65535")?,
+            protocol: match protocol.to_lowercase().as_str() {
+                "tcp" => PortProtocol::Tcp,
+                "udp" => PortProtocol::Udp,
+                _ => return Err("expected /tcp or /udp after the port".to_owned()),
+            },
+        })
+    }
+
+    /// The port in a sentence: `TCP port 443`.
+    pub(super) fn port_text(&self) -> String {
+        format!("{} port {}", self.protocol.as_str(), self.port)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reads_names_with_ports_and_urls() {
+        for (text, expected) in [
+            ("Home.example.org:8080", "home.example.org TCP port 8080"),
+            ("home.example.org.:51820/UDP", "home.example.org UDP port 51820"),
+            ("bücher.example:22/tcp", "xn--bcher-kva.example TCP port 22"),
+            ("https://home.example.org/udp?a=b:1#c", "home.example.org TCP port 443"),
+            ("http://home.example.org", "home.example.org TCP port 80"),
+            ("ssh://me:secret@home.example.org:2222", "home.example.org TCP port 2222"),
+            ("udp://home.example.org:53", "home.example.org UDP port 53"),
+        ] {
+            let target = ServiceTarget::parse(text).expect(text);
+            assert_eq!(format!("{} {}", target.name, target.port_text()), expected);
+            assert!(ServiceTarget::is_meant(text), "{text}");
+        }
+    }
+
+    #[test]
+    fn says_which_part_is_invalid() {
+        for (text, expected) in [
+            ("home.example.org:0", "a port"),
+            ("home.example.org:65536", "a port"),
+            ("home.example.org:ssh", "a port"),
+            ("ssh://home.example.org", "a port"),
+            ("home.example.org:53/sctp", "/udp"),
+            ("192.0.2.1:80", "a name"),
+            ("https://[2001:db8::1]/", "a name"),
+            ("https://", "a name"),
+        ] {
+            assert!(ServiceTarget::is_meant(text), "{text}");
+            assert!(ServiceTarget::parse(text).expect_err(text).contains(expected), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_record_is_not_a_service() {
+        for record in [
+            "home.example.org",
+            "cloudflare:home.example.org",
+            "my.account:home.example.org",
+            "cloudflare:example.org:A:443",
+            "my.account:auto:A:443",
+            "home.example.org?source=interface:eth0",
+            "home.example.org?comment=https://example.org",
+        ] {
+            assert!(!ServiceTarget::is_meant(record), "{record}");
+        }
+    }
+}

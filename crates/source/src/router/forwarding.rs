@@ -1,0 +1,59 @@
+//! Asks the router how connections from outside reach the home network. Nothing changes on the router, so PCP is not
+//! used: it only reports the address together with a new port mapping.
+
+use super::{RouterClient, RouterEndpoint, nat_pmp, upnp};
+use dynflare_core::address::Family;
+use dynflare_net::port_probe::PortProtocol;
+use dynflare_net::{BoxFuture, ConnectionRoute, Network};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// What the router reports about connections from outside.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct RouterForwarding {
+    /// Its external address. It is `0.0.0.0` if the router reports that it has none, which is also what many routers
+    /// report instead of an address that is not public.
+    pub external: Option<IpAddr>,
+    /// Where it forwards the port. Most routers only report forwardings that were made by UPnP.
+    pub destination: Option<SocketAddr>,
+}
+
+/// Asks the router for its address, and for the forwarding of a port.
+pub fn query_forwarding(
+    network: &Network,
+    port: Option<(u16, PortProtocol)>,
+    limit: Duration,
+) -> BoxFuture<'_, RouterForwarding> {
+    Box::pin(async move {
+        let client = RouterClient::new(network, ConnectionRoute::for_family(Family::V4), limit);
+        let Ok(Some(gateway)) = client.default_gateway() else { return RouterForwarding::default() };
+        let (by_upnp, by_nat_pmp) =
+            tokio::join!(timeout(limit, ask_upnp(gateway, port, client)), nat_pmp::ask(gateway, client));
+        let by_upnp = by_upnp.unwrap_or_default();
+        RouterForwarding { external: by_nat_pmp.ok().map(IpAddr::V4).or(by_upnp.external), ..by_upnp }
+    })
+}
+
+async fn ask_upnp(
+    gateway: Ipv4Addr,
+    port: Option<(u16, PortProtocol)>,
+    client: RouterClient<'_>,
+) -> RouterForwarding {
+    let mut found = RouterForwarding::default();
+    // A router can list connections that it does not use.
+    for service in upnp::describe(&RouterEndpoint::Gateway(gateway), client).await.unwrap_or_default() {
+        match service.reported_address(client).await {
+            Ok(Some(address)) => {
+                let destination = match port {
+                    Some(port) => service.port_mapping(port, client).await,
+                    None => None,
+                };
+                return RouterForwarding { external: Some(address.into()), destination };
+            }
+            Ok(None) => found.external = Some(Ipv4Addr::UNSPECIFIED.into()),
+            Err(_) => {}
+        }
+    }
+    found
+}
