@@ -1,9 +1,9 @@
 //! Changes made by the program itself: whole sets, with values in presentation form.
 
 use crate::draft::{self, ZoneDraft, ZoneDraftOutcome};
-use crate::name::{self, NameKey, WireName};
+use crate::name::{self, NameKey};
 use crate::rdata::code;
-use crate::rrsets::{self, RecordLimitError};
+use crate::rrsets::{self, RecordLimitError, RrSetRef};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSet;
 
@@ -92,7 +92,7 @@ impl EncodedRrSetChange {
     /// Converts a change for the zone with this key.
     pub(crate) fn encode(zone: &[u8], change: ZoneRrSetChange) -> Result<Self, ChangeError> {
         let ZoneRrSetChange { set, expect } = change;
-        let key = NameKey::from_wire(&WireName::from_name(&set.key.name));
+        let key = NameKey::from_name(&set.key.name);
         let Some(key) = name::relative(&key, zone).map(Into::into) else {
             return Err(ChangeError::OutsideZone(set.key.name));
         };
@@ -117,19 +117,14 @@ impl EncodedRrSetChange {
         let rtype = self.rrset.key.rtype.code();
         let current = draft.rrset(&self.key, rtype);
         if self.expect.as_ref().is_some_and(|expect| !draft::has_exact_records(current, rtype, expect)) {
-            let values = current.map_or(Vec::new(), |set| {
-                set.records()
-                    .map(|data| {
-                        dynflare_presentation::to_text(self.rrset.key.rtype, data).unwrap_or_default()
-                    })
-                    .collect()
-            });
+            let text = |data| dynflare_presentation::to_text(self.rrset.key.rtype, data).unwrap_or_default();
+            let values = current.into_iter().flat_map(RrSetRef::records).map(text).collect();
             return Err(ChangeError::Unexpected { rrset: self.rrset.key.to_string(), values });
         }
-        let values: Vec<&[u8]> = self.values.iter().map(Vec::as_slice).collect();
+
         // The TTL is an unsigned number below 2^31 (RFC 2181 §8).
         let ttl = self.rrset.ttl.unwrap_or(TTL).min(u32::MAX >> 1);
-        draft.replace_rrset(&self.key, rtype, ttl, &values)?;
+        draft.replace_rrset(&self.key, rtype, ttl, &self.values)?;
         Ok(())
     }
 }

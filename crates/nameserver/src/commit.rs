@@ -7,14 +7,12 @@ use crate::change::{self, ChangeError, EncodedRrSetChange};
 use crate::draft::{PendingNames, ZoneDraft, ZoneDraftOutcome};
 use crate::journal::JournalStore;
 use crate::message::{ParsedDnsRequest, Rcode};
-use crate::name::WireName;
 use crate::open::ReconfigurationPlan;
 use crate::settings::{KeySettings, NameServerSetupError, ServedZoneSettings};
-use crate::state::{SharedZoneTable, ZoneTable};
+use crate::state::{SharedZoneTable, ZoneChanges, ZoneTable};
 use crate::tsig::{self, TsigSigner};
 use crate::update::DnsUpdateRequest;
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use tokio::sync::mpsc::{self, Receiver};
 use tokio::sync::oneshot;
 
@@ -108,7 +106,7 @@ enum CommitOutcome {
 
 /// Runs the commit thread until all senders are dropped.
 pub(crate) fn run_zone_writer(
-    shared: &Arc<SharedZoneTable>,
+    shared: &SharedZoneTable,
     mut journal: Option<JournalStore>,
     mut commands: Receiver<ZoneWriterCommand>,
 ) {
@@ -131,7 +129,7 @@ pub(crate) fn run_zone_writer(
 
 /// Applies new settings to the zones.
 fn arrange(
-    shared: &Arc<SharedZoneTable>,
+    shared: &SharedZoneTable,
     journal: Option<&mut JournalStore>,
     zones: Vec<ServedZoneSettings>,
     keys: Vec<KeySettings>,
@@ -140,13 +138,13 @@ fn arrange(
     let plan = ReconfigurationPlan::new(&state, zones, keys)?;
     plan.save(&state, journal)?;
     drop(state);
-    shared.reconfigure(|state| plan.apply(state));
+    shared.update(|state| plan.apply(state));
     Ok(())
 }
 
 /// Applies changes one after the other, writes them together, and reports the results.
 fn commit(
-    shared: &Arc<SharedZoneTable>,
+    shared: &SharedZoneTable,
     journal: Option<&mut JournalStore>,
     jobs: Vec<(Box<[u8]>, ZoneWriterJob)>,
 ) {
@@ -156,15 +154,13 @@ fn commit(
     let state = shared.read();
     let outcomes: Vec<CommitOutcome> = jobs.into_iter().map(|job| make(&state, &mut pending, job)).collect();
     pending.retain(|_, names| !names.is_empty());
-    let changes: Vec<(&WireName, &PendingNames)> = pending
-        .iter()
-        .filter_map(|(zone, names)| Some((state.zones[state.zone_index(zone)?].zone.origin(), names)))
-        .collect();
+    let changes: ZoneChanges =
+        pending.into_iter().map(|(key, names)| (*state.zones[&key].zone.origin(), names)).collect();
     let written =
         journal.filter(|_| !changes.is_empty()).map_or(Ok(()), |journal| journal.commit(&state, &changes));
     drop(state);
-    if written.is_ok() && !pending.is_empty() {
-        shared.apply(&pending);
+    if written.is_ok() && !changes.is_empty() {
+        shared.update(|state| state.apply(&changes));
     }
     let failure = written.err().map(|error| error.to_string());
     for one in outcomes {

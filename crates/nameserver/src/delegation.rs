@@ -9,7 +9,7 @@
 use crate::draft::{self, PendingNames, ZoneDraft};
 use crate::name::{self, NameKey};
 use crate::rdata::code;
-use crate::rrsets::{self, RecordLimitError};
+use crate::rrsets::RecordLimitError;
 use crate::zone::ZoneContents;
 
 /// The records about a zone that belong in the zone above it. The first set is the NS set.
@@ -50,8 +50,8 @@ impl ZoneDelegation {
             let Some(key) = name::relative(&set.key, parent) else { continue };
             // A CNAME record excludes all others. Queries for this name do not reach it any more.
             draft.replace_rrset(key, code::CNAME, 0, &[])?;
-            let data: Vec<&[u8]> = set.data.iter().map(Vec::as_slice).collect();
-            draft.replace_rrset(key, set.rtype, set.ttl, &data)?;
+
+            draft.replace_rrset(key, set.rtype, set.ttl, &set.data)?;
         }
         Ok(())
     }
@@ -61,8 +61,7 @@ impl ZoneDelegation {
     pub(crate) fn remove(&self, draft: &mut ZoneDraft<'_>, parent: &[u8]) -> Result<(), RecordLimitError> {
         for set in &self.0 {
             let Some(key) = name::relative(&set.key, parent) else { continue };
-            let current = draft.sets(key).and_then(|sets| rrsets::find(sets, set.rtype));
-            if draft::has_exact_records(current, set.rtype, &set.data) {
+            if draft::has_exact_records(draft.rrset(key, set.rtype), set.rtype, &set.data) {
                 draft.replace_rrset(key, set.rtype, 0, &[])?;
             } else if set.rtype == code::NS {
                 return Ok(());

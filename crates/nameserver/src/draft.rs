@@ -6,7 +6,7 @@
 use crate::rdata::{self, code};
 use crate::rrsets::{self, RecordLimitError, RrSetRef};
 use crate::zone::{self, ZoneContents};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The new contents of changed names, by their relative keys. The value is empty if the name is deleted.
 pub(crate) type PendingNames = BTreeMap<Box<[u8]>, Vec<u8>>;
@@ -50,17 +50,12 @@ impl<'z> ZoneDraft<'z> {
         key: &[u8],
         rtype: u16,
         ttl: u32,
-        records: &[&[u8]],
+        records: &[Vec<u8>],
     ) -> Result<(), RecordLimitError> {
-        let sets =
-            rrsets::replace_set(self.sets(key).unwrap_or_default(), rtype, ttl, records.iter().copied())?;
-        self.replace_name_records(key, sets);
-        Ok(())
-    }
-
-    /// Replaces all records of a name.
-    pub(crate) fn replace_name_records(&mut self, key: &[u8], sets: Vec<u8>) {
+        let records = records.iter().map(Vec::as_slice);
+        let sets = rrsets::replace_set(self.sets(key).unwrap_or_default(), rtype, ttl, records)?;
         self.changes.insert(key.into(), sets);
+        Ok(())
     }
 
     /// The serial number, including the change.
@@ -72,7 +67,7 @@ impl<'z> ZoneDraft<'z> {
     fn set_serial(&mut self, serial: u32) -> Result<(), RecordLimitError> {
         let Some(soa) = self.rrset(&[], code::SOA) else { return Ok(()) };
         let (ttl, data) = (soa.ttl, zone::with_serial(soa.first(), serial));
-        self.replace_rrset(&[], code::SOA, ttl, &[&data])
+        self.replace_rrset(&[], code::SOA, ttl, &[data])
     }
 
     /// Increases the serial number (RFC 2136 §3.6), unless nothing has changed or the client has increased it.
@@ -93,14 +88,12 @@ impl<'z> ZoneDraft<'z> {
 
 /// Whether two pieces contain the same sets. The order of records does not matter.
 fn is_same(one: &[u8], other: &[u8]) -> bool {
-    one == other
-        || (rrsets::iter(one)
-            .map(|set| (set.rtype, set.ttl))
-            .eq(rrsets::iter(other).map(|set| (set.rtype, set.ttl)))
-            && rrsets::iter(one).zip(rrsets::iter(other)).all(|(one, other)| {
-                one.records().count() == other.records().count()
-                    && one.records().all(|data| other.records().any(|current| current == data))
-            }))
+    let sorted = |piece| {
+        let records =
+            rrsets::iter(piece).flat_map(|set| set.records().map(move |data| (set.rtype, set.ttl, data)));
+        records.collect::<BTreeSet<_>>()
+    };
+    one == other || (one.len() == other.len() && sorted(one) == sorted(other))
 }
 
 /// Whether a set contains exactly these values.

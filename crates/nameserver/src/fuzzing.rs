@@ -92,7 +92,7 @@ fn check(request: &[u8], answer: &[u8]) {
 fn update(server: &NameServer, octets: &[u8]) {
     let Some(request) = ParsedDnsRequest::read(octets) else { return };
     let state = server.state();
-    let zone = &state.zones[0].zone;
+    let zone = &state.zones.values().next().expect("a zone").zone;
     let Ok(update) = DnsUpdateRequest::read(&request, zone.origin_key(), Arc::new(sender())) else { return };
     let no_changes = PendingNames::new();
     let Ok(ZoneDraftOutcome { names, serial }) = update.apply(ZoneDraft::new(zone, &no_changes)) else {

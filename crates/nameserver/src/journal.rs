@@ -17,8 +17,7 @@ use crate::counted::{push, take, take_fixed};
 use crate::draft::PendingNames;
 use crate::name::{self, WireName};
 use crate::rrsets;
-use crate::state::{AuthoritativeZone, Difference, NameChange, ZoneTable};
-use crate::zone::ZoneContents;
+use crate::state::{Difference, NameChange, ZoneChanges, ZoneTable};
 use ring::digest;
 use ring::rand::{SecureRandom, SystemRandom};
 use std::ffi::OsString;
@@ -72,7 +71,7 @@ pub(crate) struct JournalStore {
 
 impl JournalStore {
     /// Opens the file or creates it, and returns the zones in it.
-    pub(crate) fn open(path: &Path) -> Result<(Self, Vec<AuthoritativeZone>), JournalError> {
+    pub(crate) fn open(path: &Path) -> Result<(Self, ZoneTable), JournalError> {
         let error_text = |description: &'static str| {
             move |error: io::Error| JournalError::Unavailable(format!("cannot be {description}: {error}"))
         };
@@ -81,8 +80,8 @@ impl JournalStore {
             Ok(found) if !found.is_file() => return Err(JournalError::Invalid("is not a file".to_owned())),
             Ok(_) => {}
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                let empty = ZoneTable { zones: Vec::new(), keys: Vec::new() };
-                write_whole(path, &empty).and_then(|_| sync_folder(path)).map_err(error_text("created"))?;
+                let created = write_whole(path, &ZoneTable::default()).and_then(|_| sync_folder(path));
+                created.map_err(error_text("created"))?;
             }
             Err(error) => return Err(error_text("opened")(error)),
         }
@@ -91,9 +90,9 @@ impl JournalStore {
         let length = file.metadata().map_err(error_text("read"))?.len();
         let mut records =
             Records { file: io::BufReader::new(&mut file), seed, at: HEADER_SIZE as u64, length };
-        let (mut zones, mut snapshot) = (Vec::new(), HEADER_SIZE as u64);
+        let (mut state, mut snapshot) = (ZoneTable::default(), HEADER_SIZE as u64);
         while let Some(record) = records.next().map_err(error_text("read"))? {
-            let kind = replay(&mut zones, &record).ok_or_else(|| {
+            let kind = replay(&mut state, &record).ok_or_else(|| {
                 JournalError::Invalid(format!("is damaged: invalid record before byte {}", records.at))
             })?;
             if kind != COMMIT {
@@ -109,16 +108,12 @@ impl JournalStore {
             }
             file.set_len(end).and_then(|()| file.sync_all()).map_err(error_text("repaired"))?;
         }
-        if let Some(zone_without_soa) =
-            zones.iter().find(|zone: &&AuthoritativeZone| zone.zone.soa().is_none())
-        {
-            let zone = zone_without_soa.zone.origin();
+        if let Some(without_soa) = state.zones.values().find(|zone| zone.zone.soa().is_none()) {
+            let zone = without_soa.zone.origin();
             return Err(JournalError::Invalid(format!("is damaged: the zone {zone} has no SOA record")));
         }
-        Ok((
-            Self { path: path.to_owned(), file, seed, snapshot, end, needs_rewrite: false, _lock: lock },
-            zones,
-        ))
+        let path = path.to_owned();
+        Ok((Self { path, file, seed, snapshot, end, needs_rewrite: false, _lock: lock }, state))
     }
 
     pub(crate) fn path(&self) -> &Path {
@@ -127,11 +122,7 @@ impl JournalStore {
 
     /// Appends the new contents of changed names as one record, and syncs. `state` is the current state,
     /// without the changes.
-    pub(crate) fn commit(
-        &mut self,
-        state: &ZoneTable,
-        changes: &[(&WireName, &PendingNames)],
-    ) -> io::Result<()> {
+    pub(crate) fn commit(&mut self, state: &ZoneTable, changes: &ZoneChanges) -> io::Result<()> {
         if self.needs_rewrite || self.end - self.snapshot > MIN_REWRITE_SIZE.max(self.snapshot) {
             match self.renew(state) {
                 Err(error) if self.needs_rewrite => return Err(error),
@@ -268,7 +259,7 @@ fn write_new(path: &Path, state: &ZoneTable) -> io::Result<NewFile> {
         at += record.len() as u64;
         out.write_all(&record)
     };
-    for zone in &state.zones {
+    for zone in state.zones.values() {
         let mut names = zone.zone.names().map(|entry| (entry.key(), entry.sets())).peekable();
         while names.peek().is_some() {
             let mut size = 0;
@@ -361,16 +352,12 @@ impl<R: Read + Seek> Records<R> {
 }
 
 /// Applies a stored record to the zones and returns its kind. `None` if its contents are invalid.
-fn replay(zones: &mut Vec<AuthoritativeZone>, payload: &[u8]) -> Option<u8> {
+fn replay(state: &mut ZoneTable, payload: &[u8]) -> Option<u8> {
     let (&kind, mut rest) = payload.split_first()?;
     while !rest.is_empty() {
         let (origin, length) = WireName::read(rest, 0)?;
         rest = &rest[length..];
-        let index = zones.iter().position(|zone| *zone.zone.origin() == origin).unwrap_or_else(|| {
-            zones.push(AuthoritativeZone::new(ZoneContents::new(origin)));
-            zones.len() - 1
-        });
-        let zone = &mut zones[index];
+        let zone = state.get_or_add(origin);
         if kind == DIFFERENCE {
             let [from, to] = [take_fixed(&mut rest)?, take_fixed(&mut rest)?].map(u32::from_be_bytes);
             let mut names = Vec::new();

@@ -4,6 +4,7 @@
 //! zero octet. Comparing keys octet by octet gives the canonical order of RFC 4034 §6.1, and the names below
 //! a name follow it directly.
 
+use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use std::fmt;
 use std::ops::Deref;
@@ -61,7 +62,7 @@ impl WireName {
     }
 
     /// Converts a valid name to wire form.
-    pub(crate) fn from_name(name: &dynflare_core::name::DomainName) -> Self {
+    pub(crate) fn from_name(name: &DomainName) -> Self {
         let mut wire = Self { length: 0, octets: [0; MAX_LENGTH] };
         for label in name.labels() {
             let length = u8::try_from(label.len()).expect("a core name's labels have 63 octets at most");
@@ -138,6 +139,11 @@ pub(crate) struct NameKey {
 }
 
 impl NameKey {
+    /// Converts a valid name to its key.
+    pub(crate) fn from_name(name: &DomainName) -> Self {
+        Self::from_wire(&WireName::from_name(name))
+    }
+
     /// Converts a name in wire form to its key.
     pub(crate) fn from_wire(name: &[u8]) -> Self {
         let mut key = Self { length: 0, octets: [0; 2 * MAX_LENGTH] };
@@ -153,16 +159,11 @@ impl NameKey {
             }
             let start = usize::from(start);
             for octet in &name[start + 1..][..usize::from(name[start])] {
-                match octet.to_ascii_lowercase() {
-                    SEPARATOR => {
-                        key.push(ESCAPE);
-                        key.push(1);
-                    }
-                    ESCAPE => {
-                        key.push(ESCAPE);
-                        key.push(2);
-                    }
-                    octet => key.push(octet),
+                if matches!(*octet, SEPARATOR | ESCAPE) {
+                    key.push(ESCAPE);
+                    key.push(octet + 1);
+                } else {
+                    key.push(octet.to_ascii_lowercase());
                 }
             }
         }

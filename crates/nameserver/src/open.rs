@@ -1,6 +1,6 @@
 //! Applies settings to the stored zones, at start and when the settings change.
 
-use crate::change::{EncodedRrSetChange, ZoneRrSetChange};
+use crate::change::{self, EncodedRrSetChange, ZoneRrSetChange};
 use crate::delegation::ZoneDelegation;
 use crate::draft::{PendingNames, ZoneDraft};
 use crate::journal::{JournalError, JournalStore};
@@ -9,12 +9,13 @@ use crate::rdata::code;
 use crate::settings::{
     KeySettings, NameServerSettings, NameServerSetupError, ServedZoneSettings, Soa, StorageLocation,
 };
-use crate::state::{AuthoritativeZone, ZoneTable};
+use crate::state::{ZoneChanges, ZoneTable};
 use crate::tsig;
 use crate::zone::ZoneContents;
 use dynflare_core::record::RrSet;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 use std::sync::Arc;
 
 /// Opens the store and applies the settings to its zones. The result is durable when this returns. Zones that
@@ -22,18 +23,16 @@ use std::sync::Arc;
 pub(crate) fn load_zones(
     settings: NameServerSettings,
 ) -> Result<(ZoneTable, Option<JournalStore>), NameServerSetupError> {
-    let (mut journal, mut zones) = match settings.store {
-        StorageLocation::Memory => (None, Vec::new()),
+    let (mut journal, mut state) = match settings.store {
+        StorageLocation::Memory => (None, ZoneTable::default()),
         StorageLocation::File(path) => {
-            let (journal, zones) = JournalStore::open(&path).map_err(|error| match error {
+            let (journal, state) = JournalStore::open(&path).map_err(|error| match error {
                 JournalError::Unavailable(reason) => NameServerSetupError::Store { path, reason },
                 JournalError::Invalid(reason) => NameServerSetupError::InvalidStore { path, reason },
             })?;
-            (Some(journal), zones)
+            (Some(journal), state)
         }
     };
-    zones.sort_by(|one, other| one.zone.origin_key().cmp(other.zone.origin_key()));
-    let mut state = ZoneTable { zones, keys: Vec::new() };
     let plan = ReconfigurationPlan::new(&state, settings.zones, settings.keys)?;
     plan.save(&state, journal.as_mut())?;
     plan.apply(&mut state);
@@ -42,9 +41,9 @@ pub(crate) fn load_zones(
 
 /// The changes that new settings require.
 pub(crate) struct ReconfigurationPlan {
-    zones: Vec<(WireName, ServedZoneSettings, PendingNames)>,
-    /// Stored zones that are no longer served, and whose delegations are deleted.
-    removed: Vec<(WireName, PendingNames)>,
+    zones: Vec<ServedZoneSettings>,
+    /// Also for stored zones that are no longer served, and whose delegations are deleted.
+    changes: ZoneChanges,
     keys: Vec<KeySettings>,
 }
 
@@ -62,43 +61,37 @@ impl ReconfigurationPlan {
         }
         let mut served = BTreeSet::new();
         for settings in &zones {
-            if !served.insert(NameKey::from_wire(&WireName::from_name(&settings.name)).to_vec()) {
+            if !served.insert(NameKey::from_name(&settings.name).to_vec()) {
                 return Err(NameServerSetupError::DuplicateZone(settings.name.clone()));
             }
         }
         let mut inner_zones: BTreeMap<Box<[u8]>, InnerZones> = BTreeMap::new();
-        let mut removed = Vec::new();
-        let stored = state.zones.iter().map(|zone| &zone.zone);
+        let mut changes = ZoneChanges::new();
+        let stored = state.zones.values().map(|zone| &zone.zone);
         for zone in stored.filter(|zone| !served.contains(zone.origin_key())) {
             let delegation = ZoneDelegation::to(zone, &PendingNames::new());
             if let Some(parent) = closest_above(zone.origin_key(), &served)
                 && !delegation.is_empty()
             {
                 inner_zones.entry(parent.into()).or_default().removed.push(delegation);
-                removed.push((*zone.origin(), without_servers(zone)));
+                changes.push((*zone.origin(), without_servers(zone)));
             }
         }
         // Inner zones come first, because the zones above them contain their delegations.
         zones.sort_by_key(|zone| Reverse(zone.name.labels().count()));
-        let mut planned: Vec<(WireName, ServedZoneSettings, PendingNames)> = Vec::with_capacity(zones.len());
-        for settings in zones {
-            let origin = WireName::from_name(&settings.name);
-            let new_zone;
-            let zone = if let Some(index) = state.zone_index(&NameKey::from_wire(&origin)) {
-                &state.zones[index].zone
-            } else {
-                new_zone = ZoneContents::new(origin);
-                &new_zone
-            };
+        for settings in &zones {
+            let new_zone = ZoneContents::new(WireName::from_name(&settings.name));
+            let zone = state.zones.get(new_zone.origin_key()).map_or(&new_zone, |stored| &stored.zone);
             let inner = inner_zones.remove(zone.origin_key()).unwrap_or_default();
-            let pending = prepare(zone, &settings, &inner)?;
+            let pending = prepare(zone, settings, &inner)?;
             if let Some(parent) = closest_above(zone.origin_key(), &served) {
                 let delegation = ZoneDelegation::to(zone, &pending);
                 inner_zones.entry(parent.into()).or_default().served.push(delegation);
             }
-            planned.push((origin, settings, pending));
+            changes.push((*zone.origin(), pending));
         }
-        Ok(Self { zones: planned, removed, keys })
+        changes.retain(|(_, names)| !names.is_empty());
+        Ok(Self { zones, changes, keys })
     }
 
     /// Writes the changes to zone contents to the journal, if there is one. This must precede [`Self::apply`].
@@ -107,11 +100,8 @@ impl ReconfigurationPlan {
         state: &ZoneTable,
         journal: Option<&mut JournalStore>,
     ) -> Result<(), NameServerSetupError> {
-        let served = self.zones.iter().map(|(zone, _, pending)| (zone, pending));
-        let changes = served.chain(self.removed.iter().map(|(zone, pending)| (zone, pending)));
-        let changes: Vec<_> = changes.filter(|(_, pending)| !pending.is_empty()).collect();
-        let Some(journal) = journal.filter(|_| !changes.is_empty()) else { return Ok(()) };
-        journal.commit(state, &changes).map_err(|error| NameServerSetupError::Store {
+        let Some(journal) = journal.filter(|_| !self.changes.is_empty()) else { return Ok(()) };
+        journal.commit(state, &self.changes).map_err(|error| NameServerSetupError::Store {
             path: journal.path().to_owned(),
             reason: format!("could not be written: {error}"),
         })
@@ -119,27 +109,12 @@ impl ReconfigurationPlan {
 
     /// Applies the settings. Zones that are no longer in the settings stay in the store, but are not served.
     pub(crate) fn apply(self, state: &mut ZoneTable) {
-        for zone in &mut state.zones {
+        state.apply(&self.changes);
+        for zone in state.zones.values_mut() {
             zone.name = None;
         }
-        for (origin, pending) in self.removed {
-            if let Some(index) = state.zone_index(&NameKey::from_wire(&origin)) {
-                state.zones[index].apply(&pending);
-            }
-        }
-        for (origin, settings, pending) in self.zones {
-            let key = NameKey::from_wire(&origin);
-            let index = state
-                .zones
-                .binary_search_by(|zone| zone.zone.origin_key().cmp(&*key))
-                .unwrap_or_else(|index| {
-                    state.zones.insert(index, AuthoritativeZone::new(ZoneContents::new(origin)));
-                    index
-                });
-            let zone = &mut state.zones[index];
-            if !pending.is_empty() {
-                zone.apply(&pending);
-            }
+        for settings in self.zones {
+            let zone = state.get_or_add(WireName::from_name(&settings.name));
             zone.name = Some(settings.name);
             zone.transfer = settings.transfer;
         }
@@ -179,38 +154,34 @@ fn prepare(
     let no_changes = PendingNames::new();
     let known = zone.soa().is_some();
     let mut draft = ZoneDraft::new(zone, &no_changes);
-    let too_much = |description: &str| refuse(settings, description.to_owned(), "it is too large".to_owned());
+    let invalid = |rrset: &dyn Display, reason: &dyn Display| NameServerSetupError::InvalidRrSet {
+        zone: settings.name.clone(),
+        rrset: rrset.to_string(),
+        reason: reason.to_string(),
+    };
+    let too_much = |rtype: &str| invalid(&rtype, &"it is too large");
     let serial = if known { zone.serial() } else { settings.first_serial.unwrap_or_else(clock) };
     let soa = soa(&settings.soa, serial);
-    draft.replace_rrset(&[], code::SOA, settings.soa.ttl, &[&soa]).map_err(|_| too_much("SOA"))?;
+    draft.replace_rrset(&[], code::SOA, settings.soa.ttl, &[soa]).map_err(|_| too_much("SOA"))?;
     let servers: Vec<Vec<u8>> =
         settings.servers.iter().map(|name| WireName::from_name(name).to_vec()).collect();
-    let servers: Vec<&[u8]> = servers.iter().map(Vec::as_slice).collect();
+
     draft.replace_rrset(&[], code::NS, settings.soa.ttl, &servers).map_err(|_| too_much("NS"))?;
     // Before the settings, which may define the same addresses.
     for delegation in &inner.removed {
         delegation.remove(&mut draft, zone.origin_key()).map_err(|_| too_much("NS"))?;
     }
     let initial: &[RrSet] = if known { &[] } else { &settings.initial };
-    let sets = initial.iter().chain(&settings.fixed).cloned();
-    let changes = sets
-        .map(|set| {
-            let description = set.key.to_string();
-            EncodedRrSetChange::encode(zone.origin_key(), ZoneRrSetChange::unconditional(set))
-                .map_err(|error| refuse(settings, description, error.to_string()))
-        })
-        .collect::<Result<Vec<_>, _>>()?;
-    let full_name = settings.name.to_string();
-    crate::change::apply_to(&mut draft, &changes)
-        .map_err(|error| refuse(settings, full_name, error.to_string()))?;
+    let encode = |set: &RrSet| {
+        EncodedRrSetChange::encode(zone.origin_key(), ZoneRrSetChange::unconditional(set.clone()))
+            .map_err(|error| invalid(&set.key, &error))
+    };
+    let changes: Vec<_> = initial.iter().chain(&settings.fixed).map(encode).collect::<Result<_, _>>()?;
+    change::apply_to(&mut draft, &changes).map_err(|error| invalid(&settings.name, &error))?;
     for delegation in &inner.served {
         delegation.add(&mut draft, zone.origin_key()).map_err(|_| too_much("NS"))?;
     }
     Ok(draft.finish().map_err(|_| too_much("SOA"))?.names)
-}
-
-fn refuse(settings: &ServedZoneSettings, description: String, reason: String) -> NameServerSetupError {
-    NameServerSetupError::InvalidRrSet { zone: settings.name.clone(), rrset: description, reason }
 }
 
 fn soa(soa: &Soa, serial: u32) -> Vec<u8> {

@@ -196,7 +196,7 @@ impl NameServer {
     /// Replaces sets of a zone together. Returns the serial number of the zone when the changes are durable
     /// and visible.
     pub async fn change(&self, zone: &DomainName, changes: Vec<ZoneRrSetChange>) -> Result<u32, ChangeError> {
-        let key = NameKey::from_wire(&WireName::from_name(zone));
+        let key = NameKey::from_name(zone);
         if self.shared.read().served_zone(&key).is_none() {
             return Err(ChangeError::NoZone(zone.clone()));
         }
@@ -225,7 +225,7 @@ impl NameServer {
 
     /// The set with exactly this name and type, without wildcards.
     pub fn rrset(&self, name: &DomainName, rtype: RecordType) -> Option<RrSet> {
-        let key = NameKey::from_wire(&WireName::from_name(name));
+        let key = NameKey::from_name(name);
         let state = self.shared.read();
         let (zone, key) = state.closest_zone(&key)?;
         let set = rrsets::find(zone.sets(key)?, rtype.code())?;
@@ -242,7 +242,7 @@ impl NameServer {
 
     /// How many names below `above` have records in its zone. Stops counting at `max`.
     pub fn count_names_below(&self, above: &DomainName, max: usize) -> usize {
-        let key = NameKey::from_wire(&WireName::from_name(above));
+        let key = NameKey::from_name(above);
         let state = self.shared.read();
         state.closest_zone(&key).map_or(0, |(zone, key)| zone.below(key).take(max).count())
     }
@@ -254,7 +254,7 @@ impl NameServer {
             let (serial, names) = (zone.zone.serial(), zone.zone.name_count());
             zone.name.clone().map(|name| ServedZoneInfo { name, serial, names })
         };
-        state.zones.iter().filter_map(info).collect()
+        state.zones.values().filter_map(info).collect()
     }
 
     /// The serial numbers of all zones. The receiver is notified when one of them changes.

@@ -2,7 +2,7 @@
 //! thread writes it, and only after a change is durable.
 
 use crate::draft::PendingNames;
-use crate::name;
+use crate::name::{self, NameKey, WireName};
 use crate::settings::{KeySettings, TransferPermission};
 use crate::zone::{ZoneContents, is_newer};
 use dynflare_core::name::DomainName;
@@ -19,6 +19,9 @@ const NAME_COST: usize = 48;
 /// The serial number of each zone.
 pub type ZoneSerials = BTreeMap<DomainName, u32>;
 
+/// The changed names of one commit, with the name of their zone.
+pub(crate) type ZoneChanges = Vec<(WireName, PendingNames)>;
+
 /// The zones and keys, shared by all threads.
 pub(crate) struct SharedZoneTable {
     state: RwLock<ZoneTable>,
@@ -26,9 +29,10 @@ pub(crate) struct SharedZoneTable {
 }
 
 /// All zones and keys.
+#[derive(Default)]
 pub(crate) struct ZoneTable {
-    /// Sorted by key, so that the zone of a name is found by removing labels.
-    pub(crate) zones: Vec<AuthoritativeZone>,
+    /// By the keys of their names, so that the zone of a name is found by removing labels.
+    pub(crate) zones: BTreeMap<Box<[u8]>, AuthoritativeZone>,
     pub(crate) keys: Vec<Arc<KeySettings>>,
 }
 
@@ -75,28 +79,10 @@ impl SharedZoneTable {
         self.serials.subscribe()
     }
 
-    /// Makes durable changes visible to readers.
-    pub(crate) fn apply(&self, pending: &BTreeMap<Box<[u8]>, PendingNames>) {
-        let mut changed = Vec::with_capacity(pending.len());
-        {
-            let mut state = self.state.write().unwrap_or_else(PoisonError::into_inner);
-            for (zone, names) in pending {
-                let Some(index) = state.zone_index(zone) else { continue };
-                let served_zone = &mut state.zones[index];
-                served_zone.apply(names);
-                changed.extend(served_zone.name.clone().map(|name| (name, served_zone.zone.serial())));
-            }
-        }
-        self.serials.send_modify(|serials| serials.extend(changed));
-    }
-
-    /// Applies new settings, whose changes must be durable.
-    pub(crate) fn reconfigure(&self, apply_settings: impl FnOnce(&mut ZoneTable)) {
-        let serials = {
-            let mut state = self.state.write().unwrap_or_else(PoisonError::into_inner);
-            apply_settings(&mut state);
-            state.serials()
-        };
+    /// Makes changes visible to readers. They must be durable.
+    pub(crate) fn update(&self, change: impl FnOnce(&mut ZoneTable)) {
+        change(&mut self.state.write().unwrap_or_else(PoisonError::into_inner));
+        let serials = self.read().serials();
         self.serials.send_replace(serials);
     }
 }
@@ -112,34 +98,37 @@ impl ZoneTable {
     /// The closest served zone that contains a name. Returns its contents and the key of the name
     /// relative to it.
     pub(crate) fn closest_zone<'k>(&self, key: &'k [u8]) -> Option<(&ZoneContents, &'k [u8])> {
-        let zone = match self.zones.as_slice() {
-            [zone] => zone.name.as_ref().map(|_| zone)?,
-            _ => {
-                iter::successors(Some(key), |key| name::parent(key)).find_map(|key| self.served_zone(key))?
-            }
-        };
+        let mut keys = iter::successors(Some(key), |key| name::parent(key));
+        let zone = keys.find_map(|key| self.served_zone(key))?;
         Some((&zone.zone, name::relative(key, zone.zone.origin_key())?))
     }
 
     /// The serial number of each served zone.
     pub(crate) fn serials(&self) -> ZoneSerials {
-        let zone = self.zones.iter();
-        zone.filter_map(|zone| Some((zone.name.clone()?, zone.zone.serial()))).collect()
+        self.zones.values().filter_map(|zone| Some((zone.name.clone()?, zone.zone.serial()))).collect()
     }
 
     /// The zone with exactly this key, if it is served.
     pub(crate) fn served_zone(&self, key: &[u8]) -> Option<&AuthoritativeZone> {
-        self.zone_index(key).map(|index| &self.zones[index]).filter(|zone| zone.name.is_some())
+        self.zones.get(key).filter(|zone| zone.name.is_some())
     }
 
-    /// The index of the zone with exactly this key.
-    pub(crate) fn zone_index(&self, key: &[u8]) -> Option<usize> {
-        self.zones.binary_search_by(|zone| zone.zone.origin_key().cmp(key)).ok()
+    /// The zone with this name. If it is missing, an empty one is added, which is not served.
+    pub(crate) fn get_or_add(&mut self, origin: WireName) -> &mut AuthoritativeZone {
+        let key = NameKey::from_wire(&origin).as_ref().into();
+        self.zones.entry(key).or_insert_with(|| AuthoritativeZone::new(ZoneContents::new(origin)))
+    }
+
+    /// Applies changes that are durable.
+    pub(crate) fn apply(&mut self, changes: &ZoneChanges) {
+        for (origin, names) in changes {
+            self.get_or_add(*origin).apply(names);
+        }
     }
 }
 
 impl AuthoritativeZone {
-    pub(crate) fn new(zone: ZoneContents) -> Self {
+    fn new(zone: ZoneContents) -> Self {
         Self { zone, name: None, transfer: Vec::new(), differences: VecDeque::new(), differences_size: 0 }
     }
 

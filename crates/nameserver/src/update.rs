@@ -10,6 +10,7 @@ use crate::rrsets::{self, RecordLimitError, RrSetRef};
 use crate::settings::{DnsUpdateGrant, KeySettings, NameMatcher};
 use crate::zone;
 use std::collections::BTreeMap;
+use std::slice;
 use std::sync::Arc;
 
 /// Types that a key can only change if a grant lists them.
@@ -107,15 +108,12 @@ impl DnsUpdateRequest {
 
     /// Checks that the key may change every name and type that the update affects (§3.3).
     fn check_permission(&self, draft: &ZoneDraft<'_>) -> Result<(), Rcode> {
+        let grants = &self.key_settings.grants;
         for entry in &self.updates {
             let Some(key) = &entry.key else { return Err(Rcode::NotZone) };
             let granted = |rtype| {
                 !UNSUPPORTED.contains(&rtype)
-                    && self
-                        .key_settings
-                        .grants
-                        .iter()
-                        .any(|grant| grant.allows(&entry.name, rtype, entry.class))
+                    && grants.iter().any(|grant| grant.allows(&entry.name, rtype, entry.class))
             };
             let all = if entry.rtype == code::ANY {
                 let sets = draft.sets(key).unwrap_or_default();
@@ -123,8 +121,7 @@ impl DnsUpdateRequest {
                     rrsets::iter(sets).map(|set| set.rtype).filter(|rtype| !stays(key, *rtype));
                 // The name is checked first, so that a key without permission for it cannot find out which
                 // records exist.
-                self.key_settings.grants.iter().any(|grant| grant.names.is_match(&entry.name))
-                    && changed_types.all(granted)
+                grants.iter().any(|grant| grant.names.is_match(&entry.name)) && changed_types.all(granted)
             } else {
                 granted(entry.rtype)
             };
@@ -194,15 +191,12 @@ impl Entry {
             ANY if !stays(key, rtype) => draft.replace_rrset(key, rtype, 0, &[]),
             NONE if rtype != code::SOA => {
                 let Some(set) = draft.rrset(key, rtype) else { return Ok(()) };
-                let mut remaining = self.others(set).peekable();
+                let (ttl, remaining) = (set.ttl, self.others(set));
                 // The last NS record of the zone is not deleted (§3.4.2.4).
-                if remaining.peek().is_none() && stays(key, rtype) {
+                if remaining.is_empty() && stays(key, rtype) {
                     return Ok(());
                 }
-                let sets =
-                    rrsets::replace_set(draft.sets(key).unwrap_or_default(), rtype, set.ttl, remaining)?;
-                draft.replace_name_records(key, sets);
-                Ok(())
+                draft.replace_rrset(key, rtype, ttl, &remaining)
             }
             _ => Ok(()),
         }
@@ -215,30 +209,30 @@ impl Entry {
         let others = rrsets::iter(sets).any(|set| set.rtype != code::CNAME);
         match self.rtype {
             code::CNAME if others => Ok(()),
-            code::CNAME => draft.replace_rrset(key, code::CNAME, self.ttl, &[&self.data]),
+            code::CNAME => draft.replace_rrset(key, code::CNAME, self.ttl, slice::from_ref(&self.data)),
             _ if alias => Ok(()),
             // A delegation cannot be a wildcard (RFC 4592 §4.2), and BIND would reject the zone.
             code::NS if zone::is_wildcard(key) => Ok(()),
             code::SOA => {
                 if key.is_empty() && zone::is_newer(zone::serial_of(&self.data), draft.serial()) {
-                    draft.replace_rrset(key, code::SOA, self.ttl, &[&self.data])?;
+                    draft.replace_rrset(key, code::SOA, self.ttl, slice::from_ref(&self.data))?;
                 }
                 Ok(())
             }
             rtype => {
                 // The whole set gets the new TTL (RFC 2181 §5.2). A value that differs only in case is
                 // replaced.
-                let others = rrsets::find(sets, rtype).into_iter().flat_map(|set| self.others(set));
-                let sets = rrsets::replace_set(sets, rtype, self.ttl, others.chain([self.data.as_slice()]))?;
-                draft.replace_name_records(key, sets);
-                Ok(())
+                let mut records = rrsets::find(sets, rtype).map(|set| self.others(set)).unwrap_or_default();
+                records.push(self.data.clone());
+                draft.replace_rrset(key, rtype, self.ttl, &records)
             }
         }
     }
 
     /// The records of a set of the same type that differ from this one.
-    fn others<'s>(&'s self, set: RrSetRef<'s>) -> impl Iterator<Item = &'s [u8]> {
-        set.records().filter(|data| !rdata::is_equal(self.rtype, data, &self.data))
+    fn others(&self, set: RrSetRef<'_>) -> Vec<Vec<u8>> {
+        let others = set.records().filter(|data| !rdata::is_equal(self.rtype, data, &self.data));
+        others.map(<[u8]>::to_vec).collect()
     }
 }
 
@@ -256,13 +250,14 @@ impl DnsUpdateGrant {
 impl NameMatcher {
     fn is_match(&self, name: &WireName) -> bool {
         let key = NameKey::from_wire(name);
-        let to_key = |name| NameKey::from_wire(&WireName::from_name(name));
+
         match self {
-            Self::Exactly(one) => *key == *to_key(one),
+            Self::Exactly(one) => *key == *NameKey::from_name(one),
             Self::Below { above, except } => {
-                name::is_below(&key, &to_key(above)) && !except.iter().any(|one| *key == *to_key(one))
+                name::is_below(&key, &NameKey::from_name(above))
+                    && !except.iter().any(|one| *key == *NameKey::from_name(one))
             }
-            Self::Within(zone) => name::relative(&key, &to_key(zone)).is_some(),
+            Self::Within(zone) => name::relative(&key, &NameKey::from_name(zone)).is_some(),
         }
     }
 }
