@@ -8,8 +8,8 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_nameserver::net::{DnsListener, DnsListenerSettings, ResponseRateLimits, TcpLimits, bind};
 use dynflare_nameserver::{
-    KeySettings, NameServer, NameServerSettings, ServedZoneSettings, StorageLocation, TsigAlgorithm,
-    TsigHmacKey,
+    DnsUpdateGrant, KeySettings, NameMatcher, NameServer, NameServerSettings, ServedZoneSettings,
+    StorageLocation, TsigAlgorithm, TsigHmacKey,
 };
 use std::error::Error;
 
@@ -36,7 +36,10 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
     let key =
         TsigHmacKey::new(DomainName::parse("k256")?, TsigAlgorithm::Sha256, SECRET).ok_or("no secret")?;
-    let keys = vec![KeySettings::for_zones(key, [&name])];
+    let keys = vec![KeySettings {
+        key,
+        grants: vec![DnsUpdateGrant { names: NameMatcher::Within(name), types: None }],
+    }];
     let server = NameServer::open(NameServerSettings { zones: vec![zone], keys, store })?;
     // The default settings: the rate limiter is active, but exempts loopback addresses.
     let settings = DnsListenerSettings {

@@ -21,6 +21,8 @@ pub(crate) struct AnswerWriter<'o> {
     out: &'o mut Vec<u8>,
     /// Start of the message in `out`.
     start: usize,
+    /// Start of the records in `out`.
+    records_start: usize,
     /// A lower-case name that the message already contains, and its offset. Names that end in it are
     /// compressed.
     anchor: Option<(WireName, usize)>,
@@ -36,7 +38,8 @@ impl<'o> AnswerWriter<'o> {
         out.extend_from_slice(&request.question.name);
         out.extend_from_slice(&request.question.rtype.to_be_bytes());
         out.extend_from_slice(&request.question.class.to_be_bytes());
-        Self { out, start, anchor: None, counts: [1, 0, 0, 0], flags: reply_flags(request.header.flags) }
+        let (records_start, flags) = (out.len(), reply_flags(request.header.flags));
+        Self { out, start, records_start, anchor: None, counts: [1, 0, 0, 0], flags }
     }
 
     /// Compresses names that end in `origin` from here on. `question_name`, the name in the question, must be
@@ -47,10 +50,6 @@ impl<'o> AnswerWriter<'o> {
 
     pub(crate) fn authoritative(&mut self) {
         self.flags |= 0x0400;
-    }
-
-    pub(crate) fn rcode(&mut self, rcode: Rcode) {
-        self.flags = self.flags & !15 | (rcode as u16 & 15);
     }
 
     /// Length of the message so far, in octets.
@@ -135,14 +134,10 @@ impl<'o> AnswerWriter<'o> {
         self.body(section, rtype, ttl, data);
     }
 
-    /// Removes everything after `length`, and restores the section counts of that moment.
-    pub(crate) fn roll_back(&mut self, length: usize, counts: [u16; 4]) {
-        self.out.truncate(self.start + length);
-        self.counts = counts;
-    }
-
-    pub(crate) fn counts(&self) -> [u16; 4] {
-        self.counts
+    /// Removes all records.
+    pub(crate) fn clear_records(&mut self) {
+        self.out.truncate(self.records_start);
+        self.counts = [1, 0, 0, 0];
     }
 
     /// Sets the TC flag (RFC 2181 §9).
@@ -152,7 +147,7 @@ impl<'o> AnswerWriter<'o> {
 
     /// Adds an OPT record if the request had one, and completes the header.
     pub(crate) fn finish(mut self, edns: Option<Edns>, rcode: Rcode) {
-        self.rcode(rcode);
+        self.flags |= rcode as u16 & 15;
         if let Some(edns) = edns {
             let high = (rcode as u16 >> 4).to_be_bytes()[1];
             let flags = if edns.dnssec { 0x80 } else { 0 };
@@ -183,21 +178,13 @@ pub(crate) fn bare(octets: &[u8], rcode: Rcode, out: &mut Vec<u8>) {
     out.extend_from_slice(&[0; 8]);
 }
 
-/// How many sets answer a query of type ANY (RFC 8482 §4.1).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum AnyQueryPolicy {
-    /// Only the first, over UDP: its source address can be forged, so that a large answer would hit a victim.
-    One,
-    /// All of them.
-    All,
-}
-
-/// Answers from a zone that contains the name. `key` is the key of the name, relative to the zone.
+/// Answers from a zone that contains the name. `key` is the key of the name, relative to the zone. A query of type ANY
+/// gets at most `max_sets` sets.
 pub(crate) fn from_zone(
     zone: &ZoneContents,
     request: &ParsedDnsRequest<'_>,
     key: &[u8],
-    any: AnyQueryPolicy,
+    max_sets: usize,
     writer: &mut AnswerWriter<'_>,
 ) -> Rcode {
     let rtype = request.question.rtype;
@@ -207,13 +194,8 @@ pub(crate) fn from_zone(
     let mut owner = HEADER_SIZE;
     let mut followed: Option<NameKey> = None;
     for _ in 0..=MAX_ALIASES {
-        let key = match &followed {
-            None => key,
-            Some(target) => match name::relative(target, zone.origin_key()) {
-                Some(key) => key,
-                None => return Rcode::NoError,
-            },
-        };
+        let key = followed.as_ref().map_or(Some(key), |target| name::relative(target, zone.origin_key()));
+        let Some(key) = key else { return Rcode::NoError };
         let sets = match zone.find(key, rtype) {
             ZoneLookupOutcome::Sets(sets) => sets,
             ZoneLookupOutcome::Cut(cut, servers) => {
@@ -234,10 +216,9 @@ pub(crate) fn from_zone(
             if sets.is_empty() {
                 deny(zone, writer);
             }
-            let limit = if any == AnyQueryPolicy::All { usize::MAX } else { 1 };
-            rrsets::iter(sets)
-                .take(limit)
-                .for_each(|set| writer.write_rrset_with_pointer(1, owner, set, set.ttl));
+            for set in rrsets::iter(sets).take(max_sets) {
+                writer.write_rrset_with_pointer(1, owner, set, set.ttl);
+            }
             return Rcode::NoError;
         }
         if let Some(set) = rrsets::find(sets, rtype) {
@@ -275,10 +256,8 @@ fn refer(zone: &ZoneContents, cut: &[u8], servers: RrSetRef<'_>, writer: &mut An
         let Some(sets) = name::relative(&key, zone.origin_key()).and_then(|key| zone.sets(key)) else {
             continue;
         };
-        for rtype in [code::A, code::AAAA] {
-            if let Some(set) = rrsets::find(sets, rtype) {
-                writer.write_rrset(3, server, set);
-            }
+        for set in rrsets::iter(sets).filter(|set| matches!(set.rtype, code::A | code::AAAA)) {
+            writer.write_rrset(3, server, set);
         }
     }
 }

@@ -10,7 +10,7 @@ use crate::message::{ParsedDnsRequest, Rcode};
 use crate::open::ReconfigurationPlan;
 use crate::settings::{KeySettings, NameServerSetupError, ServedZoneSettings};
 use crate::state::{SharedZoneTable, ZoneChanges, ZoneTable};
-use crate::tsig::{self, TsigSigner};
+use crate::tsig::TsigSigner;
 use crate::update::DnsUpdateRequest;
 use std::collections::BTreeMap;
 use tokio::sync::mpsc::{self, Receiver};
@@ -47,8 +47,7 @@ impl DnsAnswerTemplate {
 
     fn fill(mut self, rcode: Rcode) -> Vec<u8> {
         self.octets[3] |= (rcode as u16).to_be_bytes()[1] & 15;
-        self.signing.set_time(tsig::now());
-        self.signing.sign(&mut self.octets, 0);
+        self.signing.sign_now(&mut self.octets);
         self.octets
     }
 }

@@ -67,7 +67,8 @@ fn sender() -> KeySettings {
         names: NameMatcher::Within(name("example.org")),
         types: Some((0..=u16::MAX).collect()),
     };
-    KeySettings { key: TsigHmacKey::of(name("key"), TsigAlgorithm::Sha256, b"secret"), grants: vec![all] }
+    let key = TsigHmacKey::new(name("key"), TsigAlgorithm::Sha256, b"secret").expect("a secret");
+    KeySettings { key, grants: vec![all] }
 }
 
 /// The answer must be a complete message that belongs to the request.

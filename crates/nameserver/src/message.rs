@@ -3,6 +3,7 @@
 //!
 //! Other modules decide whether a request is permitted and how it is answered.
 
+use crate::counted::{take, take_fixed};
 use crate::edns_options;
 use crate::name::WireName;
 use crate::rdata::code;
@@ -109,19 +110,12 @@ pub(crate) struct DnsMessageRecord {
 impl DnsMessageRecord {
     pub(crate) fn read(octets: &[u8], start: usize) -> Option<Self> {
         let (name, at) = WireName::read(octets, start)?;
-        let fixed = octets.get(at..)?.first_chunk::<10>()?;
-        let [t0, t1, c0, c1, l0, l1, l2, l3, d0, d1] = *fixed;
-        let from = at + 10;
-        let to = from + usize::from(u16::from_be_bytes([d0, d1]));
-        (to <= octets.len()).then_some(Self {
-            name,
-            rtype: u16::from_be_bytes([t0, t1]),
-            class: u16::from_be_bytes([c0, c1]),
-            ttl: u32::from_be_bytes([l0, l1, l2, l3]),
-            start,
-            data_start: from,
-            data_end: to,
-        })
+        let mut rest = octets.get(at..)?;
+        let [rtype, class] = [take_fixed(&mut rest)?, take_fixed(&mut rest)?].map(u16::from_be_bytes);
+        let ttl = u32::from_be_bytes(take_fixed(&mut rest)?);
+        let length = take(&mut rest)?.len();
+        let data_end = octets.len() - rest.len();
+        Some(Self { name, rtype, class, ttl, start, data_start: data_end - length, data_end })
     }
 }
 
@@ -148,38 +142,34 @@ impl<'m> ParsedDnsRequest<'m> {
         let (rtype, class) = (u16::from_be_bytes([t0, t1]), u16::from_be_bytes([c0, c1]));
         let question = QuestionSection { name, rtype, class, end: at + 4 };
         let mut request = Self { octets, header, question, edns: None, tsig: None };
-        request.walk().then_some(request)
+        request.read_records()?;
+        Some(request)
     }
 
-    fn walk(&mut self) -> bool {
+    /// Checks all records, and notes those for EDNS and TSIG.
+    fn read_records(&mut self) -> Option<()> {
         let mut at = self.question.end;
         for section in 1..4 {
+            let additional = section == 3;
             for _ in 0..self.header.counts[section] {
                 // No record may follow the TSIG record.
-                let Some(record) = DnsMessageRecord::read(self.octets, at).filter(|_| self.tsig.is_none())
-                else {
-                    return false;
-                };
+                let record = DnsMessageRecord::read(self.octets, at).filter(|_| self.tsig.is_none())?;
                 at = record.data_end;
-                let additional = section == 3;
                 match record.rtype {
+                    code::OPT if !additional || self.edns.is_some() || record.name.len() != 1 => return None,
                     code::OPT => {
-                        let options = &self.octets[record.data_start..record.data_end];
-                        if !additional || self.edns.is_some() || record.name.len() != 1 {
-                            return false;
-                        }
                         let [_, version, flags, _] = record.ttl.to_be_bytes();
                         let dnssec = flags & 0x80 != 0;
-                        let has_valid_options = edns_options::are_valid(options);
+                        let has_valid_options = edns_options::are_valid(&self.octets[record.data_start..at]);
                         self.edns = Some(Edns { payload: record.class, version, dnssec, has_valid_options });
                     }
-                    code::TSIG if !additional || record.class != ANY || record.ttl != 0 => return false,
+                    code::TSIG if !additional || record.class != ANY || record.ttl != 0 => return None,
                     code::TSIG => self.tsig = Some(record),
                     _ => {}
                 }
             }
         }
-        at == self.octets.len()
+        (at == self.octets.len()).then_some(())
     }
 
     /// The records of a section of an update: prerequisites (1) or updates (2).

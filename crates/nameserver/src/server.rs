@@ -1,10 +1,11 @@
 //! The name server: answers requests, and lets the rest of the program read and change its zones.
 
-use crate::answer::{self, AnswerWriter, AnyQueryPolicy, PAYLOAD};
+use crate::answer::{self, AnswerWriter, PAYLOAD};
 use crate::change::{ChangeError, EncodedRrSetChange, ZoneRrSetChange};
 use crate::commit::{
     self, DnsAnswerTemplate, MAX_WAITING, PreparedDnsUpdate, ZoneWriterCommand, ZoneWriterJob,
 };
+use crate::joined_thread::JoinedThread;
 use crate::message::{self, ParsedDnsRequest, Rcode};
 use crate::name::{self, NameKey, WireName};
 use crate::open;
@@ -20,7 +21,6 @@ use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::{Arc, RwLockReadGuard};
-use std::thread::{self, JoinHandle};
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 
 /// The transport over which a request arrived.
@@ -56,19 +56,8 @@ pub struct NameServer {
     /// The slots for transfers.
     transfers: Arc<Semaphore>,
     jobs: mpsc::Sender<ZoneWriterCommand>,
-    _committer: Arc<Committer>,
-}
-
-/// The thread that changes zones.
-struct Committer(Option<JoinHandle<()>>);
-
-impl Drop for Committer {
-    fn drop(&mut self) {
-        if let Some(thread) = self.0.take().filter(|thread| thread.thread().id() != thread::current().id()) {
-            // The store is closed when this returns.
-            thread.join().ok();
-        }
-    }
+    /// The store is closed when this thread has ended.
+    _committer: Arc<JoinedThread>,
 }
 
 /// The current state of a zone.
@@ -89,12 +78,10 @@ impl NameServer {
         let shared = Arc::new(SharedZoneTable::new(state));
         let (jobs, waiting) = mpsc::channel(MAX_WAITING);
         let writer_state = Arc::clone(&shared);
-        let thread = thread::Builder::new()
-            .name("dns-commit".to_owned())
-            .spawn(move || commit::run_zone_writer(&writer_state, journal, waiting))
-            .map_err(NameServerSetupError::Thread)?;
+        let write = move || commit::run_zone_writer(&writer_state, journal, waiting);
+        let committer = JoinedThread::spawn("dns-commit", write).map_err(NameServerSetupError::Thread)?;
         let transfers = Arc::new(Semaphore::new(MAX_TRANSFERS));
-        Ok(Self { shared, transfers, jobs, _committer: Arc::new(Committer(Some(thread))) })
+        Ok(Self { shared, transfers, jobs, _committer: Arc::new(committer) })
     }
 
     /// The state that all threads read.
@@ -299,11 +286,11 @@ impl RequestContext<'_> {
     ) -> DnsRequestOutcome {
         let start = out.len();
         let mut writer = AnswerWriter::answering(&self.request, out);
-        let (length, counts) = (writer.len(), writer.counts());
+
         let rcode = fill(&mut writer);
         if writer.len() > self.room() {
             // Truncated before signing. The client repeats the query over TCP.
-            writer.roll_back(length, counts);
+            writer.clear_records();
             writer.truncated();
         }
         writer.finish(self.request.edns, rcode);
@@ -328,14 +315,13 @@ fn datagram(
     context: &RequestContext<'_>,
     writer: &mut AnswerWriter<'_>,
 ) -> Rcode {
-    let (length, counts) = (writer.len(), writer.counts());
     writer.anchor(&context.request.question.name, origin);
     writer.authoritative();
     for record in records {
         record.write(writer, origin);
     }
     if writer.len() > context.room() {
-        writer.roll_back(length, counts);
+        writer.clear_records();
         records[0].write(writer, origin);
     }
     Rcode::NoError
@@ -362,6 +348,7 @@ fn query(state: &ZoneTable, context: &RequestContext<'_>, writer: &mut AnswerWri
             (zone, key) = (above, name::relative(&name_key, above.origin_key()).unwrap_or_default());
         }
     }
-    let any = if context.transport == DnsTransport::Tcp { AnyQueryPolicy::All } else { AnyQueryPolicy::One };
-    answer::from_zone(zone, request, key, any, writer)
+    // The source address of a datagram can be forged, so that a large answer to ANY would hit a victim (RFC 8482 §4.1).
+    let max_sets = if context.transport == DnsTransport::Tcp { usize::MAX } else { 1 };
+    answer::from_zone(zone, request, key, max_sets, writer)
 }

@@ -4,7 +4,6 @@ use crate::tsig::TsigHmacKey;
 use dynflare_core::address::Prefix;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSet;
-use dynflare_presentation::TsigAlgorithm;
 use std::net::IpAddr;
 use std::path::PathBuf;
 
@@ -188,21 +187,5 @@ impl TransferPermission {
         let address = self.from.is_none_or(|prefix| prefix.contains(from.to_canonical()));
         // A permission without conditions would by mistake permit everyone, so it permits no one.
         key && address && (self.key.is_some() || self.from.is_some())
-    }
-}
-
-impl KeySettings {
-    /// A key that can change all names of these zones, for the default types of a grant.
-    pub fn for_zones<'z>(key: TsigHmacKey, zones: impl IntoIterator<Item = &'z DomainName>) -> Self {
-        let grant =
-            |zone: &DomainName| DnsUpdateGrant { names: NameMatcher::Within(zone.clone()), types: None };
-        Self { key, grants: zones.into_iter().map(grant).collect() }
-    }
-}
-
-impl TsigHmacKey {
-    /// Creates a key from the bytes of its secret. `None` if the secret is empty.
-    pub fn new(name: DomainName, algorithm: TsigAlgorithm, secret: &[u8]) -> Option<Self> {
-        (!secret.is_empty()).then(|| Self::of(name, algorithm, secret))
     }
 }

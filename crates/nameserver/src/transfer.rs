@@ -2,12 +2,12 @@
 
 use crate::answer::AnswerWriter;
 use crate::counted;
-use crate::message::{IN, ParsedDnsRequest, QUERY, Rcode};
+use crate::message::{Edns, IN, ParsedDnsRequest, QUERY, Rcode};
 use crate::name;
 use crate::rdata::code;
 use crate::rrsets::{self, RrSetRef};
-use crate::state::{AuthoritativeZone, NameChange};
-use crate::tsig::{self, TsigSigner};
+use crate::state::AuthoritativeZone;
+use crate::tsig::TsigSigner;
 use crate::zone;
 use std::iter::Peekable;
 use tokio::sync::OwnedSemaphorePermit;
@@ -24,8 +24,8 @@ pub(crate) const MAX_TRANSFERS: usize = 16;
 pub struct Transfer {
     /// Header and question section of the request.
     request_head: Vec<u8>,
-    /// Whether the answers have an OPT record.
-    edns: bool,
+    /// For the OPT record of the answers.
+    edns: Option<Edns>,
     origin: name::WireName,
     records: Peekable<TransferRecords>,
     signing: Option<TsigSigner>,
@@ -66,7 +66,7 @@ impl Transfer {
         request_head[6..12].fill(0);
         Self {
             request_head,
-            edns: request.edns.is_some(),
+            edns: request.edns.map(|edns| Edns { dnssec: false, ..edns }),
             origin: *zone.zone.origin(),
             records: records.peekable(),
             signing,
@@ -79,33 +79,23 @@ impl Iterator for Transfer {
     type Item = Vec<u8>;
 
     fn next(&mut self) -> Option<Vec<u8>> {
-        self.records.peek()?;
+        let first = self.records.next()?;
         let mut out = Vec::with_capacity(MESSAGE_SIZE + 512);
         let request = ParsedDnsRequest::read(&self.request_head).expect("invariant: it was read before");
-        let edns = self.edns.then_some(crate::message::Edns {
-            payload: 0,
-            version: 0,
-            dnssec: false,
-            has_valid_options: true,
-        });
         let mut writer = AnswerWriter::answering(&request, &mut out);
         writer.anchor(&request.question.name, &self.origin);
         writer.authoritative();
-        while writer.len() < MESSAGE_SIZE {
-            // A name and therefore a record takes 60,000 octets at most, so a single record always fits into
-            // a message.
-            let space = MESSAGE_SIZE - writer.len();
-            let first = writer.counts()[1] == 0;
-            let Some(record) = self.records.next_if(|record| first || record.data.len() + 300 < space) else {
-                break;
-            };
+        // A name and therefore a record takes 60,000 octets at most, so a single record always fits into a message.
+        first.write(&mut writer, &self.origin);
+        while let Some(record) =
+            self.records.next_if(|record| writer.len() + record.data.len() + 300 < MESSAGE_SIZE)
+        {
             record.write(&mut writer, &self.origin);
         }
-        writer.finish(edns, Rcode::NoError);
+        writer.finish(self.edns, Rcode::NoError);
         if let Some(signing) = &mut self.signing {
             // A long transfer lasts longer than a signature is valid.
-            signing.set_time(tsig::now());
-            signing.sign(&mut out, 0);
+            signing.sign_now(&mut out);
         }
         Some(out)
     }
@@ -113,7 +103,12 @@ impl Iterator for Transfer {
 
 /// The SOA record of a zone.
 pub(crate) fn soa(zone: &AuthoritativeZone) -> Option<TransferRecord> {
-    zone.zone.soa().map(|soa| TransferRecord::of(&[], soa, soa.first()))
+    soa_in(zone.zone.sets(&[])?)
+}
+
+/// The SOA record among the sets of a zone's own name.
+fn soa_in(sets: &[u8]) -> Option<TransferRecord> {
+    rrsets::find(sets, code::SOA).map(|soa| TransferRecord::of(&[], soa, soa.first()))
 }
 
 /// The whole zone between two copies of its SOA record (RFC 5936 §2.2). Reads from a copy in one piece of
@@ -130,9 +125,7 @@ pub(crate) fn whole(zone: &AuthoritativeZone) -> Option<TransferRecords> {
         let mut rest = &copy[at..];
         let (key, sets) = (counted::take(&mut rest)?, counted::take(&mut rest)?);
         at = copy.len() - rest.len();
-        let mut records = Vec::new();
-        push_missing(&mut records, key, sets, &[]);
-        Some(records)
+        Some(missing(key, sets, &[]))
     });
     Some(Box::new(std::iter::once(first).chain(names.flatten()).chain(std::iter::once(last))))
 }
@@ -148,39 +141,27 @@ pub(crate) fn since(zone: &AuthoritativeZone, serial: u32) -> Option<Vec<Transfe
     let first = zone.differences.iter().position(|difference| difference.from == serial)?;
     for difference in zone.differences.iter().skip(first) {
         let apex = difference.names.iter().find(|name| name.key.is_empty())?;
-        for (side, other_side) in [(old as Side, new as Side), (new, old)] {
-            let soa = rrsets::find(side(apex), code::SOA)?;
-            records.push(TransferRecord::of(&[], soa, soa.first()));
-            for name in &difference.names {
-                push_missing(&mut records, &name.key, side(name), other_side(name));
-            }
-        }
+        // The deleted records follow the old SOA record, and the added ones follow the new one.
+        records.push(soa_in(&apex.old)?);
+        records.extend(difference.names.iter().flat_map(|name| missing(&name.key, &name.old, &name.new)));
+        records.push(soa_in(&apex.new)?);
+        records.extend(difference.names.iter().flat_map(|name| missing(&name.key, &name.new, &name.old)));
     }
     records.push(soa(zone)?);
     Some(records)
 }
 
-type Side = fn(&NameChange) -> &[u8];
-
-fn old(name: &NameChange) -> &[u8] {
-    &name.old
-}
-
-fn new(name: &NameChange) -> &[u8] {
-    &name.new
-}
-
-/// Adds the records of one side that the other side does not have, except the SOA record. A record with
+/// The records of one side that the other side does not have, except the SOA record. A record with
 /// another TTL counts as a different one.
-fn push_missing(records: &mut Vec<TransferRecord>, key: &[u8], present: &[u8], other: &[u8]) {
+fn missing(key: &[u8], present: &[u8], other: &[u8]) -> Vec<TransferRecord> {
+    let mut records = Vec::new();
     for set in rrsets::iter(present).filter(|set| set.rtype != code::SOA) {
         let current = rrsets::find(other, set.rtype).filter(|current| current.ttl == set.ttl);
-        for data in set.records() {
-            if !current.is_some_and(|current| current.records().any(|one| one == data)) {
-                records.push(TransferRecord::of(key, set, data));
-            }
-        }
+        let is_missing =
+            |data: &&[u8]| !current.is_some_and(|current| current.records().any(|one| one == *data));
+        records.extend(set.records().filter(is_missing).map(|data| TransferRecord::of(key, set, data)));
     }
+    records
 }
 
 /// The serial number of the client's copy, from the SOA record in the authority section (RFC 1995 §3).

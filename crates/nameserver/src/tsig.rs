@@ -40,7 +40,8 @@ impl PartialEq for TsigHmacKey {
 impl Eq for TsigHmacKey {}
 
 impl TsigHmacKey {
-    pub(crate) fn of(name: DomainName, algorithm: TsigAlgorithm, secret: &[u8]) -> Self {
+    /// Creates a key from the bytes of its secret. `None` if the secret is empty.
+    pub fn new(name: DomainName, algorithm: TsigAlgorithm, secret: &[u8]) -> Option<Self> {
         let wire = WireName::from_name(&name).lower();
         let hmac_algorithm = match algorithm {
             TsigAlgorithm::Sha256 => hmac::HMAC_SHA256,
@@ -48,7 +49,12 @@ impl TsigHmacKey {
             TsigAlgorithm::Sha512 => hmac::HMAC_SHA512,
             TsigAlgorithm::Sha1 => hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY,
         };
-        Self { name, wire, algorithm, secret: hmac::Key::new(hmac_algorithm, secret) }
+        (!secret.is_empty()).then(|| Self {
+            name,
+            wire,
+            algorithm,
+            secret: hmac::Key::new(hmac_algorithm, secret),
+        })
     }
 
     /// Length of a signature, in octets.
@@ -63,44 +69,46 @@ impl TsigHmacKey {
 }
 
 /// Errors in a TSIG record (IANA registry "TSIG Error").
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[repr(u16)]
-pub(crate) enum TsigError {
-    None = 0,
-    BadSig = 16,
-    BadKey = 17,
-    BadTime = 18,
-    BadTrunc = 22,
-}
+const NO_ERROR: u16 = 0;
+const BAD_SIG: u16 = 16;
+const BAD_KEY: u16 = 17;
+const BAD_TIME: u16 = 18;
+const BAD_TRUNC: u16 = 22;
 
 /// The data of a TSIG record (§4.2).
-struct TsigRdata<'m> {
+#[derive(Clone)]
+struct TsigRdata {
     algorithm: WireName,
     time: u64,
     fudge: u16,
-    mac: &'m [u8],
+    mac: Vec<u8>,
     id: u16,
     error: u16,
-    other: &'m [u8],
+    other: Vec<u8>,
 }
 
-impl<'m> TsigRdata<'m> {
-    fn read(octets: &'m [u8], record: &DnsMessageRecord) -> Option<Self> {
+impl TsigRdata {
+    /// The data of a record that has no signature yet.
+    fn unsigned(algorithm: WireName, id: u16, time: u64) -> Self {
+        Self { algorithm, time, fudge: FUDGE, mac: Vec::new(), id, error: NO_ERROR, other: Vec::new() }
+    }
+
+    fn read(octets: &[u8], record: &DnsMessageRecord) -> Option<Self> {
         let (algorithm, at) = WireName::read(octets, record.data_start)?;
         let mut rest = octets.get(at..record.data_end)?;
         let time = take_fixed::<6>(&mut rest)?.iter().fold(0, |time, octet| time << 8 | u64::from(*octet));
         let fudge = u16::from_be_bytes(take_fixed(&mut rest)?);
-        let mac = take(&mut rest)?;
+        let mac = take(&mut rest)?.to_vec();
         let [id, error] = [take_fixed(&mut rest)?, take_fixed(&mut rest)?].map(u16::from_be_bytes);
-        let other = take(&mut rest)?;
+        let other = take(&mut rest)?.to_vec();
         rest.is_empty().then_some(Self { algorithm, time, fudge, mac, id, error, other })
     }
 
     fn encode(&self) -> Vec<u8> {
         let mut data = [&*self.algorithm, &self.time.to_be_bytes()[2..], &self.fudge.to_be_bytes()].concat();
-        push(&mut data, self.mac);
+        push(&mut data, &self.mac);
         data.extend([self.id, self.error].map(u16::to_be_bytes).as_flattened());
-        push(&mut data, self.other);
+        push(&mut data, &self.other);
         data
     }
 
@@ -124,7 +132,7 @@ impl<'m> TsigRdata<'m> {
             // The TSIG variables (§4.3.3).
             let (class, ttl, error) = (&ANY.to_be_bytes(), &[0; 4], &self.error.to_be_bytes());
             signed.extend([&*key.wire, class, ttl, key.algorithm.wire(), time, fudge, error].concat());
-            push(&mut signed, self.other);
+            push(&mut signed, &self.other);
         } else {
             signed.extend([time, fudge].concat());
         }
@@ -143,7 +151,7 @@ impl<'m> TsigRdata<'m> {
         let mut unsigned = message.octets[..record.start].to_vec();
         unsigned[10..HEADER_SIZE].copy_from_slice(&(message.header.counts[3] - 1).to_be_bytes());
         let expected = self.signature(key, previous_mac, &unsigned, true);
-        !differs(&expected.as_ref()[..self.mac.len()], self.mac)
+        !differs(&expected.as_ref()[..self.mac.len()], &self.mac)
     }
 }
 
@@ -151,17 +159,11 @@ impl<'m> TsigRdata<'m> {
 #[derive(Clone)]
 pub(crate) struct TsigSigner {
     owner: WireName,
-    algorithm: WireName,
     /// `None` if the answer cannot be signed: the key is unknown or the signature is wrong.
     key: Option<TsigHmacKey>,
-    /// The previous signature: the one of the request, then the one of the last message.
-    previous_mac: Vec<u8>,
-    error: TsigError,
-    /// The signing time of the answer. With BADTIME, the time of the request (§5.2.3).
-    time: u64,
-    /// The time of the server, only with BADTIME.
-    clock: Option<u64>,
-    id: u16,
+    /// The data of the next record, with the previous signature: the one of the request, then the one of the last
+    /// message.
+    fields: TsigRdata,
     /// Whether the next message is the first of the answer. Later messages of a transfer only sign the time
     /// (§5.3.1).
     first: bool,
@@ -185,41 +187,29 @@ pub(crate) fn check<'k>(
 ) -> TsigVerification {
     let Some(record) = &request.tsig else { return TsigVerification::Malformed };
     let Some(fields) = TsigRdata::read(request.octets, record) else { return TsigVerification::Malformed };
-    let mut signing = TsigSigner {
-        owner: record.name,
-        algorithm: fields.algorithm,
-        key: None,
-        previous_mac: Vec::new(),
-        error: TsigError::BadKey,
-        time: fields.time,
-        clock: None,
-        id: fields.id,
-        first: true,
-    };
+    let answer = TsigRdata::unsigned(fields.algorithm, fields.id, fields.time);
+    let mut signer = TsigSigner { owner: record.name, key: None, fields: answer, first: true };
     let found = keys.enumerate().find(|(_, key)| fields.is_for(key, &record.name));
-    let Some((number, key)) = found else { return TsigVerification::Refused(signing) };
+    let Some((number, key)) = found else { return signer.refuse(BAD_KEY) };
     let full_length = key.signature_length();
     if fields.mac.len() > full_length || fields.mac.len() < (full_length / 2).max(10) {
         return TsigVerification::Malformed;
     }
     if !fields.is_signed(key, &[], request, record) {
-        signing.error = TsigError::BadSig;
-        return TsigVerification::Refused(signing);
+        return signer.refuse(BAD_SIG);
     }
-    signing.key = Some(key.clone());
-    signing.previous_mac = fields.mac.to_vec();
+    signer.key = Some(key.clone());
+    signer.fields.mac.clone_from(&fields.mac);
     if now.abs_diff(fields.time) > u64::from(fields.fudge) {
-        signing.error = TsigError::BadTime;
-        signing.clock = Some(now);
-        return TsigVerification::Refused(signing);
+        // The answer has the time of the request, and that of the server as its other data (§5.2.3).
+        signer.fields.other = now.to_be_bytes()[2..].to_vec();
+        return signer.refuse(BAD_TIME);
     }
-    signing.time = now;
+    signer.fields.time = now;
     if fields.mac.len() < full_length {
-        signing.error = TsigError::BadTrunc;
-        return TsigVerification::Refused(signing);
+        return signer.refuse(BAD_TRUNC);
     }
-    signing.error = TsigError::None;
-    TsigVerification::Verified(number, signing)
+    TsigVerification::Verified(number, signer)
 }
 
 /// The current time, in seconds since 1970.
@@ -233,36 +223,35 @@ fn differs(one: &[u8], other: &[u8]) -> bool {
 }
 
 impl TsigSigner {
+    fn refuse(mut self, error: u16) -> TsigVerification {
+        self.fields.error = error;
+        TsigVerification::Refused(self)
+    }
+
     /// Length of the TSIG record, in octets.
     pub(crate) fn room(&self) -> usize {
         let mac = self.key.as_ref().map_or(0, TsigHmacKey::signature_length);
-        // Type, class, TTL, length; time, fudge, length, ID, error, length; the time of the server.
-        self.owner.len() + 10 + self.algorithm.len() + 16 + mac + if self.clock.is_some() { 6 } else { 0 }
+        // Type, class, TTL, length; time, fudge, length, ID, error, length.
+        self.owner.len() + 10 + self.fields.algorithm.len() + 16 + mac + self.fields.other.len()
     }
 
-    /// Sets the signing time, for a message that is signed later than its request was verified. After an
-    /// error, the signature keeps the time of the request.
-    pub(crate) fn set_time(&mut self, now: u64) {
-        if self.error == TsigError::None {
-            self.time = now;
-        }
+    /// Signs a message with the current time, because the time of its request may no longer be valid.
+    pub(crate) fn sign_now(&mut self, message: &mut Vec<u8>) {
+        self.fields.time = now();
+        self.sign(message, 0);
     }
 
     /// Signs the message that begins at `start`, by adding its TSIG record.
     pub(crate) fn sign(&mut self, out: &mut Vec<u8>, start: usize) {
-        let other = self.clock.map(u64::to_be_bytes);
-        let other = other.as_ref().map_or(&[][..], |clock| &clock[2..]);
-        let (algorithm, error) = (self.algorithm, self.error as u16);
-        let fields =
-            TsigRdata { algorithm, time: self.time, fudge: FUDGE, mac: &[], id: self.id, error, other };
-        let mac =
-            self.key.as_ref().map(|key| fields.signature(key, &self.previous_mac, &out[start..], self.first));
-        let mac = mac.map_or_else(Vec::new, |mac| mac.as_ref().to_vec());
+        if let Some(key) = &self.key {
+            let mac = self.fields.signature(key, &self.fields.mac, &out[start..], self.first);
+            self.fields.mac = mac.as_ref().to_vec();
+        }
         out.extend([&*self.owner, &code::TSIG.to_be_bytes(), &ANY.to_be_bytes(), &[0; 4]].concat());
-        push(out, &TsigRdata { mac: &mac, ..fields }.encode());
+        push(out, &self.fields.encode());
         let count = u16::from_be_bytes([out[start + 10], out[start + 11]]) + 1;
         out[start + 10..start + HEADER_SIZE].copy_from_slice(&count.to_be_bytes());
-        self.previous_mac = mac;
+
         self.first = false;
     }
 }

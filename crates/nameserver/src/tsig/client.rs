@@ -1,25 +1,17 @@
 //! The client side of TSIG: signs outgoing requests and verifies their answers.
 
-use super::{TsigError, TsigHmacKey, TsigRdata, TsigSigner};
+use super::{TsigHmacKey, TsigRdata, TsigSigner};
 use crate::message::ParsedDnsRequest;
 use crate::name::WireName;
 
 /// Signs a request by adding its TSIG record. `now` is in seconds since 1970. Returns the signature, which is
 /// needed to verify the answer.
 pub(crate) fn sign_request(key: &TsigHmacKey, octets: &mut Vec<u8>, now: u64) -> Vec<u8> {
-    let mut signing = TsigSigner {
-        owner: key.wire,
-        algorithm: WireName::read(key.algorithm.wire(), 0).expect("invariant: a constant name").0,
-        key: Some(key.clone()),
-        previous_mac: Vec::new(),
-        error: TsigError::None,
-        time: now,
-        clock: None,
-        id: u16::from_be_bytes([octets[0], octets[1]]),
-        first: true,
-    };
-    signing.sign(octets, 0);
-    signing.previous_mac
+    let algorithm = WireName::read(key.algorithm.wire(), 0).expect("invariant: a constant name").0;
+    let fields = TsigRdata::unsigned(algorithm, u16::from_be_bytes([octets[0], octets[1]]), now);
+    let mut signer = TsigSigner { owner: key.wire, key: Some(key.clone()), fields, first: true };
+    signer.sign(octets, 0);
+    signer.fields.mac
 }
 
 /// Whether an answer has a valid signature for the request with the signature `mac` (RFC 8945 §5.3).
@@ -59,25 +51,24 @@ mod tests {
         let one = key(b"secret");
         assert_eq!(one, key(b"secret"));
         assert_ne!(one, key(b"another"));
-        assert_ne!(one, TsigHmacKey::of(name("k.example.net"), TsigAlgorithm::Sha256, b"secret"));
-        assert_ne!(one, TsigHmacKey::of(name("k.example.org"), TsigAlgorithm::Sha512, b"secret"));
+        assert_ne!(
+            one,
+            TsigHmacKey::new(name("k.example.net"), TsigAlgorithm::Sha256, b"secret").expect("a secret")
+        );
+        assert_ne!(
+            one,
+            TsigHmacKey::new(name("k.example.org"), TsigAlgorithm::Sha512, b"secret").expect("a secret")
+        );
     }
 
     #[test]
     fn the_other_data_of_a_request_is_signed() {
         let key = key(b"secret");
         let mut request = message(0x24);
-        let mut signer = TsigSigner {
-            owner: key.wire,
-            algorithm: WireName::read(key.algorithm.wire(), 0).expect("a constant name").0,
-            key: Some(key.clone()),
-            previous_mac: Vec::new(),
-            error: TsigError::None,
-            time: NOW,
-            clock: Some(NOW),
-            id: 0x0707,
-            first: true,
-        };
+        let algorithm = WireName::read(key.algorithm.wire(), 0).expect("a constant name").0;
+        let fields =
+            TsigRdata { other: vec![1, 2, 3, 4, 5, 6], ..TsigRdata::unsigned(algorithm, 0x0707, NOW) };
+        let mut signer = TsigSigner { owner: key.wire, key: Some(key.clone()), fields, first: true };
         signer.sign(&mut request, 0);
         let is_valid = |octets: &[u8]| {
             let read = ParsedDnsRequest::read(octets).expect("well-formed");

@@ -6,7 +6,8 @@ use domain::base::{Message, Name};
 use domain::rdata::tsig::Time48;
 use domain::tsig::{self, ClientTransaction};
 use dynflare_nameserver::{
-    DnsRequestOutcome, DnsTransport, KeySettings, NameServer, TsigAlgorithm, TsigHmacKey,
+    DnsRequestOutcome, DnsTransport, DnsUpdateGrant, KeySettings, NameMatcher, NameServer, TsigAlgorithm,
+    TsigHmacKey,
 };
 use std::str::FromStr;
 use std::sync::Arc;
@@ -17,7 +18,10 @@ pub(crate) const SECRET: &[u8] = b"thirty-two octets for the tests!";
 /// The server's settings for a key that can change all of example.org.
 pub(crate) fn key(text: &str, algorithm: TsigAlgorithm) -> KeySettings {
     let key = TsigHmacKey::new(name(text), algorithm, SECRET).expect("a secret");
-    KeySettings::for_zones(key, [&name("example.org")])
+    KeySettings {
+        key,
+        grants: vec![DnsUpdateGrant { names: NameMatcher::Within(name("example.org")), types: None }],
+    }
 }
 
 /// The client's side of a key.

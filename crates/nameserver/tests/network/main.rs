@@ -16,8 +16,8 @@ use dynflare_nameserver::net::{
     DnsListener, DnsListenerSettings, ResponseRateLimits, SecondaryServer, Sockets, TcpLimits, bind,
 };
 use dynflare_nameserver::{
-    KeySettings, NameServer, NameServerSettings, ServedZoneSettings, StorageLocation, TransferPermission,
-    TsigAlgorithm, TsigHmacKey, ZoneRrSetChange,
+    DnsUpdateGrant, KeySettings, NameMatcher, NameServer, NameServerSettings, ServedZoneSettings,
+    StorageLocation, TransferPermission, TsigAlgorithm, TsigHmacKey, ZoneRrSetChange,
 };
 use dynflare_testkit::nameserver::KEYS;
 use std::net::SocketAddr;
@@ -58,7 +58,10 @@ pub(crate) fn name_server() -> NameServer {
     ];
     let mut whoami = ServedZoneSettings::new(name(WHOAMI), name("ns1.dyn.example.org"));
     whoami.soa.minimum = 0;
-    let keys = vec![KeySettings::for_zones(key(), [&name(ZONE)])];
+    let keys = vec![KeySettings {
+        key: key(),
+        grants: vec![DnsUpdateGrant { names: NameMatcher::Within(name(ZONE)), types: None }],
+    }];
     NameServer::open(NameServerSettings { zones: vec![zone, whoami], keys, store: StorageLocation::Memory })
         .expect("it opens")
 }
