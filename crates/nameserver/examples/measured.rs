@@ -44,10 +44,10 @@ fn main() -> Result<(), Box<dyn Error>> {
     // The default settings: the rate limiter is active, but exempts loopback addresses.
     let settings = DnsListenerSettings {
         rate: Some(ResponseRateLimits::default()),
-        whoami: vec![DomainName::parse("whoami.dyn.example.org")?],
+        whoami: Some(DomainName::parse("whoami.dyn.example.org")?),
+        secondaries: Vec::new(),
     };
-    let _server =
-        DnsListener::start(server, bind(&[address])?, TcpLimits::default(), (settings, Vec::new()))?;
+    let _server = DnsListener::start(server, bind(&[address])?, TcpLimits::default(), settings)?;
     loop {
         std::thread::park();
     }

@@ -4,11 +4,11 @@ use crate::tsig::TsigHmacKey;
 use dynflare_core::address::Prefix;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSet;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 
 /// All settings of a name server.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NameServerSettings {
     /// The zones that it answers for.
     pub zones: Vec<ServedZoneSettings>,
@@ -75,6 +75,17 @@ pub struct TransferPermission {
     pub key: Option<DomainName>,
     /// The network from which the request must come.
     pub from: Option<Prefix>,
+}
+
+/// A server that transfers zones from this one and is notified of changes.
+#[derive(Clone, Debug)]
+pub struct SecondaryServer {
+    /// Its address.
+    pub address: SocketAddr,
+    /// The zones for which it is notified.
+    pub zones: Vec<DomainName>,
+    /// The key that signs the notifications.
+    pub key: Option<TsigHmacKey>,
 }
 
 /// A key and what it can change.

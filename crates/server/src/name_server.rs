@@ -20,7 +20,7 @@ use dynflare_nameserver::{
 };
 use std::io;
 use std::net::{IpAddr, SocketAddr, TcpListener, UdpSocket};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 /// The TTL of the records of the server itself, in seconds.
@@ -29,32 +29,14 @@ const HOST_TTL: u32 = 3600;
 /// The current name server. New options can replace it. Cheap to clone.
 pub type CurrentNameServer = Arc<ArcSwap<NameServer>>;
 
-/// The name server, if one is configured.
-pub(crate) struct NameServerService(Option<Instance>);
-
-struct Instance {
-    server: CurrentNameServer,
+/// The running name server.
+pub(crate) struct NameServerService {
+    pub(crate) server: CurrentNameServer,
     /// Replaced if the name server listens on other addresses.
-    listener: Arc<DnsListener>,
+    pub(crate) listener: Arc<DnsListener>,
     /// Handles of its sockets, for a listener that replaces it.
     sockets: Vec<(SocketAddr, Sockets)>,
-    contents: NameServerContents,
-    /// The file of the zones. Without zones, the store is in memory.
-    file: Option<PathBuf>,
-}
-
-/// The zones and keys of the name server.
-#[derive(Clone, PartialEq, Eq)]
-struct NameServerContents {
-    zones: Vec<ServedZoneSettings>,
-    keys: Vec<KeySettings>,
-}
-
-/// The settings of the name server and of its listener.
-struct NameServerInputs {
-    contents: NameServerContents,
-    listener: (DnsListenerSettings, Vec<SecondaryServer>),
-    file: Option<PathBuf>,
+    settings: NameServerSettings,
 }
 
 /// The numbers of the name server for the metrics.
@@ -71,21 +53,15 @@ impl NameServerService {
     pub(crate) fn open(
         options: &ServerOptions,
         inherited: &mut InheritedSockets,
-    ) -> Result<Self, ServerStartError> {
+    ) -> Result<Option<Self>, ServerStartError> {
         if options.dns.is_empty() {
-            return Ok(Self(None));
+            return Ok(None);
         }
-        let NameServerInputs { contents, listener, file } = name_server_inputs(options)?;
+        let settings = name_server_settings(options)?;
         let sockets = sockets(options, &[], inherited)?;
-        let server = open(contents.clone(), file.as_ref())?;
-        let listener = Arc::new(start(server.clone(), &sockets, listener)?);
-        Ok(Self(Some(Instance {
-            server: Arc::new(ArcSwap::from_pointee(server)),
-            listener,
-            sockets,
-            contents,
-            file,
-        })))
+        let server = open(&settings)?;
+        let listener = Arc::new(start(server.clone(), &sockets, options)?);
+        Ok(Some(Self { server: Arc::new(ArcSwap::from_pointee(server)), listener, sockets, settings }))
     }
 
     /// Applies other options without interrupting the service. After an error, the previous server continues.
@@ -94,95 +70,60 @@ impl NameServerService {
         options: &ServerOptions,
         inherited: &mut InheritedSockets,
     ) -> Result<(), String> {
-        if options.dns.is_empty() {
-            self.0 = None;
-            return Ok(());
+        let mut settings = name_server_settings(options)?;
+        if settings.store == StorageLocation::Memory {
+            // The file stays open without zones, too.
+            settings.store.clone_from(&self.settings.store);
         }
-        let Some(instance) = &mut self.0 else {
-            *self = Self::open(options, inherited).map_err(|error| error.text)?;
-            return Ok(());
-        };
-        let NameServerInputs { contents, listener, file } = name_server_inputs(options)?;
         // Sockets come first, because opening them is the most likely step to fail.
-        let addresses = inherited.distinct_addresses(&options.dns);
-        let addresses_changed = !instance.sockets.iter().map(|(address, _)| address).eq(&addresses);
-        let new_sockets =
-            if addresses_changed { Some(sockets(options, &instance.sockets, inherited)?) } else { None };
-        let server = if instance.file == file || file.is_none() {
-            let server = NameServer::clone(&instance.server.load());
-            if instance.contents != contents {
-                let result = server.reconfigure(contents.zones.clone(), contents.keys.clone()).await;
-                result.map_err(|error| format!("cannot change the name server\n  cause: {error}"))?;
-            }
-            server
+        let sockets = sockets(options, &self.sockets, inherited)?;
+        if settings.store != self.settings.store {
+            self.server.store(Arc::new(open(&settings).map_err(|error| error.text)?));
+        } else if settings != self.settings {
+            let result =
+                self.server.load_full().reconfigure(settings.zones.clone(), settings.keys.clone()).await;
+            result.map_err(|error| format!("cannot change the name server\n  cause: {error}"))?;
+        }
+        self.settings = settings;
+        let server = NameServer::clone(&self.server.load());
+        if sockets.iter().map(|(address, _)| address).eq(self.sockets.iter().map(|(address, _)| address)) {
+            self.listener.replace_name_server(server, listener_settings(options));
         } else {
-            // The zones move to another file.
-            let server = open(contents.clone(), file.as_ref()).map_err(|error| error.text)?;
-            instance.server.store(Arc::new(server.clone()));
-            instance.file = file;
-            server
-        };
-        instance.contents = contents;
-        match new_sockets {
-            None => instance.listener.replace_name_server(server, listener.0, listener.1),
-            Some(sockets) => {
-                instance.listener = Arc::new(start(server, &sockets, listener)?);
-                instance.sockets = sockets;
-            }
+            self.listener = Arc::new(start(server, &sockets, options)?);
+            self.sockets = sockets;
         }
         Ok(())
     }
 
-    /// The name server, for writing and reading records.
-    pub(crate) fn current(&self) -> Option<CurrentNameServer> {
-        self.0.as_ref().map(|instance| instance.server.clone())
-    }
-
-    /// The addresses on which it listens.
-    pub(crate) fn listen_addresses(&self) -> Vec<String> {
-        let addresses = self.0.iter().flat_map(|instance| instance.listener.addresses());
-        addresses.map(ToString::to_string).collect()
-    }
-
     /// The zones and the counters, for the metrics.
-    pub(crate) fn stats_fn(&self) -> Option<NameServerStatsFn> {
-        let instance = self.0.as_ref()?;
-        let (server, listener) = (instance.server.clone(), Arc::downgrade(&instance.listener));
-        Some(Arc::new(move || {
+    pub(crate) fn stats_fn(&self) -> NameServerStatsFn {
+        let (server, listener) = (self.server.clone(), Arc::downgrade(&self.listener));
+        Arc::new(move || {
             let counters = listener.upgrade().map(|listener| listener.counters()).unwrap_or_default();
             NameServerStats { zones: server.load().zones(), counters }
-        }))
+        })
     }
 }
 
-fn name_server_inputs(options: &ServerOptions) -> Result<NameServerInputs, String> {
-    let file = match &options.directory {
-        _ if options.local_zones.is_empty() => None,
-        Some(directory) => Some(directory.join("zones.db")),
+fn name_server_settings(options: &ServerOptions) -> Result<NameServerSettings, String> {
+    let store = match &options.directory {
+        _ if options.local_zones.is_empty() => StorageLocation::Memory,
+        Some(directory) => StorageLocation::File(directory.join("zones.db")),
         None => return Err("there is no directory for the zones\n  hint: set `state_dir`".to_owned()),
     };
     let zones = options.local_zones.iter().map(|zone| served_zone(options, zone)).chain(whoami_zone(options));
     let own_names = options.own_names();
-    let contents = NameServerContents {
-        zones: zones.collect(),
-        keys: options.keys.values().map(|key| key_settings(key, &own_names)).collect(),
-    };
-    Ok(NameServerInputs { contents, listener: (listener_settings(options), secondaries(options)), file })
+    let keys = options.keys.values().map(|key| key_settings(key, &own_names));
+    Ok(NameServerSettings { zones: zones.collect(), keys: keys.collect(), store })
 }
 
-fn open(contents: NameServerContents, file: Option<&PathBuf>) -> Result<NameServer, ServerStartError> {
-    let store = match file {
-        None => StorageLocation::Memory,
-        Some(file) => {
-            let folder = file.parent().unwrap_or(Path::new("."));
-            dynflare_net::atomic_file::make_directory(folder).map_err(|error| {
-                format!("cannot create the directory {}\n  cause: {error}", folder.display())
-            })?;
-            StorageLocation::File(file.clone())
-        }
-    };
-    let NameServerContents { zones, keys } = contents;
-    NameServer::open(NameServerSettings { zones, keys, store }).map_err(|error| ServerStartError {
+fn open(settings: &NameServerSettings) -> Result<NameServer, ServerStartError> {
+    if let StorageLocation::File(file) = &settings.store {
+        let folder = file.parent().unwrap_or(Path::new("."));
+        dynflare_net::atomic_file::make_directory(folder)
+            .map_err(|error| format!("cannot create the directory {}\n  cause: {error}", folder.display()))?;
+    }
+    NameServer::open(settings.clone()).map_err(|error| ServerStartError {
         text: format!("cannot open the name server\n  cause: {error}"),
         is_temporary: !matches!(error, NameServerSetupError::InvalidStore { .. }),
     })
@@ -253,21 +194,15 @@ fn key_settings(key: &DnsKeyOptions, own_names: &[DomainName]) -> KeySettings {
 }
 
 fn listener_settings(options: &ServerOptions) -> DnsListenerSettings {
-    let rate = ResponseRateLimits {
-        per_question: options.limits.dns_responses_per_second,
-        ..ResponseRateLimits::default()
-    };
-    DnsListenerSettings { rate: Some(rate), whoami: options.whoami.iter().cloned().collect() }
-}
-
-fn secondaries(options: &ServerOptions) -> Vec<SecondaryServer> {
+    let per_question = options.limits.dns_responses_per_second;
+    let rate = Some(ResponseRateLimits { per_question, ..ResponseRateLimits::default() });
     let zones: Vec<DomainName> = options.local_zones.iter().map(|zone| zone.name.clone()).collect();
-    let servers = options.secondaries.values().map(|secondary| SecondaryServer {
+    let secondaries = options.secondaries.values().map(|secondary| SecondaryServer {
         address: secondary.address,
         zones: zones.clone(),
         key: secondary.key.as_ref().and_then(|name| options.keys.get(name)).map(|key| key.key.clone()),
     });
-    servers.collect()
+    DnsListenerSettings { rate, whoami: options.whoami.clone(), secondaries: secondaries.collect() }
 }
 
 /// The sockets for each address: existing ones, those from the service manager, or new ones.
@@ -276,14 +211,13 @@ fn sockets(
     existing: &[(SocketAddr, Sockets)],
     inherited: &mut InheritedSockets,
 ) -> Result<Vec<(SocketAddr, Sockets)>, String> {
-    let addresses = inherited.distinct_addresses(&options.dns);
-    let mut result = Vec::with_capacity(addresses.len());
-    for address in &addresses {
-        let sockets = match existing.iter().find(|(existing_address, _)| existing_address == address) {
-            Some((_, sockets)) => clone_sockets(sockets).map_err(|error| listen_error(*address, &error))?,
-            None => open_sockets(*address, inherited)?,
+    let mut result = Vec::new();
+    for address in inherited.distinct_addresses(&options.dns) {
+        let sockets = match existing.iter().find(|(existing_address, _)| *existing_address == address) {
+            Some((_, sockets)) => duplicate([sockets]).map_err(|error| listen_error(address, &error))?,
+            None => open_sockets(address, inherited)?,
         };
-        result.push((*address, sockets));
+        result.push((address, sockets));
     }
     Ok(result)
 }
@@ -304,24 +238,20 @@ fn open_sockets(address: SocketAddr, inherited: &mut InheritedSockets) -> Result
 }
 
 /// Duplicates the handles of the sockets. The first server that reads from them gets the waiting requests.
-fn clone_sockets(sockets: &Sockets) -> io::Result<Sockets> {
+fn duplicate<'s>(all: impl IntoIterator<Item = &'s Sockets>) -> io::Result<Sockets> {
+    let (udp, tcp): (Vec<_>, Vec<_>) = all.into_iter().map(|sockets| (&sockets.udp, &sockets.tcp)).unzip();
     Ok(Sockets {
-        udp: sockets.udp.iter().map(UdpSocket::try_clone).collect::<io::Result<_>>()?,
-        tcp: sockets.tcp.iter().map(TcpListener::try_clone).collect::<io::Result<_>>()?,
+        udp: udp.into_iter().flatten().map(UdpSocket::try_clone).collect::<io::Result<_>>()?,
+        tcp: tcp.into_iter().flatten().map(TcpListener::try_clone).collect::<io::Result<_>>()?,
     })
 }
 
 fn start(
     server: NameServer,
     sockets: &[(SocketAddr, Sockets)],
-    settings: (DnsListenerSettings, Vec<SecondaryServer>),
+    options: &ServerOptions,
 ) -> Result<DnsListener, String> {
-    let start_error = |error: io::Error| format!("cannot start the name server\n  cause: {error}");
-    let mut all_sockets = Sockets::default();
-    for (_, sockets) in sockets {
-        let Sockets { udp, tcp } = clone_sockets(sockets).map_err(start_error)?;
-        all_sockets.udp.extend(udp);
-        all_sockets.tcp.extend(tcp);
-    }
-    DnsListener::start(server, all_sockets, TcpLimits::default(), settings).map_err(start_error)
+    duplicate(sockets.iter().map(|(_, sockets)| sockets))
+        .and_then(|all| DnsListener::start(server, all, TcpLimits::default(), listener_settings(options)))
+        .map_err(|error| format!("cannot start the name server\n  cause: {error}"))
 }

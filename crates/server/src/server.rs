@@ -45,7 +45,7 @@ pub struct Server {
     services: Arc<ArcSwap<HttpServices>>,
     web: BTreeMap<SocketAddr, WebListener>,
     status: BTreeMap<SocketAddr, HttpServer>,
-    name_server: NameServerService,
+    name_server: Option<NameServerService>,
     database: Option<Arc<Database>>,
     identity: Option<HttpsIdentity>,
     health: Arc<ArcSwap<HealthInputs>>,
@@ -107,7 +107,12 @@ impl Server {
         let audit_log =
             directory.map(|directory| open_audit_log(directory, &counters, &event_sink)).transpose()?;
         let weak_audit_log = audit_log.as_ref().map(Arc::downgrade).unwrap_or_default();
-        configure_writer(writer_inputs(&name_server, database.as_ref(), &endpoint_settings, &weak_audit_log));
+        configure_writer(writer_inputs(
+            name_server.as_ref(),
+            database.as_ref(),
+            &endpoint_settings,
+            &weak_audit_log,
+        ));
         let identity = HttpsIdentityInputs::of(options)
             .map(|inputs| HttpsIdentity::new(inputs, options, &event_sink))
             .transpose()?;
@@ -115,7 +120,8 @@ impl Server {
         let endpoint = UpdateEndpoint::new(endpoint_settings, handler, audit_log, Arc::clone(&counters));
         let endpoint = Arc::new(endpoint.map_err(|error| no_random_numbers(&error))?.refusing_after_pauses());
         let services = http_services(options, identity.as_ref(), &endpoint)?;
-        let health = health_inputs((&writer, database.as_ref()), &counters, &name_server, identity.as_ref());
+        let health =
+            health_inputs((&writer, database.as_ref()), &counters, name_server.as_ref(), identity.as_ref());
         let mut server = Self {
             inherited,
             event_sink,
@@ -150,9 +156,10 @@ impl Server {
         let scheme = |web: &WebListener| if web.identity.is_some() { "https" } else { "http" };
         let web = self.web.values().map(|web| format!("{}://{}", scheme(web), web.server.address()));
         let status = self.status.values().map(|server| format!("http://{}", server.address()));
+        let names = self.name_server.iter().flat_map(|service| service.listener.addresses());
         vec![
             ("web", web.collect()),
-            ("names", self.name_server.listen_addresses()),
+            ("names", names.map(ToString::to_string).collect()),
             ("stun", self.stun_addresses()),
             ("status", status.collect()),
         ]
@@ -176,10 +183,22 @@ impl Server {
         let endpoint_settings = options.endpoint_settings(database.clone().map(|database| database as _))?;
         let services = http_services(options, identity, &self.endpoint)?;
         let new_listeners = self.open_new(options)?;
-        self.name_server.reconfigure(options, &mut self.inherited).await?;
+        match &mut self.name_server {
+            Some(service) if !options.dns.is_empty() => {
+                service.reconfigure(options, &mut self.inherited).await?
+            }
+            other => {
+                *other = NameServerService::open(options, &mut self.inherited).map_err(|error| error.text)?
+            }
+        }
         self.database = database;
         let database = self.database.as_ref();
-        configure_writer(writer_inputs(&self.name_server, database, &endpoint_settings, &self.audit_log));
+        configure_writer(writer_inputs(
+            self.name_server.as_ref(),
+            database,
+            &endpoint_settings,
+            &self.audit_log,
+        ));
         if !unchanged {
             self.identity = new_identity;
         }
@@ -192,7 +211,7 @@ impl Server {
         self.health.store(Arc::new(health_inputs(
             zones,
             &self.counters,
-            &self.name_server,
+            self.name_server.as_ref(),
             self.identity.as_ref(),
         )));
         Ok(errors)
@@ -355,13 +374,13 @@ fn http_services(
 }
 
 fn writer_inputs(
-    name_server: &NameServerService,
+    name_server: Option<&NameServerService>,
     database: Option<&Arc<Database>>,
     endpoint_settings: &UpdateEndpointSettings,
     audit_log: &Weak<AuditLog>,
 ) -> ZoneWriterInputs {
     ZoneWriterInputs {
-        name_server: name_server.current(),
+        name_server: name_server.map(|service| Arc::clone(&service.server)),
         database: database.cloned(),
         permissions: UpdatePermissions::of(&endpoint_settings.accounts),
         audit_log: Weak::clone(audit_log),
@@ -386,14 +405,14 @@ fn open_database(
 fn health_inputs(
     (writer, database): (&Arc<dyn ZoneWriter>, Option<&Arc<Database>>),
     counters: &Arc<UpdateCounters>,
-    name_server: &NameServerService,
+    name_server: Option<&NameServerService>,
     identity: Option<&HttpsIdentity>,
 ) -> HealthInputs {
     HealthInputs {
         writer: Arc::clone(writer),
         database: database.cloned(),
         counters: Arc::clone(counters),
-        name_server: name_server.stats_fn(),
+        name_server: name_server.map(NameServerService::stats_fn),
         certificate: identity.and_then(HttpsIdentity::certificate_status),
     }
 }

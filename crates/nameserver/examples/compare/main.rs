@@ -119,6 +119,6 @@ fn start() -> DnsListener {
     };
     let server = NameServer::open(settings).expect("the settings are valid");
     let sockets = bind(&["127.0.0.1:0".parse().expect("an address")]).expect("loopback has free ports");
-    DnsListener::start(server, sockets, TcpLimits::default(), (DnsListenerSettings::default(), Vec::new()))
+    DnsListener::start(server, sockets, TcpLimits::default(), DnsListenerSettings::default())
         .expect("the server starts")
 }

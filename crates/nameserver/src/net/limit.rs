@@ -3,7 +3,7 @@
 //! This module does no I/O: it looks only at answers, and the caller passes the time. The answers to one
 //! question share a limit per network. So do all NXDOMAIN answers, all empty answers, and all errors. Another
 //! limit applies to all answers to the network together. Answers above a limit are dropped, except that one
-//! in `slip` is replaced by a truncated answer no longer than the query. A real client then repeats the query
+//! in [`SLIP`] is replaced by a truncated answer no longer than the query. A real client then repeats the query
 //! over TCP, and a victim with a forged address receives little.
 
 use crate::message::HEADER_SIZE;
@@ -19,42 +19,25 @@ const TYPE_AND_CLASS_SIZE: usize = 4;
 /// The longest question: a name, type and class.
 const MAX_QUESTION: usize = 255 + TYPE_AND_CLASS_SIZE;
 
+/// How many networks and questions can be tracked. Each takes nine bytes.
+const CAPACITY: usize = 1 << 16;
+/// One in this many answers above a limit is replaced by a truncated one, which makes the client use TCP.
+const SLIP: usize = 2;
+
 /// Limits of answers per second for one network (an IPv4 /24, an IPv6 /56). Bursts may be twice as large.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResponseRateLimits {
     /// For one question: name and type.
     pub per_question: u32,
-    /// For answers without records of the requested type, and for referrals.
-    pub no_data: u32,
-    /// For NXDOMAIN.
-    pub nxdomain: u32,
-    /// For refusals and errors.
-    pub errors: u32,
-    /// For all answers together.
-    pub all: u32,
-    /// One in this many answers above the limit is replaced by a truncated one, which makes the client use
-    /// TCP. 0 drops all of them.
-    pub slip: usize,
     /// Networks without limits.
     pub exempt: Vec<Prefix>,
-    /// How many networks and questions can be tracked. Each takes nine bytes.
-    pub capacity: usize,
 }
 
 impl Default for ResponseRateLimits {
-    /// Limits similar to the recommendations of other name servers. Loopback addresses are exempt.
+    /// Loopback addresses are exempt.
     fn default() -> Self {
         let loopback = ["127.0.0.0/8", "::1/128"].map(|prefix| prefix.parse().expect("a prefix"));
-        Self {
-            per_question: 20,
-            no_data: 20,
-            nxdomain: 20,
-            errors: 10,
-            all: 500,
-            slip: 2,
-            exempt: loopback.into(),
-            capacity: 1 << 16,
-        }
+        Self { per_question: 20, exempt: loopback.into() }
     }
 }
 
@@ -80,17 +63,20 @@ pub(super) struct ResponseRateLimiter {
 /// The kinds of answers that have separate limits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Class {
+    /// Records for one question: name and type.
     Question,
+    /// No records of the requested type, or a referral.
     NoData,
     NxDomain,
+    /// A refusal or an error.
     Error,
+    /// All answers together.
     All,
 }
 
 impl ResponseRateLimiter {
     pub(super) fn new(limit: ResponseRateLimits) -> Self {
-        let rates = KeyedRateLimiter::new(limit.capacity);
-        Self { limit, rates, over_limit: AtomicUsize::new(0) }
+        Self { limit, rates: KeyedRateLimiter::new(CAPACITY), over_limit: AtomicUsize::new(0) }
     }
 
     /// Decides about an answer to `to`. `now` is the time since a fixed moment.
@@ -117,20 +103,16 @@ impl ResponseRateLimiter {
             return RateLimitAction::Send;
         }
         let over_limit = self.over_limit.fetch_add(1, Ordering::Relaxed);
-        if self.limit.slip > 0 && over_limit.is_multiple_of(self.limit.slip) {
-            RateLimitAction::Slip
-        } else {
-            RateLimitAction::Drop
-        }
+        if over_limit.is_multiple_of(SLIP) { RateLimitAction::Slip } else { RateLimitAction::Drop }
     }
 
+    /// The limits are similar to the recommendations of other name servers.
     fn rate(&self, class: Class) -> AllowedRate {
         let per_second = match class {
             Class::Question => self.limit.per_question,
-            Class::NoData => self.limit.no_data,
-            Class::NxDomain => self.limit.nxdomain,
-            Class::Error => self.limit.errors,
-            Class::All => self.limit.all,
+            Class::NoData | Class::NxDomain => 20,
+            Class::Error => 10,
+            Class::All => 500,
         };
         AllowedRate { per_second, burst: per_second.saturating_mul(2) }
     }
@@ -184,16 +166,8 @@ mod tests {
         octets
     }
 
-    fn limiter(slip: usize) -> ResponseRateLimiter {
-        ResponseRateLimiter::new(ResponseRateLimits {
-            per_question: 5,
-            no_data: 4,
-            nxdomain: 3,
-            errors: 2,
-            all: 50,
-            slip,
-            ..ResponseRateLimits::default()
-        })
+    fn limiter() -> ResponseRateLimiter {
+        ResponseRateLimiter::new(ResponseRateLimits { per_question: 5, ..ResponseRateLimits::default() })
     }
 
     fn sent(limiter: &ResponseRateLimiter, answer: &[u8], to: &str, tries: usize) -> usize {
@@ -203,13 +177,13 @@ mod tests {
 
     #[test]
     fn each_kind_of_answer_has_its_own_limit_per_network() {
-        let limiter = limiter(2);
+        let limiter = limiter();
         for (answer, expected) in [
             (answer(0, 1, "a"), 10),
             (answer(0, 1, "b"), 10),
-            (answer(0, 0, "a"), 8),
-            (answer(3, 0, "x"), 6),
-            (answer(5, 0, "a"), 4),
+            (answer(0, 0, "a"), 40),
+            (answer(3, 0, "x"), 40),
+            (answer(5, 0, "a"), 20),
         ] {
             assert_eq!(sent(&limiter, &answer, "192.0.2.1", 200), expected);
             assert_eq!(sent(&limiter, &answer, "192.0.2.200", 200), 0, "the same network");
@@ -234,45 +208,43 @@ mod tests {
 
     #[test]
     fn limits_all_answers_to_a_network_together() {
-        let limiter = limiter(2);
+        let limiter = limiter();
         let all: usize =
-            (0..500).map(|n| sent(&limiter, &answer(0, 1, &format!("n{n}")), "2001:db8:1:2::1", 1)).sum();
-        assert_eq!(all, 100);
+            (0..2000).map(|n| sent(&limiter, &answer(0, 1, &format!("n{n}")), "2001:db8:1:2::1", 1)).sum();
+        assert_eq!(all, 1000);
     }
 
     #[test]
-    fn truncates_one_in_slip_answers_above_the_limit() {
+    fn truncates_every_second_answer_above_the_limit() {
         let to = "192.0.2.1".parse().expect("an address");
-        for (slip, expected) in [(0, [0, 90]), (1, [90, 0]), (2, [45, 45]), (10, [9, 81])] {
-            let limiter = limiter(slip);
-            let answer = answer(0, 1, "a");
-            let verdicts: Vec<_> = (0..100).map(|_| limiter.decide(&answer, to, Duration::ZERO)).collect();
-            let count = |wanted| verdicts.iter().filter(|action| **action == wanted).count();
-            assert_eq!([count(RateLimitAction::Slip), count(RateLimitAction::Drop)], expected);
-        }
+        let limiter = limiter();
+        let answer = answer(0, 1, "a");
+        let verdicts: Vec<_> = (0..100).map(|_| limiter.decide(&answer, to, Duration::ZERO)).collect();
+        let count = |wanted| verdicts.iter().filter(|action| **action == wanted).count();
+        assert_eq!([count(RateLimitAction::Slip), count(RateLimitAction::Drop)], [45, 45]);
     }
 
     #[test]
     fn does_not_limit_exempt_networks() {
-        let limiter = limiter(2);
+        let limiter = limiter();
         assert_eq!(sent(&limiter, &answer(0, 1, "a"), "127.0.0.1", 1000), 1000);
         assert_eq!(sent(&limiter, &answer(5, 0, "a"), "::1", 1000), 1000);
     }
 
     #[test]
     fn limits_answers_to_unauthorized_updates() {
-        let limiter = limiter(2);
+        let limiter = limiter();
         let mut message = answer(9, 0, "a");
         message[2] = 0xa8;
-        assert_eq!(sent(&limiter, &message, "192.0.2.1", 1000), 4);
+        assert_eq!(sent(&limiter, &message, "192.0.2.1", 1000), 20);
         // BADVERS, whose upper bits are in the OPT record (RFC 6891 §6.1.3).
         message[3] = 0;
-        assert_eq!(sent(&limiter, &message, "192.0.2.1", 1000), 8);
+        assert_eq!(sent(&limiter, &message, "192.0.2.1", 1000), 40);
     }
 
     #[test]
     fn the_limit_recovers_over_time() {
-        let (limiter, answer) = (limiter(2), answer(0, 1, "a"));
+        let (limiter, answer) = (limiter(), answer(0, 1, "a"));
         assert_eq!(sent(&limiter, &answer, "192.0.2.1", 200), 10);
         let to = "192.0.2.1".parse().expect("an address");
         let later = |ms| limiter.decide(&answer, to, Duration::from_millis(ms));

@@ -12,20 +12,19 @@ mod tcp;
 mod udp;
 mod whoami;
 
-use self::notify::DnsNotifyTargets;
-use self::request_handler::DnsListenerState;
+use self::request_handler::{DnsBackend, DnsRequestHandler};
 use self::tcp::TcpSlots;
+use crate::joined_thread::JoinedThread;
 use crate::server::NameServer;
 use dynflare_datagram::DatagramServer;
 use socket2::{Domain, Protocol, Socket, Type};
 use std::io;
 use std::net::{SocketAddr, TcpListener, UdpSocket};
 use std::sync::Arc;
-use std::thread::JoinHandle;
-use tokio::sync::{oneshot, watch};
+use tokio::sync::oneshot;
 
+pub use crate::settings::SecondaryServer;
 pub use limit::ResponseRateLimits;
-pub use notify::SecondaryServer;
 pub use request_handler::{DnsCounters, DnsListenerSettings};
 pub use tcp::TcpLimits;
 
@@ -84,12 +83,13 @@ pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
 
 /// A name server on the network. Its threads and connections end when it is dropped.
 pub struct DnsListener {
-    state: Arc<DnsListenerState>,
-    notify_targets: watch::Sender<DnsNotifyTargets>,
     addresses: Vec<SocketAddr>,
-    datagrams: Option<DatagramServer>,
-    stop: Option<oneshot::Sender<()>>,
-    thread: Option<JoinHandle<()>>,
+    // Fields are dropped in this order.
+    _datagrams: DatagramServer,
+    /// Nothing is sent on this channel. The thread ends when it closes.
+    _stop: oneshot::Sender<()>,
+    _thread: JoinedThread,
+    handler: Arc<DnsRequestHandler>,
 }
 
 impl DnsListener {
@@ -98,43 +98,25 @@ impl DnsListener {
         server: NameServer,
         sockets: Sockets,
         streams: TcpLimits,
-        (settings, secondaries): (DnsListenerSettings, Vec<SecondaryServer>),
+        settings: DnsListenerSettings,
     ) -> io::Result<Self> {
         let addresses = sockets.tcp.iter().map(TcpListener::local_addr).collect::<io::Result<_>>()?;
-        let (notify_targets, task_targets) =
-            watch::channel(DnsNotifyTargets { serials: server.subscribe(), secondaries });
-        let state = Arc::new(DnsListenerState::new(server, settings));
+        let handler = Arc::new(DnsRequestHandler::new(DnsBackend::new(server, settings)));
         // Done before the runtime is created: if this fails, no runtime is dropped inside the caller's own
         // runtime, which would panic.
-        let datagrams = udp::serve(sockets.udp, &state)?;
+        let datagrams = udp::serve(sockets.udp, &handler)?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        let listeners = {
-            let _inside = runtime.enter();
-            let to_tokio = |listener: TcpListener| {
-                listener.set_nonblocking(true)?;
-                tokio::net::TcpListener::from_std(listener)
-            };
-            sockets.tcp.into_iter().map(to_tokio).collect::<io::Result<Vec<_>>>()?
-        };
-        let (stop_sender, stop_receiver) = oneshot::channel();
         let slots = Arc::new(TcpSlots::new(streams));
-        let task_state = Arc::clone(&state);
-        let thread = std::thread::Builder::new().name("dns-tcp".to_owned()).spawn(move || {
-            for listener in listeners {
-                runtime.spawn(tcp::accept_connections(listener, Arc::clone(&slots), Arc::clone(&task_state)));
-            }
-            runtime.spawn(notify::notify_secondaries(task_targets));
-            // Nothing is sent on this channel. It closes when the listener is dropped.
-            let _gone = runtime.block_on(stop_receiver);
-        })?;
-        Ok(Self {
-            state,
-            notify_targets,
-            addresses,
-            datagrams: Some(datagrams),
-            stop: Some(stop_sender),
-            thread: Some(thread),
-        })
+        for listener in sockets.tcp {
+            let _inside = runtime.enter();
+            listener.set_nonblocking(true)?;
+            let listener = tokio::net::TcpListener::from_std(listener)?;
+            runtime.spawn(tcp::accept_connections(listener, Arc::clone(&slots), Arc::clone(&handler)));
+        }
+        runtime.spawn(notify::notify_secondaries(handler.backend.subscribe()));
+        let (stop, stopped) = oneshot::channel();
+        let thread = JoinedThread::spawn("dns-tcp", move || drop(runtime.block_on(stopped)))?;
+        Ok(Self { addresses, _datagrams: datagrams, _stop: stop, _thread: thread, handler })
     }
 
     /// The TCP addresses. They are also the UDP addresses if [`bind`] opened the sockets.
@@ -144,29 +126,12 @@ impl DnsListener {
 
     /// Replaces the name server and its settings behind the sockets. Connections stay open, and the
     /// secondaries are notified again.
-    pub fn replace_name_server(
-        &self,
-        server: NameServer,
-        settings: DnsListenerSettings,
-        secondaries: Vec<SecondaryServer>,
-    ) {
-        self.notify_targets.send_replace(DnsNotifyTargets { serials: server.subscribe(), secondaries });
-        self.state.replace_name_server(server, settings);
+    pub fn replace_name_server(&self, server: NameServer, settings: DnsListenerSettings) {
+        self.handler.backend.send_replace(DnsBackend::new(server, settings));
     }
 
     /// The counters since the start.
     pub fn counters(&self) -> DnsCounters {
-        self.state.counters()
-    }
-}
-
-impl Drop for DnsListener {
-    fn drop(&mut self) {
-        drop(self.datagrams.take());
-        drop(self.stop.take());
-        if let Some(thread) = self.thread.take() {
-            // Panics in its tasks are caught, so the thread has ended normally.
-            let _ended = thread.join();
-        }
+        self.handler.counters()
     }
 }

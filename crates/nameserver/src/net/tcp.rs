@@ -5,7 +5,7 @@
 //! not read its answers. A transfer continues as long as the client reads, however slowly. If more than half of the connections are in use, idle ones are closed after one
 //! second. Answers are sent before more requests are read, which limits the memory that a client can use.
 
-use super::request_handler::{DnsListenerState, DnsRequestHandler};
+use super::request_handler::DnsRequestHandler;
 use crate::counted;
 use crate::server::{DnsRequestOutcome, DnsTransport};
 use dynflare_datagram::client_subnet;
@@ -26,11 +26,6 @@ use tokio::time::{Instant, timeout};
 pub struct TcpLimits {
     /// The most connections at the same time.
     pub connections: usize,
-    /// The most connections from one network (an IPv4 /24, an IPv6 /56). Loopback connections are not
-    /// counted.
-    pub connections_per_network: usize,
-    /// The most transfers at the same time.
-    pub transfers: usize,
     /// How long a connection may be idle.
     pub idle: Duration,
     /// How long a message may take to arrive after its first byte, and how long the client may accept no data while
@@ -44,8 +39,7 @@ impl Default for TcpLimits {
     fn default() -> Self {
         Self {
             connections: 256,
-            connections_per_network: 32,
-            transfers: 8,
+
             idle: Duration::from_secs(10),
             progress_timeout: Duration::from_secs(5),
             transfer_timeout: Duration::from_secs(60),
@@ -53,6 +47,10 @@ impl Default for TcpLimits {
     }
 }
 
+/// The most connections from one network (an IPv4 /24, an IPv6 /56). Loopback connections are not counted.
+const MAX_PER_NETWORK: usize = 32;
+/// The most transfers at the same time.
+const MAX_TRANSFERS: usize = 8;
 /// The idle timeout while more than half of the connections are in use.
 const BUSY_IDLE_TIMEOUT: Duration = Duration::from_secs(1);
 /// The pause after the system could not accept a connection.
@@ -70,7 +68,7 @@ const MAX_WAITING: usize = 256;
 pub(super) struct TcpSlots {
     limits: TcpLimits,
     free: Arc<Semaphore>,
-    transfers: Arc<Semaphore>,
+    transfers: Semaphore,
     networks: Mutex<HashMap<IpAddr, usize>>,
 }
 
@@ -83,9 +81,8 @@ struct TcpSlot {
 
 impl TcpSlots {
     pub(super) fn new(limits: TcpLimits) -> Self {
-        let [free, transfers] =
-            [limits.connections, limits.transfers].map(|count| Arc::new(Semaphore::new(count)));
-        Self { limits, free, transfers, networks: Mutex::default() }
+        let free = Arc::new(Semaphore::new(limits.connections));
+        Self { limits, free, transfers: Semaphore::new(MAX_TRANSFERS), networks: Mutex::default() }
     }
 
     /// Takes a slot. `None` if the client's network has too many connections.
@@ -95,7 +92,7 @@ impl TcpSlots {
         if let Some(network) = network {
             let mut networks = self.networks.lock().unwrap_or_else(PoisonError::into_inner);
             let count = networks.entry(network).or_default();
-            if *count >= self.limits.connections_per_network {
+            if *count >= MAX_PER_NETWORK {
                 return None;
             }
             *count += 1;
@@ -126,7 +123,7 @@ impl Drop for TcpSlot {
 pub(super) async fn accept_connections(
     listener: TcpListener,
     slots: Arc<TcpSlots>,
-    state: Arc<DnsListenerState>,
+    handler: Arc<DnsRequestHandler>,
 ) {
     let mut connections = JoinSet::new();
     loop {
@@ -136,19 +133,16 @@ pub(super) async fn accept_connections(
             (free, listener.accept().await)
         };
         tokio::select! {
-            (free, accepted) = accepted => match (free, accepted) {
-                (Ok(free), Ok((stream, peer))) => {
-                    let Some(slot) = slots.take(free, peer.ip()) else { continue };
-                    let handler = state.tcp_handler();
-                    connections.spawn(async move {
-                        // An error only concerns this client, so it is ignored.
-                        let _ended = TcpConnection::new(stream, peer, slot, handler).run().await;
-                    });
-                }
-                (_, _) => tokio::time::sleep(ACCEPT_PAUSE).await,
-            },
-            Some(_) = connections.join_next() => {}
+                    (free, accepted) = accepted => match (free, accepted) {
+                        (Ok(free), Ok((stream, peer))) => {
+                            let Some(slot) = slots.take(free, peer.ip()) else { continue };
+                            // An error only concerns this client, so the result is ignored.
+        connections.spawn(TcpConnection::new(stream, peer, slot, Arc::clone(&handler)).run());
         }
+                        (_, _) => tokio::time::sleep(ACCEPT_PAUSE).await,
+                    },
+                    Some(_) = connections.join_next() => {}
+                }
     }
 }
 
@@ -157,7 +151,7 @@ struct TcpConnection {
     stream: TcpStream,
     from: SocketAddr,
     slot: TcpSlot,
-    handler: DnsRequestHandler,
+    handler: Arc<DnsRequestHandler>,
     /// Received data that has not been processed.
     received: Vec<u8>,
     /// Data to be sent.
@@ -167,7 +161,7 @@ struct TcpConnection {
 }
 
 impl TcpConnection {
-    fn new(stream: TcpStream, peer: SocketAddr, slot: TcpSlot, handler: DnsRequestHandler) -> Self {
+    fn new(stream: TcpStream, peer: SocketAddr, slot: TcpSlot, handler: Arc<DnsRequestHandler>) -> Self {
         let from = SocketAddr::new(peer.ip().to_canonical(), peer.port());
         let (received, output) = (Vec::with_capacity(1024), Vec::with_capacity(1024));
         Self { stream, from, slot, handler, received, output, waiting: JoinSet::new() }
@@ -194,12 +188,7 @@ impl TcpConnection {
                 None => None,
             };
             let full = self.waiting.len() >= MAX_WAITING;
-            let quiet = async {
-                match deadline {
-                    Some(deadline) => tokio::time::sleep_until(deadline).await,
-                    None => std::future::pending().await,
-                }
-            };
+            let quiet = tokio::time::sleep_until(deadline.unwrap_or_else(Instant::now));
             let before = self.received.len();
             tokio::select! {
                 biased;
@@ -213,7 +202,7 @@ impl TcpConnection {
                         message_since = None;
                     }
                 }
-                () = quiet => return Ok(()),
+                () = quiet, if deadline.is_some() => return Ok(()),
             }
         }
     }
@@ -269,13 +258,10 @@ impl TcpConnection {
             }
             DnsRequestOutcome::Transfer(messages) => {
                 self.output.truncate(start);
-                let transfers = Arc::clone(&self.slot.slots.transfers);
-                let Ok(_guard) = timeout(self.slot.slots.limits.idle * 3, transfers.acquire_owned()).await
-                else {
-                    return Err(io::ErrorKind::TimedOut.into());
-                };
+                let slots = Arc::clone(&self.slot.slots);
+                let _permit = timeout(slots.limits.idle * 3, slots.transfers.acquire()).await?;
                 // Messages are created only as fast as the client reads them.
-                let limit = self.slot.slots.limits.transfer_timeout;
+                let limit = slots.limits.transfer_timeout;
                 for message in messages {
                     self.push(&message);
                     if self.output.len() >= WRITE_SIZE {

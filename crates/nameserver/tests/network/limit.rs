@@ -8,8 +8,7 @@ use std::time::Duration;
 
 #[test]
 fn limits_a_flood_over_udp_but_still_answers_over_tcp() {
-    let rate =
-        ResponseRateLimits { per_question: 5, slip: 2, exempt: Vec::new(), ..ResponseRateLimits::default() };
+    let rate = ResponseRateLimits { per_question: 5, exempt: Vec::new() };
     let served = serve(Some(rate), Vec::new());
     let socket = UdpSocket::bind("127.0.0.1:0").expect("loopback has free ports");
     socket.connect(served.v4).expect("connecting on loopback works");

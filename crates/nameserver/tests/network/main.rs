@@ -82,9 +82,8 @@ pub(crate) fn serve_with(
     secondaries: Vec<SecondaryServer>,
 ) -> Served {
     let name_server = name_server();
-    let settings = DnsListenerSettings { rate, whoami: vec![name(WHOAMI)] };
-    let server = DnsListener::start(name_server.clone(), sockets(), streams, (settings, secondaries))
-        .expect("it starts");
+    let settings = DnsListenerSettings { rate, whoami: Some(name(WHOAMI)), secondaries };
+    let server = DnsListener::start(name_server.clone(), sockets(), streams, settings).expect("it starts");
     let [v4, v6] = *server.addresses() else { panic!("both are there") };
     Served { name_server, server, v4, v6 }
 }

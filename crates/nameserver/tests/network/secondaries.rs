@@ -36,7 +36,7 @@ pub(crate) fn expect_answer_to_be_accepted(socket: &UdpSocket, respond: impl Fn(
 }
 
 fn start(secondary: SecondaryServer) -> DnsListener {
-    let settings = (DnsListenerSettings::default(), vec![secondary]);
+    let settings = DnsListenerSettings { secondaries: vec![secondary], ..DnsListenerSettings::default() };
     DnsListener::start(name_server(), sockets(), TcpLimits::default(), settings).expect("it starts")
 }
 
@@ -52,7 +52,7 @@ fn repeats_unanswered_notifications_until_the_secondary_is_removed() {
     assert_eq!(first[2..4], [0x24, 0]);
     assert_eq!(receive().expect("the notification is repeated"), first, "the same message");
 
-    server.replace_name_server(name_server(), DnsListenerSettings::default(), Vec::new());
+    server.replace_name_server(name_server(), DnsListenerSettings::default());
     socket.set_read_timeout(Some(Duration::from_secs(3))).expect("a time-out");
     // On a busy machine, one more may have been sent before. Otherwise, two would follow.
     assert!(std::iter::from_fn(|| receive().ok()).count() <= 1);

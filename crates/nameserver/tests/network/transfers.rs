@@ -41,8 +41,7 @@ fn follows(kind: NameServerKind, signed: bool) {
     let server = SecondaryServer { address: secondary.v4(), zones: vec![name(ZONE)], key: signed.then(key) };
     served.server.replace_name_server(
         served.name_server.clone(),
-        DnsListenerSettings::default(),
-        vec![server],
+        DnsListenerSettings { secondaries: vec![server], ..DnsListenerSettings::default() },
     );
     for round in 1..=5 {
         let address = format!("203.0.113.{round}");
@@ -63,8 +62,7 @@ fn follows(kind: NameServerKind, signed: bool) {
     let settings = SecondaryServer { key: signed.then(key), ..settings };
     served.server.replace_name_server(
         served.name_server.clone(),
-        DnsListenerSettings::default(),
-        vec![settings],
+        DnsListenerSettings { secondaries: vec![settings], ..DnsListenerSettings::default() },
     );
     expect_answer_to_be_accepted(&relay, |notification| {
         let (socket, mut answer) =
@@ -137,8 +135,7 @@ fn large_server(limits: TcpLimits) -> DnsListener {
     zone.transfer = vec![TransferPermission { key: None, from: "127.0.0.0/8".parse().ok() }];
     let settings = NameServerSettings { zones: vec![zone], keys: Vec::new(), store: StorageLocation::Memory };
     let server = NameServer::open(settings).expect("it opens");
-    DnsListener::start(server, sockets(), limits, (DnsListenerSettings::default(), Vec::new()))
-        .expect("it starts")
+    DnsListener::start(server, sockets(), limits, DnsListenerSettings::default()).expect("it starts")
 }
 
 /// Requests the zone and reads it slowly for this long, then fast. Returns the number of bytes.

@@ -58,12 +58,8 @@ impl DemoNameServer {
         let settings = nameserver::NameServerSettings { zones, keys, store: StorageLocation::Memory };
         let engine = nameserver::NameServer::open(settings).map_err(|error| invalid(&error))?;
         let sockets = bind(&[SocketAddr::from((Ipv4Addr::LOCALHOST, 0))])?;
-        let server = DnsListener::start(
-            engine,
-            sockets,
-            TcpLimits::default(),
-            (DnsListenerSettings::default(), Vec::new()),
-        )?;
+        let server =
+            DnsListener::start(engine, sockets, TcpLimits::default(), DnsListenerSettings::default())?;
         let address = *server.addresses().first().expect("invariant: the server has one socket");
         Ok(Self { address, _server: server })
     }

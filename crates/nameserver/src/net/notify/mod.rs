@@ -8,8 +8,10 @@ mod schedule;
 
 use self::message::DnsNotifyMessage;
 use self::schedule::{DnsNotifyAction, DnsNotifySchedule};
+use super::request_handler::DnsBackend;
+use crate::settings::SecondaryServer;
 use crate::state::ZoneSerials;
-use crate::tsig::{self, TsigHmacKey};
+use crate::tsig;
 use dynflare_core::name::DomainName;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -19,17 +21,6 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
-/// A server that transfers zones from this one and is notified of changes.
-#[derive(Clone, Debug)]
-pub struct SecondaryServer {
-    /// Its address.
-    pub address: SocketAddr,
-    /// The zones for which it is notified.
-    pub zones: Vec<DomainName>,
-    /// The key that signs the notifications.
-    pub key: Option<TsigHmacKey>,
-}
-
 /// The delay before a task checks its zone again after a change to another zone.
 const RECHECK_DELAY: Duration = Duration::from_millis(20);
 /// The longest wait before the serial number is checked again.
@@ -37,27 +28,24 @@ const MAX_CHECK_DELAY: Duration = Duration::from_secs(1);
 /// How long the same message is repeated. After that, the time in its signature would be too old.
 const MESSAGE_LIFETIME: Duration = Duration::from_secs(60);
 
-/// The secondaries to notify, and the serial numbers of the zones.
-#[derive(Clone)]
-pub(super) struct DnsNotifyTargets {
-    pub(super) serials: watch::Receiver<ZoneSerials>,
-    pub(super) secondaries: Vec<SecondaryServer>,
-}
-
-/// Notifies all secondaries until the sender of the targets is dropped. Starts again when they are replaced.
-pub(super) async fn notify_secondaries(mut targets: watch::Receiver<DnsNotifyTargets>) {
+/// Notifies all secondaries until the sender of the backend is dropped. Starts again when the backend is replaced.
+pub(super) async fn notify_secondaries(mut backend: watch::Receiver<DnsBackend>) {
     loop {
-        let DnsNotifyTargets { serials, secondaries } = targets.borrow_and_update().clone();
-        let mut tasks = JoinSet::new();
-        for secondary in secondaries {
-            for zone in secondary.zones.iter().cloned() {
-                tasks.spawn(ZoneNotifier { zone, secondary: secondary.clone() }.run(serials.clone()));
-            }
-        }
-        if targets.changed().await.is_err() {
+        let _tasks = start_notifiers(&backend.borrow_and_update());
+        if backend.changed().await.is_err() {
             return;
         }
     }
+}
+
+fn start_notifiers(backend: &DnsBackend) -> JoinSet<()> {
+    let mut tasks = JoinSet::new();
+    for secondary in &backend.secondaries {
+        for zone in secondary.zones.iter().cloned() {
+            tasks.spawn(ZoneNotifier { zone, secondary: secondary.clone() }.run(backend.server.subscribe()));
+        }
+    }
+    tasks
 }
 
 /// Notifies one secondary about one zone.
@@ -98,14 +86,11 @@ impl ZoneNotifier {
                     }
                 }
                 DnsNotifyAction::Send(serial) => {
-                    let same = attempt.take().filter(|attempt| {
-                        attempt.serial == serial && attempt.since.elapsed() < MESSAGE_LIFETIME
-                    });
-                    attempt = match same {
-                        Some(attempt) => Some(attempt),
+                    attempt.take_if(|last| last.serial != serial || last.since.elapsed() >= MESSAGE_LIFETIME);
+                    if attempt.is_none() {
                         // If no socket can be opened, the attempt counts as a lost message.
-                        None => self.open(serial).await.ok(),
-                    };
+                        attempt = self.open(serial).await.ok();
+                    }
                     if let Some(attempt) = &attempt {
                         let _lost = attempt.socket.send(attempt.message.octets()).await;
                     }
