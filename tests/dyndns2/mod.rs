@@ -18,6 +18,7 @@ use dynflare_server::update::counters::UpdateCounters;
 use dynflare_server::update::endpoint::{UpdateEndpoint, UpdateEndpointSettings};
 use dynflare_server::update::handler::{DesiredAddress, HostnameUpdate, UpdateHandler, UpdateOutcome};
 use dynflare_server::update::password::{HashedPassword, HashedToken};
+use dynflare_server::update::rate::ClientRateLimit;
 use dynflare_testkit::requirements::{downloaded, installed};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -92,7 +93,9 @@ impl Stage {
             ],
             trusted_proxies: TrustedProxies::default(),
             allow: ["203.0.113.0/24", "2001:db8::/32"].map(|block| block.parse().expect("a prefix")).to_vec(),
-            ..UpdateEndpointSettings::default()
+            shared_logins: None,
+            per_account: ClientRateLimit::per_minute(60),
+            per_address: ClientRateLimit::per_minute(120),
         };
         let shelf = Arc::new(Shelf::default());
         let endpoint = UpdateEndpoint::new(settings, shelf.clone(), Some(Arc::new(audit)), counters.clone())

@@ -8,8 +8,8 @@ use dynflare_net::echo_signature::{EchoSigner, WINDOW};
 use dynflare_net::http_server::ServerResponse;
 use dynflare_net::local_address::is_in_local_network;
 use dynflare_net::port_probe::{PortProtocol, PortState, probe};
+use parking_lot::Mutex;
 use std::net::IpAddr;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 /// The limit for all clients together. One check needs a connection for each address family.
@@ -63,7 +63,7 @@ impl ConnectBackService {
         if request.to.ip() != client {
             return Err(refuse(&format!("this server only connects to the sender of the request, {client}")));
         }
-        match self.limiter.lock().unwrap_or_else(PoisonError::into_inner).check((), self.start.elapsed()) {
+        match self.limiter.lock().check((), self.start.elapsed()) {
             RateDecision::Accepted => Ok(request),
             RateDecision::Rejected(_) | RateDecision::Blocked(_) => {
                 Err(ServerResponse::text(429, "too many requests; try again later"))

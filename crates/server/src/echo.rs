@@ -8,7 +8,6 @@
 use crate::connect_back::ConnectBackService;
 use crate::options::DEFAULT_LISTEN;
 use crate::sockets::{InheritedSockets, open_each};
-use dynflare_core::address::Family;
 use dynflare_net::connect_back;
 use dynflare_net::echo_signature::{EchoSigner, EchoStatement, Nonce, SigningKeyKind};
 use dynflare_net::http_server::client_address::{ForwardingMethod, TrustedProxies};
@@ -20,6 +19,9 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::net::TcpListener;
+
+/// The message if the address of the client cannot be determined.
+pub(crate) const UNKNOWN_CLIENT: &str = "the proxy does not forward the client's address correctly";
 
 /// The echo service.
 #[derive(Debug, Default)]
@@ -48,26 +50,23 @@ pub fn start(
 }
 
 impl EchoService {
-    /// Responds to a request for [`connect_back::PATH`].
-    pub(crate) async fn connect_back(&self, request: &IncomingRequest<'_>) -> ServerResponse {
-        match (&self.connect_back, self.trusted_proxies.client(request)) {
-            (Some(service), Some(client)) => service.reply(request.query.unwrap_or_default(), client).await,
-            (Some(_), None) => unknown_client(),
-            (None, _) => ServerResponse::text(
-                404,
-                "this is off; turn it on with --connect-back or connect_back = true",
-            ),
-        }
-    }
-
-    /// Responds to any other request.
-    pub fn reply(&self, request: &IncomingRequest<'_>) -> ServerResponse {
-        if !matches!(request.path, "/" | "/ip" | "/json" | "/trace" | "/cdn-cgi/trace") {
-            return ServerResponse::text(404, "not found; available paths: /, /ip, /json and /trace");
-        }
-        let Some(address) = self.trusted_proxies.client(request) else {
-            return unknown_client();
+    /// Responds to a request.
+    pub(crate) async fn reply(&self, request: &IncomingRequest<'_>) -> ServerResponse {
+        let connect_back = match (request.path, &self.connect_back) {
+            ("/" | "/ip" | "/json" | "/trace" | "/cdn-cgi/trace", _) => None,
+            (connect_back::PATH, Some(service)) => Some(service),
+            (connect_back::PATH, None) => {
+                let text = "this is off; turn it on with --connect-back or connect_back = true";
+                return ServerResponse::text(404, text);
+            }
+            _ => return ServerResponse::text(404, "not found; available paths: /, /ip, /json and /trace"),
         };
+        let Some(address) = self.trusted_proxies.client(request) else {
+            return ServerResponse::text(400, UNKNOWN_CLIENT);
+        };
+        if let Some(service) = connect_back {
+            return service.reply(request.query.unwrap_or_default(), address).await;
+        }
         if request.path.ends_with("/trace") {
             let time = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
             let (seconds, milliseconds) = (time.as_secs(), time.subsec_millis());
@@ -76,10 +75,7 @@ impl EchoService {
         if request.path != "/json" {
             return ServerResponse::text(200, address);
         }
-        let family = match Family::of(address) {
-            Family::V4 => 4,
-            Family::V6 => 6,
-        };
+        let family = if address.is_ipv4() { 4 } else { 6 };
         let mut document = json!({ "ip": address.to_string(), "family": family });
         if let Some(text) = request.query.and_then(nonce) {
             let Some(nonce) = Nonce::parse(text) else {
@@ -102,10 +98,7 @@ impl EchoService {
 
 impl HttpService for EchoService {
     fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
-        match request.path {
-            connect_back::PATH => EventualResponse::Later(Box::pin(self.connect_back(request))),
-            _ => self.reply(request).into(),
-        }
+        EventualResponse::Later(Box::pin(self.reply(request)))
     }
 
     fn is_proxy(&self, peer: SocketAddr) -> bool {
@@ -113,13 +106,8 @@ impl HttpService for EchoService {
     }
 
     fn begins_with_proxy_header(&self, peer: SocketAddr) -> bool {
-        self.trusted_proxies.method == ForwardingMethod::ProxyProtocol
-            && self.trusted_proxies.is_trusted(peer.ip())
+        self.trusted_proxies.method == ForwardingMethod::ProxyProtocol && self.is_proxy(peer)
     }
-}
-
-fn unknown_client() -> ServerResponse {
-    ServerResponse::text(400, "the proxy does not forward the client's address correctly")
 }
 
 fn nonce(query: &str) -> Option<&str> {

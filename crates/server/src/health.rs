@@ -23,64 +23,73 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
-/// The services whose status is reported.
+/// The services whose status is reported, as far as new options can replace them.
+#[derive(Default)]
 pub(crate) struct HealthInputs {
-    pub(crate) writer: Arc<dyn ZoneWriter>,
     pub(crate) database: Option<Arc<Database>>,
-    pub(crate) counters: Arc<UpdateCounters>,
     pub(crate) name_server: Option<NameServerStatsFn>,
     pub(crate) certificate: Option<watch::Receiver<CertificateStatus>>,
 }
 
-struct HealthPages {
-    /// New options can replace them.
-    inputs: Arc<ArcSwap<HealthInputs>>,
+/// The pages of all listeners.
+pub(crate) struct HealthPages {
+    writer: Arc<dyn ZoneWriter>,
+    counters: Arc<UpdateCounters>,
+    pub(crate) inputs: ArcSwap<HealthInputs>,
+}
+
+struct HealthService {
+    pages: Arc<HealthPages>,
     /// Whether the listener is on a loopback address. It then only accepts requests to an IP address or
     /// `localhost`.
     is_loopback: bool,
 }
 
-/// Serves the pages at an open listener. Needs a tokio runtime.
-pub(crate) fn serve_health(
-    inputs: Arc<ArcSwap<HealthInputs>>,
-    listener: TcpListener,
-) -> io::Result<HttpServer> {
-    let is_loopback = listener.local_addr()?.ip().to_canonical().is_loopback();
-    let pages = HealthPages { inputs, is_loopback };
-    HttpServer::start(listener, None, HttpServerLimits::for_status_pages(), Arc::new(pages))
-}
-
-impl HealthInputs {
-    fn health(&self) -> ServerResponse {
-        let certificate = self.certificate.as_ref().map(|status| status.borrow().clone());
-        let database_error = self.database.as_ref().and_then(|database| database.current_error());
-        let (is_healthy, details) =
-            health(&self.writer.status(), certificate, database_error, SystemTime::now());
-        ServerResponse::new(if is_healthy { 200 } else { 503 }, "application/json", format!("{details}\n"))
+impl HealthPages {
+    pub(crate) fn new(writer: Arc<dyn ZoneWriter>, counters: Arc<UpdateCounters>) -> Self {
+        Self { writer, counters, inputs: ArcSwap::default() }
     }
 
-    fn metrics(&self) -> ServerResponse {
-        let certificate = self.certificate.as_ref().map(|status| status.borrow().clone());
-        let name_server = self.name_server.as_ref().map(|stats| stats());
-        let mut families = families(&self.writer.status(), name_server.as_ref(), certificate.as_ref());
-        families.extend(self.counters.read());
-        let format = MetricsFormat::Prometheus;
-        ServerResponse::new(200, format.media_type(), metrics::text(&families, format))
+    /// Serves the pages at an open listener. Needs a tokio runtime.
+    pub(crate) fn serve(self: &Arc<Self>, listener: std::net::TcpListener) -> io::Result<HttpServer> {
+        let is_loopback = listener.local_addr()?.ip().to_canonical().is_loopback();
+        let service = Arc::new(HealthService { pages: Arc::clone(self), is_loopback });
+        HttpServer::start(
+            TcpListener::from_std(listener)?,
+            None,
+            HttpServerLimits::for_status_pages(),
+            service,
+        )
     }
-}
 
-impl HttpService for HealthPages {
-    fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
-        if self.is_loopback && !header_values(request.headers, "host").all(is_address_or_localhost) {
-            let message = "unknown host name: use the IP address or localhost";
-            return ServerResponse::text(421, message).into();
-        }
-        match request.path {
-            "/healthz" => self.inputs.load().health(),
-            "/metrics" => self.inputs.load().metrics(),
+    fn page(&self, path: &str) -> ServerResponse {
+        let (inputs, zones) = (self.inputs.load(), self.writer.status());
+        let certificate = inputs.certificate.as_ref().map(|status| status.borrow().clone());
+        match path {
+            "/healthz" => {
+                let database_error = inputs.database.as_ref().and_then(|database| database.current_error());
+                let (is_healthy, details) = health(&zones, certificate, database_error, SystemTime::now());
+                let status = if is_healthy { 200 } else { 503 };
+                ServerResponse::new(status, "application/json", format!("{details}\n"))
+            }
+            "/metrics" => {
+                let name_server = inputs.name_server.as_ref().map(|stats| stats());
+                let mut families = families(&zones, name_server.as_ref(), certificate.as_ref());
+                families.extend(self.counters.read());
+                let format = MetricsFormat::Prometheus;
+                ServerResponse::new(200, format.media_type(), metrics::text(&families, format))
+            }
             _ => ServerResponse::text(404, "not found; available paths: /healthz and /metrics"),
         }
-        .into()
+    }
+}
+
+impl HttpService for HealthService {
+    fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
+        if self.is_loopback && !header_values(request.headers, "host").all(is_address_or_localhost) {
+            return ServerResponse::text(421, "unknown host name: use the IP address or localhost").into();
+        }
+        self.pages.page(request.path).into()
     }
 
     fn begins_with_proxy_header(&self, _: SocketAddr) -> bool {
@@ -137,27 +146,15 @@ fn families(
     };
     let version = vec![sample(&env!("CARGO_PKG_VERSION"), 1)];
     family("dynflare_serve", MetricKind::Info, "The version of Dynflare.", &["version"], version);
-    family(
-        "dynflare_serve_open_wishes",
-        MetricKind::Gauge,
-        "Accepted updates that are not written to the zone yet.",
-        &["zone"],
-        per_zone(&|status| status.pending_updates),
-    );
-    family(
-        "dynflare_serve_rounds",
-        MetricKind::Counter,
-        "Checks of a zone since the start.",
-        &["zone"],
-        per_zone(&|status| status.rounds),
-    );
-    family(
-        "dynflare_serve_zone_trouble",
-        MetricKind::Gauge,
-        "1 if updates cannot be written to the zone.",
-        &["zone"],
-        per_zone(&|status| u64::from(status.fault.is_some())),
-    );
+    let pending = per_zone(&|status| status.pending_updates);
+    let help = "Accepted updates that are not written to the zone yet.";
+    family("dynflare_serve_open_wishes", MetricKind::Gauge, help, &["zone"], pending);
+    let rounds = per_zone(&|status| status.rounds);
+    let help = "Checks of a zone since the start.";
+    family("dynflare_serve_rounds", MetricKind::Counter, help, &["zone"], rounds);
+    let faults = per_zone(&|status| u64::from(status.fault.is_some()));
+    let help = "1 if updates cannot be written to the zone.";
+    family("dynflare_serve_zone_trouble", MetricKind::Gauge, help, &["zone"], faults);
     if let Some(NameServerStats { zones, counters }) = name_server {
         let serials = zones.iter().map(|zone| sample(&zone.name, u64::from(zone.serial))).collect();
         let help = "Serial number of a local zone.";

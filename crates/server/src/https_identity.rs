@@ -1,16 +1,12 @@
 //! The certificate of the web listeners: from files, or from a certificate authority by ACME.
 
-use crate::acme::ChallengeLookup;
-use crate::acme::{
-    self, AcmeDependencies, AcmeSettings, CertificateStatus, ChallengeKind, LETS_ENCRYPT, ManagedCertificate,
-};
+use crate::acme::{self, AcmeDependencies, AcmeSettings, ChallengeKind, LETS_ENCRYPT, ManagedCertificate};
 use crate::event::ServerEventSink;
 use crate::options::{ServeAcmeSettings, ServeTlsSettings, ServerOptions};
 use dynflare_core::name::DomainName;
 use dynflare_net::http_server::tls::{FileCertificate, TlsIdentity};
 use std::sync::Arc;
 use std::time::SystemTime;
-use tokio::sync::watch;
 
 /// The port that redirects to HTTPS if there is a certificate.
 pub(crate) const HTTP_PORT: u16 = 80;
@@ -44,7 +40,7 @@ impl HttpsIdentityInputs {
 pub(crate) struct HttpsIdentity {
     pub(crate) inputs: HttpsIdentityInputs,
     pub(crate) identity: Arc<dyn TlsIdentity>,
-    acme: Option<ManagedCertificate>,
+    pub(crate) acme: Option<ManagedCertificate>,
 }
 
 impl HttpsIdentity {
@@ -65,16 +61,6 @@ impl HttpsIdentity {
                 Ok(Self { inputs, identity: acme.tls_identity(), acme: Some(acme) })
             }
         }
-    }
-
-    /// Finds the responses to the challenges of the certificate authority.
-    pub(crate) fn challenge_lookup(&self) -> Option<ChallengeLookup> {
-        self.acme.as_ref().map(ManagedCertificate::challenge_lookup)
-    }
-
-    /// The status of an ACME certificate.
-    pub(crate) fn certificate_status(&self) -> Option<watch::Receiver<CertificateStatus>> {
-        self.acme.as_ref().map(ManagedCertificate::status)
     }
 }
 
@@ -101,5 +87,5 @@ fn order_certificate(
         event_sink: Arc::clone(event_sink),
         now: Arc::new(SystemTime::now),
     };
-    acme::start(settings, dependencies).map_err(|error| error.to_string())
+    acme::start(settings, dependencies)
 }

@@ -22,7 +22,6 @@ pub mod server;
 pub mod services;
 pub mod sockets;
 mod start_error;
-#[cfg(unix)]
 pub mod stun;
 pub mod update;
 

@@ -21,7 +21,6 @@ use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 
 /// The default addresses of the web listeners: loopback, for both address families.
 pub const DEFAULT_LISTEN: [SocketAddr; 2] = [
@@ -193,10 +192,6 @@ impl ServerOptions {
         &self,
         shared_logins: Option<Arc<dyn SharedLoginStore>>,
     ) -> Result<UpdateEndpointSettings, String> {
-        let per_minute = |number: u32| ClientRateLimit {
-            burst: number,
-            interval: Duration::from_secs(60) / number.max(1),
-        };
         let own_names: Arc<[DomainName]> = self.own_names().into();
         let accounts =
             self.accounts.iter().map(|(name, account)| account.to_update_account(name, &own_names));
@@ -205,9 +200,8 @@ impl ServerOptions {
             shared_logins,
             trusted_proxies: self.trusted_proxies.clone(),
             allow: self.allow.clone(),
-            per_account: per_minute(self.limits.updates_per_minute),
-            per_address: per_minute(self.limits.requests_per_minute),
-            ..UpdateEndpointSettings::default()
+            per_account: ClientRateLimit::per_minute(self.limits.updates_per_minute),
+            per_address: ClientRateLimit::per_minute(self.limits.requests_per_minute),
         })
     }
 }

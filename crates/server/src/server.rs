@@ -1,27 +1,27 @@
 //! Runs all services of `dynflare serve`, and applies other options without interrupting the services that they do not
 //! change.
 
+use crate::acme::ManagedCertificate;
 use crate::connect_back::ConnectBackService;
 use crate::database::Database;
 use crate::echo::EchoService;
 use crate::event::{ServerEvent, ServerEventSink};
-use crate::health::{HealthInputs, serve_health};
+use crate::health::{HealthInputs, HealthPages};
 use crate::https_identity::{HTTP_PORT, HttpsIdentity, HttpsIdentityInputs};
 use crate::name_server::{CurrentNameServer, NameServerService};
 use crate::options::ServerOptions;
 use crate::services::{HttpServices, ListenerAccess, ServiceRouter};
 use crate::sockets::{InheritedSockets, listen_error, open_each};
 use crate::start_error::ServerStartError;
-#[cfg(unix)]
 use crate::stun::StunResponder;
 use crate::update::audit::AuditLog;
 use crate::update::counters::UpdateCounters;
 use crate::update::endpoint::{UpdateEndpoint, UpdateEndpointSettings};
-use crate::update::handler::{UpdateHandler, ZoneWriter};
+use crate::update::handler::ZoneWriter;
 use crate::update::permissions::UpdatePermissions;
 use arc_swap::ArcSwap;
 use dynflare_net::echo_signature::EchoSigner;
-use dynflare_net::http_server::HttpService;
+
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use std::collections::BTreeMap;
 use std::io;
@@ -40,16 +40,14 @@ pub struct Server {
     event_sink: ServerEventSink,
     writer: Arc<dyn ZoneWriter>,
     audit_log: Weak<AuditLog>,
-    counters: Arc<UpdateCounters>,
     endpoint: Arc<UpdateEndpoint>,
     services: Arc<ArcSwap<HttpServices>>,
     web: BTreeMap<SocketAddr, WebListener>,
     status: BTreeMap<SocketAddr, HttpServer>,
     name_server: Option<NameServerService>,
     database: Option<Arc<Database>>,
-    identity: Option<HttpsIdentity>,
-    health: Arc<ArcSwap<HealthInputs>>,
-    #[cfg(unix)]
+    identity: Option<Arc<HttpsIdentity>>,
+    health: Arc<HealthPages>,
     stun: BTreeMap<SocketAddr, StunResponder>,
 }
 
@@ -65,11 +63,15 @@ pub struct ZoneWriterInputs {
     pub audit_log: Weak<AuditLog>,
 }
 
-/// The sockets that the options require and that are not open yet.
-struct NewListeners {
+/// The parts for new options whose creation can fail. They are not in use yet.
+struct NewParts {
+    identity: Option<Arc<HttpsIdentity>>,
+    database: Option<Arc<Database>>,
+    endpoint_settings: UpdateEndpointSettings,
+    echo: EchoService,
+    /// The sockets of the listeners that are missing or must be replaced.
     web: Vec<(SocketAddr, std::net::TcpListener)>,
     status: Vec<(SocketAddr, std::net::TcpListener)>,
-    #[cfg(unix)]
     stun: Vec<(SocketAddr, StunResponder)>,
 }
 
@@ -78,17 +80,11 @@ struct WebListener {
     server: HttpServer,
     /// Another handle of the same socket, for a server that replaces this one.
     listener: std::net::TcpListener,
-    access: ListenerAccess,
-    /// What determines its certificate, if it uses TLS.
-    identity: Option<HttpsIdentityInputs>,
+    mode: ListenerMode,
 }
 
-impl WebListener {
-    /// Whether the listener already matches the options.
-    fn matches(&self, (access, identity): &(ListenerAccess, Option<HttpsIdentityInputs>)) -> bool {
-        self.access == *access && self.identity == *identity
-    }
-}
+/// How clients reach a web listener, and what determines its certificate if it uses TLS.
+type ListenerMode = (ListenerAccess, Option<HttpsIdentityInputs>);
 
 impl Server {
     /// Starts all services. Calls `configure_writer` before it accepts requests. Needs a tokio runtime.
@@ -100,50 +96,34 @@ impl Server {
         configure_writer: impl FnOnce(ZoneWriterInputs),
     ) -> Result<Self, ServerStartError> {
         let name_server = NameServerService::open(options, &mut inherited)?;
-        let database = open_database(options, None, &event_sink)?;
-        let endpoint_settings = options.endpoint_settings(database.clone().map(|database| database as _))?;
         let counters = Arc::new(UpdateCounters::default());
         let directory = options.directory.as_deref();
         let audit_log =
             directory.map(|directory| open_audit_log(directory, &counters, &event_sink)).transpose()?;
         let weak_audit_log = audit_log.as_ref().map(Arc::downgrade).unwrap_or_default();
-        configure_writer(writer_inputs(
-            name_server.as_ref(),
-            database.as_ref(),
-            &endpoint_settings,
-            &weak_audit_log,
-        ));
-        let identity = HttpsIdentityInputs::of(options)
-            .map(|inputs| HttpsIdentity::new(inputs, options, &event_sink))
-            .transpose()?;
-        let handler = Arc::clone(&writer) as Arc<dyn UpdateHandler>;
-        let endpoint = UpdateEndpoint::new(endpoint_settings, handler, audit_log, Arc::clone(&counters));
-        let endpoint = Arc::new(endpoint.map_err(|error| no_random_numbers(&error))?.refusing_after_pauses());
-        let services = http_services(options, identity.as_ref(), &endpoint)?;
-        let health =
-            health_inputs((&writer, database.as_ref()), &counters, name_server.as_ref(), identity.as_ref());
+        let endpoint = UpdateEndpoint::new(
+            options.endpoint_settings(None)?,
+            writer.clone(),
+            audit_log,
+            counters.clone(),
+        );
         let mut server = Self {
             inherited,
             event_sink,
+            health: Arc::new(HealthPages::new(Arc::clone(&writer), counters)),
             writer,
             audit_log: weak_audit_log,
-            counters,
-            endpoint,
-            services: Arc::new(ArcSwap::from_pointee(services)),
+            endpoint: Arc::new(endpoint.map_err(no_random_numbers)?.refusing_after_pauses()),
+            services: Arc::default(),
             web: BTreeMap::new(),
             status: BTreeMap::new(),
-            name_server,
-            database,
-            identity,
-            health: Arc::new(ArcSwap::from_pointee(health)),
-            #[cfg(unix)]
             stun: BTreeMap::new(),
+            name_server,
+            database: None,
+            identity: None,
         };
-        let new_listeners = server.open_new(options)?;
-        match server.listen(options, new_listeners).pop() {
-            None => Ok(server),
-            Some(reason) => Err(reason.into()),
-        }
+        let parts = server.prepare(options)?;
+        server.apply(options, parts, configure_writer).pop().map_or(Ok(server), |reason| Err(reason.into()))
     }
 
     /// Messages about sockets from the service manager that are not used.
@@ -153,14 +133,15 @@ impl Server {
 
     /// The addresses of all services, by kind.
     pub fn listen_addresses(&self) -> Vec<(&'static str, Vec<String>)> {
-        let scheme = |web: &WebListener| if web.identity.is_some() { "https" } else { "http" };
+        let scheme = |web: &WebListener| if web.mode.1.is_some() { "https" } else { "http" };
         let web = self.web.values().map(|web| format!("{}://{}", scheme(web), web.server.address()));
+        let stun = self.stun.values().flat_map(StunResponder::addresses);
         let status = self.status.values().map(|server| format!("http://{}", server.address()));
         let names = self.name_server.iter().flat_map(|service| service.listener.addresses());
         vec![
             ("web", web.collect()),
             ("names", names.map(ToString::to_string).collect()),
-            ("stun", self.stun_addresses()),
+            ("stun", stun.map(ToString::to_string).collect()),
             ("status", status.collect()),
         ]
     }
@@ -172,127 +153,110 @@ impl Server {
         options: &ServerOptions,
         configure_writer: impl FnOnce(ZoneWriterInputs),
     ) -> Result<Vec<String>, String> {
-        // The steps that can fail are first, and they change nothing.
-        let (new_identity, unchanged) = match (HttpsIdentityInputs::of(options), &self.identity) {
-            (None, _) => (None, false),
-            (Some(inputs), Some(identity)) if identity.inputs == inputs => (None, true),
-            (Some(inputs), _) => (Some(HttpsIdentity::new(inputs, options, &self.event_sink)?), false),
-        };
-        let identity = if unchanged { self.identity.as_ref() } else { new_identity.as_ref() };
-        let database = open_database(options, self.database.as_ref(), &self.event_sink)?;
-        let endpoint_settings = options.endpoint_settings(database.clone().map(|database| database as _))?;
-        let services = http_services(options, identity, &self.endpoint)?;
-        let new_listeners = self.open_new(options)?;
+        let parts = self.prepare(options)?;
         match &mut self.name_server {
             Some(service) if !options.dns.is_empty() => {
-                service.reconfigure(options, &mut self.inherited).await?
+                service.reconfigure(options, &mut self.inherited).await?;
             }
             other => {
-                *other = NameServerService::open(options, &mut self.inherited).map_err(|error| error.text)?
+                *other = NameServerService::open(options, &mut self.inherited).map_err(|error| error.text)?;
             }
         }
-        self.database = database;
-        let database = self.database.as_ref();
-        configure_writer(writer_inputs(
-            self.name_server.as_ref(),
-            database,
-            &endpoint_settings,
-            &self.audit_log,
-        ));
-        if !unchanged {
-            self.identity = new_identity;
-        }
-        let endpoint = self.endpoint.reconfigure(endpoint_settings);
-        let mut errors: Vec<String> =
-            endpoint.map_err(|error| no_random_numbers(&error)).err().into_iter().collect();
-        self.services.store(Arc::new(services));
-        errors.extend(self.listen(options, new_listeners));
-        let zones = (&self.writer, self.database.as_ref());
-        self.health.store(Arc::new(health_inputs(
-            zones,
-            &self.counters,
-            self.name_server.as_ref(),
-            self.identity.as_ref(),
-        )));
-        Ok(errors)
+        Ok(self.apply(options, parts, configure_writer))
     }
 
-    #[cfg(unix)]
-    fn stun_addresses(&self) -> Vec<String> {
-        self.stun.values().flat_map(StunResponder::addresses).map(ToString::to_string).collect()
-    }
-
-    #[cfg(not(unix))]
-    #[expect(clippy::unused_self, reason = "same signature as on Unix")]
-    fn stun_addresses(&self) -> Vec<String> {
-        Vec::new()
-    }
-
-    /// Opens the missing sockets without changing a running service. Existing sockets are duplicated.
-    fn open_new(&mut self, options: &ServerOptions) -> Result<NewListeners, String> {
-        let Self { inherited, web, status, .. } = self;
+    /// Creates the parts for these options without changing a running service. Existing sockets are duplicated.
+    fn prepare(&mut self, options: &ServerOptions) -> Result<NewParts, String> {
+        let identity = match (HttpsIdentityInputs::of(options), &self.identity) {
+            (None, _) => None,
+            (Some(inputs), Some(current)) if current.inputs == inputs => Some(Arc::clone(current)),
+            (Some(inputs), _) => Some(Arc::new(HttpsIdentity::new(inputs, options, &self.event_sink)?)),
+        };
+        let database = self.open_database(options)?;
+        let endpoint_settings = options.endpoint_settings(database.clone().map(|database| database as _))?;
+        let echo = echo_service(options)?;
+        let inherited = &mut self.inherited;
         let addresses = inherited.distinct_addresses(options.web_addresses());
-        let new_web = open_each(&addresses, options.listen.is_none(), |address| match web.get(&address) {
-            Some(listener) if listener.matches(&listener_mode(options, address)) => Ok(None),
-            Some(listener) => listener.listener.try_clone().map(Some),
+        let web = open_each(&addresses, options.listen.is_none(), |address| match self.web.get(&address) {
+            Some(web) if web.mode == listener_mode(options, address) => Ok(None),
+            Some(web) => web.listener.try_clone().map(Some),
             None => inherited.inherit_or_open_tcp(address).map(Some),
         })?;
+        let web = web.into_iter().filter_map(|(address, listener)| Some((address, listener?))).collect();
         let mut addresses = inherited.distinct_addresses(&options.status);
-        addresses.retain(|address| !status.contains_key(address));
-        let new_status = open_each(&addresses, false, |address| inherited.inherit_or_open_tcp(address))?;
-        #[cfg(unix)]
-        let new_stun = {
-            let mut addresses = inherited.distinct_addresses(&options.stun);
-            addresses.retain(|address| !self.stun.contains_key(address));
-            open_each(&addresses, false, |address| open_stun(address, inherited))?
-        };
-        #[cfg(not(unix))]
-        if !options.stun.is_empty() {
+        addresses.retain(|address| !self.status.contains_key(address));
+        let status = open_each(&addresses, false, |address| inherited.inherit_or_open_tcp(address))?;
+        if !cfg!(unix) && !options.stun.is_empty() {
             return Err("this system does not support the STUN service".to_owned());
         }
-        Ok(NewListeners {
-            web: new_web.into_iter().filter_map(|(address, listener)| Some((address, listener?))).collect(),
-            status: new_status,
-            #[cfg(unix)]
-            stun: new_stun,
-        })
+        let mut addresses = inherited.distinct_addresses(&options.stun);
+        addresses.retain(|address| !self.stun.contains_key(address));
+        let stun = open_each(&addresses, false, |address| open_stun(address, inherited))?;
+        Ok(NewParts { identity, database, endpoint_settings, echo, web, status, stun })
     }
 
-    /// Starts servers on the new sockets, keeps the unchanged servers and stops the others. Returns messages
-    /// about the parts that failed.
-    fn listen(&mut self, options: &ServerOptions, new_listeners: NewListeners) -> Vec<String> {
+    /// Keeps the connection if its settings are unchanged.
+    fn open_database(&self, options: &ServerOptions) -> Result<Option<Arc<Database>>, String> {
+        let Some(url) = &options.database else { return Ok(None) };
+        let own_names = options.own_names();
+        if self.database.as_ref().is_some_and(|current| current.matches(url, &own_names)) {
+            return Ok(self.database.clone());
+        }
+        let opened = Database::new(url, options.network.clone(), own_names, Arc::clone(&self.event_sink));
+        opened.map(Arc::new).map(Some).map_err(|error| format!("`database`: {error}"))
+    }
+
+    /// Starts to use the new parts. Keeps the unchanged listeners, and stops the others. Returns messages about the parts
+    /// that failed.
+    fn apply(
+        &mut self,
+        options: &ServerOptions,
+        parts: NewParts,
+        configure_writer: impl FnOnce(ZoneWriterInputs),
+    ) -> Vec<String> {
+        (self.identity, self.database) = (parts.identity, parts.database);
+        configure_writer(ZoneWriterInputs {
+            name_server: self.name_server.as_ref().map(|service| Arc::clone(&service.server)),
+            database: self.database.clone(),
+            permissions: UpdatePermissions::of(&parts.endpoint_settings.accounts),
+            audit_log: Weak::clone(&self.audit_log),
+        });
         let mut errors = Vec::new();
-        let mut closed = Vec::new();
+        errors.extend(self.endpoint.reconfigure(parts.endpoint_settings).err().map(no_random_numbers));
+        let acme = self.identity.as_ref().and_then(|identity| identity.acme.as_ref());
+        self.services.store(Arc::new(HttpServices {
+            echo: parts.echo,
+            update: Some(Arc::clone(&self.endpoint)),
+            challenge_lookup: acme.map(ManagedCertificate::challenge_lookup),
+        }));
+        self.health.inputs.store(Arc::new(HealthInputs {
+            database: self.database.clone(),
+            name_server: self.name_server.as_ref().map(NameServerService::stats_fn),
+            certificate: acme.map(ManagedCertificate::status),
+        }));
         for (address, web) in std::mem::take(&mut self.web) {
-            if options.web_addresses().contains(&address) && web.matches(&listener_mode(options, address)) {
+            if options.web_addresses().contains(&address) && web.mode == listener_mode(options, address) {
                 self.web.insert(address, web);
             } else {
-                closed.push(web.server);
+                // Requests in progress are still answered.
+                tokio::spawn(web.server.finish(SHUTDOWN_TIMEOUT));
             }
         }
-        for (address, listener) in new_listeners.web {
+        for (address, listener) in parts.web {
             match self.open_web(options, address, listener) {
                 Ok(web) => drop(self.web.insert(address, web)),
                 Err(error) => errors.push(listen_error(address, &error)),
             }
         }
-        // Requests in progress are still answered.
-        for server in closed {
-            tokio::spawn(server.finish(SHUTDOWN_TIMEOUT));
-        }
         self.status.retain(|address, _| options.status.contains(address));
-        for (address, listener) in new_listeners.status {
-            match TcpListener::from_std(listener)
-                .and_then(|listener| serve_health(self.health.clone(), listener))
-            {
+        for (address, listener) in parts.status {
+            match self.health.serve(listener) {
                 Ok(server) => drop(self.status.insert(address, server)),
                 Err(error) => errors.push(listen_error(address, &error)),
             }
         }
-        #[cfg(unix)]
         self.stun.retain(|address, _| options.stun.contains(address));
-        #[cfg(unix)]
-        self.stun.extend(new_listeners.stun);
+        self.stun.extend(parts.stun);
         errors
     }
 
@@ -302,13 +266,9 @@ impl Server {
         address: SocketAddr,
         listener: std::net::TcpListener,
     ) -> io::Result<WebListener> {
-        let (access, identity_inputs) = listener_mode(options, address);
+        let (access, inputs) = listener_mode(options, address);
         let socket = TcpListener::from_std(listener.try_clone()?)?;
-        let identity = self
-            .identity
-            .as_ref()
-            .filter(|_| identity_inputs.is_some())
-            .map(|identity| Arc::clone(&identity.identity));
+        let identity = inputs.as_ref().and(self.identity.as_ref()).map(|https| Arc::clone(&https.identity));
         let limits = HttpServerLimits {
             connections: options.limits.connections as usize,
             per_address: options.limits.connections_per_address as usize,
@@ -316,7 +276,7 @@ impl Server {
         };
         let service = Arc::new(ServiceRouter { services: Arc::clone(&self.services), access });
         let server = HttpServer::start(socket, identity, limits, service)?;
-        Ok(WebListener { server, listener, access, identity: identity_inputs })
+        Ok(WebListener { server, listener, mode: (access, inputs) })
     }
 
     /// Stops all services. Requests in progress are still answered.
@@ -328,14 +288,10 @@ impl Server {
         }
         self.writer.finish(SHUTDOWN_TIMEOUT).await;
         // Dropping the name server waits for its threads, which may take a moment.
-        let _ended = tokio::task::spawn_blocking(move || {
-            let _name_server = self.name_server;
-        })
-        .await;
+        let _ended = tokio::task::spawn_blocking(move || drop(self.name_server)).await;
     }
 }
 
-#[cfg(unix)]
 fn open_stun(address: SocketAddr, inherited: &mut InheritedSockets) -> io::Result<StunResponder> {
     if let Some(listener) = inherited.inherit_tcp(address) {
         StunResponder::start(inherited.inherit_udp(address)?, vec![listener?])
@@ -344,11 +300,7 @@ fn open_stun(address: SocketAddr, inherited: &mut InheritedSockets) -> io::Resul
     }
 }
 
-/// How clients reach a web listener, and what determines its certificate.
-fn listener_mode(
-    options: &ServerOptions,
-    address: SocketAddr,
-) -> (ListenerAccess, Option<HttpsIdentityInputs>) {
+fn listener_mode(options: &ServerOptions, address: SocketAddr) -> ListenerMode {
     match HttpsIdentityInputs::of(options) {
         Some(_) if address.port() == HTTP_PORT => (ListenerAccess::RedirectToTls, None),
         inputs @ Some(_) => (ListenerAccess::All, inputs),
@@ -357,64 +309,12 @@ fn listener_mode(
     }
 }
 
-fn http_services(
-    options: &ServerOptions,
-    identity: Option<&HttpsIdentity>,
-    endpoint: &Arc<UpdateEndpoint>,
-) -> Result<HttpServices, String> {
+fn echo_service(options: &ServerOptions) -> Result<EchoService, String> {
     let signer = options.echo_key.as_ref().map(EchoSigner::parse).transpose();
     let signer = signer.map_err(|error| format!("`echo_key` {error}"))?;
     let connect_back = options.connects_back.then(|| ConnectBackService::new(signer.as_ref())).transpose();
     let connect_back = connect_back.map_err(|error| format!("`connect_back` {error}"))?;
-    Ok(HttpServices {
-        echo: EchoService { trusted_proxies: options.trusted_proxies.clone(), signer, connect_back },
-        update: Some(Arc::clone(endpoint) as Arc<dyn HttpService>),
-        challenge_lookup: identity.and_then(HttpsIdentity::challenge_lookup),
-    })
-}
-
-fn writer_inputs(
-    name_server: Option<&NameServerService>,
-    database: Option<&Arc<Database>>,
-    endpoint_settings: &UpdateEndpointSettings,
-    audit_log: &Weak<AuditLog>,
-) -> ZoneWriterInputs {
-    ZoneWriterInputs {
-        name_server: name_server.map(|service| Arc::clone(&service.server)),
-        database: database.cloned(),
-        permissions: UpdatePermissions::of(&endpoint_settings.accounts),
-        audit_log: Weak::clone(audit_log),
-    }
-}
-
-/// Keeps the connection if its settings are unchanged.
-fn open_database(
-    options: &ServerOptions,
-    current: Option<&Arc<Database>>,
-    event_sink: &ServerEventSink,
-) -> Result<Option<Arc<Database>>, String> {
-    let Some(url) = &options.database else { return Ok(None) };
-    let own_names = options.own_names();
-    if let Some(current) = current.filter(|current| current.matches(url, &own_names)) {
-        return Ok(Some(Arc::clone(current)));
-    }
-    let opened = Database::new(url, options.network.clone(), own_names, Arc::clone(event_sink));
-    opened.map(Arc::new).map(Some).map_err(|error| format!("`database`: {error}"))
-}
-
-fn health_inputs(
-    (writer, database): (&Arc<dyn ZoneWriter>, Option<&Arc<Database>>),
-    counters: &Arc<UpdateCounters>,
-    name_server: Option<&NameServerService>,
-    identity: Option<&HttpsIdentity>,
-) -> HealthInputs {
-    HealthInputs {
-        writer: Arc::clone(writer),
-        database: database.cloned(),
-        counters: Arc::clone(counters),
-        name_server: name_server.map(NameServerService::stats_fn),
-        certificate: identity.and_then(HttpsIdentity::certificate_status),
-    }
+    Ok(EchoService { trusted_proxies: options.trusted_proxies.clone(), signer, connect_back })
 }
 
 fn open_audit_log(
@@ -430,6 +330,6 @@ fn open_audit_log(
     log.map(Arc::new).map_err(|error| format!("cannot open the audit log\n  cause: {error}"))
 }
 
-fn no_random_numbers(error: &dyn std::fmt::Display) -> String {
+fn no_random_numbers(error: getrandom::Error) -> String {
     format!("the system provides no random numbers: {error}")
 }

@@ -8,18 +8,18 @@ use super::echo::EchoService;
 use super::update::endpoint::UpdateEndpoint;
 use crate::acme::ChallengeLookup;
 use arc_swap::ArcSwap;
-use dynflare_net::connect_back;
 use dynflare_net::http_server::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
 use hyper::header::{AUTHORIZATION, HOST, HeaderValue, LOCATION};
 use std::net::SocketAddr;
 use std::sync::Arc;
 
 /// The current services.
+#[derive(Default)]
 pub struct HttpServices {
     /// Returns clients their address.
     pub echo: EchoService,
     /// Accepts updates, at its own paths.
-    pub update: Option<Arc<dyn HttpService>>,
+    pub update: Option<Arc<UpdateEndpoint>>,
     /// Finds the response to a challenge of the certificate authority.
     pub challenge_lookup: Option<ChallengeLookup>,
 }
@@ -44,34 +44,26 @@ pub struct ServiceRouter {
 }
 
 impl ServiceRouter {
-    /// A redirect or rejection, if the request does not reach the services.
-    fn early_response(
-        &self,
-        services: &HttpServices,
-        request: &IncomingRequest<'_>,
-    ) -> Option<ServerResponse> {
+    async fn reply(&self, request: &IncomingRequest<'_>) -> ServerResponse {
+        let services = self.services.load_full();
         let peer = request.peer.ip().to_canonical();
-        match self.access {
-            ListenerAccess::All => None,
-            ListenerAccess::ProxiesOnly
-                if peer.is_loopback() || services.echo.trusted_proxies.is_trusted(peer) =>
+        match (self.access, &services.update) {
+            (ListenerAccess::ProxiesOnly, _)
+                if !peer.is_loopback() && !services.echo.is_proxy(request.peer) =>
             {
-                None
+                ServerResponse::text(
+                    403,
+                    "use https:// instead: this port only accepts requests from the proxy",
+                )
             }
-            ListenerAccess::ProxiesOnly => Some(ServerResponse::text(
-                403,
-                "use https:// instead: this port only accepts requests from the proxy",
-            )),
-            ListenerAccess::RedirectToTls => {
-                let response = services
-                    .challenge_lookup
-                    .as_ref()
-                    .and_then(|challenge_lookup| challenge_lookup(request.path));
-                Some(response.map_or_else(
-                    || redirect(request),
-                    |response| ServerResponse::new(200, "application/octet-stream", response),
-                ))
+            (ListenerAccess::RedirectToTls, _) => {
+                match services.challenge_lookup.as_ref().and_then(|lookup| lookup(request.path)) {
+                    Some(proof) => ServerResponse::new(200, "application/octet-stream", proof),
+                    None => redirect(request),
+                }
             }
+            (_, Some(update)) if UpdateEndpoint::owns(request.path) => update.reply(request).await,
+            _ => services.echo.reply(request).await,
         }
     }
 }
@@ -97,25 +89,7 @@ fn redirect(request: &IncomingRequest<'_>) -> ServerResponse {
 
 impl HttpService for ServiceRouter {
     fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
-        let services = self.services.load_full();
-        if let Some(response) = self.early_response(&services, request) {
-            return EventualResponse::Now(response);
-        }
-        if request.path == connect_back::PATH {
-            return EventualResponse::Later(Box::pin(
-                async move { services.echo.connect_back(request).await },
-            ));
-        }
-        let is_update = UpdateEndpoint::owns(request.path);
-        match services.update.as_ref().filter(|_| is_update).map(Arc::clone) {
-            None => EventualResponse::Now(services.echo.reply(request)),
-            Some(update) => EventualResponse::Later(Box::pin(async move {
-                match update.answer(request) {
-                    EventualResponse::Now(response) => response,
-                    EventualResponse::Later(response) => response.await,
-                }
-            })),
-        }
+        EventualResponse::Later(Box::pin(self.reply(request)))
     }
 
     fn begins_with_proxy_header(&self, peer: SocketAddr) -> bool {
@@ -127,7 +101,6 @@ impl HttpService for ServiceRouter {
     }
 
     fn max_form_size(&self, path: &str) -> Option<usize> {
-        let services = self.services.load();
-        services.update.as_ref().filter(|_| UpdateEndpoint::owns(path))?.max_form_size(path)
+        self.services.load().update.as_ref()?.max_form_size(path)
     }
 }

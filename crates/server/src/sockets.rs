@@ -4,6 +4,7 @@
 //! it could not open them again after a reload.
 
 use dynflare_nameserver::net::listen;
+use dynflare_net::error::os_error_text;
 use std::io;
 use std::net::{SocketAddr, TcpListener, UdpSocket};
 
@@ -127,9 +128,7 @@ pub(crate) fn listen_error(address: SocketAddr, error: &io::Error) -> String {
         io::ErrorKind::AddrNotAvailable => "\n  hint: this machine does not have that address",
         _ => "",
     };
-    let text = error.to_string();
-    let text = text.split(" (os error").next().unwrap_or_default().to_lowercase();
-    format!("cannot listen on {address}\n  cause: {text}{hint}")
+    format!("cannot listen on {address}\n  cause: {}{hint}", os_error_text(error))
 }
 
 #[cfg(test)]

@@ -29,11 +29,10 @@ impl AcmeCertificate {
     /// error is the end of a sentence.
     pub(super) fn parse(pem: &[u8]) -> Result<Self, String> {
         let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
-        let chain = chain.map_err(|_| "it contains invalid PEM data".to_owned())?;
+        let chain = chain.map_err(|_| "it contains invalid PEM data")?;
         let Some(leaf) = chain.first() else { return Err("it contains no certificate".to_owned()) };
-        let key = PrivateKeyDer::from_pem_slice(pem).map_err(|_| "it contains no private key".to_owned())?;
-        let (_, fields) =
-            parse_x509_certificate(leaf).map_err(|_| "the certificate is invalid".to_owned())?;
+        let key = PrivateKeyDer::from_pem_slice(pem).map_err(|_| "it contains no private key")?;
+        let (_, fields) = parse_x509_certificate(leaf).map_err(|_| "the certificate is invalid")?;
         let digest = ring::digest::digest(&ring::digest::SHA256, leaf);
         let jitter = digest.as_ref().first_chunk().map_or(0, |octets| u32::from_be_bytes(*octets));
         let (validity, identifier) = (validity(&fields), identifier(&fields));

@@ -3,13 +3,15 @@
 use super::certificate::AcmeCertificate;
 use dynflare_core::name::DomainName;
 use dynflare_net::http_server::tls::{self, HandshakeAction, TlsIdentity};
+use parking_lot::Mutex;
 use rcgen::{CertificateParams, CustomExtension, DistinguishedName, KeyPair};
 use rustls::ServerConfig;
 use rustls::crypto::ring::sign::any_ecdsa_type;
 use rustls::pki_types::{PrivateKeyDer, PrivatePkcs8KeyDer};
-use rustls::server::{ClientHello, ResolvesServerCert};
+use rustls::server::{ClientHello, ResolvesServerCertUsingSni};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+use std::sync::OnceLock;
 
 /// The ALPN protocol of TLS-ALPN-01 (RFC 8737 §6.2).
 const CHALLENGE_PROTOCOL: &[u8] = b"acme-tls/1";
@@ -35,7 +37,7 @@ impl AcmeTlsIdentity {
     /// Uses this certificate for new connections.
     pub(super) fn set_certificate(&self, certificate: &AcmeCertificate) {
         let resolver = SingleCertAndKey::from(Arc::clone(&certificate.certified_key));
-        self.lock().config = Some(Arc::new(tls::server_config(Arc::new(resolver), tls::HTTP)));
+        self.0.lock().config = Some(Arc::new(tls::server_config(Arc::new(resolver), tls::HTTP)));
     }
 
     /// Provides the certificate for a TLS-ALPN-01 challenge (RFC 8737 §3) with this digest of the key
@@ -57,37 +59,33 @@ impl AcmeTlsIdentity {
         // Disables session resumption, so that the authority sees the certificate in each handshake.
         config.send_tls13_tickets = 0;
         config.session_storage = Arc::new(rustls::server::NoServerSessionStorage {});
-        self.lock().handshake_challenge = Some((name.to_string(), Arc::new(config)));
+        self.0.lock().handshake_challenge = Some((name.to_string(), Arc::new(config)));
         Ok(ChallengeProof(self.clone()))
     }
 
     /// Provides the response to an HTTP-01 challenge.
     pub(super) fn prove_by_file(&self, token: &str, authorization: &str) -> ChallengeProof {
-        self.lock().file_challenge = Some((token.to_owned(), authorization.to_owned()));
+        self.0.lock().file_challenge = Some((token.to_owned(), authorization.to_owned()));
         ChallengeProof(self.clone())
     }
 
     /// The response for a path if it belongs to a pending HTTP-01 challenge (RFC 8555 §8.3).
     pub(super) fn file_response(&self, path: &str) -> Option<String> {
-        let (token, response) = self.lock().file_challenge.clone()?;
+        let (token, response) = self.0.lock().file_challenge.clone()?;
         (path.strip_prefix("/.well-known/acme-challenge/")? == token).then_some(response)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, TlsIdentityState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl Drop for ChallengeProof {
     fn drop(&mut self) {
-        let mut state = self.0.lock();
+        let mut state = self.0.0.lock();
         (state.handshake_challenge, state.file_challenge) = (None, None);
     }
 }
 
 impl TlsIdentity for AcmeTlsIdentity {
     fn choose(&self, hello: &ClientHello<'_>) -> HandshakeAction {
-        let state = self.lock();
+        let state = self.0.lock();
         // A validation offers only this protocol (RFC 8737 §3). A client that offers others too is a normal
         // client.
         let mut offered = hello.alpn().into_iter().flatten();
@@ -105,14 +103,7 @@ impl TlsIdentity for AcmeTlsIdentity {
 /// self-signed certificate would teach users to disable verification, and they would then send their
 /// passwords to any server.
 fn refusing_config() -> Arc<ServerConfig> {
-    #[derive(Debug)]
-    struct Nothing;
-    impl ResolvesServerCert for Nothing {
-        fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-            None
-        }
-    }
-    static REFUSAL: std::sync::OnceLock<Arc<ServerConfig>> = std::sync::OnceLock::new();
-    let refusal = REFUSAL.get_or_init(|| Arc::new(tls::server_config(Arc::new(Nothing), tls::HTTP)));
-    Arc::clone(refusal)
+    static REFUSAL: OnceLock<Arc<ServerConfig>> = OnceLock::new();
+    let without_certificates = || tls::server_config(Arc::new(ResolvesServerCertUsingSni::new()), tls::HTTP);
+    Arc::clone(REFUSAL.get_or_init(|| Arc::new(without_certificates())))
 }

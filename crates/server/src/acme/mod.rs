@@ -21,15 +21,13 @@ mod store;
 mod tests;
 mod transport;
 
-pub use settings::{AcmeSettings, AcmeSettingsError, ChallengeKind, ExternalAccountBinding, LETS_ENCRYPT};
+pub use settings::{AcmeSettings, ChallengeKind, ExternalAccountBinding, LETS_ENCRYPT};
 
 use crate::event::ServerEventSink;
 use dynflare_net::Network;
 use dynflare_net::http_server::tls::TlsIdentity;
 use identity::AcmeTlsIdentity;
 use renewer::CertificateRenewer;
-use std::io;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::SystemTime;
 use tokio::sync::{Notify, watch};
@@ -74,47 +72,22 @@ pub struct AcmeDependencies {
     pub now: Arc<dyn Fn() -> SystemTime + Send + Sync>,
 }
 
-/// Why the client cannot start. Later errors are reported as events, and the attempt is repeated.
-#[derive(Debug, thiserror::Error)]
-pub enum AcmeStartError {
-    /// The settings are invalid.
-    #[error(transparent)]
-    InvalidSettings(#[from] AcmeSettingsError),
-    /// The directory for keys and certificates cannot be used.
-    #[error("cannot use the directory {}: {error}", folder.display())]
-    Folder {
-        /// The directory.
-        folder: PathBuf,
-        /// The error of the system.
-        error: io::Error,
-    },
-}
-
 /// Starts to maintain a certificate for the name in the settings. This agrees to the terms of service of the certificate
 /// authority, so the user must have accepted them. Needs a tokio runtime. Returns before a certificate is
-/// ordered, but uses a stored certificate immediately.
-pub fn start(
-    settings: AcmeSettings,
-    dependencies: AcmeDependencies,
-) -> Result<ManagedCertificate, AcmeStartError> {
+/// ordered, but uses a stored certificate immediately. Later errors are reported as events, and the attempt is repeated.
+pub fn start(settings: AcmeSettings, dependencies: AcmeDependencies) -> Result<ManagedCertificate, String> {
     settings.check()?;
     let identity = AcmeTlsIdentity::default();
     let retry = Arc::new(Notify::new());
-    let (status_sender, status) = watch::channel(CertificateStatus::default());
-    let open = {
-        let (identity, settings, dependencies) = (identity.clone(), settings.clone(), dependencies.clone());
-        move || {
-            CertificateRenewer::open(
-                settings.clone(),
-                dependencies.clone(),
-                identity.clone(),
-                status_sender.clone(),
-            )
-        }
+    let (sender, status) = watch::channel(CertificateStatus::default());
+    let (folder, event_sink) = (settings.folder.clone(), Arc::clone(&dependencies.event_sink));
+    let shared = identity.clone();
+    let open = move || {
+        CertificateRenewer::open(settings.clone(), dependencies.clone(), shared.clone(), sender.clone())
     };
-    let first = open().map_err(|error| AcmeStartError::Folder { folder: settings.folder, error })?;
+    let first = open().map_err(|error| format!("cannot use the directory {}: {error}", folder.display()))?;
     let mut task = JoinSet::new();
-    task.spawn(renewer::run_forever(first, open, Arc::clone(&retry), dependencies.event_sink));
+    task.spawn(renewer::run_forever(first, open, Arc::clone(&retry), event_sink));
     Ok(ManagedCertificate { identity, status, retry, _task: task })
 }
 

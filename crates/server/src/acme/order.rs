@@ -4,7 +4,7 @@
 use super::certificate::AcmeCertificate;
 use super::error::{AcmeError, AcmeErrorKind, describe_problem};
 use super::identity::{AcmeTlsIdentity, ChallengeProof};
-use super::schedule::{self, AcmeFailures};
+use super::schedule::{self, AcmeFailures, unix_time};
 use super::settings::{AcmeSettings, ChallengeKind};
 use super::store::{self, AcmeStore, StoredOrder};
 use super::transport::AcmeTransport;
@@ -134,20 +134,16 @@ impl OrderAttempt<'_> {
         if let Some(pending) = self.store.state.order.clone().filter(is_same)
             && let Ok(key) = KeyPair::from_pem(&pending.key)
         {
-            match account.order(pending.url).await {
+            match account.order(pending.url).await.map_err(AcmeError::from) {
+                // A failed or expired order cannot continue.
                 Ok(mut order) => {
-                    // A failed or expired order cannot continue.
                     if order.state().status != OrderStatus::Invalid {
                         return Ok((order, key));
                     }
                 }
-                Err(error) => {
-                    let fault = AcmeError::from(error);
-                    // The authority no longer knows the order.
-                    if fault.kind != AcmeErrorKind::Refused {
-                        return Err(fault);
-                    }
-                }
+                // The authority no longer knows the order.
+                Err(error) if error.kind == AcmeErrorKind::Refused => {}
+                Err(error) => return Err(error),
             }
         }
         let identifiers = [Identifier::Dns(self.settings.name.to_string())];
@@ -183,24 +179,17 @@ impl OrderAttempt<'_> {
             match authorization.status {
                 AuthorizationStatus::Valid => continue,
                 AuthorizationStatus::Pending => {}
-                AuthorizationStatus::Invalid
-                | AuthorizationStatus::Revoked
-                | AuthorizationStatus::Expired
-                | AuthorizationStatus::Deactivated => {
-                    return Err(AcmeError::refused("the authorization of a name is no longer valid"));
-                }
+                _ => return Err(AcmeError::refused("the authorization of a name is no longer valid")),
             }
             let kind = match challenge_type {
                 ChallengeKind::TlsAlpn => ChallengeType::TlsAlpn01,
                 ChallengeKind::Http => ChallengeType::Http01,
             };
             let Some(mut challenge) = authorization.challenge(kind) else {
-                return Err(AcmeError::refused(format!(
-                    "the certificate authority does not offer {}",
-                    challenge_type.as_str()
-                )));
+                let reason = format!("the certificate authority does not offer {challenge_type}");
+                return Err(AcmeError::refused(reason));
             };
-            challenge_responses.push(self.present_proof(&challenge, challenge_type)?);
+            challenge_responses.push(self.present_proof(&challenge)?);
             // If the order continues after a restart, the challenge may already be in progress.
             if challenge.status == ChallengeStatus::Pending {
                 challenge.set_ready().await?;
@@ -208,9 +197,9 @@ impl OrderAttempt<'_> {
         }
         match order.poll_ready(&POLLING).await {
             Ok(OrderStatus::Ready) => Ok(()),
-            Ok(_) => Err(self.challenge_error(order, challenge_type).await),
+            Ok(_) => Err(self.challenge_error(order).await),
             Err(Error::Api(_)) if order.state().status == OrderStatus::Invalid => {
-                Err(self.challenge_error(order, challenge_type).await)
+                Err(self.challenge_error(order).await)
             }
             Err(error) => Err(error.into()),
         }
@@ -223,11 +212,7 @@ impl OrderAttempt<'_> {
         challenges.get(index).copied().unwrap_or(ChallengeKind::TlsAlpn)
     }
 
-    fn present_proof(
-        &self,
-        challenge: &ChallengeHandle<'_>,
-        challenge_type: ChallengeKind,
-    ) -> Result<ChallengeProof, AcmeError> {
+    fn present_proof(&self, challenge: &ChallengeHandle<'_>) -> Result<ChallengeProof, AcmeError> {
         let authorization = challenge.key_authorization();
         let identifier = challenge.identifier().to_string();
         // The response is only provided for a configured name, not for any name that the authority returns.
@@ -235,7 +220,7 @@ impl OrderAttempt<'_> {
             let reason = format!("the certificate authority asked about an unknown name: `{identifier}`");
             return Err(AcmeError::refused(reason));
         }
-        match challenge_type {
+        match self.challenge_type() {
             ChallengeKind::Http => Ok(self.identity.prove_by_file(&challenge.token, authorization.as_str())),
             ChallengeKind::TlsAlpn => self
                 .identity
@@ -245,7 +230,7 @@ impl OrderAttempt<'_> {
     }
 
     /// The fault with the authority's reasons for the names that failed validation.
-    async fn challenge_error(&self, order: &mut Order, challenge_type: ChallengeKind) -> AcmeError {
+    async fn challenge_error(&self, order: &mut Order) -> AcmeError {
         let mut reasons = Vec::new();
         let mut authorizations = order.authorizations();
         while let Some(Ok(mut authorization)) = authorizations.next().await {
@@ -257,7 +242,7 @@ impl OrderAttempt<'_> {
             reasons.extend(errors.map(|problem| format!("{name}: {}", describe_problem(problem))));
         }
         let reasons = if reasons.is_empty() { "no reason given".to_owned() } else { reasons.join("; ") };
-        AcmeError::refused(format!("{} failed: {reasons}", challenge_type.as_str()))
+        AcmeError::refused(format!("{} failed: {reasons}", self.challenge_type()))
     }
 
     /// Checks the received certificate and stores it.
@@ -272,10 +257,9 @@ impl OrderAttempt<'_> {
         let state = &mut self.store.state;
         state.order = None;
         state.turn = 0;
-        state
-            .set_earliest_allowed_renewal(schedule::earliest_allowed_renewal(certificate.validity, self.now));
+        state.rest_until = unix_time(schedule::earliest_allowed_renewal(certificate.validity, self.now));
         state.issued_by = Some(self.settings.directory.clone());
-        state.set_failures(&AcmeFailures::default());
+        state.failures = AcmeFailures::default();
         // If the certificate cannot be stored, it is still used: ordering another one would count toward the
         // authority's limits.
         let save_error = self.store.save_certificate(pem).await.err();

@@ -83,7 +83,7 @@ impl CertificateRenewer {
             None => dependencies.network.clone(),
         };
         let now = (dependencies.now)();
-        let failures = store.state.failures();
+        let failures = store.state.failures.clone();
         let mut renewer = Self {
             transport: AcmeTransport::new(&network),
             earliest: failures.earliest_attempt(now),
@@ -126,21 +126,18 @@ impl CertificateRenewer {
             }
             let due = self.due();
             self.publish(due);
-            match due.duration_since(now) {
-                Ok(wait) if !wait.is_zero() => {
-                    let wait = wait
-                        .min(self.next_suggestion.duration_since(now).unwrap_or(CHECK_INTERVAL))
-                        .min(CHECK_INTERVAL);
-                    tokio::select! {
-                        () = tokio::time::sleep(wait) => {}
-                        () = retry.notified() => {
-                            let now = (self.dependencies.now)();
-                            self.earliest = self.failures.earliest_attempt(now);
-                            self.next_suggestion = now;
-                        }
-                    }
+            if due <= now {
+                self.attempt().await;
+                continue;
+            }
+            let until = |time: SystemTime| time.duration_since(now).unwrap_or(CHECK_INTERVAL);
+            tokio::select! {
+                () = tokio::time::sleep(until(due).min(until(self.next_suggestion)).min(CHECK_INTERVAL)) => {}
+                () = retry.notified() => {
+                    let now = (self.dependencies.now)();
+                    self.earliest = self.failures.earliest_attempt(now);
+                    self.next_suggestion = now;
                 }
-                Ok(_) | Err(_) => self.attempt().await,
             }
         }
     }
@@ -241,7 +238,7 @@ impl CertificateRenewer {
         let Ok(Some(found)) = self.store.certificate() else { return };
         if self.certificate.as_ref().is_none_or(|current| current.validity.end < found.validity.end) {
             self.store.reload();
-            self.failures = self.store.state.failures();
+            self.failures = self.store.state.failures.clone();
             self.use_certificate(found);
         }
     }
@@ -251,7 +248,7 @@ impl CertificateRenewer {
         let requested_wait = self.transport.take_requested_wait();
         let jitter = self.certificate.as_ref().map_or(0, |certificate| certificate.jitter);
         self.earliest = self.failures.add(now, error.kind.cost(), requested_wait, jitter);
-        self.store.state.set_failures(&self.failures);
+        self.store.state.failures = self.failures.clone();
         if error.kind == AcmeErrorKind::Refused {
             self.store.state.turn = self.store.state.turn.wrapping_add(1);
         }
@@ -262,12 +259,8 @@ impl CertificateRenewer {
             status.last_error = Some(error.reason.clone());
         });
         let retry_in = self.earliest.duration_since(now).unwrap_or_default();
-        self.report(failure_event(
-            &self.settings.name,
-            &error.reason,
-            retry_in,
-            self.remaining_validity(now),
-        ));
+        let remaining = self.remaining_validity(now);
+        self.report(failure_event(&self.settings.name, &error.reason, retry_in, remaining));
         if let Some(save_error) = save_error {
             self.report(ServerEvent::Problem(save_error));
         }
@@ -277,18 +270,12 @@ impl CertificateRenewer {
     async fn update_suggestion(&mut self) {
         let now = (self.dependencies.now)();
         self.next_suggestion = now + SUGGESTION_INTERVAL;
-        let Some(identifier) = self.certificate.as_ref().and_then(|current| current.identifier.clone())
-        else {
-            return;
-        };
-        if self.store.version_error().is_some() {
-            return;
-        }
+        let identifier = self.certificate.as_ref().and_then(|current| current.identifier.clone());
         // A certificate of another authority is replaced anyway. No account is created just for this request.
-        let known = self.store.state.accounts.contains_key(&self.settings.directory);
-        if !known || self.store.state.issued_by.as_ref() != Some(&self.settings.directory) {
-            return;
-        }
+        let can_ask = self.store.version_error().is_none()
+            && self.store.state.accounts.contains_key(&self.settings.directory)
+            && self.store.state.issued_by.as_ref() == Some(&self.settings.directory);
+        let Some(identifier) = identifier.filter(|_| can_ask) else { return };
         let Ok(account) = account(&self.settings, &self.transport, &mut self.store).await else { return };
         let Ok((info, retry_in)) = account.renewal_info(&identifier).await else { return };
         let (start, end) = (info.suggested_window.start, info.suggested_window.end);

@@ -5,6 +5,7 @@
 //! (RFC 9773 §4.2). The exact time is derived from the certificate, so it stays the same after a restart and
 //! differs between servers.
 
+use serde::{Deserialize, Serialize};
 use std::time::{Duration, SystemTime};
 
 /// The wait after the first failure. It doubles after each further one.
@@ -65,15 +66,20 @@ pub(super) fn earliest_allowed_renewal(validity: TimeRange, now: SystemTime) -> 
     now + (lifetime / 3).min(MAX_RENEWAL_DELAY)
 }
 
-/// The failed attempts since the last success.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// A time in seconds since 1970.
+pub(super) fn unix_time(time: SystemTime) -> u64 {
+    time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs()
+}
+
+/// The failed attempts since the last success, with times in seconds since 1970. This is also their saved form.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct AcmeFailures {
     /// The times of the last failures, at most [`MAX_FAILURES`], the oldest first.
-    pub(super) recent: Vec<SystemTime>,
+    pub(super) recent: Vec<u64>,
     /// The number of failures.
     pub(super) count: u32,
     /// The earliest time for another attempt, if the authority requested one.
-    pub(super) not_before: Option<SystemTime>,
+    pub(super) not_before: Option<u64>,
 }
 
 /// Whether a failure counts toward the authority's limits.
@@ -103,20 +109,23 @@ impl AcmeFailures {
         let wait = wait + (wait / 4).mul_f64(f64::from(jitter) / f64::from(u32::MAX));
         self.count = self.count.saturating_add(1);
         if cost == RateLimitCost::Counted {
-            self.recent.push(now);
+            self.recent.push(unix_time(now));
             let excess = self.recent.len().saturating_sub(MAX_FAILURES);
             self.recent.drain(..excess);
         }
-        self.not_before = requested.map(|requested| now + requested.min(MAX_REQUESTED_WAIT));
-        (now + wait).max(self.earliest_attempt(now))
+        let requested = requested.map(|requested| now + requested.min(MAX_REQUESTED_WAIT));
+        self.not_before = requested.map(unix_time);
+        (now + wait).max(requested.unwrap_or(now)).max(self.earliest_attempt(now))
     }
 
     /// The earliest time for an attempt after a restart or at the user's request.
     pub(super) fn earliest_attempt(&self, now: SystemTime) -> SystemTime {
-        let oldest = (self.recent.len() >= MAX_FAILURES).then(|| self.recent.first()).flatten();
+        let time = |seconds: u64| SystemTime::UNIX_EPOCH.checked_add(Duration::from_secs(seconds));
+        let oldest =
+            self.recent.first().copied().filter(|_| self.recent.len() >= MAX_FAILURES).and_then(time);
         // A time in the future comes from a clock that was wrong.
-        let by_count = oldest.filter(|oldest| **oldest <= now).map_or(now, |oldest| *oldest + FAILURE_WINDOW);
-        let requested = self.not_before.filter(|until| *until <= now + MAX_REQUESTED_WAIT);
+        let by_count = oldest.filter(|oldest| *oldest <= now).map_or(now, |oldest| oldest + FAILURE_WINDOW);
+        let requested = self.not_before.and_then(time).filter(|until| *until <= now + MAX_REQUESTED_WAIT);
         now.max(by_count).max(requested.unwrap_or(now))
     }
 }
@@ -225,7 +234,7 @@ mod tests {
 
     #[test]
     fn times_in_the_future_do_not_delay_attempts() {
-        let future = at(9_000_000_000);
+        let future = 9_000_000_000;
         let failures = AcmeFailures { recent: vec![future; 4], count: 4, not_before: Some(future) };
         assert_eq!(failures.earliest_attempt(at(1_000_000)), at(1_000_000));
     }

@@ -43,71 +43,44 @@ pub struct ExternalAccountBinding {
 }
 
 /// The method that proves control over a name.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
 pub enum ChallengeKind {
     /// A special certificate on port 443 (TLS-ALPN-01, RFC 8737).
+    #[display("TLS-ALPN-01")]
     TlsAlpn,
     /// A file below `/.well-known/` on port 80 (HTTP-01, RFC 8555 §8.3).
+    #[display("HTTP-01")]
     Http,
-}
-
-impl ChallengeKind {
-    /// The name in messages.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::TlsAlpn => "TLS-ALPN-01",
-            Self::Http => "HTTP-01",
-        }
-    }
-}
-
-/// Why the settings are invalid. The message fits next to the affected setting.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum AcmeSettingsError {
-    /// A wildcard such as `*.example.org`.
-    #[error("wildcards such as `{0}` are not supported; list each name, or use certificate files")]
-    Wildcard(DomainName),
-    /// A name that no public authority accepts, such as `localhost` or `_dmarc.example.org`.
-    #[error("certificate authorities issue no certificates for `{0}`")]
-    NotPublic(DomainName),
-    /// The URL of the directory is invalid.
-    #[error("invalid directory URL: {0}")]
-    Directory(String),
-    /// A contact is not an email address.
-    #[error("invalid contact `{0}`; expected \"mailto:admin@example.org\"")]
-    Contact(String),
-    /// The key of [`ExternalAccountBinding`] is invalid. The message does not contain it.
-    #[error("the key for external account binding is not valid base64url")]
-    BindingKey,
-    /// Neither port 443 nor port 80 is served.
-    #[error(
-        "a certificate authority must reach port 443 or port 80; listen on one of them, \
-         or use certificate files"
-    )]
-    NoChallenge,
 }
 
 impl AcmeSettings {
     /// Checks that a certificate can be ordered with these settings.
-    pub fn check(&self) -> Result<(), AcmeSettingsError> {
-        if self.name.is_wildcard() {
-            return Err(AcmeSettingsError::Wildcard(self.name.clone()));
+    pub fn check(&self) -> Result<(), String> {
+        let name = &self.name;
+        if name.is_wildcard() {
+            return Err(format!(
+                "wildcards such as `{name}` are not supported; list each name, or use certificate files"
+            ));
         }
-        if !is_hostname(&self.name) {
-            return Err(AcmeSettingsError::NotPublic(self.name.clone()));
+        if !is_hostname(name) {
+            return Err(format!("certificate authorities issue no certificates for `{name}`"));
         }
-        let (base, _) = BaseUrl::split(&self.directory)
-            .map_err(|error| AcmeSettingsError::Directory(error.to_string()))?;
+        let (base, _) =
+            BaseUrl::split(&self.directory).map_err(|error| format!("invalid directory URL: {error}"))?;
         if base.scheme() != UrlScheme::Https {
-            return Err(AcmeSettingsError::Directory("it must start with https://".to_owned()));
+            return Err("invalid directory URL: it must start with https://".to_owned());
         }
         if let Some(invalid) = self.contact.iter().find(|contact| !is_contact(contact)) {
-            return Err(AcmeSettingsError::Contact(invalid.clone()));
+            return Err(format!("invalid contact `{invalid}`; expected \"mailto:admin@example.org\""));
         }
         if self.binding.as_ref().is_some_and(|binding| !binding.has_valid_key()) {
-            return Err(AcmeSettingsError::BindingKey);
+            return Err("the key for external account binding is not valid base64url".to_owned());
         }
-        if self.challenges.is_empty() { Err(AcmeSettingsError::NoChallenge) } else { Ok(()) }
+        if self.challenges.is_empty() {
+            let hint = "listen on one of them, or use certificate files";
+            return Err(format!("a certificate authority must reach port 443 or port 80; {hint}"));
+        }
+        Ok(())
     }
 }
 
@@ -121,14 +94,9 @@ fn is_hostname(name: &DomainName) -> bool {
 /// which RFC 8555 §7.3 forbids.
 fn is_contact(text: &str) -> bool {
     let is_allowed = |c: char| c.is_ascii_graphic() && !matches!(c, ',' | '?');
-    text.strip_prefix("mailto:").and_then(|address| address.split_once('@')).is_some_and(
-        |(mailbox, domain)| {
-            !mailbox.is_empty()
-                && domain.contains('.')
-                && text.chars().all(is_allowed)
-                && !domain.contains('@')
-        },
-    )
+    let address = text.strip_prefix("mailto:").and_then(|address| address.split_once('@'));
+    let Some((mailbox, domain)) = address else { return false };
+    !mailbox.is_empty() && domain.contains('.') && !domain.contains('@') && text.chars().all(is_allowed)
 }
 
 impl PartialEq for ExternalAccountBinding {
@@ -176,9 +144,12 @@ mod tests {
     #[test]
     fn rejects_names_that_no_authority_certifies() {
         for text in ["localhost", "_acme.example.org", "-a.example.org", "a-.example.org"] {
-            assert!(matches!(settings(text).check(), Err(AcmeSettingsError::NotPublic(_))), "{text}");
+            assert!(
+                settings(text).check().is_err_and(|reason| reason.contains("issue no certificates")),
+                "{text}"
+            );
         }
-        assert!(matches!(settings("*.example.org").check(), Err(AcmeSettingsError::Wildcard(_))));
+        assert!(settings("*.example.org").check().is_err_and(|reason| reason.contains("wildcards")));
     }
 
     #[test]
@@ -186,7 +157,7 @@ mod tests {
         let mut invalid = settings("ddns.example.org");
         for url in ["http://acme.example.org/directory", "acme.example.org", "ftp://acme.example.org"] {
             url.clone_into(&mut invalid.directory);
-            assert!(matches!(invalid.check(), Err(AcmeSettingsError::Directory(_))), "{url}");
+            assert!(invalid.check().is_err_and(|reason| reason.contains("invalid directory URL")), "{url}");
         }
     }
 

@@ -45,9 +45,9 @@ pub(super) struct StoredAcmeState {
     pub(super) issued_by: Option<String>,
     /// The earliest renewal, in seconds since 1970.
     #[serde(default)]
-    rest_until: u64,
+    pub(super) rest_until: u64,
     #[serde(default)]
-    failures: StoredFailures,
+    pub(super) failures: AcmeFailures,
     /// The number of refused attempts since the last success. It selects the challenge type.
     #[serde(default)]
     pub(super) turn: u32,
@@ -68,14 +68,6 @@ pub(super) struct StoredOrder {
     pub(super) url: String,
     /// The private key for the certificate, in PEM.
     pub(super) key: String,
-}
-
-/// Failures with times in seconds since 1970.
-#[derive(Clone, Default, Serialize, Deserialize)]
-struct StoredFailures {
-    recent: Vec<u64>,
-    count: u32,
-    not_before: Option<u64>,
 }
 
 impl AcmeStore {
@@ -148,7 +140,7 @@ impl AcmeStore {
     /// Loads the state again, because another process may have changed it.
     pub(super) fn reload(&mut self) {
         if let Ok((store, _)) = Self::open(&self.folder) {
-            (self.state, self.is_newer) = (store.state, store.is_newer);
+            *self = store;
         }
     }
 
@@ -178,28 +170,5 @@ impl StoredAcmeState {
     pub(super) fn earliest_allowed_renewal(&self, now: SystemTime) -> SystemTime {
         let until = UNIX_EPOCH.checked_add(Duration::from_secs(self.rest_until));
         until.filter(|until| *until <= now + Duration::from_secs(86_400)).unwrap_or(UNIX_EPOCH)
-    }
-
-    pub(super) fn set_earliest_allowed_renewal(&mut self, until: SystemTime) {
-        self.rest_until = until.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
-    }
-
-    pub(super) fn failures(&self) -> AcmeFailures {
-        let StoredFailures { recent, count, not_before } = &self.failures;
-        let at = |seconds: &u64| UNIX_EPOCH.checked_add(Duration::from_secs(*seconds));
-        AcmeFailures {
-            recent: recent.iter().filter_map(at).collect(),
-            count: *count,
-            not_before: not_before.as_ref().and_then(at),
-        }
-    }
-
-    pub(super) fn set_failures(&mut self, failures: &AcmeFailures) {
-        let seconds = |time: &SystemTime| time.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
-        self.failures = StoredFailures {
-            recent: failures.recent.iter().map(seconds).collect(),
-            count: failures.count,
-            not_before: failures.not_before.as_ref().map(seconds),
-        };
     }
 }

@@ -3,14 +3,14 @@
 use dynflare_net::base_url::UrlScheme;
 use dynflare_net::http::{Client, HttpRequest};
 use dynflare_net::http_date::retry_after;
-use dynflare_net::{BaseUrl, ConnectionRoute, NetError, Network};
+use dynflare_net::{BaseUrl, BoxFuture, ConnectionRoute, NetError, Network};
 use http_body_util::{BodyExt, Collected, Full};
 use hyper::body::Bytes;
 use hyper::header::{CONTENT_TYPE, USER_AGENT};
 use instant_acme::{BodyWrapper, BytesResponse, Error, HttpClient};
-use std::future::Future;
-use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use parking_lot::Mutex;
+use std::collections::HashMap;
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 /// The time limit of a request. Authorities can take a while to respond.
@@ -19,16 +19,16 @@ const TIMEOUT: Duration = Duration::from_secs(45);
 /// The largest response, in bytes: a certificate chain or an order for a hundred names.
 const LIMIT: usize = 512 * 1024;
 
+type AcmeRequest = hyper::Request<BodyWrapper<Bytes>>;
+
 /// Clones share the connections.
 #[derive(Clone)]
-pub(super) struct AcmeTransport(Arc<Inner>);
-
-struct Inner {
+pub(super) struct AcmeTransport {
     network: Network,
-    /// One client for each origin. There are rarely more than two.
-    clients: Mutex<Vec<(BaseUrl, Arc<Client>)>>,
+    /// One client for each origin.
+    clients: Arc<Mutex<HashMap<BaseUrl, Arc<Client>>>>,
     /// The waiting time that the last error response requested.
-    wait: Mutex<Option<Duration>>,
+    wait: Arc<Mutex<Option<Duration>>>,
 }
 
 /// Why there was no valid response of the protocol. The library passes it on as
@@ -48,29 +48,20 @@ pub(super) enum AcmeTransportError {
 
 impl AcmeTransport {
     pub(super) fn new(network: &Network) -> Self {
-        let inner = Inner { network: network.clone(), clients: Mutex::default(), wait: Mutex::default() };
-        Self(Arc::new(inner))
+        Self { network: network.clone(), clients: Arc::default(), wait: Arc::default() }
     }
 
     /// The waiting time that the authority has requested since the last call.
     pub(super) fn take_requested_wait(&self) -> Option<Duration> {
-        self.0.wait.lock().unwrap_or_else(PoisonError::into_inner).take()
+        self.wait.lock().take()
     }
 
-    fn client(&self, base: BaseUrl) -> Arc<Client> {
-        let mut clients = self.0.clients.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, client)) = clients.iter().find(|(origin, _)| *origin == base) {
-            return Arc::clone(client);
-        }
-        let client = Arc::new(Client::new(&self.0.network, base.clone(), ConnectionRoute::default()));
-        clients.push((base, Arc::clone(&client)));
-        client
+    fn client(&self, base: &BaseUrl) -> Arc<Client> {
+        let new = || Arc::new(Client::new(&self.network, base.clone(), ConnectionRoute::default()));
+        Arc::clone(self.clients.lock().entry(base.clone()).or_insert_with(new))
     }
 
-    async fn exchange(
-        &self,
-        request: hyper::Request<BodyWrapper<Bytes>>,
-    ) -> Result<BytesResponse, AcmeTransportError> {
+    async fn exchange(&self, request: AcmeRequest) -> Result<BytesResponse, AcmeTransportError> {
         let (head, body) = request.into_parts();
         let (base, path) = BaseUrl::split(&head.uri.to_string()).map_err(|_| AcmeTransportError::Url)?;
         if base.scheme() != UrlScheme::Https {
@@ -87,11 +78,11 @@ impl AcmeTransport {
             timeout: TIMEOUT,
             limit: LIMIT,
         };
-        let answer = self.client(base).send(request).await?;
+        let answer = self.client(&base).send(request).await?;
         if answer.status >= 400 {
-            let wait = retry_after(&answer.headers, SystemTime::now());
-            let mut requested_wait = self.0.wait.lock().unwrap_or_else(PoisonError::into_inner);
-            *requested_wait = wait.or(*requested_wait);
+            if let Some(wait) = retry_after(&answer.headers, SystemTime::now()) {
+                *self.wait.lock() = Some(wait);
+            }
             let kind = answer.headers.get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok());
             if !kind.is_some_and(|kind| kind.starts_with("application/problem+json")) {
                 return Err(AcmeTransportError::Status(answer.status));
@@ -106,13 +97,8 @@ impl AcmeTransport {
 }
 
 impl HttpClient for AcmeTransport {
-    fn request(
-        &self,
-        request: hyper::Request<BodyWrapper<Bytes>>,
-    ) -> Pin<Box<dyn Future<Output = Result<BytesResponse, Error>> + Send>> {
+    fn request(&self, request: AcmeRequest) -> BoxFuture<'static, Result<BytesResponse, Error>> {
         let transport = self.clone();
-        Box::pin(
-            async move { transport.exchange(request).await.map_err(|error| Error::Other(Box::new(error))) },
-        )
+        Box::pin(async move { transport.exchange(request).await.map_err(|error| Error::Other(error.into())) })
     }
 }

@@ -8,12 +8,13 @@ use super::schema;
 use super::url::{DatabaseTlsFiles, DatabaseUrl};
 use crate::event::{ServerEvent, ServerEventSink};
 use dynflare_net::http_server::tls::load_certified_key;
+use dynflare_net::program::error_text;
 use dynflare_net::tls::handshake_error;
 use dynflare_net::{Network, RequestEffect};
 use std::future::Future;
 use std::io;
 use std::pin::Pin;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -38,16 +39,11 @@ const ALPN: &[u8] = b"postgresql";
 /// Why a statement failed. It is temporary, or an error in the setup that the user can correct at the database.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the database does not work: {0}")]
-pub struct DatabaseError(String);
+pub struct DatabaseError(pub(super) String);
 
 impl DatabaseError {
     pub(super) fn new(reason: impl Into<String>) -> Self {
         Self(reason.into())
-    }
-
-    /// The reason alone.
-    pub(super) fn reason(&self) -> &str {
-        &self.0
     }
 }
 
@@ -58,20 +54,18 @@ impl From<tokio_postgres::Error> for DatabaseError {
         }
         let cause = std::error::Error::source(&error).map(ToString::to_string);
         let text = cause.unwrap_or_else(|| error.to_string());
-        let text = text.split(" (os error").next().unwrap_or(&text);
-        let mut letters = text.chars();
-        Self(letters.next().into_iter().flat_map(char::to_lowercase).chain(letters).collect())
+        Self(error_text(&io::Error::other(text)))
     }
 }
 
 /// The connection, which is opened when it is needed.
 pub(super) struct DatabaseConnection {
-    url: DatabaseUrl,
+    pub(super) url: DatabaseUrl,
     network: Network,
     event_sink: ServerEventSink,
     state: Mutex<ConnectionState>,
     /// Why the last statement failed. `None` if it succeeded.
-    current_error: std::sync::Mutex<Option<DatabaseError>>,
+    pub(super) current_error: parking_lot::Mutex<Option<DatabaseError>>,
 }
 
 /// An open connection.
@@ -110,17 +104,18 @@ struct ConnectionState {
 impl DatabaseConnection {
     pub(super) fn new(url: DatabaseUrl, network: Network, event_sink: ServerEventSink) -> Self {
         let network = url.files.authorities.clone().map(|file| network.with_ca_file(file)).unwrap_or(network);
-        Self { url, network, event_sink, state: Mutex::default(), current_error: std::sync::Mutex::default() }
-    }
-
-    /// Why the last statement failed. `None` if it succeeded.
-    pub(super) fn current_error(&self) -> Option<DatabaseError> {
-        self.current_error.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        Self {
+            url,
+            network,
+            event_sink,
+            state: Mutex::default(),
+            current_error: parking_lot::Mutex::default(),
+        }
     }
 
     /// Reports the beginning and the end of a problem.
     fn note_result(&self, error: Option<&DatabaseError>) {
-        let mut current = self.current_error.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut current = self.current_error.lock();
         match (current.is_some(), error) {
             (false, Some(error)) => (self.event_sink)(ServerEvent::Problem(format!(
                 "{error}; routers have to repeat their updates until it works again"
@@ -129,10 +124,6 @@ impl DatabaseConnection {
             (true, Some(_)) | (false, None) => {}
         }
         *current = error.cloned();
-    }
-
-    pub(super) fn url(&self) -> &DatabaseUrl {
-        &self.url
     }
 
     /// Runs statements within the time limit. After any failure, the next call opens a new connection: to the new primary
@@ -183,17 +174,11 @@ impl DatabaseConnection {
             return Err(error.clone());
         }
         let connected = timeout(2 * TIMEOUT, self.connect()).await;
-        match connected.unwrap_or_else(|_| Err(DatabaseError::new("cannot connect within 10 seconds"))) {
-            Ok(client) => {
-                let client = Arc::new(client);
-                *state = ConnectionState { client: Some(Arc::clone(&client)), last_error: None };
-                Ok(client)
-            }
-            Err(error) => {
-                state.last_error = Some((Instant::now(), error.clone()));
-                Err(error)
-            }
-        }
+        let too_slow = |_| Err(DatabaseError::new("cannot connect within 10 seconds"));
+        let result = connected.unwrap_or_else(too_slow).map(Arc::new);
+        state.client = result.clone().ok();
+        state.last_error = result.clone().err().map(|error| (Instant::now(), error));
+        result
     }
 
     async fn connect(&self) -> Result<DatabaseClient, DatabaseError> {
@@ -204,7 +189,8 @@ impl DatabaseConnection {
             let pair = load_certified_key(certificate, key).map_err(DatabaseError::new)?;
             Arc::make_mut(&mut tls).client_auth_cert_resolver = Arc::new(SingleCertAndKey::from(pair));
         }
-        let (client, connection) = self.url.config.connect(TlsSetup(tls)).await?;
+        let tls = TlsHandshake { config: tls, server: String::new() };
+        let (client, connection) = self.url.config.connect(tls).await?;
         // The client reports the end of the connection with its next statement.
         let mut task = JoinSet::new();
         task.spawn(connection);
@@ -217,24 +203,21 @@ impl DatabaseConnection {
 }
 
 /// Our own TLS for the client library.
-#[derive(Clone)]
-struct TlsSetup(Arc<ClientConfig>);
-
 struct TlsHandshake {
     config: Arc<ClientConfig>,
-    /// The name in the certificate. Empty for a Unix socket, which does not use TLS.
+    /// The name in the certificate, which the library sets. Empty for a Unix socket, which does not use TLS.
     server: String,
 }
 
 struct EncryptedSocket(tokio_rustls::client::TlsStream<Socket>);
 
-impl MakeTlsConnect<Socket> for TlsSetup {
+impl MakeTlsConnect<Socket> for TlsHandshake {
     type Stream = EncryptedSocket;
     type TlsConnect = TlsHandshake;
     type Error = io::Error;
 
     fn make_tls_connect(&mut self, host: &str) -> io::Result<TlsHandshake> {
-        Ok(TlsHandshake { config: Arc::clone(&self.0), server: host.to_owned() })
+        Ok(TlsHandshake { config: Arc::clone(&self.config), server: host.to_owned() })
     }
 }
 

@@ -7,7 +7,7 @@ use super::Database;
 use super::connection::DatabaseError;
 use crate::update::lockouts::{CredentialDigest, PastLogin};
 use crate::update::shared_logins::{SharedAccounts, SharedLoginStore};
-use dynflare_net::BoxFuture;
+use async_trait::async_trait;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -46,29 +46,23 @@ impl Database {
     }
 }
 
+#[async_trait]
 impl SharedLoginStore for Database {
     fn known_accounts(&self) -> Arc<SharedAccounts> {
         self.accounts()
     }
 
-    fn read_logins(&self, client_network: IpAddr) -> BoxFuture<'_, Option<Vec<PastLogin>>> {
-        Box::pin(async move { self.past_logins(client_network).await.ok() })
+    async fn read_logins(&self, network: IpAddr) -> Option<Vec<PastLogin>> {
+        self.past_logins(network).await.ok()
     }
 
-    fn save_login(
-        &self,
-        client_network: IpAddr,
-        account: CredentialDigest,
-        wrong_secret: Option<CredentialDigest>,
-    ) -> BoxFuture<'_, Option<()>> {
-        let (client, account) = (client_network.to_string(), account.cast_signed());
-        let wrong_secret = wrong_secret.map(CredentialDigest::cast_signed);
-        Box::pin(async move {
-            self.connection.query(ADD, &[&client, &account, &wrong_secret]).await.map(drop).ok()
-        })
+    async fn save_login(&self, network: IpAddr, account: CredentialDigest, wrong: Option<CredentialDigest>) {
+        let (account, wrong) = (account.cast_signed(), wrong.map(CredentialDigest::cast_signed));
+        // The connection reports its errors.
+        let _saved = self.connection.query(ADD, &[&network.to_string(), &account, &wrong]).await;
     }
 
     fn shared_secret(&self) -> &[u8] {
-        self.connection.url().password()
+        self.connection.url.password()
     }
 }

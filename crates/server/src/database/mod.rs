@@ -47,17 +47,13 @@ use std::sync::Arc;
 use url::DatabaseUrl;
 
 /// A shared database. The connection is opened with the first statement.
+#[derive(derive_more::Debug)]
+#[debug("Database")]
 pub struct Database {
     connection: DatabaseConnection,
     /// The names of this server, which wildcards in accounts do not include.
     own_names: Arc<[DomainName]>,
     accounts: ArcSwap<SharedAccounts>,
-}
-
-impl std::fmt::Debug for Database {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Database")
-    }
 }
 
 impl Database {
@@ -74,12 +70,12 @@ impl Database {
 
     /// Whether the settings for [`Self::new`] would create the same.
     pub(crate) fn matches(&self, url: &Secret, own_names: &[DomainName]) -> bool {
-        self.connection.url().text.expose() == url.expose().trim() && *self.own_names == *own_names
+        self.connection.url.text.expose() == url.expose().trim() && *self.own_names == *own_names
     }
 
     /// Why the database does not work at the moment, if that is the case.
     pub fn current_error(&self) -> Option<DatabaseError> {
-        self.connection.current_error()
+        self.connection.current_error.lock().clone()
     }
 
     /// Checks a URL without connecting, and returns the password in it.

@@ -7,6 +7,7 @@ use super::schema::{EMPTY, TOO_OLD, VERSION};
 use crate::update::handler::UpdateAccountIdentity;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
+use itertools::Itertools;
 use std::collections::HashMap;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -297,27 +298,20 @@ impl Database {
         audit: Duration,
     ) -> Result<StoreOutcome, DatabaseError> {
         let (names, types) = key_columns(updates.iter().map(|update| &update.key));
-        let addresses: Vec<Option<String>> =
-            updates.iter().map(|update| update.address.map(|address| address.to_string())).collect();
-        let accounts: Vec<&str> = updates.iter().map(|update| &*update.identity.account).collect();
-        let credentials: Vec<i64> =
-            updates.iter().map(|update| update.identity.credentials.cast_signed()).collect();
-        let (zone, version, audit) = (zone.as_str(), accounts_version, audit.as_secs_f64());
         // The time for connecting counts, too.
         let start = Instant::now();
         let run = async |client: Arc<DatabaseClient>| {
-            let deadline = client.deadline(start);
             let parameters: &[&dyn SqlParameter] = &[
-                &zone,
+                &zone.as_str(),
                 &names,
                 &types,
-                &addresses,
-                &accounts,
-                &credentials,
-                &version,
-                &audit,
+                &updates.iter().map(|update| update.address.map(|address| address.to_string())).collect_vec(),
+                &updates.iter().map(|update| &*update.identity.account).collect_vec(),
+                &updates.iter().map(|update| update.identity.credentials.cast_signed()).collect_vec(),
+                &accounts_version,
+                &audit.as_secs_f64(),
                 &VERSION,
-                &deadline,
+                &client.deadline(start),
             ];
             client.query(STORE, parameters).await
         };
@@ -399,16 +393,13 @@ impl Database {
             let Some(key) = read_key(row, 0)? else { continue };
             let address: Option<String> = row.try_get(2)?;
             let address = address.map(|text| text.parse::<IpAddr>()).transpose();
+            let address = address.map_err(|error| DatabaseError::new(error.to_string()))?;
             let identity = UpdateAccountIdentity {
                 account: row.try_get::<_, &str>(4)?.into(),
                 credentials: row.try_get::<_, i64>(5)?.cast_unsigned(),
             };
             records.push(OpenRecord {
-                update: RequestedUpdate {
-                    key,
-                    address: address.map_err(|error| DatabaseError::new(error.to_string()))?,
-                    identity,
-                },
+                update: RequestedUpdate { key, address, identity },
                 sequence: row.try_get(3)?,
                 failures: row.try_get::<_, i32>(6)?.cast_unsigned(),
                 state: row.try_get(7)?,
@@ -452,31 +443,22 @@ impl Database {
         fault: Option<(&str, Duration)>,
     ) -> Result<bool, DatabaseError> {
         let (names, types) = key_columns(results.iter().map(|result| &result.key));
-        let sequences: Vec<i64> = results.iter().map(|result| result.sequence).collect();
-        let is_current: Vec<bool> = results.iter().map(|result| result.is_current).collect();
-        let answers: Vec<&str> = results.iter().map(|result| result.answer.as_str()).collect();
-        let waits: Vec<Option<f64>> =
-            results.iter().map(|result| result.wait.map(|wait| wait.as_secs_f64())).collect();
-        let is_recheck: Vec<bool> = results.iter().map(|result| result.is_recheck).collect();
-        let states: Vec<Option<&str>> = results.iter().map(|result| result.state.as_deref()).collect();
-        let (fault, wait) = fault.map(|(fault, wait)| (fault, wait.as_secs_f64())).unzip();
-        let rechecks: Vec<Option<f64>> =
-            results.iter().map(|result| result.recheck.map(|wait| wait.as_secs_f64())).collect();
-        let zone = zone.as_str();
+        let seconds = |time: Option<Duration>| time.map(|time| time.as_secs_f64());
+        let (fault, wait) = fault.unzip();
         let parameters: &[&dyn SqlParameter] = &[
-            &zone,
+            &zone.as_str(),
             &holder,
             &fault,
-            &wait,
+            &seconds(wait),
             &names,
             &types,
-            &sequences,
-            &is_current,
-            &answers,
-            &waits,
-            &is_recheck,
-            &states,
-            &rechecks,
+            &results.iter().map(|result| result.sequence).collect_vec(),
+            &results.iter().map(|result| result.is_current).collect_vec(),
+            &results.iter().map(|result| result.answer.as_str()).collect_vec(),
+            &results.iter().map(|result| seconds(result.wait)).collect_vec(),
+            &results.iter().map(|result| result.is_recheck).collect_vec(),
+            &results.iter().map(|result| result.state.as_deref()).collect_vec(),
+            &results.iter().map(|result| seconds(result.recheck)).collect_vec(),
         ];
         is_true(&self.connection.query(FINISH, parameters).await?)
     }

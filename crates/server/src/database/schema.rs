@@ -118,7 +118,7 @@ pub(super) async fn prepare(client: &Client) -> Result<(), DatabaseError> {
         if is_permission {
             let hint =
                 "the user needs the right to create a schema, for example as the owner of the database";
-            return Err(DatabaseError::new(format!("{}; {hint}", error.reason())));
+            return Err(DatabaseError::new(format!("{}; {hint}", error.0)));
         }
         // Another instance may have created them in the meantime.
         let exists: bool = client.query_typed_one(find, &[]).await?.try_get(0)?;

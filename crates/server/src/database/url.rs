@@ -80,11 +80,8 @@ impl DatabaseUrl {
         // A server that accepts connections but does not respond must not hide the others.
         config.load_balance_hosts(LoadBalanceHosts::Random);
         if config.get_connect_timeout().is_none() {
-            config.connect_timeout(if config.get_hosts().len() > 1 {
-                CONNECT_TIMEOUT / 2
-            } else {
-                CONNECT_TIMEOUT
-            });
+            let has_others = config.get_hosts().len() > 1;
+            config.connect_timeout(if has_others { CONNECT_TIMEOUT / 2 } else { CONNECT_TIMEOUT });
         }
         Ok(Self { config, files, text: Secret::new(text) })
     }

@@ -6,25 +6,27 @@
 use super::credential::ClientCredential;
 use super::handler::UpdateAccountIdentity;
 use super::lockouts::CredentialDigest;
-use super::password::{HashedPassword, HashedToken};
+use super::password::{HashedPassword, HashedToken, SecretKind, generate_secret};
 use dynflare_core::address::{Family, HostId, HostIdError};
 use dynflare_core::name::DomainName;
 use dynflare_net::secret::Secret;
+use parking_lot::Mutex;
 use ring::{digest, hmac};
 use std::collections::HashMap;
-use std::fmt;
 use std::str::FromStr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 /// The names that an account or a key may change.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, derive_more::Display)]
 pub enum NamePattern {
     /// Only this name.
     Exact(DomainName),
     /// Every name below this one, including the wildcard. Written as `*.NAME`.
+    #[display("*.{_0}")]
     Subdomains(DomainName),
     /// Only this name, which belongs to a device behind a router. Its IPv6 address consists of the prefix that the
     /// router reports and this host ID. Written as `NAME?host_id=ID`.
+    #[display("{_0}?host_id={_1}")]
     Device(DomainName, HostId),
 }
 
@@ -41,16 +43,6 @@ impl NamePattern {
     pub fn base(&self) -> &DomainName {
         match self {
             Self::Exact(name) | Self::Subdomains(name) | Self::Device(name, _) => name,
-        }
-    }
-}
-
-impl fmt::Display for NamePattern {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Exact(name) => write!(f, "{name}"),
-            Self::Subdomains(name) => write!(f, "*.{name}"),
-            Self::Device(name, host_id) => write!(f, "{name}?host_id={host_id}"),
         }
     }
 }
@@ -117,17 +109,6 @@ impl UpdateAccount {
     }
 }
 
-/// The result of a check without the slow password hash.
-#[derive(Clone, Debug)]
-pub enum CachedLoginOutcome {
-    /// The credential belongs to this account.
-    Right(Arc<UpdateAccount>),
-    /// The credential is invalid.
-    Wrong,
-    /// Only a slow check can decide, with this hash. If there is no such account, it is a decoy.
-    Unknown(HashedPassword),
-}
-
 /// All accounts.
 pub struct UpdateAccounts {
     by_name: HashMap<Arc<str>, AccountEntry>,
@@ -179,21 +160,10 @@ impl DigestKey {
         hmac::verify(&self.0, text(user, secret).expose().as_bytes(), tag.as_ref()).is_ok()
     }
 
-    /// Calculates the short digests of a credential.
-    fn digests(&self, credential: &ClientCredential) -> CredentialDigests {
-        let digest = |tag: hmac::Tag| {
-            let beginning = tag.as_ref().first_chunk().expect("invariant: a tag has 32 octets");
-            CredentialDigest::from_be_bytes(*beginning)
-        };
-        match credential {
-            ClientCredential::Password { user, secret } => CredentialDigests {
-                user: digest(self.tag(user, "")),
-                secret: digest(self.tag(user, secret.expose())),
-            },
-            ClientCredential::Token(token) => {
-                CredentialDigests { user: 0, secret: digest(self.tag("", token.expose())) }
-            }
-        }
+    /// The beginning of the tag.
+    fn digest(&self, user: &str, secret: &str) -> CredentialDigest {
+        let tag = self.tag(user, secret);
+        CredentialDigest::from_be_bytes(*tag.as_ref().first_chunk().expect("invariant: a tag has 32 octets"))
     }
 }
 
@@ -215,15 +185,13 @@ impl UpdateAccounts {
             (Some(previous), None) => previous.decoy.clone(),
             (Some(previous), Some(similar)) if similar.has_cost_of(&previous.decoy) => previous.decoy.clone(),
             (_, Some(similar)) => similar.decoy()?,
-            (None, None) => HashedPassword::from_password(&super::password::generate_secret(
-                super::password::SecretKind::Password,
-            )?)?,
+            (None, None) => HashedPassword::from_password(&generate_secret(SecretKind::Password)?)?,
         };
         let (mut by_name, mut by_token) = (HashMap::new(), HashMap::new());
         for account in accounts.into_iter().map(Arc::new) {
             let old = previous.and_then(|previous| previous.by_name.get(&account.name));
             let same = old.filter(|old| old.account.password == account.password);
-            let accepted = same.and_then(|old| *old.accepted.lock().unwrap_or_else(PoisonError::into_inner));
+            let accepted = same.and_then(|old| *old.accepted.lock());
             if let Some(token) = account.token {
                 by_token.insert(token, Arc::clone(&account));
             }
@@ -242,54 +210,48 @@ impl UpdateAccounts {
     /// The digests of a credential. That of the secret changes with the account's password, because a wrong secret may
     /// be correct afterwards.
     pub fn digests(&self, credential: &ClientCredential) -> CredentialDigests {
-        let CredentialDigests { user, secret } = self.key.digests(credential);
-        let credentials = match credential {
-            ClientCredential::Password { user, .. } => {
-                self.by_name.get(user.as_str()).map_or(0, |entry| entry.credentials)
+        match credential {
+            ClientCredential::Password { user, secret } => {
+                let credentials = self.entry(credential).map_or(0, |entry| entry.credentials);
+                let secret = self.key.digest(user, secret.expose()) ^ credentials;
+                CredentialDigests { user: self.key.digest(user, ""), secret }
             }
-            ClientCredential::Token(_) => 0,
-        };
-        CredentialDigests { user, secret: secret ^ credentials }
+            ClientCredential::Token(token) => {
+                CredentialDigests { user: 0, secret: self.key.digest("", token.expose()) }
+            }
+        }
+    }
+
+    /// The account with the user name of a credential.
+    fn entry(&self, credential: &ClientCredential) -> Option<&AccountEntry> {
+        let ClientCredential::Password { user, .. } = credential else { return None };
+        self.by_name.get(user.as_str())
     }
 
     /// The name of the account with this user name, if it exists. Only for the log.
-    pub fn account_name(&self, credential: &ClientCredential) -> Option<Arc<str>> {
+    pub fn account_name(&self, credential: &ClientCredential) -> Option<&str> {
+        self.entry(credential).map(|entry| &*entry.account.name)
+    }
+
+    /// The account of a credential that needs no slow check: a token, or a password that was accepted before.
+    pub fn check_cached(&self, credential: &ClientCredential) -> Option<Arc<UpdateAccount>> {
+        // A lookup by hash needs no constant-time comparison, because its timing reveals nothing about the token.
+        let by_token = |token| self.by_token.get(&HashedToken::from_token(token)).cloned();
         match credential {
-            ClientCredential::Password { user, .. } => {
-                self.by_name.get(user.as_str()).map(|entry| entry.account.name.clone())
+            ClientCredential::Token(token) => by_token(token),
+            ClientCredential::Password { user, secret } => {
+                by_token(secret).filter(|account| *account.name == **user).or_else(|| {
+                    let entry = self.entry(credential)?;
+                    let accepted = (*entry.accepted.lock())?;
+                    self.key.matches(&accepted, user, secret.expose()).then(|| Arc::clone(&entry.account))
+                })
             }
-            ClientCredential::Token(_) => None,
         }
     }
 
-    /// Checks a credential as far as possible without the slow hash.
-    pub fn check_cached(&self, credential: &ClientCredential) -> CachedLoginOutcome {
-        let (user, secret) = match credential {
-            // A lookup by hash needs no constant-time comparison, because its timing reveals nothing about
-            // the token.
-            ClientCredential::Token(token) => {
-                let account = self.by_token.get(&HashedToken::from_token(token));
-                return account.map_or(CachedLoginOutcome::Wrong, |account| {
-                    CachedLoginOutcome::Right(Arc::clone(account))
-                });
-            }
-            ClientCredential::Password { user, secret } => (user, secret),
-        };
-        if let Some(account) =
-            self.by_token.get(&HashedToken::from_token(secret)).filter(|account| *account.name == **user)
-        {
-            return CachedLoginOutcome::Right(Arc::clone(account));
-        }
-        let entry = self.by_name.get(user.as_str());
-        let accepted = entry.and_then(|entry| *entry.accepted.lock().unwrap_or_else(PoisonError::into_inner));
-        let is_accepted = accepted.is_some_and(|accepted| self.key.matches(&accepted, user, secret.expose()));
-        match entry {
-            Some(entry) if is_accepted => CachedLoginOutcome::Right(Arc::clone(&entry.account)),
-            Some(entry) => CachedLoginOutcome::Unknown(
-                entry.account.password.clone().unwrap_or_else(|| self.decoy.clone()),
-            ),
-            None => CachedLoginOutcome::Unknown(self.decoy.clone()),
-        }
+    /// The hash for the slow check of a credential. If there is no such account, it is a decoy.
+    pub fn password_hash(&self, credential: &ClientCredential) -> &HashedPassword {
+        self.entry(credential).and_then(|entry| entry.account.password.as_ref()).unwrap_or(&self.decoy)
     }
 
     /// Stores the result of a successful slow check and returns the account.
@@ -299,13 +261,10 @@ impl UpdateAccounts {
         checked: &HashedPassword,
     ) -> Option<Arc<UpdateAccount>> {
         let ClientCredential::Password { user, secret } = credential else { return None };
-        let entry = self.by_name.get(user.as_str())?;
         // The accounts may have been reloaded during the check.
-        if entry.account.password.as_ref() != Some(checked) {
-            return None;
-        }
-        let tag = self.key.tag(user, secret.expose());
-        *entry.accepted.lock().unwrap_or_else(PoisonError::into_inner) = Some(tag);
+        let entry =
+            self.entry(credential).filter(|entry| entry.account.password.as_ref() == Some(checked))?;
+        *entry.accepted.lock() = Some(self.key.tag(user, secret.expose()));
         Some(Arc::clone(&entry.account))
     }
 }
@@ -356,34 +315,29 @@ mod tests {
         let accounts = vec![account("home", &right_hash), account("away", &quick("else"))];
         let accounts =
             UpdateAccounts::new(accounts, DigestKey::fresh().expect("randomness"), None).expect("randomness");
-        let CachedLoginOutcome::Unknown(hash) = accounts.check_cached(&shown("home", "right")) else {
-            panic!("no password has been accepted yet")
-        };
+        assert!(
+            accounts.check_cached(&shown("home", "right")).is_none(),
+            "no password has been accepted yet"
+        );
+        let hash = accounts.password_hash(&shown("home", "right")).clone();
         assert_eq!(hash, right_hash);
         assert!(accounts.remember(&shown("home", "right"), &hash).is_some());
-        assert!(matches!(accounts.check_cached(&shown("home", "right")), CachedLoginOutcome::Right(_)));
-        assert!(matches!(accounts.check_cached(&shown("home", "wrong")), CachedLoginOutcome::Unknown(_)));
-        assert!(matches!(accounts.check_cached(&shown("away", "right")), CachedLoginOutcome::Unknown(_)));
-        let CachedLoginOutcome::Unknown(decoy) = accounts.check_cached(&shown("nobody", "right")) else {
-            panic!("an unknown user must need a slow check")
-        };
+        assert!(accounts.check_cached(&shown("home", "right")).is_some());
+        assert!(accounts.check_cached(&shown("home", "wrong")).is_none());
+        assert!(accounts.check_cached(&shown("away", "right")).is_none());
+        assert!(accounts.check_cached(&shown("nobody", "right")).is_none());
+        let decoy = accounts.password_hash(&shown("nobody", "right")).clone();
         assert!(
             decoy != right_hash && decoy.as_str().contains("m=8,t=1,p=1"),
             "the decoy takes as long to check as a real hash"
         );
         let token = |text: &str| ClientCredential::Token(Secret::new(text));
         assert!(
-            matches!(accounts.check_cached(&token("token of away")), CachedLoginOutcome::Right(account) if &*account.name == "away")
+            accounts.check_cached(&token("token of away")).is_some_and(|account| &*account.name == "away")
         );
-        assert!(matches!(accounts.check_cached(&token("token of nobody")), CachedLoginOutcome::Wrong));
-        assert!(matches!(
-            accounts.check_cached(&shown("away", "token of away")),
-            CachedLoginOutcome::Right(_)
-        ));
-        assert!(matches!(
-            accounts.check_cached(&shown("home", "token of away")),
-            CachedLoginOutcome::Unknown(_)
-        ));
+        assert!(accounts.check_cached(&token("token of nobody")).is_none());
+        assert!(accounts.check_cached(&shown("away", "token of away")).is_some());
+        assert!(accounts.check_cached(&shown("home", "token of away")).is_none());
     }
 
     #[test]
@@ -397,8 +351,8 @@ mod tests {
         }
         let accounts = vec![account("home", &same), account("away", &other)];
         let after = UpdateAccounts::new(accounts, key, Some(&previous)).expect("randomness");
-        assert!(matches!(after.check_cached(&shown("home", "right")), CachedLoginOutcome::Right(_)));
-        assert!(matches!(after.check_cached(&shown("away", "right")), CachedLoginOutcome::Unknown(_)));
+        assert!(after.check_cached(&shown("home", "right")).is_some());
+        assert!(after.check_cached(&shown("away", "right")).is_none());
         assert!(
             after.remember(&shown("away", "right"), &same).is_none(),
             "a check against the previous hash does not count"

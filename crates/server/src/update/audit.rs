@@ -36,7 +36,7 @@ const QUEUE_LENGTH: usize = 4096;
 const WRITE_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A line of the log.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize)]
 pub struct AuditEntry {
     /// The time in seconds since 1970-01-01 UTC.
     pub at: u64,
@@ -65,14 +65,14 @@ pub struct AuditEntry {
 impl AuditEntry {
     /// A refused request.
     pub fn refused(account: Option<&str>, from: IpAddr, code: Dyndns2Code) -> Self {
-        let (answer, account, from) = (code.as_str(), account.map(str::to_owned), Some(from));
-        Self { at: now(), account, from, answer, name: None, ipv4: None, ipv6: None, why: None }
+        let account = account.map(str::to_owned);
+        Self { at: now(), account, from: Some(from), answer: code.into(), ..Self::default() }
     }
 
     /// The outcome of an update. `None` if it changed nothing.
     pub fn of(update: &HostnameUpdate, outcome: &UpdateOutcome, code: Dyndns2Code) -> Option<Self> {
         (*outcome != UpdateOutcome::Unchanged)
-            .then(|| Self { why: failure_reason(outcome), ..Self::for_update(update, code.as_str()) })
+            .then(|| Self { why: failure_reason(outcome), ..Self::for_update(update, code.into()) })
     }
 
     /// The outcome of a postponed update for one name and type, after its client was answered.
@@ -87,7 +87,7 @@ impl AuditEntry {
             at: now(),
             account: Some(identity.account.as_ref().to_owned()),
             from: None,
-            answer: Dyndns2Line::for_outcome(outcome, std::iter::empty()).code.as_str(),
+            answer: Dyndns2Line::for_outcome(outcome, std::iter::empty()).code.into(),
             name: Some(key.name.to_string()),
             ipv4: address(Family::V4),
             ipv6: address(Family::V6),
@@ -97,11 +97,8 @@ impl AuditEntry {
 
     /// An update whose client disconnected before the outcome was known.
     pub fn unanswered(update: &HostnameUpdate) -> Self {
-        let reason = Some(
-            "the client disconnected, or the update took too long; the record may have been changed"
-                .to_owned(),
-        );
-        Self { why: reason, ..Self::for_update(update, "none") }
+        let reason = "the client disconnected, or the update took too long; the record may have been changed";
+        Self { why: Some(reason.to_owned()), ..Self::for_update(update, "none") }
     }
 
     fn for_update(update: &HostnameUpdate, answer: &'static str) -> Self {
@@ -199,17 +196,12 @@ fn write(path: &Path, entries: &Receiver<AuditEntry>, warn: &dyn Fn(String)) {
                 .expect("invariant: strings and numbers can always be serialized");
             text.push(b'\n');
         }
-        match rotating_file::append(path, &policy, &text).and_then(|file| file.sync_data()) {
-            Ok(()) => warned = false,
-            Err(error) => {
-                if !std::mem::replace(&mut warned, true) {
-                    warn(format!(
-                        "cannot write {}: {error}; updates are not logged until this works again",
-                        path.display()
-                    ));
-                }
-            }
+        let result = rotating_file::append(path, &policy, &text).and_then(|file| file.sync_data());
+        if !warned && let Err(error) = &result {
+            let path = path.display();
+            warn(format!("cannot write {path}: {error}; updates are not logged until this works again"));
         }
+        warned = result.is_err();
         std::thread::sleep(WRITE_INTERVAL);
     }
 }

@@ -1,11 +1,14 @@
 //! Counters of the update endpoint.
 
 use super::return_codes::Dyndns2Code;
-use dynflare_net::http_server::metrics::{MetricFamily, MetricKind, to_sample_value};
+use dynflare_net::http_server::metrics::{MetricFamily, MetricKind, Sample, to_sample_value};
+use std::slice;
 use std::sync::atomic::{AtomicU64, Ordering};
+use strum::{Display, VariantArray};
 
 /// Why a request was rejected without processing it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Display, VariantArray)]
+#[strum(serialize_all = "lowercase")]
 pub enum RequestRejection {
     /// The client exceeded the rate limit.
     Rate,
@@ -14,31 +17,18 @@ pub enum RequestRejection {
     /// Too many passwords are being checked.
     Busy,
     /// The client's address is unknown, because the proxy did not forward it in a valid form.
+    #[strum(serialize = "unseen")]
     UnknownClient,
     /// The request came from a page of another site.
+    #[strum(serialize = "elsewhere")]
     OtherSite,
-}
-
-impl RequestRejection {
-    const ALL: [Self; 5] = [Self::Rate, Self::Locked, Self::Busy, Self::UnknownClient, Self::OtherSite];
-
-    /// The value of the label.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Rate => "rate",
-            Self::Locked => "locked",
-            Self::Busy => "busy",
-            Self::UnknownClient => "unseen",
-            Self::OtherSite => "elsewhere",
-        }
-    }
 }
 
 /// The counters, which can be updated in parallel.
 #[derive(Debug, Default)]
 pub struct UpdateCounters {
-    answers: [AtomicU64; Dyndns2Code::ALL.len()],
-    rejections: [AtomicU64; RequestRejection::ALL.len()],
+    answers: [AtomicU64; Dyndns2Code::VARIANTS.len()],
+    rejections: [AtomicU64; RequestRejection::VARIANTS.len()],
     checks: [AtomicU64; 2],
     lost_lines: AtomicU64,
 }
@@ -66,10 +56,11 @@ impl UpdateCounters {
 
     /// All counters, sorted by name.
     pub fn read(&self) -> Vec<MetricFamily> {
-        let count = |value: &str, counter: &AtomicU64| {
-            (vec![value.to_owned()], to_sample_value(counter.load(Ordering::Relaxed)))
-        };
-        let family = |name, help, labels, samples| MetricFamily {
+        let answers = samples(Dyndns2Code::VARIANTS, &self.answers);
+        let lost_lines = samples(&["audit"], slice::from_ref(&self.lost_lines));
+        let checks = samples(&["wrong", "right"], &self.checks);
+        let rejections = samples(RequestRejection::VARIANTS, &self.rejections);
+        let counter = |name, help, labels, samples| MetricFamily {
             name,
             kind: MetricKind::Counter,
             help,
@@ -77,38 +68,33 @@ impl UpdateCounters {
             samples,
         };
         vec![
-            family(
+            counter(
                 "dynflare_serve_answers",
                 "Answers to updates by return code, one for each name.",
                 &["answer"],
-                Dyndns2Code::ALL
-                    .iter()
-                    .map(|code| count(code.as_str(), &self.answers[*code as usize]))
-                    .collect(),
+                answers,
             ),
-            family(
+            counter(
                 "dynflare_serve_audit_lines_lost",
                 "Audit log lines that were dropped.",
                 &["file"],
-                vec![count("audit", &self.lost_lines)],
+                lost_lines,
             ),
-            family(
-                "dynflare_serve_password_checks",
-                "Password checks by result.",
-                &["result"],
-                vec![count("wrong", &self.checks[0]), count("right", &self.checks[1])],
-            ),
-            family(
+            counter("dynflare_serve_password_checks", "Password checks by result.", &["result"], checks),
+            counter(
                 "dynflare_serve_turned_away",
                 "Rejected update requests by reason.",
                 &["why"],
-                RequestRejection::ALL
-                    .iter()
-                    .map(|reason| count(reason.as_str(), &self.rejections[*reason as usize]))
-                    .collect(),
+                rejections,
             ),
         ]
     }
+}
+
+/// The samples of counters, each with the label at the same position.
+fn samples(labels: &[impl ToString], counters: &[AtomicU64]) -> Vec<Sample> {
+    let values = counters.iter().map(|counter| to_sample_value(counter.load(Ordering::Relaxed)));
+    labels.iter().map(|label| vec![label.to_string()]).zip(values).collect()
 }
 
 #[cfg(test)]
@@ -119,7 +105,7 @@ mod tests {
     #[test]
     fn every_return_code_and_reason_has_a_counter() {
         let counters = UpdateCounters::default();
-        for code in Dyndns2Code::ALL {
+        for code in Dyndns2Code::VARIANTS.iter().copied() {
             counters.count_answer(code);
         }
         counters.count_answer(Dyndns2Code::Nochg);

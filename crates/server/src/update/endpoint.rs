@@ -4,12 +4,12 @@
 //! 2. For each name, check the permission of the account and whether the address can be published.
 //! 3. Pass the valid updates to the [`UpdateHandler`], which decides about the rest.
 
-use super::account::{CachedLoginOutcome, CredentialDigests, DigestKey, UpdateAccount, UpdateAccounts};
+use super::account::{CredentialDigests, DigestKey, UpdateAccount, UpdateAccounts};
 use super::audit::{AuditEntry, AuditLog};
 use super::counters::{RequestRejection, UpdateCounters};
 use super::credential::{self, ClientCredential, HttpCredentialLocation};
 use super::handler::{HostnameUpdate, PATIENCE, UpdateHandler};
-use super::lockouts::{LoginCheckDecision, LoginLockouts};
+use super::lockouts::{LoginLockouts, LoginRefusal};
 use super::password::{PasswordChecker, PasswordCheckerBusy};
 use super::pause::PauseDetector;
 use super::rate::{ClientRateLimit, ClientRateLimiter, RateDecision};
@@ -17,17 +17,19 @@ use super::request::{Dyndns2Request, MOST_NAMES};
 use super::requested_updates::{NameInRequest, RequestedUpdates, UpdateClient};
 use super::return_codes::{self, Dyndns2Code, Dyndns2Line};
 use super::shared_logins::SharedLoginStore;
+use crate::echo::UNKNOWN_CLIENT;
 use dynflare_core::address::Prefix;
-use dynflare_net::http_server::client_address::{ForwardingMethod, TrustedProxies};
+use dynflare_net::http_server::client_address::TrustedProxies;
 use dynflare_net::http_server::connection_slots::client_prefix;
 use dynflare_net::http_server::{
     EventualResponse, HttpService, IncomingRequest, ServerResponse, header_values,
 };
 use hyper::Method;
 use hyper::header::{ALLOW, HeaderValue};
+use parking_lot::{Mutex, RwLock};
 use std::collections::HashSet;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 use tokio::time::Instant;
 
@@ -42,6 +44,9 @@ const MAX_LOGIN_TIME: Duration = Duration::from_secs(5);
 
 /// The time at which this process starts its clock, so that earlier logins at other instances have a time, too.
 const MAX_LOGIN_AGE: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// The time limit for a response. Slightly longer than that of the handler, whose own response is more precise.
+const TIMEOUT: Duration = PATIENCE.saturating_add(Duration::from_secs(2));
 
 /// The settings of the endpoint.
 #[derive(Clone, Debug)]
@@ -58,23 +63,6 @@ pub struct UpdateEndpointSettings {
     pub per_account: ClientRateLimit,
     /// The rate limit for each IPv4 address or IPv6 /64, whatever the account.
     pub per_address: ClientRateLimit,
-    /// The time limit for a response. Slightly longer than that of the handler, whose own response is more
-    /// precise.
-    pub timeout: Duration,
-}
-
-impl Default for UpdateEndpointSettings {
-    fn default() -> Self {
-        Self {
-            accounts: Vec::new(),
-            shared_logins: None,
-            trusted_proxies: TrustedProxies::default(),
-            allow: Vec::new(),
-            per_account: ClientRateLimit { burst: 60, interval: Duration::from_secs(1) },
-            per_address: ClientRateLimit { burst: 120, interval: Duration::from_millis(500) },
-            timeout: PATIENCE + Duration::from_secs(2),
-        }
-    }
 }
 
 /// The update endpoint.
@@ -124,12 +112,6 @@ struct Limiters {
     lockouts: LoginLockouts,
 }
 
-/// The authenticated client of a request.
-struct Caller {
-    client_address: IpAddr,
-    account: Arc<UpdateAccount>,
-}
-
 impl UpdateEndpoint {
     /// Creates an endpoint that passes updates to this handler. Needs a tokio runtime.
     pub fn new(
@@ -170,8 +152,8 @@ impl UpdateEndpoint {
     pub fn reconfigure(&self, settings: UpdateEndpointSettings) -> Result<(), getrandom::Error> {
         let (per_account, per_address) = (settings.per_account, settings.per_address);
         let state = State::new(settings, Some(&self.state()))?;
-        *self.state.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(state);
-        let mut limiters = self.limiters();
+        *self.state.write() = Arc::new(state);
+        let mut limiters = self.limiters.lock();
         limiters.per_account.reconfigure(per_account);
         limiters.per_address.reconfigure(per_address);
         limiters.lockouts.forget_secrets();
@@ -184,29 +166,24 @@ impl UpdateEndpoint {
     }
 
     fn state(&self) -> Arc<State> {
-        Arc::clone(&self.state.read().unwrap_or_else(PoisonError::into_inner))
+        Arc::clone(&self.state.read())
     }
 
     /// The state with the shared accounts that were last read.
     fn current_state(&self) -> Arc<State> {
         let state = self.state();
-        let Some(accounts) = state.settings.shared_logins.as_ref().map(|store| store.known_accounts()) else {
-            return state;
-        };
-        if accounts.version == state.shared_version {
+        let Some(store) = &state.settings.shared_logins else { return state };
+        let version = store.known_accounts().version;
+        if version == state.shared_version {
             return state;
         }
-        let mut current = self.state.write().unwrap_or_else(PoisonError::into_inner);
-        if accounts.version != current.shared_version
+        let mut current = self.state.write();
+        if version != current.shared_version
             && let Ok(new) = State::new(current.settings.clone(), Some(&current))
         {
             *current = Arc::new(new);
         }
         Arc::clone(&current)
-    }
-
-    fn limiters(&self) -> MutexGuard<'_, Limiters> {
-        self.limiters.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn now(&self) -> Duration {
@@ -219,16 +196,25 @@ impl UpdateEndpoint {
         }
     }
 
-    async fn update(&self, request: &IncomingRequest<'_>) -> ServerResponse {
-        let response = self.respond(request).await;
-        if return_codes::reads_only_status(request.headers) {
-            return_codes::with_error_status(response)
-        } else {
-            response
+    /// Responds to a request for one of its paths.
+    pub(crate) async fn reply(&self, request: &IncomingRequest<'_>) -> ServerResponse {
+        match Page::at(request.path) {
+            Some(Page::Update) if return_codes::reads_only_status(request.headers) => {
+                return_codes::with_error_status(self.update(request).await)
+            }
+            Some(Page::Update) => self.update(request).await,
+            Some(Page::CheckIp) => {
+                let client = self.state().settings.trusted_proxies.client(request);
+                client.map_or_else(|| ServerResponse::text(400, UNKNOWN_CLIENT), return_codes::check_ip)
+            }
+            None => ServerResponse::text(
+                404,
+                "not found; available paths: /nic/update, /v3/update and /nic/checkip",
+            ),
         }
     }
 
-    async fn respond(&self, request: &IncomingRequest<'_>) -> ServerResponse {
+    async fn update(&self, request: &IncomingRequest<'_>) -> ServerResponse {
         let mut state = self.current_state();
         // A browser adds stored credentials to requests that a page of another site triggers. Host names in
         // one zone count as the same site, although they may have different owners.
@@ -243,18 +229,15 @@ impl UpdateEndpoint {
         }
         if !matches!(*request.method, Method::GET | Method::POST) {
             self.counters.count_answer(Dyndns2Code::Badagent);
-            return ServerResponse::text(405, Dyndns2Code::Badagent.as_str())
+            return ServerResponse::text(405, Dyndns2Code::Badagent)
                 .with_header(ALLOW, HeaderValue::from_static("GET, POST"));
         }
         let Some(client_address) = state.settings.trusted_proxies.client(request) else {
             self.counters.count_rejection(RequestRejection::UnknownClient);
-            return ServerResponse::text(
-                400,
-                "911 the proxy does not forward the client's address correctly",
-            );
+            return ServerResponse::text(400, format_args!("911 {UNKNOWN_CLIENT}"));
         };
         let now = self.now();
-        let allowed = self.limiters().per_address.check(client_prefix(client_address), now);
+        let allowed = self.limiters.lock().per_address.check(client_prefix(client_address), now);
         if let RateDecision::Rejected(wait) | RateDecision::Blocked(wait) = allowed {
             self.counters.count_rejection(RequestRejection::Rate);
             return return_codes::retry_later(Dyndns2Code::NineEleven, 429, wait);
@@ -275,15 +258,18 @@ impl UpdateEndpoint {
         };
         let account = account.await;
         let is_old = is_old || self.has_just_resumed() || self.now() > now + MAX_LOGIN_TIME;
-        let account = match account.and_then(|account| if is_old { Err(Refusal::Busy) } else { Ok(account) })
-        {
-            Ok(account) => account,
-            Err(refusal) => return self.refuse(&state, client_address, (&credential, location), refusal),
-        };
-        let allowed = self.limiters().per_account.check(Arc::clone(&account.name), now);
+        let account =
+            match account.and_then(|account| if is_old { Err(LoginRefusal::Busy) } else { Ok(account) }) {
+                Ok(account) => account,
+                Err(refusal) => return self.refuse(&state, client_address, (&credential, location), refusal),
+            };
+        let allowed = self.limiters.lock().per_account.check(Arc::clone(&account.name), now);
         let (code, wait) = match allowed {
             RateDecision::Accepted => {
-                return self.update_hostnames(&state, &Caller { client_address, account }, &form).await;
+                let UpdateEndpointSettings { trusted_proxies, allow, .. } = &state.settings;
+                let client =
+                    UpdateClient { account: &account, address: client_address, trusted_proxies, allow };
+                return self.update_hostnames(&client, &form).await;
             }
             RateDecision::Rejected(wait) => (Dyndns2Code::NineEleven, wait),
             RateDecision::Blocked(wait) => (Dyndns2Code::Abuse, wait),
@@ -298,19 +284,19 @@ impl UpdateEndpoint {
         state: &State,
         from: IpAddr,
         credential: &ClientCredential,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), LoginRefusal> {
         let Some(store) = &state.settings.shared_logins else { return Ok(()) };
         let client = client_prefix(from);
         let CredentialDigests { user, .. } = state.accounts.digests(credential);
-        let is_admitted = self.limiters().lockouts.admit((client, user), self.now()).is_ok();
-        if !is_admitted || matches!(state.accounts.check_cached(credential), CachedLoginOutcome::Right(_)) {
+        let is_admitted = self.limiters.lock().lockouts.admit((client, user), self.now()).is_ok();
+        if !is_admitted || state.accounts.check_cached(credential).is_some() {
             return Ok(());
         }
         // If the store is unavailable, the account may exist although this instance does not know it.
-        let logins = store.read_logins(client).await.ok_or(Refusal::Busy)?;
+        let logins = store.read_logins(client).await.ok_or(LoginRefusal::Busy)?;
         if matches!(credential, ClientCredential::Password { .. }) {
             let now = self.now();
-            self.limiters().lockouts.restore((client, user), &logins, now);
+            self.limiters.lock().lockouts.restore((client, user), &logins, now);
         }
         Ok(())
     }
@@ -321,136 +307,99 @@ impl UpdateEndpoint {
         state: &State,
         from: IpAddr,
         credential: &ClientCredential,
-    ) -> Result<Arc<UpdateAccount>, Refusal> {
+    ) -> Result<Arc<UpdateAccount>, LoginRefusal> {
         let client = client_prefix(from);
         let CredentialDigests { user, secret } = state.accounts.digests(credential);
-        if let ClientCredential::Token(_) = credential {
-            return match state.accounts.check_cached(credential) {
-                CachedLoginOutcome::Right(account) => Ok(account),
-                CachedLoginOutcome::Wrong | CachedLoginOutcome::Unknown(_) => {
-                    self.limiters().lockouts.note_wrong_secret((client, user), secret, self.now());
-                    Err(Refusal::Wrong)
-                }
-            };
-        }
-        self.limiters().lockouts.admit((client, user), self.now()).map_err(Refusal::Locked)?;
-        let hash = match state.accounts.check_cached(credential) {
-            CachedLoginOutcome::Right(account) => {
-                self.limiters().lockouts.note_right_secret((client, user));
-                return Ok(account);
-            }
-            CachedLoginOutcome::Wrong => return Err(Refusal::Wrong),
-            CachedLoginOutcome::Unknown(hash) => hash,
-        };
-        let verdict = self.limiters().lockouts.begin_check((client, user), secret, self.now());
-        match verdict {
-            LoginCheckDecision::Check => {}
-            LoginCheckDecision::Wrong => return Err(Refusal::WrongAgain),
-            LoginCheckDecision::Locked(wait) => return Err(Refusal::Locked(wait)),
-            LoginCheckDecision::Busy => return Err(Refusal::Busy),
-        }
-        let _checking = PasswordCheck { endpoint: self, client };
         let ClientCredential::Password { secret: password, .. } = credential else {
-            return Err(Refusal::Wrong);
+            return state.accounts.check_cached(credential).ok_or_else(|| {
+                self.limiters.lock().lockouts.note_wrong_secret((client, user), secret, self.now());
+                LoginRefusal::Wrong
+            });
         };
+        self.limiters.lock().lockouts.admit((client, user), self.now()).map_err(LoginRefusal::Locked)?;
+        if let Some(account) = state.accounts.check_cached(credential) {
+            self.limiters.lock().lockouts.note_right_secret((client, user));
+            return Ok(account);
+        }
+        self.limiters.lock().lockouts.begin_check((client, user), secret, self.now())?;
+        let _checking = PasswordCheck { endpoint: self, client };
+        let hash = state.accounts.password_hash(credential);
         let result = self.password_checker.check(hash.clone(), password.clone()).await;
-        let is_match = result.map_err(|PasswordCheckerBusy| Refusal::Busy)?;
+        let is_match = result.map_err(|PasswordCheckerBusy| LoginRefusal::Busy)?;
         // A match with the decoy hash does not count, because it belongs to no account.
-        let account = if is_match { state.accounts.remember(credential, &hash) } else { None };
+        let account = if is_match { state.accounts.remember(credential, hash) } else { None };
         self.counters.count_password_check(account.is_some());
         if let Some(store) = &state.settings.shared_logins {
-            let wrong_secret = account.is_none().then_some(secret);
-            // If this fails, this instance still counts the login.
-            let _noted = store.save_login(client, user, wrong_secret).await;
+            store.save_login(client, user, account.is_none().then_some(secret)).await;
         }
-        let mut limiters = self.limiters();
+        let mut limiters = self.limiters.lock();
         if let Some(account) = account {
             limiters.lockouts.note_right_secret((client, user));
             return Ok(account);
         }
         limiters.lockouts.note_wrong_secret((client, user), secret, self.now());
-        Err(Refusal::Wrong)
+        Err(LoginRefusal::Wrong)
     }
 
     fn refuse(
         &self,
         state: &State,
         from: IpAddr,
-        sent: (&ClientCredential, HttpCredentialLocation),
-        refusal: Refusal,
+        (credential, location): (&ClientCredential, HttpCredentialLocation),
+        refusal: LoginRefusal,
     ) -> ServerResponse {
-        let (credential, location) = sent;
         match refusal {
-            Refusal::Wrong | Refusal::WrongAgain => {
+            LoginRefusal::Wrong | LoginRefusal::WrongAgain => {
                 self.counters.count_answer(Dyndns2Code::Badauth);
-                if matches!(refusal, Refusal::Wrong) {
+                if matches!(refusal, LoginRefusal::Wrong) {
                     let account = state.accounts.account_name(credential);
-                    self.note(AuditEntry::refused(account.as_deref(), from, Dyndns2Code::Badauth));
+                    self.note(AuditEntry::refused(account, from, Dyndns2Code::Badauth));
                 }
                 match location {
                     HttpCredentialLocation::Header => return_codes::challenge(),
-                    HttpCredentialLocation::Query => ServerResponse::text(200, Dyndns2Code::Badauth.as_str()),
+                    HttpCredentialLocation::Query => ServerResponse::text(200, Dyndns2Code::Badauth),
                 }
             }
-            Refusal::Locked(wait) => {
+            LoginRefusal::Locked(wait) => {
                 self.counters.count_rejection(RequestRejection::Locked);
                 return_codes::retry_later(Dyndns2Code::NineEleven, status(location, 429), wait)
             }
-            Refusal::Busy => {
+            LoginRefusal::Busy => {
                 self.counters.count_rejection(RequestRejection::Busy);
                 return_codes::retry_later(Dyndns2Code::NineEleven, status(location, 503), BUSY_RETRY)
             }
         }
     }
 
-    async fn update_hostnames(
-        &self,
-        state: &State,
-        caller: &Caller,
-        form: &Dyndns2Request,
-    ) -> ServerResponse {
-        let requested = RequestedUpdates::of(
-            form,
-            &UpdateClient {
-                account: &caller.account,
-                address: caller.client_address,
-                trusted_proxies: &state.settings.trusted_proxies,
-                allow: &state.settings.allow,
-            },
-        );
+    async fn update_hostnames(&self, client: &UpdateClient<'_>, form: &Dyndns2Request) -> ServerResponse {
+        let requested = RequestedUpdates::of(form, client);
         let lines = match form.names.len() {
             0 if !requested.has_devices => vec![Dyndns2Line::from_code(Dyndns2Code::NotFqdn)],
-            0..=MOST_NAMES => self.update_each(state, caller, requested).await,
+            0..=MOST_NAMES => self.update_each(client, requested).await,
             _ => vec![Dyndns2Line::from_code(Dyndns2Code::Numhost)],
         };
         for line in &lines {
             self.counters.count_answer(line.code);
         }
-        return_codes::lines(lines.iter())
+        return_codes::lines(&lines)
     }
 
     /// Applies the updates and returns the lines of the response.
-    async fn update_each(
-        &self,
-        state: &State,
-        caller: &Caller,
-        requested: RequestedUpdates,
-    ) -> Vec<Dyndns2Line> {
+    async fn update_each(&self, client: &UpdateClient<'_>, requested: RequestedUpdates) -> Vec<Dyndns2Line> {
         let RequestedUpdates { updates, results, has_devices } = requested;
         for NameInRequest { name, refusal, .. } in &results {
             if let (Some(name), Some(line)) = (name, refusal) {
-                self.log_refusal(caller, name.to_string(), line);
+                let why = (!line.details.is_empty()).then(|| line.details.clone());
+                let entry = AuditEntry::refused(Some(&client.account.name), client.address, line.code);
+                self.note(AuditEntry { name: Some(name.to_string()), why, ..entry });
             }
         }
-        let lines = self.apply_updates(state, updates).await;
-        let line =
-            |NameInRequest { update, refusal, .. }| match (update.map(|index: usize| &lines[index]), refusal)
-            {
-                (Some(line), Some(refusal)) => line.with_refused_family(&refusal),
-                (line, refusal) => {
-                    line.cloned().or(refusal).expect("invariant: a name is updated or refused")
-                }
-            };
+        let lines: Vec<Dyndns2Line> = self.apply_updates(updates).await;
+        let line = |NameInRequest { update, refusal, .. }| match (update, refusal) {
+            (Some(index), Some(refusal)) => lines[index].with_refused_family(&refusal),
+            (Some(index), None) => lines[index].clone(),
+            (None, refusal) => refusal.expect("invariant: a name is updated or refused"),
+        };
         let mut lines: Vec<Dyndns2Line> = results.into_iter().map(line).collect();
         if has_devices {
             // Routers usually read only the first line, so errors come first.
@@ -460,35 +409,25 @@ impl UpdateEndpoint {
     }
 
     /// Passes the updates to the handler and returns the lines of the response.
-    async fn apply_updates(&self, state: &State, updates: Vec<HostnameUpdate>) -> Vec<Dyndns2Line> {
+    async fn apply_updates(&self, updates: Vec<HostnameUpdate>) -> Vec<Dyndns2Line> {
         if updates.is_empty() {
             return Vec::new();
         }
         let mut unanswered = UnansweredUpdates { endpoint: self, updates };
         let pending = self.handler.set(unanswered.updates.clone());
-        let Ok(outcomes) = tokio::time::timeout(state.settings.timeout, pending).await else {
+        let outcomes = tokio::time::timeout(TIMEOUT, pending).await.unwrap_or_default();
+        if outcomes.len() != unanswered.updates.len() {
             return vec![Dyndns2Line::from_code(Dyndns2Code::NineEleven); unanswered.updates.len()];
-        };
-        let mut outcomes = outcomes.into_iter();
-        std::mem::take(&mut unanswered.updates)
-            .iter()
-            .map(|update| {
-                let Some(outcome) = outcomes.next() else {
-                    return Dyndns2Line::from_code(Dyndns2Code::NineEleven);
-                };
-                let line = Dyndns2Line::for_outcome(&outcome, update.addresses());
-                if let Some(entry) = AuditEntry::of(update, &outcome, line.code) {
-                    self.note(entry);
-                }
-                line
-            })
-            .collect()
-    }
-
-    fn log_refusal(&self, caller: &Caller, name: String, line: &Dyndns2Line) {
-        let reason = (!line.details.is_empty()).then(|| line.details.clone());
-        let entry = AuditEntry::refused(Some(&caller.account.name), caller.client_address, line.code);
-        self.note(AuditEntry { name: Some(name), why: reason, ..entry });
+        }
+        let mut lines = Vec::new();
+        for (update, outcome) in unanswered.updates.drain(..).zip(outcomes) {
+            let line = Dyndns2Line::for_outcome(&outcome, update.addresses());
+            if let Some(entry) = AuditEntry::of(&update, &outcome, line.code) {
+                self.note(entry);
+            }
+            lines.push(line);
+        }
+        lines
     }
 }
 
@@ -514,18 +453,8 @@ struct PasswordCheck<'a> {
 
 impl Drop for PasswordCheck<'_> {
     fn drop(&mut self) {
-        self.endpoint.limiters().lockouts.end_check(self.client);
+        self.endpoint.limiters.lock().lockouts.end_check(self.client);
     }
-}
-
-/// Why the credentials are not accepted.
-#[derive(Clone, Copy)]
-enum Refusal {
-    Wrong,
-    /// The same wrong secret was tried before, so the audit log already contains it.
-    WrongAgain,
-    Locked(Duration),
-    Busy,
 }
 
 /// The HTTP status. Clients that send credentials in the query only read the body, and may ignore it unless
@@ -556,31 +485,11 @@ impl Page {
 
 impl HttpService for UpdateEndpoint {
     fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
-        match Page::at(request.path) {
-            Some(Page::Update) => EventualResponse::Later(Box::pin(self.update(request))),
-            Some(Page::CheckIp) => match self.state().settings.trusted_proxies.client(request) {
-                Some(address) => return_codes::check_ip(address).into(),
-                None => {
-                    ServerResponse::text(400, "the proxy does not forward the client's address correctly")
-                        .into()
-                }
-            },
-            None => ServerResponse::text(
-                404,
-                "not found; available paths: /nic/update, /v3/update and /nic/checkip",
-            )
-            .into(),
-        }
+        EventualResponse::Later(Box::pin(self.reply(request)))
     }
 
-    fn begins_with_proxy_header(&self, peer: SocketAddr) -> bool {
-        let state = self.state();
-        state.settings.trusted_proxies.method == ForwardingMethod::ProxyProtocol
-            && state.settings.trusted_proxies.is_trusted(peer.ip())
-    }
-
-    fn is_proxy(&self, peer: SocketAddr) -> bool {
-        self.state().settings.trusted_proxies.is_trusted(peer.ip())
+    fn begins_with_proxy_header(&self, _: SocketAddr) -> bool {
+        false
     }
 
     fn max_form_size(&self, path: &str) -> Option<usize> {

@@ -46,16 +46,16 @@ pub struct PastLogin {
     pub age: Duration,
 }
 
-/// How to proceed with a secret.
+/// Why credentials are not accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LoginCheckDecision {
-    /// Check it, and call [`LoginLockouts::end_check`] afterwards.
-    Check,
-    /// It was already checked and is wrong.
+pub enum LoginRefusal {
+    /// The secret is wrong.
     Wrong,
+    /// The same wrong secret was tried before, so the audit log already contains it.
+    WrongAgain,
     /// The client is locked out for this time.
     Locked(Duration),
-    /// Too many checks are running for this address.
+    /// The secret cannot be checked at the moment.
     Busy,
 }
 
@@ -105,42 +105,41 @@ impl LoginLockouts {
     /// learns nothing. If a whole address is locked out, accounts that have logged in from there before are
     /// still admitted.
     pub fn admit(&mut self, pair: LoginOrigin, now: Duration) -> Result<(), Duration> {
-        let mut has_logged_in = false;
-        if let Some(count) = self.pairs.get(&pair) {
-            has_logged_in = count.has_logged_in;
-            if let Some(remaining) = count.remaining_lockout(now) {
-                return Err(remaining);
-            }
+        let of_pair = self.pairs.get(&pair);
+        if let Some(remaining) = of_pair.and_then(|count| count.remaining_lockout(now)) {
+            return Err(remaining);
         }
-        match self.addresses.get(&pair.0).and_then(|count| count.remaining_lockout(now)) {
-            Some(remaining) if !has_logged_in => Err(remaining),
-            Some(_) | None => Ok(()),
-        }
+        let has_logged_in = of_pair.is_some_and(|count| count.has_logged_in);
+        self.address_lockout(pair.0, now).filter(|_| !has_logged_in).map_or(Ok(()), Err)
+    }
+
+    fn address_lockout(&mut self, address: IpAddr, now: Duration) -> Option<Duration> {
+        self.addresses.get(&address)?.remaining_lockout(now)
     }
 
     /// Whether to run the slow check of a secret. Call [`Self::admit`] first, and only call this for secrets
-    /// that are not known to be correct.
+    /// that are not known to be correct. After the check, call [`Self::end_check`].
     pub fn begin_check(
         &mut self,
         pair: LoginOrigin,
         secret: CredentialDigest,
         now: Duration,
-    ) -> LoginCheckDecision {
+    ) -> Result<(), LoginRefusal> {
         if self.pairs.get(&pair).is_some_and(|count| count.wrong_secrets.contains(&secret)) {
-            return LoginCheckDecision::Wrong;
+            return Err(LoginRefusal::WrongAgain);
         }
-        if let Some(remaining) = self.addresses.get(&pair.0).and_then(|count| count.remaining_lockout(now)) {
+        if let Some(remaining) = self.address_lockout(pair.0, now) {
             // This account has logged in here before, and its correct secret is known. So this one is a
             // guess.
             self.note_wrong_secret(pair, secret, now);
-            return LoginCheckDecision::Locked(remaining);
+            return Err(LoginRefusal::Locked(remaining));
         }
         let by_address = self.of_address(pair.0);
         if by_address.checking >= MAX_CONCURRENT_CHECKS {
-            return LoginCheckDecision::Busy;
+            return Err(LoginRefusal::Busy);
         }
         by_address.checking += 1;
-        LoginCheckDecision::Check
+        Ok(())
     }
 
     /// Ends a check that [`Self::begin_check`] allowed, whatever its result.
@@ -229,12 +228,12 @@ mod tests {
         pair: LoginOrigin,
         secret: CredentialDigest,
         now: Duration,
-    ) -> LoginCheckDecision {
+    ) -> Result<(), LoginRefusal> {
         if let Err(remaining) = lockouts.admit(pair, now) {
-            return LoginCheckDecision::Locked(remaining);
+            return Err(LoginRefusal::Locked(remaining));
         }
         let decision = lockouts.begin_check(pair, secret, now);
-        if decision == LoginCheckDecision::Check {
+        if decision == Ok(()) {
             lockouts.end_check(pair.0);
             lockouts.note_wrong_secret(pair, secret, now);
         }
@@ -246,30 +245,30 @@ mod tests {
         let mut lockouts = LoginLockouts::default();
         let pair = (ip(1), HOME);
         for secret in 0..5 {
-            assert_eq!(guess(&mut lockouts, pair, secret, at(0)), LoginCheckDecision::Check);
+            assert_eq!(guess(&mut lockouts, pair, secret, at(0)), Ok(()));
         }
-        assert_eq!(guess(&mut lockouts, pair, 9, at(0)), LoginCheckDecision::Locked(FIRST_LOCKOUT));
+        assert_eq!(guess(&mut lockouts, pair, 9, at(0)), Err(LoginRefusal::Locked(FIRST_LOCKOUT)));
         assert_eq!(lockouts.admit((ip(2), HOME), at(0)), Ok(()), "other addresses can use the account");
-        assert_eq!(lockouts.begin_check((ip(2), HOME), 9, at(0)), LoginCheckDecision::Check);
+        assert_eq!(lockouts.begin_check((ip(2), HOME), 9, at(0)), Ok(()));
         assert_eq!(lockouts.admit((ip(1), OTHER), at(0)), Ok(()), "the address can use other accounts");
         // After the lockout, one attempt is allowed. The next lockout is twice as long.
-        assert_eq!(guess(&mut lockouts, pair, 9, at(61)), LoginCheckDecision::Check);
-        assert_eq!(guess(&mut lockouts, pair, 10, at(61)), LoginCheckDecision::Locked(FIRST_LOCKOUT * 2));
+        assert_eq!(guess(&mut lockouts, pair, 9, at(61)), Ok(()));
+        assert_eq!(guess(&mut lockouts, pair, 10, at(61)), Err(LoginRefusal::Locked(FIRST_LOCKOUT * 2)));
     }
 
     #[test]
     fn a_repeated_wrong_password_never_causes_a_lockout() {
         let mut lockouts = LoginLockouts::default();
         let pair = (ip(1), HOME);
-        assert_eq!(guess(&mut lockouts, pair, 7, at(0)), LoginCheckDecision::Check);
+        assert_eq!(guess(&mut lockouts, pair, 7, at(0)), Ok(()));
         for second in 0..10_000 {
-            assert_eq!(guess(&mut lockouts, pair, 7, at(second)), LoginCheckDecision::Wrong);
+            assert_eq!(guess(&mut lockouts, pair, 7, at(second)), Err(LoginRefusal::WrongAgain));
         }
         assert_eq!(lockouts.admit(pair, at(10_000)), Ok(()));
         lockouts.forget_secrets();
         assert_eq!(
             lockouts.begin_check(pair, 7, at(10_000)),
-            LoginCheckDecision::Check,
+            Ok(()),
             "the password may be correct after a reload"
         );
     }
@@ -280,7 +279,7 @@ mod tests {
         let known_pair = (ip(1), 1000);
         lockouts.note_right_secret(known_pair);
         for account in 0..20 {
-            assert_eq!(guess(&mut lockouts, (ip(1), account), 0, at(0)), LoginCheckDecision::Check);
+            assert_eq!(guess(&mut lockouts, (ip(1), account), 0, at(0)), Ok(()));
         }
         assert_eq!(lockouts.admit((ip(1), 99), at(0)), Err(FIRST_LOCKOUT));
         assert_eq!(lockouts.admit((ip(2), 99), at(0)), Ok(()));
@@ -290,7 +289,7 @@ mod tests {
             "an account that logged in from here is still admitted"
         );
         for secret in 0..5 {
-            assert!(matches!(guess(&mut lockouts, known_pair, secret, at(0)), LoginCheckDecision::Locked(_)));
+            assert!(matches!(guess(&mut lockouts, known_pair, secret, at(0)), Err(LoginRefusal::Locked(_))));
         }
         assert!(lockouts.admit(known_pair, at(0)).is_err(), "guesses for that account cause a lockout, too");
     }
@@ -300,13 +299,13 @@ mod tests {
         let mut lockouts = LoginLockouts::default();
         let pair = (ip(1), HOME);
         for secret in 0..4 {
-            assert_eq!(guess(&mut lockouts, pair, secret, at(0)), LoginCheckDecision::Check);
+            assert_eq!(guess(&mut lockouts, pair, secret, at(0)), Ok(()));
         }
         // After forty minutes, all four failures have expired.
         for secret in 10..15 {
-            assert_eq!(guess(&mut lockouts, pair, secret, at(2400)), LoginCheckDecision::Check);
+            assert_eq!(guess(&mut lockouts, pair, secret, at(2400)), Ok(()));
         }
-        assert_eq!(guess(&mut lockouts, pair, 99, at(2400)), LoginCheckDecision::Locked(FIRST_LOCKOUT));
+        assert_eq!(guess(&mut lockouts, pair, 99, at(2400)), Err(LoginRefusal::Locked(FIRST_LOCKOUT)));
     }
 
     #[test]
@@ -316,7 +315,7 @@ mod tests {
         let mut now = at(0);
         let mut longest = Duration::ZERO;
         for secret in 0..60 {
-            if let LoginCheckDecision::Locked(remaining) = guess(&mut lockouts, pair, secret, now) {
+            if let Err(LoginRefusal::Locked(remaining)) = guess(&mut lockouts, pair, secret, now) {
                 longest = longest.max(remaining);
                 now += remaining;
             }
@@ -337,7 +336,7 @@ mod tests {
         let mut lockouts = LoginLockouts::default();
         lockouts.restore(pair, &logins, at(0));
         assert_eq!(lockouts.admit(pair, at(0)), Ok(()), "a repeated password does not count");
-        assert_eq!(lockouts.begin_check(pair, 3, at(0)), LoginCheckDecision::Wrong);
+        assert_eq!(lockouts.begin_check(pair, 3, at(0)), Err(LoginRefusal::WrongAgain));
         logins.push(past(HOME, Some(4), 10));
         for _ in 0..2 {
             lockouts.restore(pair, &logins, at(0));
@@ -358,10 +357,10 @@ mod tests {
     fn at_most_four_checks_run_for_one_address() {
         let mut lockouts = LoginLockouts::default();
         for secret in 0..4 {
-            assert_eq!(lockouts.begin_check((ip(1), HOME), secret, at(0)), LoginCheckDecision::Check);
+            assert_eq!(lockouts.begin_check((ip(1), HOME), secret, at(0)), Ok(()));
         }
-        assert_eq!(lockouts.begin_check((ip(1), OTHER), 9, at(0)), LoginCheckDecision::Busy);
+        assert_eq!(lockouts.begin_check((ip(1), OTHER), 9, at(0)), Err(LoginRefusal::Busy));
         lockouts.end_check(ip(1));
-        assert_eq!(lockouts.begin_check((ip(1), OTHER), 9, at(0)), LoginCheckDecision::Check);
+        assert_eq!(lockouts.begin_check((ip(1), OTHER), 9, at(0)), Ok(()));
     }
 }

@@ -55,14 +55,9 @@ pub enum SecretHashError {
 }
 
 /// The hash of a password: a PHC string of argon2id.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, derive_more::Debug, PartialEq, Eq)]
+#[debug("$argon2id$***")]
 pub struct HashedPassword(Arc<str>);
-
-impl std::fmt::Debug for HashedPassword {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("$argon2id$***")
-    }
-}
 
 impl HashedPassword {
     /// Parses a PHC string.
@@ -142,7 +137,8 @@ impl HashedPassword {
 }
 
 /// The hash of a token. A token has 256 random bits, so a fast hash is sufficient.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, derive_more::Display)]
+#[display("{TOKEN_PREFIX}{}", hex(_0))]
 pub struct HashedToken([u8; 32]);
 
 impl HashedToken {
@@ -155,12 +151,6 @@ impl HashedToken {
     pub fn from_token(token: &Secret) -> Self {
         let digest = digest::digest(&digest::SHA256, token.expose().as_bytes());
         Self(digest.as_ref().try_into().expect("invariant: SHA-256 has 32 octets"))
-    }
-}
-
-impl std::fmt::Display for HashedToken {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{TOKEN_PREFIX}{}", hex(&self.0))
     }
 }
 

@@ -3,7 +3,8 @@
 //! Requests wait in the sockets during a pause, and nothing shows their age. Their clients may have given up, and sent
 //! newer addresses since. So all requests that are read right after a pause must be refused.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use parking_lot::Mutex;
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 /// How often the process notes that it is running.
@@ -34,7 +35,7 @@ impl PauseDetector {
 
     /// Notes that the process is running. Returns whether a request that is read now may have waited during a pause.
     pub(super) fn has_just_resumed(&self, now: SystemTime) -> bool {
-        let (running, resumed) = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let (running, resumed) = &mut *self.0.lock();
         if now.duration_since(std::mem::replace(running, now)).is_ok_and(|gap| gap > MAX_GAP) {
             *resumed = Some(now);
         }

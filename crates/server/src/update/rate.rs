@@ -18,6 +18,13 @@ pub struct ClientRateLimit {
     pub interval: Duration,
 }
 
+impl ClientRateLimit {
+    /// This number of requests at once, and then in each minute.
+    pub fn per_minute(count: u32) -> Self {
+        Self { burst: count, interval: Duration::from_secs(60) / count.max(1) }
+    }
+}
+
 /// A client is blocked after this many bursts of rejected requests.
 const ABUSE_FACTOR: u32 = 20;
 

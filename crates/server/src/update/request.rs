@@ -30,7 +30,8 @@ pub struct Dyndns2Request {
     v6: Vec<String>,
     /// The prefix of the home network.
     prefix: Option<String>,
-    offline: Option<Offline>,
+    /// The families whose addresses are to be removed.
+    offline: Option<Result<&'static [Family], Dyndns2RequestError>>,
     /// The user name, if the request contains it.
     pub user: Option<String>,
     /// The password, if the request contains it.
@@ -39,19 +40,14 @@ pub struct Dyndns2Request {
     pub token: Option<Secret>,
 }
 
-/// The families whose addresses are to be removed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Offline {
-    Both,
-    Only(Family),
-    Unclear,
-}
+/// The address of one family, if the request contains one.
+pub type SentAddress<A> = Option<Result<A, Dyndns2RequestError>>;
 
 /// The requested addresses, which apply to all names.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RequestedAddresses {
     /// These addresses. A missing or invalid family stays unchanged. At least one is present.
-    Addresses(Option<Result<Ipv4Addr, Dyndns2RequestError>>, Option<Result<Ipv6Addr, Dyndns2RequestError>>),
+    Addresses(SentAddress<Ipv4Addr>, SentAddress<Ipv6Addr>),
     /// Remove the addresses of these families.
     Offline(&'static [Family]),
     /// Use the client's own address.
@@ -128,12 +124,8 @@ impl Dyndns2Request {
     /// The requested addresses. If there is none, the client's own address is used. If there is an address of
     /// one family, the other family stays unchanged.
     pub fn requested_addresses(&self) -> Result<RequestedAddresses, Dyndns2RequestError> {
-        match self.offline {
-            Some(Offline::Both) => return Ok(RequestedAddresses::Offline(&Family::BOTH)),
-            Some(Offline::Only(Family::V4)) => return Ok(RequestedAddresses::Offline(&[Family::V4])),
-            Some(Offline::Only(Family::V6)) => return Ok(RequestedAddresses::Offline(&[Family::V6])),
-            Some(Offline::Unclear) => return Err(Dyndns2RequestError::Offline),
-            None => {}
+        if let Some(families) = self.offline.clone() {
+            return families.map(RequestedAddresses::Offline);
         }
         Ok(match (single_address(&self.v4), single_address(&self.v6), &self.prefix) {
             // The client expects its prefix to be used, so its own address would be a surprise.
@@ -152,10 +144,7 @@ fn is_ipv6_prefix(text: &str) -> bool {
 }
 
 /// The address that all values of one family contain. `None` if there are no values.
-fn single_address<A>(texts: &[String]) -> Option<Result<A, Dyndns2RequestError>>
-where
-    A: FromStr + Copy + PartialEq + Into<IpAddr>,
-{
+fn single_address<A: FromStr + Copy + PartialEq + Into<IpAddr>>(texts: &[String]) -> SentAddress<A> {
     let parse = |text: &String| text.parse::<A>().map_err(|_| Dyndns2RequestError::NoAddress(quote(text)));
     texts.iter().map(parse).reduce(|one, other| match (one?, other?) {
         (one, other) if one == other => Ok(one),
@@ -163,14 +152,14 @@ where
     })
 }
 
-fn offline(word: &str) -> Option<Offline> {
+fn offline(word: &str) -> Option<Result<&'static [Family], Dyndns2RequestError>> {
     match word.to_ascii_lowercase().as_str() {
         // Clients send NOCHG if an obsolete parameter should keep its value.
         "" | "no" | "nochg" | "0" | "false" | "off" => None,
-        "yes" | "1" | "true" | "on" => Some(Offline::Both),
-        "ipv4" => Some(Offline::Only(Family::V4)),
-        "ipv6" => Some(Offline::Only(Family::V6)),
-        _ => Some(Offline::Unclear),
+        "yes" | "1" | "true" | "on" => Some(Ok(&Family::BOTH)),
+        "ipv4" => Some(Ok(&[Family::V4])),
+        "ipv6" => Some(Ok(&[Family::V6])),
+        _ => Some(Err(Dyndns2RequestError::Offline)),
     }
 }
 

@@ -3,7 +3,7 @@
 
 use super::account::UpdateAccount;
 use super::handler::{DesiredAddress, HostnameUpdate};
-use super::request::{self, Dyndns2Request, Dyndns2RequestError, RequestedAddresses};
+use super::request::{self, Dyndns2Request, RequestedAddresses, SentAddress};
 use super::return_codes::{Dyndns2Code, Dyndns2Line};
 use dynflare_core::address::{Family, Prefix, check_publishable};
 use dynflare_core::name::DomainName;
@@ -88,16 +88,11 @@ impl RequestedUpdates {
 
     /// Adds a name, unless there is nothing to change and nothing to report.
     fn add(&mut self, client: &UpdateClient<'_>, name: Option<DomainName>, desired: DesiredAddresses) {
+        let DesiredAddresses { v4, v6, .. } = desired;
         let update = name.clone().filter(|_| !desired.is_empty()).map(|name| {
             self.updates.iter().position(|update| update.name == name).unwrap_or_else(|| {
                 let (identity, client_address) = (client.account.identity(), client.address);
-                self.updates.push(HostnameUpdate {
-                    identity,
-                    name,
-                    v4: desired.v4,
-                    v6: desired.v6,
-                    client_address,
-                });
+                self.updates.push(HostnameUpdate { identity, name, v4, v6, client_address });
                 self.updates.len() - 1
             })
         });
@@ -146,8 +141,7 @@ impl UpdateClient<'_> {
         let error = |details: &str| {
             DesiredAddresses::refused(Dyndns2Line { code: Dyndns2Code::Dnserr, details: details.to_owned() })
         };
-        let mut refusal = None;
-        let (v4, v6) = match form.requested_addresses() {
+        let desired = match form.requested_addresses() {
             Err(reason) => return DesiredAddresses::refused(Dyndns2Line::invalid_request(&reason)),
             Ok(RequestedAddresses::None) if has_devices => return DesiredAddresses::default(),
             Ok(RequestedAddresses::None) => {
@@ -155,14 +149,13 @@ impl UpdateClient<'_> {
             }
             Ok(RequestedAddresses::Offline(families)) => {
                 let is_offline = |family| self.is_allowed(family) && families.contains(&family);
-                (
-                    if is_offline(Family::V4) { DesiredAddress::Offline } else { DesiredAddress::Keep },
-                    if is_offline(Family::V6) { DesiredAddress::Offline } else { DesiredAddress::Keep },
-                )
+                DesiredAddresses {
+                    v4: if is_offline(Family::V4) { DesiredAddress::Offline } else { DesiredAddress::Keep },
+                    v6: if is_offline(Family::V6) { DesiredAddress::Offline } else { DesiredAddress::Keep },
+                    refusal: None,
+                }
             }
-            Ok(RequestedAddresses::Addresses(v4, v6)) => {
-                (self.checked(Family::V4, v4, &mut refusal), self.checked(Family::V6, v6, &mut refusal))
-            }
+            Ok(RequestedAddresses::Addresses(v4, v6)) => self.publishable(v4, v6),
             // Clients can be in the same private network as the proxies. A public address can only be that of a proxy.
             Ok(RequestedAddresses::Sender)
                 if self.trusted_proxies.is_trusted(self.address)
@@ -171,36 +164,30 @@ impl UpdateClient<'_> {
                 return error("the proxy does not forward the client's address");
             }
             Ok(RequestedAddresses::Sender) => match self.address {
-                IpAddr::V4(v4) => {
-                    (self.checked(Family::V4, Some(Ok(v4)), &mut refusal), DesiredAddress::Keep)
-                }
-                IpAddr::V6(v6) => {
-                    (DesiredAddress::Keep, self.checked(Family::V6, Some(Ok(v6)), &mut refusal))
-                }
+                IpAddr::V4(v4) => self.publishable(Some(Ok(v4)), None),
+                IpAddr::V6(v6) => self.publishable(None, Some(Ok(v6))),
             },
         };
-        let desired = DesiredAddresses { v4, v6, refusal };
         if desired.is_empty() && desired.refusal.is_none() {
             return error("this account may not set addresses of this family");
         }
         desired
     }
 
-    /// The address of one family, if it can be published. Otherwise, the record is kept, and `refusal` gets the reason.
-    fn checked<A: Copy + Into<IpAddr>>(
+    /// The sent addresses that can be published. The records of the others are kept.
+    fn publishable(&self, v4: SentAddress<Ipv4Addr>, v6: SentAddress<Ipv6Addr>) -> DesiredAddresses {
+        let (v4, v6) = (self.check(Family::V4, v4), self.check(Family::V6, v6));
+        let refusal = v4.as_ref().err().or(v6.as_ref().err()).cloned();
+        DesiredAddresses { v4: v4.unwrap_or_default(), v6: v6.unwrap_or_default(), refusal }
+    }
+
+    fn check<A: Copy + Into<IpAddr>>(
         &self,
         family: Family,
-        sent: Option<Result<A, Dyndns2RequestError>>,
-        refusal: &mut Option<Dyndns2Line>,
-    ) -> DesiredAddress<A> {
-        let Some(sent) = sent.filter(|_| self.is_allowed(family)) else { return DesiredAddress::Keep };
-        let sent = sent.map_err(|reason| Dyndns2Line::invalid_request(&reason));
-        match sent.and_then(|address| self.check_publishable(address.into()).map(|()| address)) {
-            Ok(address) => DesiredAddress::Address(address),
-            Err(line) => {
-                refusal.get_or_insert(line);
-                DesiredAddress::Keep
-            }
-        }
+        sent: SentAddress<A>,
+    ) -> Result<DesiredAddress<A>, Dyndns2Line> {
+        let Some(sent) = sent.filter(|_| self.is_allowed(family)) else { return Ok(DesiredAddress::Keep) };
+        let address = sent.map_err(|reason| Dyndns2Line::invalid_request(&reason))?;
+        self.check_publishable(address.into()).map(|()| DesiredAddress::Address(address))
     }
 }

@@ -10,11 +10,14 @@ use dynflare_core::address::SpecialPurposeBlock;
 use dynflare_net::http_server::ServerResponse;
 use hyper::HeaderMap;
 use hyper::header::{HeaderValue, RETRY_AFTER, USER_AGENT, WWW_AUTHENTICATE};
+use itertools::Itertools;
 use std::net::IpAddr;
 use std::time::Duration;
+use strum::{Display, EnumString, IntoStaticStr, VariantArray};
 
 /// A return code, the first word of a line.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Display, EnumString, IntoStaticStr, VariantArray)]
+#[strum(serialize_all = "lowercase")]
 pub enum Dyndns2Code {
     /// The record is updated.
     Good,
@@ -31,48 +34,18 @@ pub enum Dyndns2Code {
     /// The request method cannot change records.
     Badagent,
     /// The existing record belongs to another owner.
+    #[strum(serialize = "!yours")]
     NotYours,
     /// The account is blocked because it ignored the rate limit.
     Abuse,
     /// The requested value cannot be published.
     Dnserr,
     /// The update is not possible at the moment.
+    #[strum(serialize = "911")]
     NineEleven,
 }
 
 impl Dyndns2Code {
-    /// All codes, in the order of their discriminants.
-    pub const ALL: [Self; 11] = [
-        Self::Good,
-        Self::Nochg,
-        Self::Nohost,
-        Self::NotFqdn,
-        Self::Numhost,
-        Self::Badauth,
-        Self::Badagent,
-        Self::NotYours,
-        Self::Abuse,
-        Self::Dnserr,
-        Self::NineEleven,
-    ];
-
-    /// The code as it is sent.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Good => "good",
-            Self::Nochg => "nochg",
-            Self::Nohost => "nohost",
-            Self::NotFqdn => "notfqdn",
-            Self::Numhost => "numhost",
-            Self::Badauth => "badauth",
-            Self::Badagent => "badagent",
-            Self::NotYours => "!yours",
-            Self::Abuse => "abuse",
-            Self::Dnserr => "dnserr",
-            Self::NineEleven => "911",
-        }
-    }
-
     /// Whether the record has the requested value.
     pub fn is_success(self) -> bool {
         matches!(self, Self::Good | Self::Nochg)
@@ -104,7 +77,7 @@ pub fn reads_only_status(headers: &HeaderMap) -> bool {
 /// Other clients only read the return code of a response with status 200.
 pub fn with_error_status(response: ServerResponse) -> ServerResponse {
     let words = response.body.lines().filter_map(|line| line.split_whitespace().next());
-    let codes = words.filter_map(|word| Dyndns2Code::ALL.into_iter().find(|code| code.as_str() == word));
+    let codes = words.filter_map(|word| word.parse().ok());
     let error = codes.map(Dyndns2Code::status).find(|status| *status != 200);
     match error.filter(|_| response.status == 200) {
         Some(status) => ServerResponse { status, ..response },
@@ -158,38 +131,28 @@ impl Dyndns2Line {
             UpdateOutcome::Refused(UpdateRefusal::Rejected(_)) => Dyndns2Code::Dnserr,
             UpdateOutcome::Postponed(_) => Dyndns2Code::NineEleven,
         };
-        let published = addresses.filter(|_| code.is_success()).map(|address| address.to_string());
-        let details = published.collect::<Vec<_>>().join(",");
-        Self { code, details }
+        Self { code, details: addresses.filter(|_| code.is_success()).join(",") }
     }
 }
 
 /// A response with these lines.
-pub fn lines<'a>(lines: impl Iterator<Item = &'a Dyndns2Line>) -> ServerResponse {
-    let mut body = String::new();
-    for line in lines {
-        body.push_str(line.code.as_str());
-        if !line.details.is_empty() {
-            body.push(' ');
-            body.push_str(&line.details);
-        }
-        body.push('\n');
-    }
-    ServerResponse::new(200, PLAIN_TEXT, body)
+pub fn lines(lines: &[Dyndns2Line]) -> ServerResponse {
+    let text = |Dyndns2Line { code, details }: &Dyndns2Line| {
+        if details.is_empty() { code.to_string() } else { format!("{code} {details}") }
+    };
+    ServerResponse::text(200, lines.iter().map(text).join("\n"))
 }
-
-const PLAIN_TEXT: &str = "text/plain; charset=utf-8";
 
 /// Requests credentials by HTTP authentication.
 pub fn challenge() -> ServerResponse {
     const REALM: HeaderValue = HeaderValue::from_static("Basic realm=\"dynflare\", charset=\"UTF-8\"");
-    ServerResponse::text(401, Dyndns2Code::Badauth.as_str()).with_header(WWW_AUTHENTICATE, REALM)
+    ServerResponse::text(401, Dyndns2Code::Badauth).with_header(WWW_AUTHENTICATE, REALM)
 }
 
 /// Tells the client to retry after this time.
 pub fn retry_later(code: Dyndns2Code, status: u16, wait: Duration) -> ServerResponse {
     let seconds = wait.as_secs() + u64::from(wait.subsec_nanos() > 0);
-    let text = format!("{} try again in {seconds} seconds", code.as_str());
+    let text = format!("{code} try again in {seconds} seconds");
     ServerResponse::text(status, text).with_header(RETRY_AFTER, HeaderValue::from(seconds))
 }
 
@@ -224,23 +187,23 @@ mod tests {
             ),
         ];
         for line in failures.iter().skip(2) {
-            let body = lines(std::iter::once(line)).body;
+            let body = lines(std::slice::from_ref(line)).body;
             assert!(!body.contains("good") && !body.contains("nochg"), "{body}");
         }
         assert_eq!(
-            lines(failures.iter().take(1)).body,
+            lines(&failures[..1]).body,
             "dnserr 10.0.0.1 is not public: private use (RFC 1918) (10.0.0.0/8)\n"
         );
     }
 
     #[test]
     fn codes_are_in_the_order_of_their_discriminants() {
-        for (index, code) in Dyndns2Code::ALL.into_iter().enumerate() {
+        for (index, code) in Dyndns2Code::VARIANTS.iter().copied().enumerate() {
             assert_eq!(code as usize, index);
         }
         let line_for = |outcome| {
             let addresses = [IpAddr::from([203, 0, 113, 7]), "2001:db8::7".parse().expect("an address")];
-            lines(std::iter::once(&Dyndns2Line::for_outcome(&outcome, addresses.into_iter()))).body
+            lines(&[Dyndns2Line::for_outcome(&outcome, addresses.into_iter())]).body
         };
         assert_eq!(line_for(UpdateOutcome::Changed), "good 203.0.113.7,2001:db8::7\n");
         assert_eq!(line_for(UpdateOutcome::Unchanged), "nochg 203.0.113.7,2001:db8::7\n");
@@ -250,7 +213,7 @@ mod tests {
     #[test]
     fn the_status_reports_the_first_error_of_a_response() {
         let with = |status, body: &str| {
-            with_error_status(ServerResponse::new(status, PLAIN_TEXT, body.to_owned())).status
+            with_error_status(ServerResponse::new(status, "text/plain", body.to_owned())).status
         };
         assert_eq!(with(200, "good 203.0.113.7\nnochg\n"), 200);
         assert_eq!(with(200, "nochg 203.0.113.7\n911\nnohost\n"), 503);

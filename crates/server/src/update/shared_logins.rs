@@ -3,7 +3,7 @@
 use super::account::UpdateAccount;
 use super::lockouts::{CredentialDigest, PastLogin};
 use super::permissions::UpdatePermissions;
-use dynflare_net::BoxFuture;
+use async_trait::async_trait;
 use std::fmt::Debug;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -20,20 +20,16 @@ pub struct SharedAccounts {
 }
 
 /// The place where they are stored. It may be temporarily unavailable, and then returns `None`.
+#[async_trait]
 pub trait SharedLoginStore: Debug + Send + Sync {
     /// The accounts as they were last read.
     fn known_accounts(&self) -> Arc<SharedAccounts>;
 
     /// Reads the earlier logins from a network, oldest first. Also reads the accounts if they have changed.
-    fn read_logins(&self, client_network: IpAddr) -> BoxFuture<'_, Option<Vec<PastLogin>>>;
+    async fn read_logins(&self, network: IpAddr) -> Option<Vec<PastLogin>>;
 
-    /// Saves a login: a successful one, or one with a wrong secret.
-    fn save_login(
-        &self,
-        client_network: IpAddr,
-        account: CredentialDigest,
-        wrong_secret: Option<CredentialDigest>,
-    ) -> BoxFuture<'_, Option<()>>;
+    /// Saves a login: a successful one, or one with a wrong secret. If this fails, only this instance counts it.
+    async fn save_login(&self, network: IpAddr, account: CredentialDigest, wrong: Option<CredentialDigest>);
 
     /// A secret that all instances know. The key for digests of credentials is derived from it.
     fn shared_secret(&self) -> &[u8];

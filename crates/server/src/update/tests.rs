@@ -65,7 +65,10 @@ fn settings() -> UpdateEndpointSettings {
             account("fleet", None, &["*.fleet.example.org"], &Family::BOTH),
         ],
         allow: blocks.iter().map(|block| block.parse().expect("a prefix")).collect(),
-        ..UpdateEndpointSettings::default()
+        shared_logins: None,
+        trusted_proxies: TrustedProxies::default(),
+        per_account: ClientRateLimit::per_minute(60),
+        per_address: ClientRateLimit::per_minute(120),
     }
 }
 
