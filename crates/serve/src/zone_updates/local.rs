@@ -65,18 +65,14 @@ fn fault(error: &ChangeError) -> Fault {
 #[async_trait]
 impl RrSetAdapter for LocalProvider {
     async fn find_zone(&self, zone: Option<&DomainName>, name: &DomainName) -> Result<ProviderZone, Fault> {
-        let zone = zone.cloned().or_else(|| {
-            let zones = self.0.load().zones();
-            name.longest_zone(zones.iter().map(|zone| &zone.name)).cloned()
-        });
+        // Rounds always name their zone.
         let none = || Fault::new(FaultClass::NoSuchZone, format!("{name} is not in a zone of this server"));
-        zone.map(|name| ProviderZone { id: name.to_string(), name }).ok_or_else(none)
+        zone.map(|zone| ProviderZone { id: zone.to_string(), name: zone.clone() }).ok_or_else(none)
     }
 
     async fn get(&self, _: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
         let set = self.0.load().rrset(&key.name, key.rtype);
-        let set = set.unwrap_or_else(|| RrSet { key: key.clone(), ttl: None, values: Vec::new() });
-        Ok(set)
+        Ok(set.unwrap_or_else(|| RrSet { key: key.clone(), ttl: None, values: Vec::new() }))
     }
 
     async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
@@ -90,18 +86,15 @@ impl RrSetAdapter for LocalProvider {
     ) -> Option<BoxFuture<'a, Vec<Result<(), Fault>>>> {
         Some(Box::pin(async move {
             match self.change(zone, steps.iter().map(change).collect()).await {
-                Ok(()) => steps.iter().map(|_| Ok(())).collect(),
-                Err(fault) if steps.len() == 1 || fault.class == FaultClass::Unavailable => {
-                    steps.iter().map(|_| Err(fault.clone())).collect()
-                }
                 // One change made the whole batch fail. Applying them one by one shows which.
-                Err(_) => {
+                Err(fault) if steps.len() != 1 && fault.class != FaultClass::Unavailable => {
                     let mut results = Vec::with_capacity(steps.len());
                     for step in steps {
-                        results.push(self.change(zone, vec![change(step)]).await);
+                        results.push(self.replace(zone, step).await);
                     }
                     results
                 }
+                result => vec![result; steps.len()],
             }
         }))
     }

@@ -77,8 +77,9 @@ pub struct ZoneContext {
     pub audit_interval: Duration,
     /// A round requires these settings, although no address is detected.
     pub detection: DetectionSetup,
-    /// How to find out whether a record is up to date without asking the provider.
-    pub up_to_date_check: UpToDateCheck,
+    /// The built-in name server, if it has the zone. Its records show whether an update changes anything. For other
+    /// zones, the results of earlier rounds do.
+    pub local_zone: Option<local::LocalProvider>,
     /// The audit log, for updates whose client has disconnected. The server closes it.
     pub audit_log: Weak<AuditLog>,
 }
@@ -99,15 +100,6 @@ impl ZoneContext {
             audit.note(entry);
         }
     }
-}
-
-/// How to find out whether a record is up to date without asking the provider.
-#[derive(Clone)]
-pub enum UpToDateCheck {
-    /// From the results of earlier rounds.
-    EarlierRounds,
-    /// By reading the records of the built-in name server.
-    LocalZone(local::LocalProvider),
 }
 
 /// Distributes updates to the queues of their zones.
@@ -165,11 +157,8 @@ impl UpdateDispatcher {
             };
             let key = RrSetKey { name: update.name.clone(), rtype: RecordType::from(family) };
             if !queue.is_record_up_to_date(&key, address) {
-                receivers.push(queue.enqueue(RequestedUpdate {
-                    key,
-                    address,
-                    identity: update.identity.clone(),
-                }));
+                let identity = update.identity.clone();
+                receivers.push(queue.enqueue(RequestedUpdate { key, address, identity }));
             }
         }
         Some(receivers)
@@ -178,9 +167,7 @@ impl UpdateDispatcher {
 
 impl Drop for UpdateDispatcher {
     fn drop(&mut self) {
-        for queue in self.queues.load_full().values() {
-            queue.stop_worker();
-        }
+        self.queues.load().values().for_each(|queue| queue.stop_worker());
     }
 }
 
@@ -214,7 +201,11 @@ impl UpdateHandler for UpdateDispatcher {
 
 impl ZoneWriter for UpdateDispatcher {
     fn status(&self) -> Vec<(DomainName, ZoneQueueStatus)> {
-        self.queues.load_full().iter().map(|(zone, queue)| (zone.clone(), queue.status())).collect()
+        self.queues
+            .load_full()
+            .iter()
+            .map(|(zone, queue)| (zone.clone(), queue.status.lock().clone()))
+            .collect()
     }
 
     /// Also ends the sessions at the providers.

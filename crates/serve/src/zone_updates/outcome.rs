@@ -1,7 +1,6 @@
 //! Converts the result of a round to the outcome for the client, and decides when to retry.
 
 use dynflare_core::fault::{Fault, FaultClass, RetryCondition};
-use dynflare_core::plan::PlanRefusal;
 use dynflare_core::safety;
 use dynflare_report::cause::guard_cause;
 use dynflare_report::clean::Cleaner;
@@ -81,12 +80,7 @@ pub(super) fn to_write_outcome(event: &RecordEvent) -> WriteOutcome {
         RecordOutcome::Unchanged(_) => WriteOutcome::Done(UpdateOutcome::Unchanged),
         RecordOutcome::Refused(refusal) => {
             let text = words::refusal_cause(refusal, &Cleaner::default());
-            WriteOutcome::Refused(match refusal {
-                PlanRefusal::NoneOurs(_)
-                | PlanRefusal::NotManaged(_)
-                | PlanRefusal::Cname(_)
-                | PlanRefusal::OnlyOne(_) => UpdateRefusal::Foreign(text),
-            })
+            WriteOutcome::Refused(UpdateRefusal::Foreign(text))
         }
         RecordOutcome::Guarded(refusal) => safety_outcome(refusal),
         RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) => {

@@ -69,34 +69,29 @@ impl PendingUpdatesFile {
     /// Loads the saved updates. An invalid file is renamed. The error is a sentence for the log.
     pub(super) fn open(folder: &Path) -> (Self, Result<Vec<OpenUpdate>, String>) {
         let path = folder.join("wishes.json");
-        let mut is_protected = true;
-        let updates = match read(&path) {
-            Ok(updates) => {
-                is_protected = false;
-                Ok(updates)
-            }
-            Err(PendingFileError::Newer) => Err(format!(
-                "{} was written by a newer version of Dynflare; until you install that version or move the file \
-                 away, pending updates are not saved",
-                path.display()
-            )),
-            Err(PendingFileError::Unreadable(error)) => Err(format!(
-                "cannot read {}: {}; pending updates are not saved until you correct this and restart the server",
-                path.display(),
+        let result = read(&path);
+        let mut is_protected = result.is_err();
+        let shown = path.display();
+        let updates = result.map_err(|error| match error {
+            PendingFileError::Newer => format!(
+                "{shown} was written by a newer version of Dynflare; until you install that version or move the file \
+                 away, pending updates are not saved"
+            ),
+            PendingFileError::Unreadable(error) => format!(
+                "cannot read {shown}: {}; pending updates are not saved until you correct this and restart the server",
                 error_text(&error)
-            )),
-            Err(PendingFileError::Invalid(reason)) => {
+            ),
+            PendingFileError::Invalid(reason) => {
                 let backup = path.with_file_name("wishes.json.bad");
-                let moved = match std::fs::rename(&path, &backup) {
-                    Ok(()) => {
-                        is_protected = false;
-                        format!("it was renamed to {}", backup.display())
-                    }
+                let renamed = std::fs::rename(&path, &backup);
+                is_protected = renamed.is_err();
+                let moved = match renamed {
+                    Ok(()) => format!("it was renamed to {}", backup.display()),
                     Err(error) => format!("and it cannot be renamed: {error}"),
                 };
-                Err(format!("invalid state file {} ({reason}); {moved}", path.display()))
+                format!("invalid state file {shown} ({reason}); {moved}")
             }
-        };
+        });
         (Self { path, written: updates.clone().unwrap_or_default(), is_protected }, updates)
     }
 

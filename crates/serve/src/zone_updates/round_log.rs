@@ -1,26 +1,18 @@
 //! Logs the results of a round.
 
 use super::outcome::WriteOutcome;
+use super::zone_queue::ZoneQueue;
 use super::zone_round::ZoneRoundRecord;
-use dynflare_core::name::DomainName;
 use dynflare_core::quantity::pluralize;
 use dynflare_report::cause::undeleted_values;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::{LogEvent, RecordOutcome};
-use tokio::sync::mpsc;
 
 /// The maximum number of failed records that are logged for each round, because they usually have the same cause.
 const MAX_LOGGED_FAILURES: usize = 3;
 
 /// Logs the failures of a round, and with `with_changes` also its other results.
-pub(super) fn log_round(
-    zone: &DomainName,
-    results: &[ZoneRoundRecord],
-    with_changes: bool,
-    log_sender: &mpsc::UnboundedSender<LogEvent>,
-) {
-    // The receiver is closed when the program ends.
-    let send = |event| drop(log_sender.send(event));
+pub(super) fn log_round(queue: &ZoneQueue, results: &[ZoneRoundRecord], with_changes: bool) {
     let mut failures: usize = 0;
     for ZoneRoundRecord { update, outcome, event } in results {
         // Most checks after an unsettled write find nothing.
@@ -31,13 +23,13 @@ pub(super) fn log_round(
         failures += usize::from(!is_done);
         if if is_done { with_changes } else { failures <= MAX_LOGGED_FAILURES } {
             for text in undeleted_values(event, &Cleaner::default()) {
-                send(LogEvent::Notice(text));
+                queue.log(LogEvent::Notice(text));
             }
-            send(LogEvent::Record(Box::new(event.clone())));
+            queue.log(LogEvent::Record(Box::new(event.clone())));
         }
     }
     if failures > MAX_LOGGED_FAILURES {
         let hidden = pluralize(failures - MAX_LOGGED_FAILURES, "more failed update");
-        send(LogEvent::Notice(format!("{zone}: {hidden} will be retried")));
+        queue.log(LogEvent::Notice(format!("{}: {hidden} will be retried", queue.zone)));
     }
 }

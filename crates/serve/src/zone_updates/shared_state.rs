@@ -8,9 +8,10 @@ use dynflare_core::saved_state::{SavedRrSetState, SavedState};
 use dynflare_engine::state::StateStore;
 use dynflare_net::BoxFuture;
 use dynflare_server::database::{Database, OpenRecord};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// How long to wait before saving the state again after a failure.
@@ -41,10 +42,8 @@ pub(super) fn read_state(
         let saved =
             record.state.as_deref().and_then(|text| serde_json::from_str::<SavedRecordState>(text).ok());
         if let Some(saved) = saved.filter(|saved| saved.provider == provider) {
-            state.restore(
-                AccountRrSetKey { account: saved.provider, key: record.update.key.clone() },
-                saved.state,
-            );
+            let key = AccountRrSetKey { account: saved.provider, key: record.update.key.clone() };
+            state.restore(key, saved.state);
             unsettled = saved.unsettled.or(unsettled);
         }
         OpenUpdate { request: record.update.clone(), unsettled }
@@ -84,13 +83,10 @@ impl StateStore for SharedStateStore {
     /// Waits until the state is saved, because another instance could otherwise not recognize the values that are written
     /// next. If that is no longer possible, the round is cancelled meanwhile.
     fn save(&self, state: SavedState) -> BoxFuture<'_, ()> {
-        let mut states = write_states(&state, &self.provider, &self.updates);
-        {
-            let mut saved = self.saved.lock().unwrap_or_else(PoisonError::into_inner);
-            states.retain(|key, state| saved.get(key) != Some(state));
-            saved.extend(states.clone());
-        }
-        let states: Vec<(RrSetKey, String)> = states.into_iter().collect();
+        let current = write_states(&state, &self.provider, &self.updates);
+        let saved = std::mem::replace(&mut *self.saved.lock(), current.clone());
+        let states: Vec<_> =
+            current.into_iter().filter(|(key, state)| saved.get(key) != Some(state)).collect();
         Box::pin(async move {
             while !states.is_empty()
                 && !self.database.save_states(&self.zone, &self.holder, &states).await.unwrap_or(false)

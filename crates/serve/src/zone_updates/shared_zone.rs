@@ -13,7 +13,7 @@ use super::round_log::log_round;
 use super::saved_answer::SavedAnswer;
 use super::session::ZoneSession;
 use super::shared_state::{SharedStateStore, read_state, write_states};
-use super::zone_queue::{QueuedUpdate, ZoneQueue, lock};
+use super::zone_queue::{QueuedUpdate, ZoneQueue};
 use super::zone_round::{OpenUpdate, ZoneRound, ZoneRoundRecord, zone_fault};
 use super::{ZoneContext, later};
 use dynflare_core::fault::FaultClass;
@@ -21,19 +21,19 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::state::StateHandle;
-use dynflare_report::event::LogEvent;
 use dynflare_server::database::{
     Database, DatabaseError, FinishedRecord, MAX_LEASE, OpenRecord, RequestedUpdate, StoreOutcome,
     ZoneClaimState,
 };
 use dynflare_server::update::handler::{PATIENCE, UpdateOutcome};
 use dynflare_server::update::permissions::UpdatePermissions;
+use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::future::Future;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use tokio::sync::{Notify, mpsc, oneshot};
+use tokio::sync::{Notify, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until};
 
@@ -72,7 +72,6 @@ type UpdateSender = oneshot::Sender<UpdateOutcome>;
 pub(super) struct SharedZone {
     queue: Arc<ZoneQueue>,
     database: Arc<Database>,
-    log_sender: mpsc::UnboundedSender<LogEvent>,
     /// Identifies this task in the database.
     holder: String,
     /// The clients that wait for a stored update, with the number of its value.
@@ -82,6 +81,7 @@ pub(super) struct SharedZone {
 }
 
 /// The state of the task that writes.
+#[derive(Default)]
 struct WriterState {
     saved_state: SavedState,
     session: ZoneSession,
@@ -100,13 +100,9 @@ enum NextStep {
 }
 
 impl SharedZone {
-    pub(super) fn new(
-        queue: Arc<ZoneQueue>,
-        database: Arc<Database>,
-        log_sender: mpsc::UnboundedSender<LogEvent>,
-    ) -> Self {
+    pub(super) fn new(queue: Arc<ZoneQueue>, database: Arc<Database>) -> Self {
         let holder = format!("{:016x}", dynflare_engine::seed());
-        Self { queue, database, log_sender, holder, waiting: Mutex::default(), stored: Notify::new() }
+        Self { queue, database, holder, waiting: Mutex::default(), stored: Notify::new() }
     }
 
     /// Runs both tasks until the queue has ended.
@@ -176,31 +172,22 @@ impl SharedZone {
                 Err(error) => break Err(error),
             }
         };
-        match stored {
-            Ok(mut stored) => {
-                let mut waiting = lock(&self.waiting);
-                for (key, senders) in senders {
-                    match stored.remove(&key) {
-                        None => answer(senders, &UpdateOutcome::Unchanged),
-                        Some(sequence) => {
-                            let entry = waiting.entry(key).or_default();
-                            entry.0 = entry.0.max(sequence);
-                            entry.1.extend(senders);
-                        }
-                    }
+        let mut waiting = self.waiting.lock();
+        for (key, senders) in senders {
+            match stored.as_ref().map(|stored| stored.get(&key)) {
+                Err(error) => answer(senders, &later(&error.to_string())),
+                Ok(None) => answer(senders, &UpdateOutcome::Unchanged),
+                Ok(Some(&sequence)) => {
+                    let entry = waiting.entry(key).or_default();
+                    entry.0 = entry.0.max(sequence);
+                    entry.1.extend(senders);
                 }
             }
-            Err(error) => answer(senders.into_values().flatten(), &later(&error.to_string())),
         }
     }
 
     async fn write_updates(&self) {
-        let mut writer = WriterState {
-            saved_state: SavedState::default(),
-            session: ZoneSession::default(),
-            lease: MIN_LEASE,
-            outage: JoinSet::new(),
-        };
+        let mut writer = WriterState { lease: MIN_LEASE, ..WriterState::default() };
         let mut is_new = true;
         while !self.has_ended() {
             is_new |= self.queue.reconfigured.swap(false, Ordering::AcqRel);
@@ -223,8 +210,8 @@ impl SharedZone {
             });
             let pause = match next {
                 NextStep::Continue => continue,
-                NextStep::Watch if !lock(&self.waiting).is_empty() => WAITING_INTERVAL,
-                _ if self.queue.pending_count.load(Ordering::Relaxed) > 0 => PENDING_INTERVAL,
+                NextStep::Watch if !self.waiting.lock().is_empty() => WAITING_INTERVAL,
+                _ if self.queue.status.lock().pending_updates > 0 => PENDING_INTERVAL,
                 NextStep::Watch | NextStep::Pause => IDLE_INTERVAL,
             };
             tokio::select! {
@@ -240,28 +227,27 @@ impl SharedZone {
     async fn write_due(&self, writer: &mut WriterState) -> Result<NextStep, DatabaseError> {
         let zone = &self.queue.zone;
         let may_write = writer.outage.is_empty();
-        self.queue.is_unreachable.fetch_and(!may_write, Ordering::Relaxed);
+        self.queue.status.lock().is_unreachable &= !may_write;
         let claimed = Instant::now();
         let lease = if may_write { writer.lease } else { Duration::ZERO };
         let claim = self.database.claim(zone, &self.holder, lease).await?;
-        self.queue.pending_count.store(claim.pending_count, Ordering::Relaxed);
+        self.queue.status.lock().pending_updates = claim.pending_count;
         let records = match claim.state {
             ZoneClaimState::Idle => {
-                lock(&self.queue.fault).take_if(|_| may_write);
+                self.queue.status.lock().fault.take_if(|_| may_write);
                 return Ok(NextStep::Pause);
             }
             ZoneClaimState::Busy => {
                 // Another instance has failed after this one, so the clients would wait in vain.
-                if let Some(fault) =
-                    lock(&self.queue.fault).clone().filter(|_| !may_write && claim.failures > 1)
-                {
+                let fault = self.queue.status.lock().fault.clone();
+                if let Some(fault) = fault.filter(|_| !may_write && claim.failures > 1) {
                     self.answer_all(&UpdateOutcome::Postponed(fault));
                 }
                 return Ok(NextStep::Watch);
             }
             ZoneClaimState::Paused(fault) => {
                 let fault = SavedAnswer::read_fault(&fault);
-                *lock(&self.queue.fault) = Some(fault.clone());
+                self.queue.status.lock().fault = Some(fault.clone());
                 self.answer_all(&UpdateOutcome::Postponed(fault));
                 return Ok(NextStep::Pause);
             }
@@ -301,8 +287,8 @@ impl SharedZone {
         };
         writer.lease = MIN_LEASE;
         writer.saved_state = std::mem::take(&mut handle.lock());
-        self.queue.rounds.fetch_add(1, Ordering::Relaxed);
-        log_round(zone, &results, true, &self.log_sender);
+        self.queue.status.lock().rounds += 1;
+        log_round(&self.queue, &results, true);
         pass_on_denied(&records, &mut results);
         let pause = self.note_zone_fault(writer, &context, &results, claim.failures);
         let updates = results.iter().map(|result| &result.update);
@@ -331,11 +317,11 @@ impl SharedZone {
         failures: u32,
     ) -> Option<(String, Duration)> {
         let failure = zone_fault(results);
-        *lock(&self.queue.fault) = failure.as_ref().map(|(reason, _)| reason.fault.clone());
+        self.queue.status.lock().fault = failure.as_ref().map(|(reason, _)| reason.fault.clone());
         let (reason, update) = failure?;
         let mut wait = retry_delay(failures + 1, &reason);
         if reason.may_be_local() {
-            self.queue.is_unreachable.store(reason.fault.class == FaultClass::Unavailable, Ordering::Relaxed);
+            self.queue.status.lock().is_unreachable = reason.fault.class == FaultClass::Unavailable;
             let (zone, own_wait) = (self.queue.zone.clone(), std::mem::take(&mut wait));
             writer.outage.spawn(wait_for_provider(zone, Arc::clone(context), update.clone(), own_wait));
         }
@@ -373,12 +359,12 @@ impl SharedZone {
 
     /// Answers the clients whose updates are finished, by this or another instance, or delayed by a failure.
     async fn answer_finished(&self) -> Result<(), DatabaseError> {
-        let keys: Vec<RrSetKey> = lock(&self.waiting).keys().cloned().collect();
+        let keys: Vec<RrSetKey> = self.waiting.lock().keys().cloned().collect();
         if keys.is_empty() {
             return Ok(());
         }
         let answers = self.database.answers(&self.queue.zone, &keys).await?;
-        lock(&self.waiting).retain(|key, (sequence, senders)| {
+        self.waiting.lock().retain(|key, (sequence, senders)| {
             senders.retain(|sender| !sender.is_closed());
             let Some(saved) = answers.get(key) else { return !senders.is_empty() };
             if saved.done >= *sequence || saved.is_waiting {
@@ -392,7 +378,7 @@ impl SharedZone {
 
     /// Answers all waiting clients. Their updates are stored, and will be written later.
     fn answer_all(&self, outcome: &UpdateOutcome) {
-        answer(lock(&self.waiting).drain().flat_map(|(_, (_, senders))| senders), outcome);
+        answer(self.waiting.lock().drain().flat_map(|(_, (_, senders))| senders), outcome);
     }
 }
 

@@ -126,7 +126,7 @@ fn context(provider: &Arc<Held>) -> ZoneContext {
             seed: 1,
             review: dynflare_engine::round::ReviewSetup::default(),
         },
-        up_to_date_check: UpToDateCheck::EarlierRounds,
+        local_zone: None,
         audit_log: Weak::new(),
     }
 }
@@ -495,7 +495,7 @@ async fn a_full_wildcard_still_allows_existing_and_explicitly_listed_names() {
             &["*.lab.example.org", "nas.lab.example.org"],
             "token",
         )]),
-        up_to_date_check: UpToDateCheck::LocalZone(local),
+        local_zone: Some(local),
         ..context(&stage.provider)
     };
     let (dispatcher, _said) = start(context, &stage.folder);

@@ -32,11 +32,6 @@ impl UpToDateRecords {
     pub(super) fn forget(&mut self, key: &RrSetKey) {
         self.0.remove(key);
     }
-
-    /// Forgets all records.
-    pub(super) fn clear(&mut self) {
-        self.0.clear();
-    }
 }
 
 #[cfg(test)]

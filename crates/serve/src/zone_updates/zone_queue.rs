@@ -1,5 +1,6 @@
 //! The update queue of one zone, and the task that processes it in rounds.
 
+use super::ZoneContext;
 use super::cooldown::UpdateCooldown;
 use super::outcome::{RetryScope, WriteOutcome};
 use super::pending_file::PendingUpdatesFile;
@@ -8,8 +9,8 @@ use super::session::ZoneSession;
 use super::shared_zone::SharedZone;
 use super::unsettled::UnsettledWrites;
 use super::up_to_date::UpToDateRecords;
-use super::zone_round::{self, OpenUpdate, ZoneRoundRecord};
-use super::{UpToDateCheck, ZoneContext};
+use super::zone_round::{self, OpenUpdate, ZoneRound, ZoneRoundRecord};
+use arc_swap::ArcSwap;
 use dynflare_core::address::Family;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
@@ -20,14 +21,15 @@ use dynflare_report::event::LogEvent;
 use dynflare_server::database::RequestedUpdate;
 use dynflare_server::update::account::NamePattern;
 use dynflare_server::update::handler::{UpdateOutcome, UpdateRefusal, ZoneQueueStatus};
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::net::IpAddr;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::sync::{Notify, mpsc, oneshot};
-use tokio::task::JoinHandle;
+use tokio::task::{JoinHandle, spawn_blocking};
 use tokio::time::{Instant, sleep_until};
 
 /// How often old changes are removed from memory. Only needed for zones whose state is not saved.
@@ -42,20 +44,23 @@ const MAX_UPDATES_PER_ROUND: usize = 1024;
 /// The queue and the status of one zone.
 pub(super) struct ZoneQueue {
     pub(super) zone: DomainName,
-    context: Mutex<Arc<ZoneContext>>,
-    queue: Mutex<Vec<QueuedUpdate>>,
-    /// The records that are in the queue or pending. Lock `queue` first.
-    pending_keys: Mutex<HashSet<RrSetKey>>,
-    up_to_date: Mutex<UpToDateRecords>,
-    pub(super) pending_count: AtomicU64,
-    pub(super) rounds: AtomicU64,
-    pub(super) fault: Mutex<Option<Fault>>,
-    /// Whether this instance leaves the zone to others, because it cannot reach the provider.
-    pub(super) is_unreachable: AtomicBool,
+    context: ArcSwap<ZoneContext>,
+    records: Mutex<QueueRecords>,
+    pub(super) status: Mutex<ZoneQueueStatus>,
+    log_sender: mpsc::UnboundedSender<LogEvent>,
     pub(super) wake_up: Notify,
     pub(super) reconfigured: AtomicBool,
     pub(super) ended: AtomicBool,
     worker: Mutex<Option<JoinHandle<()>>>,
+}
+
+/// What clients and the task both need to know about the records.
+#[derive(Default)]
+struct QueueRecords {
+    queued: Vec<QueuedUpdate>,
+    /// The records that are queued or pending.
+    pending_keys: HashSet<RrSetKey>,
+    up_to_date: UpToDateRecords,
 }
 
 /// A queued update of one record, whose client is waiting for the outcome.
@@ -88,10 +93,6 @@ impl PendingUpdate {
     }
 }
 
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl ZoneQueue {
     /// Starts the task, which first resumes the pending updates of earlier runs. Needs a tokio runtime.
     pub(super) fn start_worker(
@@ -101,44 +102,35 @@ impl ZoneQueue {
         log_sender: mpsc::UnboundedSender<LogEvent>,
     ) -> Arc<Self> {
         // For a zone of the local name server, a successful write is durable, so no state is saved here.
-        let folder = folder.filter(|_| matches!(context.up_to_date_check, UpToDateCheck::EarlierRounds));
+        let folder = folder.filter(|_| context.local_zone.is_none());
         let queue = Arc::new(Self {
             zone,
-            context: Mutex::new(Arc::new(context)),
-            queue: Mutex::default(),
-            pending_keys: Mutex::default(),
-            up_to_date: Mutex::default(),
-            pending_count: AtomicU64::new(0),
-            rounds: AtomicU64::new(0),
-            fault: Mutex::default(),
-            is_unreachable: AtomicBool::new(false),
+            context: ArcSwap::from_pointee(context),
+            records: Mutex::default(),
+            status: Mutex::default(),
+            log_sender,
             wake_up: Notify::new(),
             reconfigured: AtomicBool::new(false),
             ended: AtomicBool::new(false),
             worker: Mutex::default(),
         });
-        let database = queue.context().database.clone();
-        let worker = match database {
-            Some(database) => tokio::spawn(SharedZone::new(Arc::clone(&queue), database, log_sender).run()),
-            None => tokio::spawn(Worker::open(Arc::clone(&queue), folder, log_sender).run()),
+        let worker = match queue.context().database.clone() {
+            Some(database) => tokio::spawn(SharedZone::new(Arc::clone(&queue), database).run()),
+            None => tokio::spawn(Worker::open(Arc::clone(&queue), folder).run()),
         };
-        *lock(&queue.worker) = Some(worker);
+        *queue.worker.lock() = Some(worker);
         queue
     }
 
     /// Whether the updates are stored at the same place as with other settings.
     pub(super) fn has_database_of(&self, context: &ZoneContext) -> bool {
-        match (&self.context().database, &context.database) {
-            (Some(current), Some(new)) => Arc::ptr_eq(current, new),
-            (None, None) => true,
-            (Some(_), None) | (None, Some(_)) => false,
-        }
+        self.context().database.as_ref().map(Arc::as_ptr) == context.database.as_ref().map(Arc::as_ptr)
     }
 
     /// Replaces the settings.
     pub(super) fn reconfigure(&self, context: ZoneContext) {
-        *lock(&self.context) = Arc::new(context);
-        lock(&self.up_to_date).clear();
+        self.context.store(Arc::new(context));
+        self.records.lock().up_to_date = UpToDateRecords::default();
         self.reconfigured.store(true, Ordering::Release);
         self.wake_up.notify_one();
     }
@@ -151,7 +143,7 @@ impl ZoneQueue {
 
     /// Waits until the task has ended.
     pub(super) async fn wait_for_worker(&self) {
-        let worker = lock(&self.worker).take();
+        let worker = self.worker.lock().take();
         if let Some(worker) = worker {
             // After a panic, nothing is left to wait for.
             let _ended = worker.await;
@@ -161,56 +153,46 @@ impl ZoneQueue {
     /// Whether a record is known to have the wanted value. This is unknown while another update of the record
     /// is queued or pending.
     pub(super) fn is_record_up_to_date(&self, key: &RrSetKey, address: Option<IpAddr>) -> bool {
-        let context = self.context();
+        let (context, records) = (self.context(), self.records.lock());
         // Another instance may have changed a record in a shared database.
-        if context.database.is_some() || lock(&self.pending_keys).contains(key) {
+        if context.database.is_some() || records.pending_keys.contains(key) {
             return false;
         }
-        match &context.up_to_date_check {
-            UpToDateCheck::EarlierRounds => {
-                lock(&self.up_to_date).is_up_to_date(key, address, context.audit_interval)
-            }
-            UpToDateCheck::LocalZone(reader) => reader.addresses(key) == address.as_slice(),
+        match &context.local_zone {
+            Some(reader) => reader.addresses(key) == address.as_slice(),
+            None => records.up_to_date.is_up_to_date(key, address, context.audit_interval),
         }
     }
 
     /// Adds an update to the queue.
     pub(super) fn enqueue(&self, request: RequestedUpdate) -> oneshot::Receiver<UpdateOutcome> {
         let (sender, receiver) = oneshot::channel();
-        let mut queue = lock(&self.queue);
-        lock(&self.pending_keys).insert(request.key.clone());
-        queue.push(QueuedUpdate { request, sender, queued_at: Instant::now() });
-        drop(queue);
+        let mut records = self.records.lock();
+        records.pending_keys.insert(request.key.clone());
+        records.queued.push(QueuedUpdate { request, sender, queued_at: Instant::now() });
         self.wake_up.notify_one();
         receiver
     }
 
     /// Takes all updates from the queue, for a task that keeps pending updates elsewhere.
     pub(super) fn take_all(&self) -> Vec<QueuedUpdate> {
-        let mut queue = lock(&self.queue);
-        lock(&self.pending_keys).clear();
-        std::mem::take(&mut *queue)
+        std::mem::take(&mut *self.records.lock()).queued
     }
 
     /// Updates the set of records that are queued or pending.
     fn update_pending_keys<'k>(&self, pending: impl Iterator<Item = &'k RrSetKey>) {
-        let queue = lock(&self.queue);
-        let queued = queue.iter().map(|update| update.request.key.clone());
-        *lock(&self.pending_keys) = queued.chain(pending.cloned()).collect();
-    }
-
-    /// The status of the zone.
-    pub(super) fn status(&self) -> ZoneQueueStatus {
-        ZoneQueueStatus {
-            pending_updates: self.pending_count.load(Ordering::Relaxed),
-            rounds: self.rounds.load(Ordering::Relaxed),
-            is_unreachable: self.is_unreachable.load(Ordering::Relaxed),
-            fault: lock(&self.fault).clone(),
-        }
+        let records = &mut *self.records.lock();
+        let queued = records.queued.iter().map(|update| update.request.key.clone());
+        records.pending_keys = queued.chain(pending.cloned()).collect();
     }
 
     pub(super) fn context(&self) -> Arc<ZoneContext> {
-        Arc::clone(&lock(&self.context))
+        self.context.load_full()
+    }
+
+    pub(super) fn log(&self, event: LogEvent) {
+        // The receiver is closed when the program ends.
+        let _heard = self.log_sender.send(event);
     }
 }
 
@@ -225,17 +207,12 @@ struct Worker {
     pending_file: Option<PendingUpdatesFile>,
     /// Outcomes that are sent to the clients after the state has been saved.
     answers: Vec<(oneshot::Sender<UpdateOutcome>, UpdateOutcome)>,
-    log_sender: mpsc::UnboundedSender<LogEvent>,
     last_cleanup: Instant,
     session: ZoneSession,
 }
 
 impl Worker {
-    fn open(
-        queue: Arc<ZoneQueue>,
-        folder: Option<PathBuf>,
-        log_sender: mpsc::UnboundedSender<LogEvent>,
-    ) -> Self {
+    fn open(queue: Arc<ZoneQueue>, folder: Option<PathBuf>) -> Self {
         let mut worker = Self {
             queue,
             pending: BTreeMap::new(),
@@ -244,7 +221,6 @@ impl Worker {
             state: StateHandle::default(),
             pending_file: None,
             answers: Vec::new(),
-            log_sender,
             last_cleanup: Instant::now(),
             session: ZoneSession::default(),
         };
@@ -273,8 +249,7 @@ impl Worker {
     }
 
     fn notice(&self, text: String) {
-        // The receiver is closed when the program ends.
-        let _heard = self.log_sender.send(LogEvent::Notice(text));
+        self.queue.log(LogEvent::Notice(text));
     }
 
     async fn run(mut self) {
@@ -303,18 +278,14 @@ impl Worker {
                 continue;
             }
             let context = self.queue.context();
-            let round = zone_round::ZoneRound {
-                zone: &self.queue.zone,
-                context: &context,
-                state: &self.state,
-                now: dynflare_engine::now(),
-            };
+            let now = dynflare_engine::now();
+            let round = ZoneRound { zone: &self.queue.zone, context: &context, state: &self.state, now };
             let results = round.run(due).await;
             self.session.extend(&context);
             if let Some(warning) = self.state.take_warning() {
                 self.notice(warning.to_string());
             }
-            self.queue.rounds.fetch_add(1, Ordering::Relaxed);
+            self.queue.status.lock().rounds += 1;
             if self.pending_file.is_none() && self.last_cleanup.elapsed() > CLEANUP_INTERVAL {
                 zone_round::forget_old_changes(&mut self.state.lock(), dynflare_engine::now());
                 self.last_cleanup = Instant::now();
@@ -338,20 +309,16 @@ impl Worker {
             None => cooldowns.min(),
         };
         let next = next.into_iter().chain(self.session.deadline()).min();
-        let wake_up = self.queue.wake_up.notified();
-        match next {
-            None => wake_up.await,
-            Some(until) => tokio::select! {
-                () = wake_up => {}
-                () = sleep_until(until) => {}
-            },
+        tokio::select! {
+            () = self.queue.wake_up.notified() => {}
+            () = sleep_until(next.unwrap_or_else(Instant::now)), if next.is_some() => {}
         }
     }
 
     /// Takes the updates from the queue. If there are several for one record, the last one counts, and all
     /// clients get its outcome.
     fn take_queued(&mut self) {
-        let updates = std::mem::take(&mut *lock(&self.queue.queue));
+        let updates = std::mem::take(&mut self.queue.records.lock().queued);
         let context = self.queue.context();
         let mut capacity: HashMap<DomainName, usize> = HashMap::new();
         for QueuedUpdate { request, sender, queued_at: _ } in updates {
@@ -390,10 +357,7 @@ impl Worker {
     fn has_name(&self, context: &ZoneContext, name: &DomainName) -> bool {
         Family::BOTH.into_iter().any(|family| {
             let key = RrSetKey { name: name.clone(), rtype: RecordType::from(family) };
-            let exists = match &context.up_to_date_check {
-                UpToDateCheck::LocalZone(reader) => !reader.addresses(&key).is_empty(),
-                UpToDateCheck::EarlierRounds => false,
-            };
+            let exists = context.local_zone.as_ref().is_some_and(|reader| !reader.addresses(&key).is_empty());
             exists || self.pending.contains_key(&key)
         })
     }
@@ -401,13 +365,9 @@ impl Worker {
     /// How many more names are allowed below a wildcard. Names at an external provider are not counted,
     /// because the provider has its own limit.
     fn room_below(&self, context: &ZoneContext, above: &DomainName) -> usize {
-        let zone = &self.queue.zone;
-        let existing = match &context.up_to_date_check {
-            UpToDateCheck::LocalZone(reader) => {
-                reader.count_names_below(if above.is_within(zone) { above } else { zone }, MAX_NAMES_BELOW)
-            }
-            UpToDateCheck::EarlierRounds => 0,
-        };
+        let parent = if above.is_within(&self.queue.zone) { above } else { &self.queue.zone };
+        let existing =
+            context.local_zone.as_ref().map_or(0, |reader| reader.count_names_below(parent, MAX_NAMES_BELOW));
         let pending: HashSet<&DomainName> = self.pending.keys().map(|key| &key.name).collect();
         let pending = pending.into_iter().filter(|name| name.is_within(above)).count();
         MAX_NAMES_BELOW.saturating_sub(existing + pending)
@@ -437,8 +397,8 @@ impl Worker {
 
     /// Processes the results of a round.
     fn apply_results(&mut self, results: Vec<ZoneRoundRecord>) {
-        let is_local = matches!(self.queue.context().up_to_date_check, UpToDateCheck::LocalZone(_));
-        log_round(&self.queue.zone, &results, !is_local, &self.log_sender);
+        let is_local = self.queue.context().local_zone.is_some();
+        log_round(&self.queue, &results, !is_local);
         let zone_fault = zone_round::zone_fault(&results).map(|(reason, _)| reason);
         match &zone_fault {
             Some(reason) => self.cooldown.failed(reason),
@@ -448,9 +408,9 @@ impl Worker {
         for ZoneRoundRecord { update, outcome, .. } in results {
             let key = update.request.key.clone();
             if matches!(outcome, WriteOutcome::Done(_)) && !is_local {
-                lock(&self.queue.up_to_date).note(key.clone(), update.request.address);
+                self.queue.records.lock().up_to_date.note(key.clone(), update.request.address);
             } else {
-                lock(&self.queue.up_to_date).forget(&key);
+                self.queue.records.lock().up_to_date.forget(&key);
             }
             if let WriteOutcome::Retry(reason) = &outcome
                 && let Some(pending) = self.pending.get_mut(&key)
@@ -483,28 +443,20 @@ impl Worker {
     /// Saves the pending updates, then sends the outcomes to the clients.
     async fn save_and_answer(&mut self) {
         let unwritten = self.pending.values().filter(|pending| !pending.is_written);
-        self.queue.pending_count.store(unwritten.count() as u64, Ordering::Relaxed);
+        self.queue.status.lock().pending_updates = unwritten.count() as u64;
         let first_fault = || self.pending.values().find_map(|pending| pending.fault.clone());
-        *lock(&self.queue.fault) =
+        self.queue.status.lock().fault =
             self.fault.clone().filter(|_| !self.pending.is_empty()).or_else(first_fault);
         self.queue.update_pending_keys(self.pending.keys());
         if let Some(mut file) = self.pending_file.take() {
             let updates = self.pending.values().map(|pending| pending.update.clone()).collect();
-            let written = tokio::task::spawn_blocking(move || {
-                let written = file.write(updates);
-                (file, written)
-            });
-            match written.await {
-                Ok((file, written)) => {
-                    self.pending_file = Some(file);
-                    if let Err(reason) = written {
-                        self.notice(format!(
-                            "{reason}; pending updates will be lost if the server stops now"
-                        ));
-                    }
+            if let Ok((written, file)) = spawn_blocking(move || (file.write(updates), file)).await {
+                self.pending_file = Some(file);
+                if let Err(reason) = written {
+                    self.notice(format!("{reason}; pending updates will be lost if the server stops now"));
                 }
-                Err(_) => self
-                    .notice("pending updates are no longer saved, because of an internal error".to_owned()),
+            } else {
+                self.notice("pending updates are no longer saved, because of an internal error".to_owned());
             }
         }
         for (sender, outcome) in self.answers.drain(..) {

@@ -1,9 +1,9 @@
 //! Runs one round for the updates of a zone.
 
+use super::ZoneContext;
 use super::local::LocalProvider;
 use super::outcome::{RetryReason, RetryScope, WriteOutcome, to_write_outcome};
 use super::unsettled::UnsettledWrites;
-use super::{UpToDateCheck, ZoneContext};
 use dynflare_core::address::{DetectedAddress, Family};
 use dynflare_core::desired::{AgreedAddresses, DriftPolicy, RecordTemplate};
 use dynflare_core::fault::FaultClass;
@@ -18,7 +18,6 @@ use dynflare_engine::state::StateHandle;
 use dynflare_provider::Adapter;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
 use dynflare_server::database::RequestedUpdate;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// An update, and the earlier writes that may still change its record.
@@ -52,28 +51,22 @@ const HOUR: u64 = 60 * 60;
 impl ZoneRound<'_> {
     /// Runs the round, and saves the state.
     pub(super) async fn run(&self, mut updates: Vec<OpenUpdate>) -> Vec<ZoneRoundRecord> {
-        let now = self.now;
-        let state = match &self.context.up_to_date_check {
-            UpToDateCheck::EarlierRounds => {
-                for update in &mut updates {
-                    self.adopt_unsettled(update);
-                }
-                self.state.clone()
+        let state = if let Some(reader) = &self.context.local_zone {
+            StateHandle::new(self.local_state(reader, &updates), None)
+        } else {
+            for update in &mut updates {
+                self.adopt_unsettled(update);
             }
-            UpToDateCheck::LocalZone(reader) => StateHandle::new(self.local_state(reader, &updates), None),
+            self.state.clone()
         };
         let events = self.round(&updates, &state, RoundMode::Apply).run().await.records;
-        match &self.context.up_to_date_check {
-            UpToDateCheck::EarlierRounds => self.state.lock().prune(now),
-            UpToDateCheck::LocalZone(_) => {
-                for (record_key, entry) in state.lock().entries() {
-                    let changes = entry.changes.clone();
-                    self.state.lock().restore(
-                        record_key.clone(),
-                        SavedRrSetState { changes, ..SavedRrSetState::default() },
-                    );
-                }
+        if self.context.local_zone.is_some() {
+            for (key, entry) in state.lock().entries() {
+                let entry = SavedRrSetState { changes: entry.changes.clone(), ..SavedRrSetState::default() };
+                self.state.lock().restore(key.clone(), entry);
             }
+        } else {
+            self.state.lock().prune(self.now);
         }
         self.state.save().await;
         let results = updates.into_iter().zip(events).map(|(update, event)| self.result(update, event));
@@ -94,7 +87,7 @@ impl ZoneRound<'_> {
     fn round(&self, updates: &[OpenUpdate], state: &StateHandle, mode: RoundMode) -> Round {
         Round {
             records: updates.iter().map(|update| self.managed_record(update)).collect(),
-            accounts: Arc::<BTreeMap<String, Adapter>>::clone(&self.context.accounts),
+            accounts: Arc::clone(&self.context.accounts),
             credential_sources: Arc::default(),
             detection: self.context.detection.clone(),
             limits: self.context.limits.clone(),
@@ -130,13 +123,10 @@ impl ZoneRound<'_> {
         }
     }
 
-    fn result(
-        &self,
-        OpenUpdate { request, mut unsettled }: OpenUpdate,
-        event: RecordEvent,
-    ) -> ZoneRoundRecord {
+    fn result(&self, update: OpenUpdate, event: RecordEvent) -> ZoneRoundRecord {
+        let OpenUpdate { request, mut unsettled } = update;
         // The built-in name server has finished a write when it reports the result.
-        if matches!(self.context.up_to_date_check, UpToDateCheck::EarlierRounds)
+        if self.context.local_zone.is_none()
             && (event.had_unclear_write || matches!(event.outcome, RecordOutcome::Unconfirmed(_)))
         {
             unsettled = Some(UnsettledWrites::add(unsettled, request.address, self.now));

@@ -132,7 +132,7 @@ pub trait ZoneWriter: UpdateHandler {
 }
 
 /// The status of a zone.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ZoneQueueStatus {
     /// The number of updates that are not written yet.
     pub pending_updates: u64,
