@@ -9,11 +9,12 @@ mod init;
 mod main_loop;
 mod server_options;
 
+use account::{AddAccountArgs, ServerAccountCommand};
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::report_errors;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
-use dynflare_config::{self as config, Environment, SecretsToRead, ServeSettings, Settings};
+use dynflare_config::{self as config, Environment, SecretsToRead, Settings};
 use dynflare_net::echo_signature::SigningKeyKind;
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_net::suggest::did_you_mean;
@@ -64,7 +65,7 @@ pub enum ServeCommand {
     Account {
         /// What to do
         #[command(subcommand)]
-        command: account::ServerAccountCommand,
+        command: ServerAccountCommand,
     },
     /// Create the configuration and service files for a new server, and print the DNS records for its parent zone
     Init(init::Args),
@@ -92,11 +93,8 @@ impl Args {
     /// Whether the command needs a configuration.
     pub fn needs_configuration(&self) -> bool {
         match &self.command {
-            Some(
-                ServeCommand::Init(_)
-                | ServeCommand::Account { command: account::ServerAccountCommand::Add(_) },
-            ) => false,
-            Some(ServeCommand::Account { .. }) => true,
+            Some(ServeCommand::Init(_)) => false,
+            Some(ServeCommand::Account { command }) => !matches!(command, ServerAccountCommand::Add(_)),
             None => !self.echo && self.new_key.is_none(),
         }
     }
@@ -108,31 +106,32 @@ pub async fn run_without_configuration(
     environment: &Environment,
     output: &Output,
 ) -> Exit {
-    match &arguments.command {
+    let result = match &arguments.command {
         Some(ServeCommand::Init(arguments)) => init::run(arguments, output),
-        Some(ServeCommand::Account { command: account::ServerAccountCommand::Add(arguments) }) => {
-            let mut serve = serve_settings(invocation, environment);
-            let mut database = None;
-            if serve.as_ref().is_some_and(|serve| serve.database.is_some()) {
-                let loaded = config::load(environment, &invocation.arguments, SecretsToRead::Serve);
-                let settings = match loaded {
-                    Ok((settings, _)) => settings,
-                    Err(errors) => return report_errors(&errors, output.format),
-                };
-                database = account::open_database(&settings);
-                serve = settings.serve;
-            }
-            account::create_server_account(arguments, serve.as_ref(), database, output).await
+        Some(ServeCommand::Account { command: ServerAccountCommand::Add(arguments) }) => {
+            add_account(arguments, invocation, environment, output).await
         }
         Some(ServeCommand::Account { .. }) | None => echo::run(arguments, environment, output).await,
-    }
+    };
+    result.err().unwrap_or(Exit::Success)
 }
 
-/// The `[serve]` section, if the configuration can be loaded. Errors are ignored: the configuration may only
-/// lack the account that is being created.
-fn serve_settings(invocation: &Invocation, environment: &Environment) -> Option<ServeSettings> {
-    let (settings, _) = config::load(environment, &invocation.arguments, SecretsToRead::None).ok()?;
-    settings.serve
+/// Only reads secrets if the account belongs into a database.
+async fn add_account(
+    arguments: &AddAccountArgs,
+    invocation: &Invocation,
+    environment: &Environment,
+    output: &Output,
+) -> Result<(), Exit> {
+    let load =
+        |secrets| config::load(environment, &invocation.arguments, secrets).map(|(settings, _)| settings);
+    // Errors are ignored: the configuration may only lack the account that is being created.
+    let serve = load(SecretsToRead::None).ok().and_then(|settings| settings.serve);
+    if serve.as_ref().is_none_or(|serve| serve.database.is_none()) {
+        return account::create(arguments, serve.as_ref(), None, output).await;
+    }
+    let settings = load(SecretsToRead::Serve).map_err(|errors| report_errors(&errors, output.format))?;
+    account::create(arguments, settings.serve.as_ref(), account::open_database(&settings), output).await
 }
 
 /// Runs a command that needs a configuration.
@@ -142,13 +141,14 @@ pub async fn run(
     settings: &Settings,
     output: &Output,
 ) -> Exit {
-    match &arguments.command {
-        Some(ServeCommand::Account { command: account::ServerAccountCommand::Remove { name } }) => {
-            account::remove_server_account(name, settings, output).await
+    let result = match &arguments.command {
+        Some(ServeCommand::Account { command: ServerAccountCommand::Remove { name } }) => {
+            account::remove(name, settings, output).await
         }
-        Some(ServeCommand::Account { .. }) => account::list_server_accounts(settings, output).await,
+        Some(ServeCommand::Account { .. }) => account::list(settings, output).await,
         Some(ServeCommand::Init(_)) | None => {
             main_loop::run_server(invocation, environment, settings, output).await
         }
-    }
+    };
+    result.err().unwrap_or(Exit::Success)
 }

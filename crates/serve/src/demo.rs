@@ -2,7 +2,7 @@
 //! server, the sources and the TSIG key are created on the loopback interface. Everything else is the real
 //! program.
 
-use crate::demo_servers::echo::{DemoAddress, DemoEchoServer};
+use crate::demo_servers::echo::DemoAddress;
 use crate::demo_servers::nameserver::DemoNameServer;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::OutputFormat;
@@ -19,6 +19,7 @@ use dynflare_engine::round::{
     AddressInput, DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode, RoundOutcome,
 };
 use dynflare_engine::state::StateHandle;
+use dynflare_net::http_server::listen::HttpServer;
 use dynflare_net::secret::Secret;
 use dynflare_net::{Network, NetworkSettings};
 use dynflare_presentation::TsigAlgorithm;
@@ -73,11 +74,11 @@ pub async fn run(arguments: &Args, output: &Output) -> Exit {
 
 /// The simulated environment.
 struct DemoEnvironment {
-    real_address: DemoAddress,
-    false_address: DemoAddress,
+    real_address: Arc<DemoAddress>,
+    false_address: Arc<DemoAddress>,
     sources: Vec<Source>,
     // The sources stop when they are dropped.
-    _echoes: Vec<DemoEchoServer>,
+    _echoes: Vec<HttpServer>,
     server: DemoNameServer,
     key: TsigKey,
     zone: DomainName,
@@ -97,8 +98,8 @@ impl DemoEnvironment {
         let before =
             RrSet { key: RrSetKey { name: name.clone(), rtype: RecordType::A }, ttl: Some(TTL), values };
         let server = DemoNameServer::start(&zone, &key, &[before])?;
-        let (real_address, false_address) =
-            (DemoAddress::new(REAL_ADDRESS.to_string()), DemoAddress::new(FALSE_ADDRESS.to_string()));
+        let [real_address, false_address] =
+            [REAL_ADDRESS, FALSE_ADDRESS].map(|address| Arc::new(DemoAddress(address.into())));
         let mut sources = Vec::new();
         let mut echoes = Vec::new();
         for (id, address) in [
@@ -108,8 +109,9 @@ impl DemoEnvironment {
             ("elm", &false_address),
             ("fir", &real_address),
         ] {
-            let echo = DemoEchoServer::start(Family::V4, address.clone()).await?;
-            let source = Source::parse_spec(&format!("url:{}", echo.url())).map_err(io::Error::other)?;
+            let echo = address.start_source().await?;
+            let source =
+                Source::parse_spec(&format!("url:http://{}/", echo.address())).map_err(io::Error::other)?;
             sources.push(source.with_id(id).with_operator(id));
             echoes.push(echo);
         }
@@ -228,12 +230,8 @@ async fn show(arguments: &Args, output: &Output) -> io::Result<Exit> {
          services that report your public address. Two of them report the same wrong address.\n"
             .to_owned(),
     )]);
-    text_output.line(&format!(
-        "before   {} A {}{}\n",
-        demo.name,
-        demo.published_values().await?.join(" "),
-        demo.dig_line(arguments)
-    ));
+    let before = demo.published_values().await?.join(" ");
+    text_output.line(&format!("before   {} A {before}{}\n", demo.name, demo.dig_line(arguments)));
     let mut exit = step(&demo, arguments, &text_output).await?;
     if !arguments.once {
         exit = run_interactively(&demo, arguments, &text_output, exit).await?;
@@ -259,7 +257,7 @@ async fn step(demo: &DemoEnvironment, arguments: &Args, output: &Output) -> io::
 }
 
 fn exit(demo: &DemoEnvironment, published: &[String]) -> Exit {
-    if published == [demo.real_address.get()] { Exit::Success } else { Exit::Failed }
+    if published == [demo.real_address.0.lock().to_string()] { Exit::Success } else { Exit::Failed }
 }
 
 /// Processes the address changes that the user enters, until the input or the program ends.
@@ -293,7 +291,7 @@ async fn run_interactively(
             _ = tokio::signal::ctrl_c() => return Ok(exit),
         };
         let address = match input.trim() {
-            "" => next_address(&demo.real_address.get()),
+            "" => next_address(*demo.real_address.0.lock()),
             "q" | "quit" => return Ok(exit),
             text => {
                 if let Ok(address) = text.parse::<Ipv4Addr>() {
@@ -311,10 +309,9 @@ async fn run_interactively(
             ));
             continue;
         }
-        demo.real_address.set(address.to_string());
+        *demo.real_address.0.lock() = address;
         // The wrong address must differ from the new one.
-        demo.false_address
-            .set(if address == FALSE_ADDRESS { OLD_ADDRESS } else { FALSE_ADDRESS }.to_string());
+        *demo.false_address.0.lock() = if address == FALSE_ADDRESS { OLD_ADDRESS } else { FALSE_ADDRESS };
         output.line(&format!("\nthe public address is now {address}\n"));
         exit = step(demo, arguments, output).await?;
     }
@@ -327,8 +324,8 @@ fn demo_networks() -> [Prefix; 2] {
     })
 }
 
-fn next_address(current: &str) -> Ipv4Addr {
-    let [a, b, c, d] = current.parse().unwrap_or(REAL_ADDRESS).octets();
+fn next_address(current: Ipv4Addr) -> Ipv4Addr {
+    let [a, b, c, d] = current.octets();
     Ipv4Addr::new(a, b, c, if d >= 254 { 1 } else { d + 1 })
 }
 

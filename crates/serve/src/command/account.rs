@@ -9,11 +9,13 @@ use dynflare_config::{ConfigEditor, ServeSettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_net::secret::Secret;
+use dynflare_net::suggest::quoted_list;
 use dynflare_report::human::error_text;
 use dynflare_report::shell::adapt_commands;
-use dynflare_server::database::{Database, DatabaseError};
-use dynflare_server::options::{NamePattern, UpdateAccountOptions};
+use dynflare_server::database::Database;
+use dynflare_server::options::UpdateAccountOptions;
 use dynflare_server::update::password::{self, HashedPassword, HashedToken, SecretKind};
+use itertools::Itertools;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -58,8 +60,8 @@ pub(super) struct GeneratedAccount {
     pub(super) file: ConfigEditor,
     /// The secret for the client. The configuration only contains its hash.
     pub(super) secret: Secret,
-    /// The hash.
-    hash: Secret,
+    /// The same as in `file`, for a database.
+    options: UpdateAccountOptions,
 }
 
 /// Parses the name of an account on the command line.
@@ -73,11 +75,9 @@ pub(super) fn parse_account_name(text: &str) -> Result<String, String> {
 
 /// Creates an account that may update these names.
 pub(super) fn generate(name: &str, hosts: &[String], kind: SecretKind) -> Result<GeneratedAccount, String> {
-    for host in hosts {
-        if let Err(error) = host.parse::<NamePattern>() {
-            return Err(format!("`{host}` is not a valid name: {error}"));
-        }
-    }
+    let parse =
+        |host: &String| host.parse().map_err(|error| format!("`{host}` is not a valid name: {error}"));
+    let names = hosts.iter().map(parse).try_collect()?;
     let no_randomness = |error| format!("the system provides no random numbers: {error}");
     let secret = password::generate_secret(kind).map_err(no_randomness)?;
     let (key, hash) = match kind {
@@ -89,7 +89,11 @@ pub(super) fn generate(name: &str, hosts: &[String], kind: SecretKind) -> Result
     let mut file = ConfigEditor::default();
     file.set(&["serve", "accounts", name, key], &hash);
     file.set(&["serve", "accounts", name, "names"], hosts.iter().collect::<toml_edit::Value>());
-    Ok(GeneratedAccount { file, secret, hash: Secret::new(hash) })
+    let [password, token] =
+        [SecretKind::Password, SecretKind::Token].map(|other| (kind == other).then(|| Secret::new(&hash)));
+    let options =
+        UpdateAccountOptions { password, token, names, types: vec![RecordType::A, RecordType::Aaaa] };
+    Ok(GeneratedAccount { file, secret, options })
 }
 
 /// The zone for names without a dot: the served zone that contains the server's name, or the only served
@@ -141,32 +145,37 @@ fn host_names(arguments: &AddAccountArgs, zone: Option<&DomainName>) -> Result<V
 
 /// Creates an account and prints the lines to paste, or adds it to the database. Its secret is not shown again. `serve`
 /// is the current configuration of the server, if it is known.
-pub(super) async fn create_server_account(
+pub(super) async fn create(
     arguments: &AddAccountArgs,
     serve: Option<&ServeSettings>,
     database: Option<Database>,
     output: &Output,
-) -> Exit {
+) -> Result<(), Exit> {
     let kind = if arguments.token { SecretKind::Token } else { SecretKind::Password };
     let zones: Vec<DomainName> = serve.into_iter().flat_map(|serve| serve.zones.keys().cloned()).collect();
     let server_name = serve.and_then(|serve| serve.name.as_ref()).map(DomainName::as_str);
     let server = arguments.server.as_deref().or(server_name);
-    let fail = |reason: &str, hint| {
+    let fail = |reason: &str, hint: Option<&str>| {
         output.fail(&error_text("cannot create the account", reason, hint, ""), Exit::Usage)
     };
-    let hosts = match host_names(arguments, find_zone(&zones, server).as_ref()) {
-        Ok(hosts) => hosts,
-        Err(reason) => return fail(&reason, Some(HOST_HINT)),
-    };
-    let account = match generate(&arguments.name, &hosts, kind) {
-        Ok(account) => account,
-        Err(reason) => return fail(&reason, None),
-    };
-    if let (Some(serve), Some(database)) = (serve, &database)
-        && let Err((reason, hint)) =
-            add_to_database(database, serve, (&arguments.name, &hosts, kind), &account.hash).await
-    {
-        return fail(&reason, hint.as_deref());
+    let zone = find_zone(&zones, server);
+    let hosts = host_names(arguments, zone.as_ref()).map_err(|reason| fail(&reason, Some(HOST_HINT)))?;
+    let account = generate(&arguments.name, &hosts, kind).map_err(|reason| fail(&reason, None))?;
+    if let (Some(serve), Some(database)) = (serve, &database) {
+        let name = &arguments.name;
+        if serve.accounts.contains_key(name) {
+            return Err(fail(&format!("the account `{name}` is in the configuration"), None));
+        }
+        let mut patterns = hosts.iter().zip(&account.options.names);
+        if let Some((host, _)) = patterns.find(|(_, pattern)| serve.zone_of(pattern.base()).is_none()) {
+            let hint = format!("the zones are {}", quoted_list(zones.iter().map(DomainName::as_str)));
+            return Err(fail(&format!("`{host}` is not in a served zone"), Some(&hint)));
+        }
+        let added = database.add_account(name, &account.options).await;
+        if !added.map_err(|error| fail(&error.to_string(), None))? {
+            let hint = format!("to replace it, run `dynflare serve account remove {name}` first");
+            return Err(fail(&format!("there is already an account `{name}`"), Some(&hint)));
+        }
     }
     let secret = account.secret.expose();
     let kind_name = if arguments.token { "token" } else { "password" };
@@ -193,77 +202,32 @@ pub(super) async fn create_server_account(
             account.file
         )),
     }
-    Exit::Success
-}
-
-/// Adds an account to the database. The error consists of the reason and a hint.
-async fn add_to_database(
-    database: &Database,
-    serve: &ServeSettings,
-    (name, hosts, kind): (&str, &[String], SecretKind),
-    hash: &Secret,
-) -> Result<(), (String, Option<String>)> {
-    if serve.accounts.contains_key(name) {
-        return Err((format!("the account `{name}` is in the configuration"), None));
-    }
-    let mut names = Vec::new();
-    for host in hosts {
-        let pattern: NamePattern = host.parse().map_err(|error| (format!("`{host}`: {error}"), None))?;
-        if serve.zone_of(pattern.base()).is_none() {
-            let zones = dynflare_net::suggest::quoted_list(serve.zones.keys().map(DomainName::as_str));
-            return Err((
-                format!("`{host}` is not in a served zone"),
-                Some(format!("the zones are {zones}")),
-            ));
-        }
-        names.push(pattern);
-    }
-    let hash_for = |other| (kind == other).then(|| hash.clone());
-    let account = UpdateAccountOptions {
-        password: hash_for(SecretKind::Password),
-        token: hash_for(SecretKind::Token),
-        names,
-        types: vec![RecordType::A, RecordType::Aaaa],
-    };
-    match database.add_account(name, &account).await {
-        Ok(true) => Ok(()),
-        Ok(false) => {
-            let hint = format!("to replace it, run `dynflare serve account remove {name}` first");
-            Err((format!("there is already an account `{name}`"), Some(hint)))
-        }
-        Err(error) => Err((error.to_string(), None)),
-    }
+    Ok(())
 }
 
 /// Removes an account from the database.
-pub(super) async fn remove_server_account(name: &str, settings: &Settings, output: &Output) -> Exit {
+pub(super) async fn remove(name: &str, settings: &Settings, output: &Output) -> Result<(), Exit> {
     let fail = |reason: &str, hint, exit| {
         output.fail(&error_text(&format!("cannot remove the account `{name}`"), reason, hint, ""), exit)
     };
     let serve = settings.serve.as_ref();
     if serve.is_some_and(|serve| serve.accounts.contains_key(name)) {
         let hint = "remove its table `[serve.accounts]` from the file";
-        return fail("it is in the configuration", Some(hint), Exit::Usage);
+        return Err(fail("it is in the configuration", Some(hint), Exit::Usage));
     }
     let removed = match open_database(settings) {
         Some(database) => database.remove_account(name).await,
         None => Ok(false),
     };
-    match removed {
-        Ok(true) => {
-            match output.format {
-                OutputFormat::Json => output.json(&json!({ "removed": name, "exit": 0 })),
-                OutputFormat::Text => output.line(&format!("the account `{name}` was removed")),
-            }
-            Exit::Success
-        }
-        Ok(false) => fail(
-            "there is no such account",
-            Some("list them with `dynflare serve account list`"),
-            Exit::Usage,
-        ),
-        Err(error) => fail(&error.to_string(), None, Exit::TemporaryFailure),
+    if !removed.map_err(|error| fail(&error.to_string(), None, Exit::TemporaryFailure))? {
+        let hint = "list them with `dynflare serve account list`";
+        return Err(fail("there is no such account", Some(hint), Exit::Usage));
     }
+    match output.format {
+        OutputFormat::Json => output.json(&json!({ "removed": name, "exit": 0 })),
+        OutputFormat::Text => output.line(&format!("the account `{name}` was removed")),
+    }
+    Ok(())
 }
 
 /// The database in the settings, if there is one.
@@ -309,64 +273,44 @@ fn router_examples((server, name): (&str, &str), hosts: &[String], secret: &str)
     )
 }
 
-/// The accounts in the configuration and in the database.
-async fn all_accounts(settings: &Settings) -> Result<BTreeMap<String, UpdateAccountOptions>, DatabaseError> {
+/// Prints the accounts in the configuration and in the database.
+pub(super) async fn list(settings: &Settings, output: &Output) -> Result<(), Exit> {
     let mut accounts = match open_database(settings) {
-        Some(database) => database.list_accounts().await?,
+        Some(database) => database.list_accounts().await.map_err(|error| {
+            let text = error_text("cannot list the accounts", &error.to_string(), None, "");
+            output.fail(&text, Exit::TemporaryFailure)
+        })?,
         None => BTreeMap::new(),
     };
     for (name, account) in settings.serve.iter().flat_map(|serve| &serve.accounts) {
         accounts.insert(name.clone(), account.options.clone());
     }
-    Ok(accounts)
-}
-
-pub(super) async fn list_server_accounts(settings: &Settings, output: &Output) -> Exit {
-    let accounts = match all_accounts(settings).await {
-        Ok(accounts) => accounts.into_iter(),
-        Err(error) => {
-            let text = error_text("cannot list the accounts", &error.to_string(), None, "");
-            return output.fail(&text, Exit::TemporaryFailure);
-        }
-    };
-    let words = |items: Vec<String>| items.join(", ");
     match output.format {
         OutputFormat::Json => {
-            let accounts: Vec<Value> = accounts
-                .map(|(name, account)| {
-                    let names: Vec<String> = account.names.iter().map(ToString::to_string).collect();
-                    let types: Vec<&str> = account.types.iter().map(|rtype| rtype.as_str()).collect();
-                    json!({
-                        "name": name, "names": names, "types": types,
-                        "password": account.password.is_some(), "token": account.token.is_some(),
-                    })
-                })
-                .collect();
-            output.json(&json!({ "accounts": accounts, "exit": 0 }));
+            output.json(&json!({ "accounts": accounts.iter().map(account_json).collect_vec(), "exit": 0 }));
+        }
+        OutputFormat::Text if accounts.is_empty() => {
+            let text = "there are no accounts; create one with `dynflare serve account add NAME`";
+            output.line(&adapt_commands(text));
         }
         OutputFormat::Text => {
-            let rows: Vec<Vec<String>> = accounts
-                .map(|(name, account)| {
-                    let methods = [("password", &account.password), ("token", &account.token)];
-                    let methods = methods
-                        .iter()
-                        .filter(|(_, secret)| secret.is_some())
-                        .map(|(method, _)| (*method).to_owned());
-                    vec![
-                        name.clone(),
-                        words(account.names.iter().map(ToString::to_string).collect()),
-                        words(account.types.iter().map(ToString::to_string).collect()),
-                        words(methods.collect()),
-                    ]
-                })
-                .collect();
-            if rows.is_empty() {
-                let text = "there are no accounts; create one with `dynflare serve account add NAME`";
-                output.line(&adapt_commands(text));
-            } else {
-                output.line(&table(&["account", "names", "types", "login"], rows));
-            }
+            let rows = accounts.iter().map(account_row).collect_vec();
+            output.line(&table(&["account", "names", "types", "login"], rows));
         }
     }
-    Exit::Success
+    Ok(())
+}
+
+fn account_json((name, account): (&String, &UpdateAccountOptions)) -> Value {
+    let names = account.names.iter().map(ToString::to_string).collect_vec();
+    json!({
+        "name": name, "names": names, "types": account.types,
+        "password": account.password.is_some(), "token": account.token.is_some(),
+    })
+}
+
+fn account_row((name, account): (&String, &UpdateAccountOptions)) -> Vec<String> {
+    let methods = [("password", &account.password), ("token", &account.token)];
+    let methods = methods.iter().filter_map(|(method, hash)| hash.as_ref().and(Some(method))).join(", ");
+    vec![name.clone(), account.names.iter().join(", "), account.types.iter().join(", "), methods]
 }

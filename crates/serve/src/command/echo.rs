@@ -3,13 +3,12 @@
 
 use super::Args;
 use dynflare_command::exit::Exit;
-use dynflare_command::failure::print_notices;
-use dynflare_command::failure::report_errors;
+use dynflare_command::failure::{print_notices, report_errors};
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_config::{self as config, Environment};
 use dynflare_core::address::Prefix;
-use dynflare_net::echo_signature::{self, EchoSigner, SigningKeyKind};
+use dynflare_net::echo_signature::{EchoSigner, SigningKeyKind, generate_key};
 use dynflare_net::http_server::client_address::TrustedProxies;
 use dynflare_net::http_server::tls::{FileCertificate, TlsIdentity};
 use dynflare_server::connect_back::ConnectBackService;
@@ -19,29 +18,18 @@ use std::io;
 use std::sync::Arc;
 
 /// Runs until the process is asked to stop.
-pub(super) async fn run(arguments: &Args, environment: &Environment, output: &Output) -> Exit {
+pub(super) async fn run(arguments: &Args, environment: &Environment, output: &Output) -> Result<(), Exit> {
+    let fail = |message: String| output.fail(&format!("error: {message}"), Exit::TemporaryFailure);
     if let Some(scheme) = arguments.new_key {
-        return new_key(scheme, output);
+        return new_key(scheme, output).map_err(fail);
     }
-    let (service, identity) = match prepare(arguments, environment, output) {
-        Ok(prepared) => prepared,
-        Err(exit) => return exit,
-    };
+    let (service, identity) = prepare(arguments, environment, output)?;
     let signed = service.signer.is_some();
     // Installs the signal handlers before printing anything: a script may stop the server as soon as it reads
     // that the server listens.
-    let mut signals = match Signals::new() {
-        Ok(signals) => signals,
-        Err(error) => {
-            return output
-                .fail(&format!("error: cannot wait for signals\n  cause: {error}"), Exit::TemporaryFailure);
-        }
-    };
+    let stop = stop_signal().map_err(|error| fail(format!("cannot wait for signals\n  cause: {error}")))?;
     let addresses = (!arguments.listen.is_empty()).then_some(arguments.listen.as_slice());
-    let servers = match echo::start(addresses, identity.as_ref(), service) {
-        Ok(servers) => servers,
-        Err(reason) => return output.fail(&format!("error: {reason}"), Exit::TemporaryFailure),
-    };
+    let servers = echo::start(addresses, identity.as_ref(), service).map_err(fail)?;
     let scheme = if arguments.tls_cert.is_some() { "https" } else { "http" };
     let urls: Vec<String> = servers.iter().map(|server| format!("{scheme}://{}", server.address())).collect();
     match output.format {
@@ -51,8 +39,8 @@ pub(super) async fn run(arguments: &Args, environment: &Environment, output: &Ou
             output.line(&format!("listening on {}; answers are {signing}", urls.join(" and ")));
         }
     }
-    signals.wait().await;
-    Exit::Success
+    stop.await;
+    Ok(())
 }
 
 fn prepare(
@@ -88,56 +76,34 @@ fn prepare(
     Ok((EchoService { trusted_proxies, signer, connect_back }, identity))
 }
 
-/// The signals that stop a server gracefully.
+/// Installs the handlers of the signals that stop a server gracefully. The future waits for one of them.
 #[cfg(unix)]
-struct Signals([tokio::signal::unix::Signal; 2]);
-
-#[cfg(unix)]
-impl Signals {
-    /// Installs the handlers.
-    fn new() -> io::Result<Self> {
-        use tokio::signal::unix::{SignalKind, signal};
-        Ok(Self([signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?]))
-    }
-
-    async fn wait(&mut self) {
-        let [terminate, interrupt] = &mut self.0;
+fn stop_signal() -> io::Result<impl Future<Output = ()>> {
+    use tokio::signal::unix::{SignalKind, signal};
+    let (mut terminate, mut interrupt) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
+    Ok(async move {
         tokio::select! {
             _ = terminate.recv() => {}
             _ = interrupt.recv() => {}
         }
-    }
+    })
 }
 
-/// The signals that stop a server gracefully.
+/// The future installs the handler for Ctrl-C, and waits for it.
 #[cfg(not(unix))]
-struct Signals;
-
-#[cfg(not(unix))]
-impl Signals {
-    /// Does nothing. The first wait installs the handler.
-    #[expect(clippy::unnecessary_wraps, reason = "the Unix version of this function can fail")]
-    fn new() -> io::Result<Self> {
-        Ok(Self)
-    }
-
-    async fn wait(&mut self) {
+#[expect(clippy::unnecessary_wraps, reason = "the Unix version of this function can fail")]
+fn stop_signal() -> io::Result<impl Future<Output = ()>> {
+    Ok(async {
         // Without this signal, only the system can end the process.
         if tokio::signal::ctrl_c().await.is_err() {
             std::future::pending::<()>().await;
         }
-    }
+    })
 }
 
 /// Creates a key and prints it. No other command prints a key; this one is not in use yet.
-fn new_key(scheme: SigningKeyKind, output: &Output) -> Exit {
-    let keys = match echo_signature::generate_key(scheme) {
-        Ok(keys) => keys,
-        Err(error) => {
-            return output
-                .fail(&format!("error: cannot create a key\n  cause: {error}"), Exit::TemporaryFailure);
-        }
-    };
+fn new_key(scheme: SigningKeyKind, output: &Output) -> Result<(), String> {
+    let keys = generate_key(scheme).map_err(|error| format!("cannot create a key\n  cause: {error}"))?;
     let (name, comment) = match scheme {
         SigningKeyKind::Ed25519 => ("public_key", "the public key, which is not secret"),
         SigningKeyKind::HmacSha256 => ("key", "the same secret; better a reference such as \"file:PATH\""),
@@ -150,5 +116,5 @@ fn new_key(scheme: SigningKeyKind, output: &Output) -> Exit {
              # on the client, in dynflare.toml ({comment})\n[sources.vps]\nspec = \"echo:https://vps.example.org\"\n{name} = \"{client}\""
         )),
     }
-    Exit::Success
+    Ok(())
 }

@@ -11,12 +11,15 @@ use dynflare_command::output::Output;
 use dynflare_config::ConfigEditor;
 use dynflare_core::address::{Family, check_publishable};
 use dynflare_core::name::DomainName;
+use dynflare_core::record::RecordType;
+use dynflare_net::{SocketBinding, local_address};
 use dynflare_report::human::error_text;
 use dynflare_report::shell;
 use dynflare_report::words::join_and;
 use dynflare_server::update::password::SecretKind;
+use itertools::Itertools;
 use serde_json::json;
-use std::fmt::Write as _;
+
 use std::fs::OpenOptions;
 use std::io::Write as _;
 use std::net::{IpAddr, SocketAddr, UdpSocket};
@@ -62,20 +65,11 @@ struct NewServer {
 }
 
 /// Writes the files and prints the next steps.
-pub(super) fn run(arguments: &Args, output: &Output) -> Exit {
-    let plan = match plan(arguments) {
-        Ok(plan) => plan,
-        Err(reason) => {
-            return output.fail(&reason, Exit::Usage);
-        }
-    };
-    let account = match account::generate(&arguments.account, &[plan.host.to_string()], SecretKind::Password)
-    {
-        Ok(account) => account,
-        Err(reason) => {
-            return output.fail(&error_text("cannot create the account", &reason, None, ""), Exit::Failed);
-        }
-    };
+pub(super) fn run(arguments: &Args, output: &Output) -> Result<(), Exit> {
+    let fail = |what: &str, cause: &str, hint| output.fail(&error_text(what, cause, hint, ""), Exit::Failed);
+    let plan = plan(arguments).map_err(|reason| output.fail(&reason, Exit::Usage))?;
+    let account = account::generate(&arguments.account, &[plan.host.to_string()], SecretKind::Password)
+        .map_err(|reason| fail("cannot create the account", &reason, None))?;
     let files = [
         ("serve.toml", configuration(&plan, arguments, &account.file), FileMode::Secret),
         ("dynflare-serve.service", service(&std::env::current_exe().unwrap_or_default()), FileMode::Usual),
@@ -87,14 +81,12 @@ pub(super) fn run(arguments: &Args, output: &Output) -> Exit {
     {
         let cause = format!("{} already exists", arguments.into.join(name).display());
         let hint = "choose another directory with `--into DIRECTORY`, or overwrite it with `--force`";
-        return output.fail(&error_text("nothing was written", &cause, Some(hint), ""), Exit::Failed);
+        return Err(fail("nothing was written", &cause, Some(hint)));
     }
     for (name, text, mode) in &files {
         let path = arguments.into.join(name);
-        if let Err(error) = write(&path, text, *mode) {
-            let message = format!("cannot write {}", path.display());
-            return output.fail(&error_text(&message, &error.to_string(), None, ""), Exit::Failed);
-        }
+        write(&path, text, *mode)
+            .map_err(|error| fail(&format!("cannot write {}", path.display()), &error.to_string(), None))?;
     }
     let delegation = delegation(&plan);
     match output.format {
@@ -108,7 +100,7 @@ pub(super) fn run(arguments: &Args, output: &Output) -> Exit {
         })),
         OutputFormat::Text => output.line(&instructions(&plan, arguments, (&delegation, &account))),
     }
-    Exit::Success
+    Ok(())
 }
 
 fn plan(arguments: &Args) -> Result<NewServer, String> {
@@ -142,19 +134,9 @@ fn own_addresses() -> Vec<IpAddr> {
     addresses.filter(|address| check_publishable(*address).is_ok()).collect()
 }
 
-/// The address that this machine would use for connections to the Internet. Connecting a UDP socket sends
-/// nothing.
+/// The address that this machine would use for connections to the Internet.
 fn outgoing(family: Family) -> Option<IpAddr> {
-    let (local, remote) = match family {
-        Family::V4 => (SocketAddr::from(([0_u8; 4], 0)), SocketAddr::from(([192_u8, 0, 2, 1], 9))),
-        Family::V6 => {
-            let remote = [0x2001_u16, 0xdb8, 0, 0, 0, 0, 0, 1];
-            (SocketAddr::from(([0_u16; 8], 0)), SocketAddr::from((remote, 9)))
-        }
-    };
-    let socket = UdpSocket::bind(local).ok()?;
-    socket.connect(remote).ok()?;
-    Some(socket.local_addr().ok()?.ip())
+    local_address::for_internet(family, SocketBinding::default())
 }
 
 /// The addresses on which the name server listens: the public ones, or the machine's own address if a public
@@ -165,19 +147,15 @@ fn dns_addresses(
     is_local: impl Fn(IpAddr) -> bool,
     outgoing: impl Fn(Family) -> Option<IpAddr>,
 ) -> Vec<SocketAddr> {
-    let mut sockets: Vec<SocketAddr> = Vec::new();
-    for address in addresses {
-        let own_address = if is_local(*address) { Some(*address) } else { outgoing(Family::of(*address)) };
-        if let Some(socket) = own_address.map(|own_address| SocketAddr::new(own_address, 53))
-            && !sockets.contains(&socket)
-        {
-            sockets.push(socket);
-        }
-    }
-    if sockets.is_empty() {
-        sockets.push(SocketAddr::from(([0_u16; 8], 53)));
-    }
-    sockets
+    let own_address =
+        |address: &IpAddr| if is_local(*address) { Some(*address) } else { outgoing(Family::of(*address)) };
+    let sockets = addresses
+        .iter()
+        .filter_map(own_address)
+        .unique()
+        .map(|address| SocketAddr::new(address, 53))
+        .collect_vec();
+    if sockets.is_empty() { vec![SocketAddr::from(([0_u16; 8], 53))] } else { sockets }
 }
 
 fn configuration(new_server: &NewServer, arguments: &Args, account: &ConfigEditor) -> String {
@@ -216,25 +194,18 @@ fn service(program: &Path) -> String {
 }
 
 fn socket(new_server: &NewServer) -> String {
-    let mut lines = String::from("ListenStream=[::]:443\nListenStream=[::]:80\n");
-    for address in &new_server.dns {
-        let result = writeln!(lines, "ListenStream={address}\nListenDatagram={address}");
-        debug_assert!(result.is_ok(), "writing to a string cannot fail");
-    }
-    lines.push_str("ListenStream=127.0.0.1:9354");
+    let mut dns =
+        new_server.dns.iter().map(|address| format!("ListenStream={address}\nListenDatagram={address}\n"));
+    let lines =
+        format!("ListenStream=[::]:443\nListenStream=[::]:80\n{}ListenStream=127.0.0.1:9354", dns.join(""));
     SOCKET.replace("@LISTEN@", &lines)
 }
 
 /// The records for the parent zone: the name server of the new zone and its addresses.
 fn delegation(new_server: &NewServer) -> Vec<String> {
     let NewServer { zone, addresses, .. } = new_server;
-    let address_record = |address: &IpAddr| {
-        let rtype = match Family::of(*address) {
-            Family::V4 => "A",
-            Family::V6 => "AAAA",
-        };
-        format!("ns.{zone}. 3600 IN {rtype} {address}")
-    };
+    let address_record =
+        |address: &IpAddr| format!("ns.{zone}. 3600 IN {} {address}", RecordType::from(Family::of(*address)));
     std::iter::once(format!("{zone}. 3600 IN NS ns.{zone}."))
         .chain(addresses.iter().map(address_record))
         .collect()
@@ -297,8 +268,7 @@ fn write(path: &Path, text: &str, mode: FileMode) -> std::io::Result<()> {
     let mut options = OpenOptions::new();
     options.write(true).create(true).truncate(true);
     mode.apply(&mut options);
-    let mut file = options.open(path)?;
-    file.write_all(text.as_bytes())
+    options.open(path)?.write_all(text.as_bytes())
 }
 
 #[cfg(test)]

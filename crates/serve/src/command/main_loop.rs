@@ -21,6 +21,7 @@ use dynflare_report::human::error_text;
 use dynflare_server::event::ServerEvent;
 use dynflare_server::server::Server;
 use dynflare_server::sockets::InheritedSockets;
+use itertools::Itertools;
 use serde_json::json;
 use std::sync::Arc;
 use tokio::sync::mpsc;
@@ -34,11 +35,11 @@ pub(super) async fn run_server(
     environment: &Environment,
     settings: &Settings,
     output: &Output,
-) -> Exit {
+) -> Result<(), Exit> {
     let Some(serve) = &settings.serve else {
         let cause = "the configuration has no table `[serve]`";
         let hint = "create one with `dynflare serve init NAME`, or use `dynflare serve --echo`, which needs no configuration";
-        return output.fail(&error_text("cannot start", cause, Some(hint), ""), Exit::Usage);
+        return Err(output.fail(&error_text("cannot start", cause, Some(hint), ""), Exit::Usage));
     };
     let reporter = EventLogger::new(output, environment);
     let mut cleaner = output.cleaner.clone();
@@ -63,13 +64,10 @@ pub(super) async fn run_server(
     });
     let configure_writer = |inputs| dispatcher.configure(settings, serve, inputs);
     let started = Server::start(&options, inherited, event_sink, dispatcher.clone(), configure_writer);
-    let mut server = match started {
-        Ok(server) => server,
-        Err(error) => {
-            let exit = if error.is_temporary { Exit::TemporaryFailure } else { Exit::Failed };
-            return output.fail(&format!("error: {}", error.text), exit);
-        }
-    };
+    let mut server = started.map_err(|error| {
+        let exit = if error.is_temporary { Exit::TemporaryFailure } else { Exit::Failed };
+        output.fail(&format!("error: {}", error.text), exit)
+    })?;
     for text in server.unused_socket_warnings().into_iter().chain(warnings(serve)) {
         reporter.event(&LogEvent::Notice(text), &cleaner);
     }
@@ -83,24 +81,21 @@ pub(super) async fn run_server(
             trigger = triggers.recv() => match trigger {
                 Some(Trigger::Reload(cause)) => {
                     manager.reloading();
-                    let running = (&mut server, &*dispatcher);
-                    let log = (&reporter, &cleaner, cause);
-                    if let Some(new) = reload((invocation, environment), running, log).await {
-                        watchers.set_files(new.files());
-                        cleaner = Cleaner::new(new.secrets());
+                    let log = |event| reporter.event(&event, &cleaner);
+                    match reload((invocation, environment), (&mut server, &dispatcher), cause, log).await {
+                        Ok(new) => {
+                            watchers.set_files(new.files());
+                            cleaner = Cleaner::new(new.secrets());
+                        }
+                        Err(reason) => log(LogEvent::Notice(format!(
+                            "the changed configuration is invalid; the previous one stays active: {reason}"
+                        ))),
                     }
                     manager.ready();
                 }
                 Some(Trigger::Stop) | None => break,
-                Some(
-                    Trigger::Interfaces
-                    | Trigger::SourceFile
-                    | Trigger::Router(_)
-                    | Trigger::Resumed
-                    | Trigger::ClockSet
-                    | Trigger::Kick
-                    | Trigger::Services(_),
-                ) => {}
+                // The other triggers only concern detected addresses.
+                Some(_) => {}
             },
             Some(event) = events.recv() => reporter.event(&event, &cleaner),
             () = manager.wait_for_watchdog() => manager.alive(),
@@ -111,7 +106,7 @@ pub(super) async fn run_server(
     while let Ok(event) = events.try_recv() {
         reporter.event(&event, &cleaner);
     }
-    Exit::Success
+    Ok(())
 }
 
 /// The sockets from the service manager, and messages about those that cannot be used.
@@ -153,46 +148,27 @@ fn report_addresses(server: &Server, output: &Output) {
     }
 }
 
-/// Loads the configuration again and applies it. Returns the new settings if they are in use.
+/// Loads the configuration again and applies it. Returns the new settings, or why they are not in use.
 async fn reload(
     (invocation, environment): (&Invocation, &Environment),
     (server, dispatcher): (&mut Server, &UpdateDispatcher),
-    (reporter, cleaner, cause): (&EventLogger, &Cleaner, ReloadCause),
-) -> Option<Settings> {
-    let log = |text: String| reporter.event(&LogEvent::Notice(text), cleaner);
-    let reject = |reason: String| {
-        log(format!("the changed configuration is invalid; the previous one stays active: {reason}"));
-    };
-    let (settings, notices) = match config::load(environment, &invocation.arguments, SecretsToRead::Serve) {
-        Ok(loaded) => loaded,
-        Err(errors) => {
-            reject(errors.iter().map(Diagnostic::sentence).collect::<Vec<_>>().join("; "));
-            return None;
-        }
-    };
-    let Some(serve) = &settings.serve else {
-        reject("the table `[serve]` is missing".to_owned());
-        return None;
-    };
+    cause: ReloadCause,
+    log: impl Fn(LogEvent),
+) -> Result<Settings, String> {
+    let (settings, notices) = config::load(environment, &invocation.arguments, SecretsToRead::Serve)
+        .map_err(|errors| errors.iter().map(Diagnostic::sentence).join("; "))?;
+    let serve = settings.serve.as_ref().ok_or("the table `[serve]` is missing")?;
     for notice in notices {
-        log(notice.sentence());
+        log(LogEvent::Notice(notice.sentence()));
     }
     let options = server_options(&settings, serve);
-    match server.reconfigure(&options, |inputs| dispatcher.configure(&settings, serve, inputs)).await {
-        Ok(errors) => {
-            let message = match cause {
-                ReloadCause::File => "the changed configuration is active",
-                ReloadCause::Requested => "the configuration was reloaded",
-            };
-            reporter.event(&LogEvent::Lifecycle(message.to_owned()), cleaner);
-            for text in errors.into_iter().chain(warnings(serve)) {
-                log(text);
-            }
-            Some(settings)
-        }
-        Err(reason) => {
-            reject(reason);
-            None
-        }
-    }
+    let errors =
+        server.reconfigure(&options, |inputs| dispatcher.configure(&settings, serve, inputs)).await?;
+    let message = match cause {
+        ReloadCause::File => "the changed configuration is active",
+        ReloadCause::Requested => "the configuration was reloaded",
+    };
+    log(LogEvent::Lifecycle(message.to_owned()));
+    errors.into_iter().chain(warnings(serve)).map(LogEvent::Notice).for_each(log);
+    Ok(settings)
 }

@@ -25,10 +25,7 @@ const NS_TYPE: u16 = 2;
 const SOA_TYPE: u16 = 6;
 
 /// A running name server; it stops when dropped.
-pub struct DemoNameServer {
-    address: SocketAddr,
-    _server: DnsListener,
-}
+pub struct DemoNameServer(DnsListener);
 
 impl DemoNameServer {
     /// Serves a zone on a free port of 127.0.0.1, UDP and TCP.
@@ -58,15 +55,12 @@ impl DemoNameServer {
         let settings = nameserver::NameServerSettings { zones, keys, store: StorageLocation::Memory };
         let engine = nameserver::NameServer::open(settings).map_err(|error| invalid(&error))?;
         let sockets = bind(&[SocketAddr::from((Ipv4Addr::LOCALHOST, 0))])?;
-        let server =
-            DnsListener::start(engine, sockets, TcpLimits::default(), DnsListenerSettings::default())?;
-        let address = *server.addresses().first().expect("invariant: the server has one socket");
-        Ok(Self { address, _server: server })
+        DnsListener::start(engine, sockets, TcpLimits::default(), DnsListenerSettings::default()).map(Self)
     }
 
     /// The address on which it listens.
     pub fn address(&self) -> SocketAddr {
-        self.address
+        *self.0.addresses().first().expect("invariant: the server has one socket")
     }
 }
 
