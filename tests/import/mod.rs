@@ -9,8 +9,6 @@ mod guides;
 mod mistakes;
 mod peers;
 
-use dynflare_import::account_fields;
-use dynflare_provider::registry::{self, FieldRequirement};
 use std::ffi::OsStr;
 use std::fs;
 use std::io::Write;
@@ -163,40 +161,6 @@ fn private(path: &Path) {
 
 #[cfg(not(unix))]
 fn private(_: &Path) {}
-
-#[test]
-fn every_mapping_refers_to_an_existing_provider_and_its_fields() {
-    let mappings = dynflare_import::mappings();
-    assert!(mappings.len() > 200, "{}", mappings.len());
-    for mapping in mappings {
-        let provider = registry::find(mapping.provider);
-        let provider = provider.unwrap_or_else(|| panic!("{mapping:?}: unknown provider"));
-        for key in &mapping.keys {
-            assert!(
-                account_fields(provider).iter().any(|field| field.key == *key),
-                "{mapping:?}: {} has no field `{key}`",
-                mapping.provider
-            );
-        }
-        let words = mapping.foreign_name.to_lowercase();
-        assert_eq!(words, mapping.foreign_name, "{mapping:?}: words are looked up in lower case");
-    }
-}
-
-#[test]
-fn a_mapping_omits_a_required_field_only_if_the_other_client_has_none() {
-    // For these providers, the other client uses a different protocol or record numbers.
-    const HAND: &[&str] = &["dnsmadeeasy-dynamic", "sitelutions"];
-    for mapping in dynflare_import::mappings() {
-        let provider = registry::find(mapping.provider).expect("tested above");
-        let required =
-            account_fields(provider).iter().filter(|field| field.requirement == FieldRequirement::Required);
-        for field in required {
-            let given = mapping.keys.contains(&field.key);
-            assert!(given || HAND.contains(&mapping.provider), "{mapping:?} lacks `{}`", field.key);
-        }
-    }
-}
 
 #[test]
 fn writes_a_secret_only_to_its_file() {

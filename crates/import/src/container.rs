@@ -11,7 +11,7 @@ use crate::draft::{DraftValue, ImportDraft};
 use crate::env::{self, EnvFileSyntax, is_usual_name};
 use crate::error::ImportError;
 use crate::files::{line_of_file, unreadable_reason};
-use crate::finding::ImportRemark;
+use crate::finding::{ImportFinding, ImportRemark};
 use crate::ledger::simplified;
 use crate::substitution::{KnownVariables, escaped, value_of_expanded};
 use crate::tool::{Tool, mentions_dynamic_dns};
@@ -74,7 +74,7 @@ struct Container {
     /// The settings that the import does not use.
     others: Vec<NodeEntry>,
     /// Remarks that only matter if the container belongs to a client.
-    remarks: Vec<(ImportRemark, NamedScalar, String)>,
+    remarks: Vec<ImportFinding>,
     /// The variables that its files with variables can use.
     known: Rc<KnownVariables>,
 }
@@ -125,11 +125,11 @@ impl Container {
             if zone::check_absolute(name).is_ok() { format!("`{name}`") } else { "a word".to_owned() };
         let reason =
             format!("{subject} belongs to no variable; remove the space in front of it, or use quotes");
-        self.remarks.push((ImportRemark::Lost, word.clone(), reason));
+        self.remarks.extend(ImportRemark::Lost.finding(&word.key, word.line, &reason));
     }
 
     /// The variables in the order in which they override each other, and whether they are complete.
-    fn variables(&mut self, draft: &mut ImportDraft<'_>) -> Result<(Vec<NodeEntry>, bool), ImportError> {
+    fn variables(&mut self, draft: &mut ImportDraft) -> Result<(Vec<NodeEntry>, bool), ImportError> {
         let mut known = KnownVariables::within(&self.known);
         let mut own = Vec::new();
         for variable in &self.environment {
@@ -141,20 +141,14 @@ impl Container {
             match draft.files.open(path.line, &path.text) {
                 Ok((file, text)) => {
                     let file = env::parse((&text, line_of_file(file, 0)), *syntax, &mut known)?;
+                    self.remarks.extend(file.remarks());
                     of_files.extend(file.variables);
-                    let label = |line| NamedScalar::new("variable", line, "");
-                    let remark =
-                        |line| (ImportRemark::Unknown, label(line), "expected NAME=value".to_owned());
-                    self.remarks.extend(file.invalid_lines.into_iter().map(remark));
                 }
                 Err(error) if error.kind() == ErrorKind::NotFound && !is_required => {}
                 Err(error) => {
                     is_complete = false;
-                    self.remarks.push((
-                        ImportRemark::Lost,
-                        path.clone(),
-                        unreadable_reason(&path.text, &error),
-                    ));
+                    let reason = unreadable_reason(&path.text, &error);
+                    self.remarks.extend(ImportRemark::Lost.finding(&path.key, path.line, &reason));
                 }
             }
         }
@@ -163,16 +157,13 @@ impl Container {
     }
 
     /// Replaces the path in a variable such as `TOKEN_FILE` by that on this machine.
-    fn resolve_path(&self, draft: &mut ImportDraft<'_>, variable: &mut NodeEntry) {
+    fn resolve_path(&self, draft: &mut ImportDraft, variable: &mut NodeEntry) {
         let is_path = variable.key.ends_with("_FILE") && !variable.key.contains("LOG") && !self.is_native;
         let Some(path) = variable.node.scalar().filter(|path| is_path && !path.is_empty()) else { return };
         let outside = Path::new(&path).ancestors().find_map(|target| {
             let source = self.mounts.get(target)?;
-            Some(
-                draft
-                    .files
-                    .resolve(source.line, &format!("{}/{}", source.text, &path[target.as_os_str().len()..])),
-            )
+            let path = format!("{}/{}", source.text, &path[target.as_os_str().len()..]);
+            Some(draft.files.resolve(source.line, &path))
         });
         match outside.filter(|outside| draft.files.exists(outside)) {
             Some(outside) => variable.node.value = DraftValue::Literal(outside.display().to_string()).into(),
@@ -186,13 +177,11 @@ impl Container {
     /// Reports the settings of a client's container, and prepares its variables.
     fn into_client(
         mut self,
-        draft: &mut ImportDraft<'_>,
+        draft: &mut ImportDraft,
         tool: Tool,
         (mut variables, is_complete): (Vec<NodeEntry>, bool),
     ) -> ClientContainer {
-        for (remark, label, reason) in std::mem::take(&mut self.remarks) {
-            draft.report(remark, &label, reason);
-        }
+        draft.report_all(std::mem::take(&mut self.remarks));
         for variable in &mut variables {
             self.resolve_path(draft, variable);
         }
@@ -232,20 +221,18 @@ pub(crate) fn used_variables(text: &str) -> impl Iterator<Item = &str> {
 
 /// Adds the variables of a file to those that are replaced in the definitions of containers.
 pub(crate) fn add_variables(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     (file, text): (usize, &str),
     known: &mut KnownVariables,
 ) -> Result<(), ImportError> {
-    for line in env::parse((text, line_of_file(file, 0)), EnvFileSyntax::Compose, known)?.invalid_lines {
-        draft.report(ImportRemark::Unknown, &NamedScalar::new("variable", line, ""), "expected NAME=value");
-    }
+    draft.report_all(env::parse((text, line_of_file(file, 0)), EnvFileSyntax::Compose, known)?.remarks());
     Ok(())
 }
 
 /// Finds the clients in the current file, and reports all other containers. `from` is the client in images that are not
 /// known, and `known` are the variables in the user's other files.
 pub(crate) fn clients(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     kind: ContainerFileKind,
     from: Option<Tool>,
     known: &KnownVariables,

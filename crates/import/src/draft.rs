@@ -5,34 +5,15 @@ use crate::error::ImportError;
 use crate::files::{InputFiles, locate};
 use crate::finding::{ImportFinding, ImportFindingKind, ImportRemark};
 use crate::ledger::{KnownSettings, Ledger};
+use crate::target::DraftTarget;
+use crate::toml_text::{TomlValues, assignment};
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
-pub(crate) use crate::value::DraftValue;
-use dynflare_core::account_field::FieldVisibility;
+pub(crate) use crate::value::{DraftEntry, DraftValue};
 use dynflare_core::desired::OwnerMark;
 use dynflare_provider::registry::ProviderInfo;
 use std::collections::{BTreeMap, BTreeSet};
-
-/// A key of an account or of a notification target.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct DraftEntry {
-    /// The key.
-    pub(crate) key: String,
-    /// Its value.
-    pub(crate) value: DraftValue,
-    /// Whether the value is secret.
-    pub(crate) visibility: FieldVisibility,
-    /// The line from which it was read.
-    pub(crate) line: usize,
-}
-
-impl DraftEntry {
-    /// An entry with a secret value.
-    pub(crate) fn secret(key: &str, text: &str, line: usize) -> Self {
-        let value = DraftValue::Literal(text.to_owned());
-        Self { key: key.to_owned(), value, visibility: FieldVisibility::Secret, line }
-    }
-}
+use toml_edit::Value;
 
 /// An account at one of Dynflare's providers.
 #[derive(Clone, Debug)]
@@ -41,8 +22,8 @@ pub(crate) struct DraftAccount {
     pub(crate) provider: &'static ProviderInfo,
     /// Its keys.
     pub(crate) entries: Vec<DraftEntry>,
-    /// More lines of the table, written unchanged.
-    pub(crate) verbatim: Vec<String>,
+    /// The definition of a custom provider.
+    pub(crate) values: TomlValues,
     /// The line from which it was read.
     pub(crate) line: usize,
     /// The index of its file.
@@ -62,12 +43,21 @@ pub(crate) enum Families {
 
 impl Families {
     /// The families that are switched on. `None` if both are off.
-    pub(crate) fn from_switches(v4: Switch, v6: Switch) -> Option<Self> {
+    pub(crate) fn from_switches(v4: bool, v6: bool) -> Option<Self> {
         match (v4, v6) {
-            (Switch::On, Switch::On) => Some(Self::Both),
-            (Switch::On, Switch::Off) => Some(Self::V4),
-            (Switch::Off, Switch::On) => Some(Self::V6),
-            (Switch::Off, Switch::Off) => None,
+            (true, true) => Some(Self::Both),
+            (true, false) => Some(Self::V4),
+            (false, true) => Some(Self::V6),
+            (false, false) => None,
+        }
+    }
+
+    /// The record types.
+    pub(crate) fn types(self) -> &'static str {
+        match self {
+            Self::V4 => "A",
+            Self::V6 => "AAAA",
+            Self::Both => "A+AAAA",
         }
     }
 
@@ -82,21 +72,6 @@ impl Families {
     /// Whether they have a family in common.
     pub(crate) fn overlaps(self, other: Self) -> bool {
         (self.v4() && other.v4()) || (self.v6() && other.v6())
-    }
-}
-
-/// Whether something is enabled.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Switch {
-    /// Enabled.
-    On,
-    /// Disabled.
-    Off,
-}
-
-impl From<bool> for Switch {
-    fn from(is_on: bool) -> Self {
-        if is_on { Self::On } else { Self::Off }
     }
 }
 
@@ -165,28 +140,13 @@ pub(crate) enum AddressSource {
     Unsupported,
 }
 
-/// A notification target.
-#[derive(Clone, Debug)]
-pub(crate) struct DraftNotificationTarget {
-    /// Its type.
-    pub(crate) kind: &'static str,
-    /// Its keys.
-    pub(crate) entries: Vec<DraftEntry>,
-    /// Keys whose value is not a string, as TOML.
-    pub(crate) toml_values: Vec<(&'static str, String)>,
-    /// The line from which it was read.
-    pub(crate) line: usize,
-    /// The index of its file.
-    pub(crate) file: usize,
-}
-
 /// A global setting.
 #[derive(Clone, Debug)]
 pub(crate) struct DraftSetting {
     /// The key.
     pub(crate) key: &'static str,
-    /// The value, as TOML.
-    pub(crate) value: String,
+    /// The value.
+    pub(crate) value: Value,
     /// The name and line of the setting from which it was read.
     pub(crate) label: NamedScalar,
     /// The index of its file.
@@ -207,12 +167,12 @@ pub(crate) struct RecordIndex {
 }
 
 /// The intermediate result of an import.
-#[derive(Debug)]
-pub(crate) struct ImportDraft<'c> {
+#[derive(Debug, Default)]
+pub(crate) struct ImportDraft {
     /// The program that uses the current file.
     pub(crate) tool: Tool,
     /// Zones that the user specified.
-    pub(crate) zones: &'c [String],
+    pub(crate) zones: Vec<String>,
     pub(crate) files: InputFiles,
     /// The settings of the current file or container.
     pub(crate) ledger: Ledger,
@@ -225,11 +185,11 @@ pub(crate) struct ImportDraft<'c> {
     pub(crate) records: Vec<DraftRecord>,
     pub(crate) sources: Vec<ImportedSource>,
     /// Uplinks by the name of their interface, and whether requests to providers use them too.
-    pub(crate) uplinks: BTreeMap<String, Switch>,
+    pub(crate) uplinks: BTreeMap<String, bool>,
     /// Texts that the user must fill in, because they contain secrets or cannot be expressed in the
     /// configuration.
     pub(crate) placeholders: BTreeMap<String, usize>,
-    pub(crate) targets: Vec<DraftNotificationTarget>,
+    pub(crate) targets: Vec<DraftTarget>,
     pub(crate) findings: Vec<ImportFinding>,
     /// The index of the current file.
     pub(crate) file: usize,
@@ -241,34 +201,13 @@ pub(crate) struct ImportDraft<'c> {
     account_indexes: BTreeMap<AccountKey, usize>,
 }
 
-/// Provider, verbatim lines and entries of an account.
+/// Provider, definition and entries of an account.
 type AccountKey = (&'static str, Vec<String>, Vec<(String, DraftValue)>);
 
-impl<'c> ImportDraft<'c> {
+impl ImportDraft {
     /// Creates an empty draft.
-    pub(crate) fn new(tool: Tool, zones: &'c [String], files: InputFiles) -> Self {
-        Self {
-            tool,
-            zones,
-            files,
-            ledger: Ledger::default(),
-            tools: Vec::new(),
-            owner: OwnerMark::unnamed(),
-            settings: Vec::new(),
-            accounts: Vec::new(),
-            records: Vec::new(),
-            sources: Vec::new(),
-            uplinks: BTreeMap::new(),
-            placeholders: BTreeMap::new(),
-            targets: Vec::new(),
-            findings: Vec::new(),
-            file: 0,
-            section: 0,
-            index: RecordIndex::default(),
-            sections: 0,
-            reported: BTreeSet::new(),
-            account_indexes: BTreeMap::new(),
-        }
+    pub(crate) fn new(zones: Vec<String>, files: InputFiles) -> Self {
+        Self { zones, files, ..Self::default() }
     }
 
     /// Begins a section.
@@ -282,37 +221,34 @@ impl<'c> ImportDraft<'c> {
         let is_other = |(file, tools): (usize, &Vec<Tool>)| file != self.file && tools.contains(&self.tool);
         let is_imported = self.tools.iter().enumerate().any(is_other);
         if let Some(file) = self.tool.settings_file().filter(|_| !is_imported) {
-            let name = self.tool.name();
-            self.report_lost(
-                label,
-                format!("the settings of {name} are in `{file}`: import that file as well"),
-            );
+            let reason =
+                format!("the settings of {} are in `{file}`: import that file as well", self.tool.name());
+            self.report_lost(label, reason);
         }
     }
 
     /// Reports all settings in the ledger that no reader has asked for. `owner` is the program that defines them.
     pub(crate) fn close_ledger(&mut self, known: &[KnownSettings], owner: &str) -> Result<(), ImportError> {
-        for finding in self.ledger.close(known, owner)? {
-            self.add_finding(finding);
-        }
+        self.report_all(self.ledger.close(known, owner)?);
         Ok(())
     }
 
-    fn add_finding(&mut self, mut finding: ImportFinding) {
-        (finding.file, finding.line) = locate(self.file, finding.line);
-        // A value that several accounts inherit is reported once.
-        let key =
-            (finding.file, finding.line, finding.kind, finding.key().to_owned(), finding.reason.clone());
-        if self.reported.insert(key) {
-            self.findings.push(finding);
+    /// Adds findings about the current file, or the files that it refers to.
+    pub(crate) fn report_all(&mut self, findings: impl IntoIterator<Item = ImportFinding>) {
+        for mut finding in findings {
+            (finding.file, finding.line) = locate(self.file, finding.line);
+            // A value that several accounts inherit is reported once.
+            let key =
+                (finding.file, finding.line, finding.kind, finding.key().to_owned(), finding.reason.clone());
+            if self.reported.insert(key) {
+                self.findings.push(finding);
+            }
         }
     }
 
     /// Adds a remark about a setting.
     pub(crate) fn report(&mut self, remark: ImportRemark, scalar: &NamedScalar, reason: impl Into<String>) {
-        if let Some(finding) = remark.finding(&scalar.key, scalar.line, &reason.into()) {
-            self.add_finding(finding);
-        }
+        self.report_all(remark.finding(&scalar.key, scalar.line, &reason.into()));
     }
 
     /// Reports a setting that Dynflare does not support.
@@ -336,9 +272,10 @@ impl<'c> ImportDraft<'c> {
     }
 
     /// Sets a global setting. The first value is kept.
-    pub(crate) fn set(&mut self, key: &'static str, value: String, scalar: &NamedScalar) {
+    pub(crate) fn set(&mut self, key: &'static str, value: impl Into<Value>, scalar: &NamedScalar) {
+        let value = value.into();
         match self.settings.iter().find(|setting| setting.key == key) {
-            Some(known) if known.value == value => {}
+            Some(known) if assignment(key, &known.value) == assignment(key, &value) => {}
             Some(known) => {
                 let origin = self.origin_of_setting(known);
                 let reason = format!("`{key}` applies to all records and is already set ({origin})");
@@ -368,12 +305,13 @@ impl<'c> ImportDraft<'c> {
     pub(crate) fn add_account(
         &mut self,
         (provider, line): (&'static ProviderInfo, usize),
-        verbatim: Vec<String>,
+        values: TomlValues,
         entries: Vec<DraftEntry>,
     ) -> usize {
-        let account = DraftAccount { provider, entries, verbatim, line, file: self.file };
+        let definition = values.iter().map(|(key, value)| assignment(key, value)).collect();
+        let account = DraftAccount { provider, entries, values, line, file: self.file };
         let entries = account.entries.iter().map(|entry| (entry.key.clone(), entry.value.clone()));
-        let key = (provider.id, account.verbatim.clone(), entries.collect());
+        let key = (provider.id, definition, entries.collect());
         if let Some(index) = self.account_indexes.get(&key) {
             return *index;
         }
@@ -386,8 +324,8 @@ impl<'c> ImportDraft<'c> {
         self.accounts.len() - 1
     }
 
-    /// Adds a notification target.
-    pub(crate) fn add_notification_target(&mut self, target: DraftNotificationTarget) {
-        self.targets.push(DraftNotificationTarget { file: self.file, ..target });
+    /// Adds a notification target that was read in this line.
+    pub(crate) fn add_target(&mut self, line: usize, target: DraftTarget) {
+        self.targets.push(DraftTarget { line, file: self.file, ..target });
     }
 }

@@ -1,6 +1,7 @@
 //! Reads files with variables: lines of the form `NAME=value`.
 
 use crate::error::{ImportError, check_readable};
+use crate::finding::{ImportFinding, ImportRemark};
 use crate::substitution::{KnownVariables, escaped, value_of_expanded};
 use crate::tree::NodeEntry;
 use crate::value::{DraftValue, is_name};
@@ -25,6 +26,14 @@ pub(crate) struct EnvFile {
     pub(crate) variables: Vec<NodeEntry>,
     /// The lines that are not understood, or only in part.
     pub(crate) invalid_lines: Vec<usize>,
+}
+
+impl EnvFile {
+    /// The findings about its invalid lines.
+    pub(crate) fn remarks(&self) -> Vec<ImportFinding> {
+        let remark = |line: &usize| ImportRemark::Unknown.finding("variable", *line, "expected NAME=value");
+        self.invalid_lines.iter().filter_map(remark).collect()
+    }
 }
 
 /// Whether a name without a value is that of a variable. Another word could be a part of a secret.

@@ -1,10 +1,10 @@
 //! The error for files that cannot be imported.
 
 use dynflare_core::encoding::UNREADABLE;
-use std::fmt;
 
 /// Why a file cannot be imported.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, derive_more::Display, PartialEq, Eq)]
+#[display("{message}")]
 pub struct ImportError {
     /// The file with the line, if it is not the one that the user has named, but one that this refers to.
     pub other_file: Option<std::path::PathBuf>,
@@ -32,12 +32,6 @@ impl ImportError {
     /// Adds a hint.
     pub(crate) fn with_hint(self, hint: impl Into<String>) -> Self {
         Self { hint: Some(hint.into()), ..self }
-    }
-}
-
-impl fmt::Display for ImportError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
     }
 }
 

@@ -1,5 +1,6 @@
 //! Findings: what the user should know about the import.
 
+use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
 /// A note about one setting. It never contains a value that could be secret.
@@ -71,51 +72,48 @@ impl ImportRemark {
     }
 }
 
-/// The same finding about the same setting in several lines, for example of every record.
-pub(crate) struct FindingGroup<'f> {
-    pub(crate) first: &'f ImportFinding,
-    lines: Vec<usize>,
-}
-
-/// The maximum number of lines that a group names.
+/// The maximum number of lines that a finding names.
 const MAX_LINES: usize = 3;
 
-impl FindingGroup<'_> {
-    /// One line of text: `ddclient.conf:3, 5 and 8 `mx`: …`.
-    pub(crate) fn text(&self, files: &[String]) -> String {
-        let ImportFinding { file, setting, reason, .. } = self.first;
-        let file = files.get(*file).map_or("", String::as_str);
-        let setting = if self.lines.len() == 1 { setting } else { self.first.key() };
-        single_line(&format!("{file}:{} `{setting}`: {reason}", self.line_numbers()))
+/// Lists sorted findings under a heading for each kind. Findings that only differ in their lines share one line of text:
+/// `ddclient.conf:3, 5 and 8 `mx`: …`. It is left out unless the first of them `is_shown`.
+pub(crate) fn report_sections(
+    findings: &[ImportFinding],
+    files: &[String],
+    is_shown: impl Fn(&ImportFinding) -> bool,
+) -> BTreeMap<ImportFindingKind, Vec<String>> {
+    let mut lines: BTreeMap<_, Vec<usize>> = BTreeMap::new();
+    for finding in findings {
+        lines.entry(group_key(finding)).or_default().push(finding.line);
     }
-
-    fn line_numbers(&self) -> String {
-        let numbers: Vec<String> = self.lines.iter().take(MAX_LINES).map(usize::to_string).collect();
-        match (self.lines.len().saturating_sub(MAX_LINES), numbers.split_last()) {
-            (more @ 1.., _) => format!("{} and {more} more", numbers.join(", ")),
-            (0, Some((last, first))) if !first.is_empty() => format!("{} and {last}", first.join(", ")),
-            _ => numbers.concat(),
-        }
+    let mut sections: BTreeMap<_, Vec<String>> = BTreeMap::new();
+    for finding in findings {
+        let Some(lines) = lines.remove(&group_key(finding)).filter(|_| is_shown(finding)) else { continue };
+        let file = files.get(finding.file).map_or("", String::as_str);
+        let setting = if lines.len() == 1 { &finding.setting } else { finding.key() };
+        let text = format!("{file}:{} `{setting}`: {}", line_numbers(&lines), finding.reason);
+        sections.entry(finding.kind).or_default().push(single_line(&text));
     }
+    sections
 }
 
-/// Groups findings, in the order of the first of each group.
-pub(crate) fn group_findings(findings: &[ImportFinding]) -> Vec<FindingGroup<'_>> {
-    let mut groups: Vec<FindingGroup<'_>> = Vec::new();
-    let mut positions: BTreeMap<_, usize> = BTreeMap::new();
-    for finding in findings {
-        let key = (finding.kind, finding.file, finding.key(), finding.reason.as_str());
-        let position = *positions.entry(key).or_insert(groups.len());
-        match groups.get_mut(position) {
-            Some(group) => group.lines.push(finding.line),
-            None => groups.push(FindingGroup { first: finding, lines: vec![finding.line] }),
+fn group_key(finding: &ImportFinding) -> (ImportFindingKind, usize, &str, &str) {
+    (finding.kind, finding.file, finding.key(), &finding.reason)
+}
+
+fn line_numbers(lines: &[usize]) -> String {
+    match lines {
+        _ if lines.len() > MAX_LINES => {
+            format!("{} and {} more", lines[..MAX_LINES].iter().join(", "), lines.len() - MAX_LINES)
         }
+        [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.iter().join(", ")),
+        _ => lines.iter().join(""),
     }
-    groups
 }
 
 /// What happened to a setting, in the order of the report.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
 pub enum ImportFindingKind {
     /// A value is missing. The configuration does not work without it.
     Missing,
@@ -130,22 +128,13 @@ pub enum ImportFindingKind {
 }
 
 impl ImportFindingKind {
-    /// All kinds, in the order of the report.
-    pub const ALL: [Self; 5] = [Self::Missing, Self::Lost, Self::Unknown, Self::Changed, Self::Needless];
-
     /// The identifier in `--json` output.
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Missing => "missing",
-            Self::Lost => "lost",
-            Self::Unknown => "unknown",
-            Self::Changed => "changed",
-            Self::Needless => "needless",
-        }
+        self.into()
     }
 
     /// The heading in a report.
-    pub fn heading(self) -> &'static str {
+    pub(crate) fn heading(self) -> &'static str {
         match self {
             Self::Missing => "Action required",
             Self::Lost => "Not imported",

@@ -17,6 +17,7 @@ pub mod fuzzing;
 mod ledger;
 mod mapping;
 mod notification_urls;
+mod numbering;
 mod owner;
 mod pool;
 mod provider;
@@ -30,7 +31,9 @@ mod shell;
 mod shoutrrr;
 mod source;
 mod substitution;
+mod target;
 mod time;
+mod toml_text;
 mod tool;
 mod tree;
 mod url;
@@ -41,9 +44,7 @@ mod zone;
 pub use error::ImportError;
 pub use files::{ImportFile, LIMIT};
 pub use finding::{ImportFinding, ImportFindingKind};
-pub use mapping::{ProviderMapping, mappings};
 pub use notification_urls::{NotificationTable, notification_tables};
-pub use provider::account_fields;
 pub use render::{ExtractedSecret, ImportedConfig, SecretPlacement};
 pub use tool::Tool;
 
@@ -61,7 +62,7 @@ pub struct ImportOptions {
 /// Converts files to one configuration. If a file cannot be imported, returns its index with the error.
 pub fn import(files: &[ImportFile], options: &ImportOptions) -> Result<ImportedConfig, (usize, ImportError)> {
     let input = files::InputFiles::new(files, options.opens_files)?;
-    let mut draft = draft::ImportDraft::new(Tool::Dynflare, &options.zones, input);
+    let mut draft = draft::ImportDraft::new(options.zones.clone(), input);
     if let Err(mut error) = readers::read_files(&mut draft, options.from) {
         let (file, line) = files::locate(draft.file, error.line.unwrap_or_default());
         error.line = error.line.and(Some(line));

@@ -3,7 +3,6 @@
 //! A value is a template with the names of the program's own keys. If a program supports several sets of
 //! credentials for a provider, each has a row. The first row whose keys are all given is used.
 
-mod cloudflare;
 mod ddclient;
 mod inadyn;
 mod json;
@@ -16,6 +15,7 @@ use crate::provider::account_fields;
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
 use dynflare_provider::registry::{self, AccountField, FieldRequirement, ProviderInfo};
+use itertools::Itertools as _;
 
 pub(crate) use ddclient::find_server_row;
 
@@ -30,6 +30,13 @@ pub(crate) struct MappingRow {
     pub(crate) credentials: &'static [(&'static str, &'static str)],
     /// A note for the user. If Dynflare does not support the provider, the reason.
     pub(crate) note: &'static str,
+}
+
+impl MappingRow {
+    /// The keys of the other program that it uses.
+    fn foreign_keys(&self) -> impl Iterator<Item = &'static str> {
+        self.credentials.iter().flat_map(|(_, template)| placeholders(template))
+    }
 }
 
 const fn row(
@@ -49,6 +56,9 @@ const fn none(foreign: &'static str, note: &'static str) -> MappingRow {
     MappingRow { foreign_name: foreign, provider: "", credentials: &[], note }
 }
 
+const FREEDNS: &str =
+    "FreeDNS needs the token from the name's update URL instead of a user name and password";
+const DDNSS: &str = "DDNSS.de needs the update key from its website instead of a user name and password";
 const SHUT_DOWN: &str = "the service has been shut down";
 const TWODNS: &str = "TwoDNS was shut down on 20 December 2024; move the name to another provider";
 const SITELUTIONS: &str =
@@ -56,6 +66,12 @@ const SITELUTIONS: &str =
 const HETZNER: &str = "the API of Hetzner's old DNS console has been shut down; use `hetzner-cloud` with a token from the Cloud console";
 const NO_API: &str =
     "Dynflare does not support this provider; define it yourself with `type = \"http\"` or `type = \"get\"`";
+
+/// The rows of the programs that only support Cloudflare.
+const CLOUDFLARE: &[MappingRow] = &[
+    row("cloudflare", "cloudflare", &[("token", "{token}")]),
+    row("cloudflare", "cloudflare", &[("email", "{email}"), ("key", "{key}")]),
+];
 
 /// The rows of a program.
 fn rows(tool: Tool) -> &'static [MappingRow] {
@@ -69,36 +85,8 @@ fn rows(tool: Tool) -> &'static [MappingRow] {
         Tool::Inadyn => inadyn::ROWS,
         Tool::Openwrt => openwrt::ROWS,
         // With `curl`, other providers are found by the server in the URL.
-        Tool::Curl | Tool::Dynflare | Tool::Favonia | Tool::Oznu | Tool::Timothymiller => cloudflare::ROWS,
+        Tool::Curl | Tool::Dynflare | Tool::Favonia | Tool::Oznu | Tool::Timothymiller => CLOUDFLARE,
     }
-}
-
-/// The public part of a row, for tests that compare it with Dynflare's providers.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ProviderMapping {
-    /// The identifier of the other program.
-    pub tool: &'static str,
-    /// The name of the provider there.
-    pub foreign_name: &'static str,
-    /// The identifier of the provider in Dynflare.
-    pub provider: &'static str,
-    /// The keys in Dynflare.
-    pub keys: Vec<&'static str>,
-}
-
-/// All mappings to a provider of Dynflare.
-pub fn mappings() -> Vec<ProviderMapping> {
-    let of_tool = |tool: Tool| rows(tool).iter().map(move |row| (tool.word(), row));
-    let servers = ddclient::SERVERS.iter().map(|row| ("dyndns2", row));
-    let all = Tool::ALL.into_iter().flat_map(of_tool).chain(servers);
-    all.filter(|(_, row)| !row.provider.is_empty())
-        .map(|(tool, row)| ProviderMapping {
-            tool,
-            foreign_name: row.foreign_name,
-            provider: row.provider,
-            keys: row.credentials.iter().map(|(key, _)| *key).collect(),
-        })
-        .collect()
 }
 
 /// Adds a value under its name.
@@ -130,23 +118,19 @@ pub(crate) fn foreign_names(tool: Tool) -> impl Iterator<Item = &'static str> {
 /// All keys that a program uses for this provider.
 pub(crate) fn keys(tool: Tool, foreign: &str) -> Vec<&'static str> {
     let matching = rows(tool).iter().filter(|row| row.foreign_name == foreign);
-    let mut keys: Vec<&str> =
-        matching.flat_map(|row| row.credentials).flat_map(|(_, template)| placeholders(template)).collect();
-    keys.sort_unstable();
-    keys.dedup();
-    keys
+    matching.flat_map(MappingRow::foreign_keys).sorted().dedup().collect()
 }
 
 /// Creates the account for a provider of the other program. If that is not possible, reports why and returns
 /// `None`.
 pub(crate) fn account(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     scalar: &NamedScalar,
     credentials: &ImportedCredentials,
 ) -> Option<usize> {
     let word = scalar.text.to_lowercase();
-    let tool = draft.tool;
-    let candidates: Vec<&MappingRow> = rows(tool).iter().filter(|row| row.foreign_name == word).collect();
+    let candidates: Vec<&MappingRow> =
+        rows(draft.tool).iter().filter(|row| row.foreign_name == word).collect();
     if candidates.is_empty() {
         let is_printable =
             word.len() <= 40 && word.chars().all(|c| c.is_ascii_alphanumeric() || ".-_@".contains(c));
@@ -159,22 +143,15 @@ pub(crate) fn account(
 
 /// Uses the first row whose keys are all given, otherwise the row with the most.
 pub(crate) fn account_from_rows(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     scalar: &NamedScalar,
     rows: &[&MappingRow],
     credentials: &ImportedCredentials,
 ) -> Option<usize> {
-    let given = |row: &MappingRow| {
-        let all: Vec<&str> =
-            row.credentials.iter().flat_map(|(_, template)| placeholders(template)).collect();
-        let given_count = all.iter().filter(|key| credentials.contains_key(**key)).count();
-        (given_count, all.len())
-    };
-    let complete = rows.iter().find(|row| {
-        let (given_count, all) = given(row);
-        given_count == all
-    });
-    let most_complete = || rows.iter().rev().max_by_key(|row| given(row).0);
+    let is_given = |key: &str| credentials.contains_key(key);
+    let complete = rows.iter().find(|row| row.foreign_keys().all(is_given));
+    let most_complete =
+        || rows.iter().rev().max_by_key(|row| row.foreign_keys().filter(|key| is_given(key)).count());
     let row = *complete.or_else(most_complete)?;
     if row.provider.is_empty() {
         draft.report_lost(scalar, row.note);
@@ -184,9 +161,9 @@ pub(crate) fn account_from_rows(
     if !row.note.is_empty() {
         draft.report_changed(scalar, row.note);
     }
-    let used: Vec<&str> = row.credentials.iter().flat_map(|(_, template)| placeholders(template)).collect();
     for (key, credential) in credentials {
-        if !used.contains(&key.as_str()) && rows.iter().any(|other| mentions(other, key)) {
+        let is_used_by = |row: &&MappingRow| row.foreign_keys().any(|used| used == key);
+        if !is_used_by(&row) && rows.iter().any(is_used_by) {
             draft.report_needless(&credential.scalar, "the other credentials are enough");
         }
     }
@@ -201,7 +178,7 @@ pub(crate) fn account_from_rows(
 
 /// Creates the account for a provider from credentials with Dynflare's own keys.
 pub(crate) fn own_account(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     provider: &'static ProviderInfo,
     scalar: &NamedScalar,
     credentials: &ImportedCredentials,
@@ -211,7 +188,7 @@ pub(crate) fn own_account(
 
 /// Creates an account with the value and line of each field. Missing values are reported.
 fn add_account(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     provider: &'static ProviderInfo,
     scalar: &NamedScalar,
     value_of: impl Fn(&AccountField) -> Option<(DraftValue, usize)>,
@@ -238,10 +215,6 @@ fn missing(field: &AccountField, scalar: &NamedScalar) -> (DraftValue, usize) {
     (DraftValue::Absent(field.description.to_owned()), scalar.line)
 }
 
-fn mentions(row: &MappingRow, key: &str) -> bool {
-    row.credentials.iter().any(|(_, template)| placeholders(template).contains(&key))
-}
-
 fn placeholders(template: &str) -> Vec<&str> {
     template.split('{').skip(1).filter_map(|rest| rest.split_once('}')).map(|(key, _)| key).collect()
 }
@@ -263,4 +236,43 @@ fn fill(template: &str, credentials: &ImportedCredentials) -> Option<(DraftValue
         line = credential.scalar.line;
     }
     Some((DraftValue::Literal(text), line))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The rows with a provider of Dynflare, and the fields of that provider.
+    fn mappings() -> impl Iterator<Item = (&'static MappingRow, &'static [AccountField])> {
+        let all = Tool::ALL.iter().flat_map(|tool| rows(*tool)).chain(ddclient::SERVERS);
+        all.filter(|row| !row.provider.is_empty()).map(|row| {
+            let provider =
+                registry::find(row.provider).unwrap_or_else(|| panic!("{row:?}: unknown provider"));
+            (row, account_fields(provider))
+        })
+    }
+
+    #[test]
+    fn every_mapping_refers_to_an_existing_provider_and_its_fields() {
+        assert!(mappings().count() > 200);
+        for (row, fields) in mappings() {
+            for (key, _) in row.credentials {
+                assert!(fields.iter().any(|field| field.key == *key), "{row:?}: there is no field `{key}`");
+            }
+            let words = row.foreign_name.to_lowercase();
+            assert_eq!(words, row.foreign_name, "{row:?}: words are looked up in lower case");
+        }
+    }
+
+    #[test]
+    fn a_mapping_omits_a_required_field_only_if_the_other_client_has_none() {
+        // For these providers, the other client uses a different protocol or record numbers.
+        const HAND: &[&str] = &["dnsmadeeasy-dynamic", "sitelutions"];
+        for (row, fields) in mappings() {
+            for field in fields.iter().filter(|field| field.requirement == FieldRequirement::Required) {
+                let is_given = row.credentials.iter().any(|(key, _)| *key == field.key);
+                assert!(is_given || HAND.contains(&row.provider), "{row:?} lacks `{}`", field.key);
+            }
+        }
+    }
 }

@@ -1,66 +1,58 @@
 //! Converts notification URLs that are not part of a file, such as the value of an environment variable.
 
-use crate::draft::{DraftEntry, DraftNotificationTarget, DraftValue, ImportDraft};
-use crate::files::InputFiles;
+use crate::draft::{DraftValue, ImportDraft};
 use crate::finding::ImportFindingKind;
-use crate::render::{is_reference, quoted};
+use crate::render::is_reference;
 use crate::shoutrrr;
-use crate::tool::Tool;
+use crate::target::DraftTarget;
+use crate::toml_text::assignment;
 use crate::tree::NamedScalar;
-use std::fmt::{self, Write};
 
 /// A notification target for the configuration.
+#[derive(derive_more::Debug)]
 pub struct NotificationTable {
     /// Its type.
     pub kind: &'static str,
     /// The keys and values of its table, as TOML. They contain secrets.
+    #[debug(skip)]
     pub toml: String,
     /// How the target differs from the meaning of its URL, without secrets. Only the first target of a URL has them.
     pub remarks: Vec<String>,
-}
-
-impl fmt::Debug for NotificationTable {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("NotificationTable").field("kind", &self.kind).finish_non_exhaustive()
-    }
 }
 
 /// Converts URLs that are separated by spaces, line breaks or commas. The error contains no secrets.
 pub fn notification_tables(urls: &str) -> Result<Vec<NotificationTable>, String> {
     let mut tables = Vec::new();
     for text in separate(urls) {
-        let mut draft = ImportDraft::new(Tool::Dynflare, &[], InputFiles::default());
+        let mut draft = ImportDraft::default();
         shoutrrr::add(&mut draft, &NamedScalar { key: String::new(), line: 1, text });
         if let Some(finding) =
             draft.findings.iter().find(|finding| finding.kind != ImportFindingKind::Changed)
         {
             return Err(finding.reason.clone());
         }
-        let is_literal =
-            |entry: &DraftEntry| matches!(&entry.value, DraftValue::Literal(text) if !is_reference(text));
-        if !draft.targets.iter().flat_map(|target| &target.entries).all(is_literal) {
-            // The configuration would read a file or run a program instead.
-            return Err(
-                "no part of the URL may begin with `file:`, `env:`, `cmd:` or `credential:`".to_owned()
-            );
-        }
         let mut remarks = draft.findings.into_iter().map(|finding| finding.reason).collect();
-        tables.extend(draft.targets.iter().map(|target| table(target, std::mem::take(&mut remarks))));
+        for target in draft.targets {
+            let remarks = std::mem::take(&mut remarks);
+            tables.push(NotificationTable { kind: target.kind, toml: table_text(&target)?, remarks });
+        }
     }
     Ok(tables)
 }
 
-fn table(target: &DraftNotificationTarget, remarks: Vec<String>) -> NotificationTable {
-    let mut toml = format!("type = {}\n", quoted(target.kind));
-    for (key, value) in &target.toml_values {
-        let _ = writeln!(toml, "{key} = {value}");
-    }
+fn table_text(target: &DraftTarget) -> Result<String, &'static str> {
+    let mut lines = vec![assignment("type", &target.kind.into())];
+    lines.extend(target.values.iter().map(|(key, value)| assignment(key, value)));
     for entry in &target.entries {
-        let (DraftValue::Literal(text) | DraftValue::Reference(text) | DraftValue::Absent(text)) =
-            &entry.value;
-        let _ = writeln!(toml, "{} = {}", entry.key, quoted(text));
+        match &entry.value {
+            DraftValue::Literal(text) if !is_reference(text) => {
+                lines.push(assignment(&entry.key, &text.into()));
+            }
+            // The configuration would read a file or run a program instead.
+            _ => return Err("no part of the URL may begin with `file:`, `env:`, `cmd:` or `credential:`"),
+        }
     }
-    NotificationTable { kind: target.kind, toml, remarks }
+    Ok(lines.join("\n") + "\n")
 }
 
 /// Separates URLs. A URL can contain commas, so they only count before the scheme of another one.

@@ -7,7 +7,7 @@ use dynflare_core::desired::{OwnerMark, Ownership};
 /// The longest comment that every plan of Cloudflare permits, in characters.
 const MAX_COMMENT_LENGTH: usize = 100;
 
-impl ImportDraft<'_> {
+impl ImportDraft {
     /// Sets `owner`, which applies to all records.
     pub(crate) fn set_owner(&mut self, scalar: &NamedScalar) {
         let owner = match OwnerMark::of(&scalar.text) {
@@ -22,7 +22,7 @@ impl ImportDraft<'_> {
             return self.report_lost(scalar, reason);
         }
         self.owner = owner;
-        self.set("owner", crate::render::quoted(&scalar.text), scalar);
+        self.set("owner", &scalar.text, scalar);
     }
 
     /// The comment of a record, with the mark.

@@ -5,10 +5,13 @@
 //! the uplink of a record. No other differences are possible. Records whose sources do not fit those of most
 //! records are left out and reported, so that no record gets the address of another.
 
-use crate::draft::{AddressSource, DraftRecord, Families, ImportDraft, ImportedSource, Switch};
-use crate::render::quoted;
+use crate::draft::{AddressSource, DraftRecord, Families, ImportDraft, ImportedSource};
+use crate::numbering::NameCounts;
+use crate::toml_text::{TomlValues, assignment, quoted};
+use itertools::Itertools as _;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use toml_edit::Value;
 
 const FAMILIES: [Families; 2] = [Families::V4, Families::V6];
 
@@ -26,12 +29,7 @@ enum SourceChoice {
 }
 
 impl SourceChoice {
-    /// Whether one pool can serve both for a family. Different interfaces can be distinguished by uplinks.
-    fn goes_with(&self, other: &Self) -> bool {
-        self.kind() == other.kind()
-    }
-
-    /// Equal for all choices that one pool can serve.
+    /// Equal for all choices that one pool can serve. Different interfaces can be distinguished by uplinks.
     fn kind(&self) -> Self {
         if matches!(self, Self::Interface(_)) { Self::Interface(None) } else { self.clone() }
     }
@@ -66,14 +64,28 @@ fn is_web(source: &AddressSource) -> bool {
         || matches!(source, AddressSource::Custom(spec) if spec.starts_with("url:"))
 }
 
-/// The lines of the `pool` setting, and the tables of its sources.
+/// The settings for the sources of the new configuration. Empty if the defaults are enough.
 #[derive(Default)]
-struct Pool {
+pub(crate) struct ImportedPool {
+    /// `pool`, and the rules for an agreement.
+    pub(crate) settings: TomlValues,
+    /// The tables of sources and uplinks, with their names.
+    pub(crate) tables: Vec<(String, TomlValues)>,
+    /// The items of `pool`.
     names: Vec<String>,
-    tables: Vec<String>,
+    table_names: NameCounts,
 }
 
-impl Pool {
+impl ImportedPool {
+    /// A pool with these sources for both families.
+    fn of(sources: &[AddressSource]) -> Self {
+        let mut pool = Self::default();
+        for source in sources {
+            pool.add(source, None);
+        }
+        pool
+    }
+
     /// Adds a source, which may be limited to one family.
     fn add(&mut self, source: &AddressSource, families: Option<Families>) {
         let (spec, pattern) = match source {
@@ -87,113 +99,92 @@ impl Pool {
             self.names.push(spec);
             return;
         }
-        let base = match families {
-            Some(family) => word(family).to_lowercase(),
-            None if trusted => "wan".to_owned(),
-            None => "page".to_owned(),
-        };
-        let count = self.names.iter().filter(|name| name.split('-').next() == Some(&base)).count();
-        let name = if count == 0 { base } else { format!("{base}-{}", count + 1) };
-        self.tables.extend([String::new(), format!("[sources.{name}]"), format!("spec = {}", quoted(&spec))]);
-        self.tables.extend(pattern.map(|pattern| format!("match = {}", quoted(pattern))));
-        self.tables
-            .extend(families.map(|family| format!("family = {}", quoted(&word(family).to_lowercase()))));
-        self.tables.extend(trusted.then(|| "trust = \"vote\"".to_owned()));
+        let family = families.map(|family| word(family).to_lowercase());
+        let name = self.table_names.next(family.as_deref().unwrap_or(if trusted { "wan" } else { "page" }));
+        let mut values = vec![("spec", spec.into())];
+        values.extend(pattern.map(|pattern| ("match", pattern.into())));
+        values.extend(family.map(|family| ("family", family.into())));
+        values.extend(trusted.then(|| ("trust", "vote".into())));
+        self.tables.push((format!("sources.{name}"), values));
         self.names.push(name);
     }
 
-    fn lines(self, rule: &[&str], uplinks: Vec<String>) -> Vec<String> {
-        let list: Vec<String> = self.names.iter().map(|name| quoted(name)).collect();
-        let mut lines = vec![format!("pool = [{}]", list.join(", "))];
-        lines.extend(rule.iter().map(|line| (*line).to_owned()));
-        lines.extend(self.tables);
-        lines.extend(uplinks);
-        lines
+    /// Completes the settings. Without a panel, the first source that answers decides.
+    fn finish(mut self, has_panel: bool) -> Self {
+        self.settings.push(("pool", self.names.iter().collect()));
+        if has_panel {
+            let panel = i64::try_from(self.names.len()).unwrap_or(i64::MAX);
+            self.settings.extend([("panel", panel.into()), ("rule", "plurality".into())]);
+        } else {
+            self.settings.push(("quorum", 1.into()));
+        }
+        self
     }
 }
 
-impl ImportDraft<'_> {
-    /// Returns the lines for the pool and the uplinks. Empty if the defaults are enough.
-    pub(crate) fn render_pool(&mut self) -> Vec<String> {
-        let [v4, v6] = FAMILIES.map(|family| self.shared(family));
+fn describe_sources(sources: &[AddressSource]) -> &'static str {
+    if sources.len() == 1 { "only this source" } else { "the first of these sources that answers" }
+}
+
+impl ImportDraft {
+    /// Chooses the sources and the uplinks, and leaves out the records that need others.
+    pub(crate) fn choose_pool(&mut self) -> ImportedPool {
+        let choices = FAMILIES.map(|family| self.shared(family));
         let has_uplink_tables = self.by_uplinks();
-        let sources = |choice: &SourceChoice| match choice {
-            SourceChoice::Interface(_) if has_uplink_tables => SourceChoice::Interface(None).sources(),
-            choice => choice.sources(),
+        let sources = |choice: SourceChoice| if has_uplink_tables { choice.kind() } else { choice }.sources();
+        let mut pool = match choices.map(|choice| choice.map(sources)) {
+            [Some(v4), Some(v6)] if v4 != v6 => self.separate_pool([v4, v6]),
+            [Some(sources), None] => self.common_pool(sources, Families::V4),
+            [None, Some(sources)] => self.common_pool(sources, Families::V6),
+            [sources, _] => self.common_pool(sources.flatten(), Families::Both),
         };
-        let (v4, v6) = (v4.as_ref().map(sources), v6.as_ref().map(sources));
-        let uplinks = self.uplink_tables();
-        let (one, families) = match (v4, v6) {
-            (Some(v4), Some(v6)) if v4 != v6 => return self.for_each_family([v4, v6], uplinks),
-            (Some(one), None) => (one, Families::V4),
-            (None, Some(one)) => (one, Families::V6),
-            (Some(one), Some(_)) => (one, Families::Both),
-            (None, None) => (None, Families::Both),
-        };
-        let Some(own_sources) = one else {
-            self.report_panel(families);
-            return uplinks;
-        };
-        let mut pool = Pool::default();
-        for source in &own_sources {
-            pool.add(source, None);
-        }
-        let sources = if own_sources.len() == 1 {
-            "only this source"
-        } else {
-            "the first of these sources that answers"
-        };
-        let reason = format!(
-            "{sources} is used, as before; to ask several independent services instead, remove `pool` and `quorum`"
-        );
-        self.report_family(families, &reason);
-        pool.lines(&["quorum = 1"], uplinks)
+        pool.tables.extend(self.uplink_tables());
+        pool
     }
 
-    /// Returns the lines of a pool in which the two families have different sources.
-    fn for_each_family(
-        &mut self,
-        family_sources: [Option<Vec<AddressSource>>; 2],
-        uplinks: Vec<String>,
-    ) -> Vec<String> {
-        let mut pool = Pool::default();
+    /// The pool if all families have the same sources. `None` is the panel.
+    fn common_pool(&mut self, sources: Option<Vec<AddressSource>>, families: Families) -> ImportedPool {
+        let Some(sources) = sources else {
+            self.report_panel(families);
+            return ImportedPool::default();
+        };
+        let reason = format!(
+            "{} is used, as before; to ask several independent services instead, remove `pool` and `quorum`",
+            describe_sources(&sources)
+        );
+        self.report_family(families, &reason);
+        ImportedPool::of(&sources).finish(false)
+    }
+
+    /// The pool if the two families have different sources.
+    fn separate_pool(&mut self, family_sources: [Option<Vec<AddressSource>>; 2]) -> ImportedPool {
+        let mut pool = ImportedPool::default();
         let has_panel = family_sources.iter().any(Option::is_none);
         for (family, own_sources) in FAMILIES.into_iter().zip(family_sources) {
-            let reason = if let Some(own_sources) = &own_sources {
+            let reason = if let Some(mut own_sources) = own_sources {
                 // With a panel, all sources are asked at once. Two own sources with different answers would
                 // prevent any agreement.
-                for source in own_sources.iter().take(if has_panel { 1 } else { own_sources.len() }) {
+                own_sources.truncate(if has_panel { 1 } else { own_sources.len() });
+                for source in &own_sources {
                     pool.add(source, Some(family));
                 }
-                let sources = if own_sources.len() == 1 || has_panel {
-                    "only this source"
-                } else {
-                    "the first of these sources that answers"
-                };
-                format!("for {}, {sources} is used, as before", word(family))
+                format!("{} is used, as before", describe_sources(&own_sources))
             } else {
-                let services = services(family);
-                pool.names.extend(services.map(str::to_owned));
-                let [first, second, third] = services.map(|name| name.trim_start_matches("url:"));
+                pool.names.extend(services(family).map(str::to_owned));
+                let [first, second, third] = services(family).map(|name| name.trim_start_matches("url:"));
                 format!(
-                    "for {}, Dynflare accepts the address that most of {first}, {second} and {third} report; if only \
-                     one of them answers, its address is used",
-                    word(family)
+                    "Dynflare accepts the address that most of {first}, {second} and {third} report; if only one of them \
+                     answers, its address is used"
                 )
             };
-            self.report_family(family, &reason);
+            self.report_family(family, &format!("for {}, {reason}", word(family)));
         }
-        let panel = format!("panel = {}", pool.names.len());
-        let rule: &[&str] = if has_panel { &[&panel, "rule = \"plurality\""] } else { &["quorum = 1"] };
-        pool.lines(rule, uplinks)
+        pool.finish(has_panel)
     }
 
     /// The choice of each section that has sources, for both families.
     fn section_choices(&self) -> BTreeMap<usize, [SourceChoice; 2]> {
-        let mut sections: BTreeMap<usize, Vec<&ImportedSource>> = BTreeMap::new();
-        for source in &self.sources {
-            sections.entry(source.section).or_default().push(source);
-        }
+        let sections = self.sources.iter().into_group_map_by(|source| source.section);
         let choice = |(section, sources): (usize, Vec<&ImportedSource>)| {
             (section, FAMILIES.map(|family| source_choice(&sources, family)))
         };
@@ -219,10 +210,8 @@ impl ImportDraft<'_> {
             counts.into_values().max_by_key(|(count, position, _)| (*count, Reverse(*position)));
         let most_common = most_common.map(|(.., choice)| choice.clone());
         for (mut record, choice) in records.into_iter().zip(choices) {
-            let fits = |choice: &SourceChoice| {
-                most_common.as_ref().is_some_and(|most_common| most_common.goes_with(choice))
-            };
-            let Some(choice) = choice.filter(|choice| !fits(choice)) else {
+            let kind = most_common.as_ref().map(SourceChoice::kind);
+            let Some(choice) = choice.filter(|choice| Some(choice.kind()) != kind) else {
                 self.records.push(record);
                 continue;
             };
@@ -236,13 +225,8 @@ impl ImportDraft<'_> {
     }
 
     fn leave_out(&mut self, record: &DraftRecord, family: Families, choice: &SourceChoice) {
-        let name = record.full_name();
-        let record_text = format!("`{name}` {}", if family.v4() { "A" } else { "AAAA" });
-        let mut pool = Pool::default();
-        for source in choice.sources().unwrap_or_default() {
-            pool.add(&source, None);
-        }
-        let list: Vec<String> = pool.names.iter().map(|name| quoted(name)).collect();
+        let record_text = format!("`{}` {}", record.full_name(), family.types());
+        let pool = ImportedPool::of(&choice.sources().unwrap_or_default());
         let reason = match choice {
             SourceChoice::Unsupported => format!("cannot import {record_text} without its address source"),
             SourceChoice::Panel => format!(
@@ -251,8 +235,8 @@ impl ImportDraft<'_> {
             ),
             SourceChoice::Interface(_) | SourceChoice::Custom(_) => format!(
                 "{record_text} has its own address source, but `pool` applies to all records: put this record into a separate \
-                 configuration with `pool = [{}]` and `quorum = 1`",
-                list.join(", ")
+                 configuration with `{}` and `quorum = 1`",
+                assignment("pool", &Value::from_iter(pool.names))
             ),
         };
         self.file = record.file;
@@ -269,10 +253,7 @@ impl ImportDraft<'_> {
             };
         let of_record = |record: &DraftRecord| FAMILIES.map(|family| interface(record, family));
         let interfaces: Vec<[Option<Option<String>>; 2]> = self.records.iter().map(of_record).collect();
-        let mut names: Vec<&Option<String>> = interfaces.iter().flatten().flatten().collect();
-        names.sort_unstable();
-        names.dedup();
-        if names.len() < 2 {
+        if interfaces.iter().flatten().flatten().all_equal() {
             return false;
         }
         for (record, interfaces) in std::mem::take(&mut self.records).into_iter().zip(interfaces) {
@@ -283,7 +264,7 @@ impl ImportDraft<'_> {
                 let mut record = DraftRecord { families, ..record.clone() };
                 if let Some(name) = if families.v4() { &v4 } else { &v6 } {
                     record.options.push(("uplink", name.clone()));
-                    self.uplinks.entry(name.clone()).or_insert(Switch::Off);
+                    self.uplinks.entry(name.clone()).or_insert(false);
                 }
                 self.records.push(record);
             }
@@ -291,18 +272,19 @@ impl ImportDraft<'_> {
         true
     }
 
-    fn uplink_tables(&self) -> Vec<String> {
+    fn uplink_tables(&self) -> Vec<(String, TomlValues)> {
         let options = self.records.iter().flat_map(|record| &record.options);
         let uplinks = options.filter(|(key, _)| *key == "uplink");
         let used: BTreeSet<&str> = uplinks.map(|(_, value)| value.as_str()).collect();
-        let mut lines = Vec::new();
+        let mut tables = Vec::new();
         for (name, calls) in self.uplinks.iter().filter(|(name, _)| used.contains(name.as_str())) {
             let bare = name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'));
             let key = if bare && !name.is_empty() { name.clone() } else { quoted(name) };
-            lines.extend([String::new(), format!("[uplink.{key}]"), format!("interface = {}", quoted(name))]);
-            lines.extend((*calls == Switch::On).then(|| "provider_calls = true".to_owned()));
+            let mut values = vec![("interface", name.into())];
+            values.extend(calls.then(|| ("provider_calls", true.into())));
+            tables.push((format!("uplink.{key}"), values));
         }
-        lines
+        tables
     }
 
     /// The sources that imported records use.
@@ -324,9 +306,9 @@ impl ImportDraft<'_> {
 
     /// Reports how the address of a family is determined, if the other program had a setting for it.
     fn report_family(&mut self, families: Families, reason: &str) {
-        let source = self.of_records(families);
-        let source = source.first().cloned().or_else(|| self.of_records(Families::Both).first().cloned());
-        if let Some(source) = source {
+        if let Some(source) =
+            [families, Families::Both].into_iter().flat_map(|families| self.of_records(families)).next()
+        {
             self.file = source.file;
             self.report_changed(&source.scalar, reason);
         }

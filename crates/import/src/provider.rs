@@ -11,7 +11,7 @@ const CLOUDFLARE_FIELDS: &[AccountField] = &[
 ];
 
 /// The fields of an account that other clients can have as well.
-pub fn account_fields(provider: &ProviderInfo) -> &'static [AccountField] {
+pub(crate) fn account_fields(provider: &ProviderInfo) -> &'static [AccountField] {
     match provider.id {
         "cloudflare" => CLOUDFLARE_FIELDS,
         _ if provider.fields.is_empty() => provider.setup_fields(),

@@ -1,7 +1,6 @@
 //! Converts the proxies of other programs to the setting `proxy`.
 
 use crate::draft::ImportDraft;
-use crate::render::quoted;
 use crate::tree::NamedScalar;
 
 /// Sets the proxy. Without a scheme in the text, it has this one.
@@ -10,8 +9,8 @@ pub(crate) fn set_proxy(draft: &mut ImportDraft, scalar: &NamedScalar, scheme: &
     if text.contains('@') {
         draft.report_lost(scalar, "it contains a login: add it to the configuration as `proxy`");
     } else if text.contains("://") {
-        draft.set("proxy", quoted(text), scalar);
+        draft.set("proxy", text, scalar);
     } else {
-        draft.set("proxy", quoted(&format!("{scheme}://{text}")), scalar);
+        draft.set("proxy", format!("{scheme}://{text}"), scalar);
     }
 }

@@ -27,8 +27,10 @@ use crate::error::ImportError;
 use crate::finding::ImportRemark;
 use crate::ledger::{KnownSettings, SettingTable};
 use crate::substitution::KnownVariables;
+use crate::toml_text::assignment;
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
+use itertools::Itertools as _;
 use recognition::ImportFileKind;
 use std::rc::Rc;
 
@@ -41,7 +43,7 @@ const COMMON_VARIABLES: KnownSettings = &[
 ];
 
 /// Reads all files of the user. If this fails, the draft names the current file.
-pub(crate) fn read_files(draft: &mut ImportDraft<'_>, from: Option<Tool>) -> Result<(), ImportError> {
+pub(crate) fn read_files(draft: &mut ImportDraft, from: Option<Tool>) -> Result<(), ImportError> {
     let kinds = recognition::kinds(draft, from)?;
     let texts: Vec<Rc<str>> = draft.files.list.iter().map(|file| Rc::clone(&file.text)).collect();
     let mut known = KnownVariables::default();
@@ -59,9 +61,7 @@ pub(crate) fn read_files(draft: &mut ImportDraft<'_>, from: Option<Tool>) -> Res
             ImportFileKind::Settings(tool) | ImportFileKind::Variables(tool) => tools.push(tool),
             ImportFileKind::SharedVariables | ImportFileKind::ContainerVariables => {}
         }
-        for client in &clients {
-            tools.extend((!tools.contains(&client.tool)).then_some(client.tool));
-        }
+        tools.extend(clients.iter().map(|client| client.tool).unique());
         draft.tools.push(tools);
         containers.push(clients);
     }
@@ -73,13 +73,7 @@ pub(crate) fn read_files(draft: &mut ImportDraft<'_>, from: Option<Tool>) -> Res
             ImportFileKind::Variables(tool) => {
                 let contents =
                     env::parse((&texts[file], 0), EnvFileSyntax::Unknown, &mut KnownVariables::of_shell())?;
-                for line in contents.invalid_lines {
-                    draft.report(
-                        ImportRemark::Unknown,
-                        &NamedScalar::new("variable", line, ""),
-                        "expected NAME=value",
-                    );
-                }
+                draft.report_all(contents.remarks());
                 read_variables(draft, tool, &draft.ledger.variables(1, contents.variables))?;
             }
             ImportFileKind::ContainerVariables if !draft.files.list[file].is_used => {
@@ -93,7 +87,7 @@ pub(crate) fn read_files(draft: &mut ImportDraft<'_>, from: Option<Tool>) -> Res
 }
 
 /// Reads the containers of a file. A global setting is only kept if all of them have it.
-fn read_containers(draft: &mut ImportDraft<'_>, clients: Vec<ClientContainer>) -> Result<(), ImportError> {
+fn read_containers(draft: &mut ImportDraft, clients: Vec<ClientContainer>) -> Result<(), ImportError> {
     let earlier = std::mem::take(&mut draft.settings);
     let mut of_containers: Vec<Vec<DraftSetting>> = Vec::new();
     for ClientContainer { tool, label, variables, is_incomplete } in clients {
@@ -104,19 +98,17 @@ fn read_containers(draft: &mut ImportDraft<'_>, clients: Vec<ClientContainer>) -
         of_containers.extend(tool.reads_variables().then(|| std::mem::take(&mut draft.settings)));
     }
     draft.settings = earlier;
-    let mut counts = std::collections::BTreeMap::<_, usize>::new();
-    for setting in of_containers.iter().flatten() {
-        *counts.entry((setting.key, &setting.value)).or_default() += 1;
-    }
-    for DraftSetting { key, value, label, .. } in of_containers.iter().flatten() {
-        if counts[&(*key, value)] < of_containers.len() {
+    let text = |setting: &DraftSetting| assignment(setting.key, &setting.value);
+    let counts = of_containers.iter().flatten().counts_by(text);
+    for setting @ DraftSetting { key, value, label, .. } in of_containers.iter().flatten() {
+        if counts[&text(setting)] < of_containers.len() {
             let remark =
                 if matches!(*key, "owner" | "proxy") { ImportRemark::Lost } else { ImportRemark::Ignored };
             let reason =
                 format!("`{key}` would apply to the records of the other containers too, so it is not set");
             draft.report(remark, label, reason);
-        } else if matches!(*key, "interval" | "schedule") {
-            crate::time::set_check_times(draft, key, value.clone(), label);
+        } else if let ("interval" | "schedule", Some(times)) = (*key, value.as_str()) {
+            crate::time::set_check_times(draft, key, times, label);
         } else {
             draft.set(key, value.clone(), label);
         }
@@ -125,11 +117,7 @@ fn read_containers(draft: &mut ImportDraft<'_>, clients: Vec<ClientContainer>) -
 }
 
 /// Reads the variables of a program.
-fn read_variables(
-    draft: &mut ImportDraft<'_>,
-    tool: Tool,
-    variables: &SettingTable,
-) -> Result<(), ImportError> {
+fn read_variables(draft: &mut ImportDraft, tool: Tool, variables: &SettingTable) -> Result<(), ImportError> {
     draft.tool = tool;
     draft.begin_input_section();
     let known = match tool {
@@ -138,13 +126,7 @@ fn read_variables(
         Tool::Dynflare => dynflare::read_variables(draft, variables),
         Tool::Favonia | Tool::Timothymiller => cloudflare::read_variables(draft, variables),
         Tool::Oznu => oznu::read_variables(draft, variables),
-        Tool::Curl
-        | Tool::Ddclient
-        | Tool::DdnsGo
-        | Tool::Dness
-        | Tool::Godns
-        | Tool::Inadyn
-        | Tool::Openwrt => {
+        _ => {
             draft.report_settings_file(&variables.label("image"));
             &[]
         }
@@ -153,7 +135,7 @@ fn read_variables(
 }
 
 /// Reads a file in the format of a program.
-fn read_settings(draft: &mut ImportDraft<'_>, tool: Tool, text: &str) -> Result<(), ImportError> {
+fn read_settings(draft: &mut ImportDraft, tool: Tool, text: &str) -> Result<(), ImportError> {
     draft.tool = tool;
     draft.begin_input_section();
     let known = match tool {

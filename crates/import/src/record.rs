@@ -63,7 +63,7 @@ fn is_valid(key: &str, text: &str) -> bool {
     }
 }
 
-impl ImportDraft<'_> {
+impl ImportDraft {
     /// Adds the record of a host. At some providers, the host of the other program is not a name, but a setting of
     /// the account: the label of a network, or a number.
     pub(crate) fn add_host(&mut self, account: usize, record: ImportedRecord) {
@@ -100,30 +100,31 @@ impl ImportDraft<'_> {
         if !self.ledger.count_copy(label.line, option_bytes) {
             return;
         }
-        let Some(families) = self.families(provider, &imported_record, &label) else { return };
-        let Some((zone, name)) = self.split_name(provider, &imported_record, &label) else { return };
+        let Some(families) = self.families(provider, &imported_record) else { return };
+        let (zone, name) = match self.split_name(provider, &imported_record) {
+            Ok(parts) => parts,
+            Err(reason) => return self.report_lost(&label, reason),
+        };
+        let shown_name = zone::shown(&label.text);
         if name.starts_with('*') && !provider.capabilities.wildcard {
-            let reason =
-                format!("{} does not support wildcards (`{}`)", provider.name, zone::shown(&label.text));
-            self.report_lost(&label, reason);
-            return;
+            let reason = format!("{} does not support wildcards (`{shown_name}`)", provider.name);
+            return self.report_lost(&label, reason);
         }
         // Without these options, the record would get the address of this machine.
         if let Some((_, scalar)) =
             imported_record.options.iter().find(|(key, scalar)| !is_valid(key, &scalar.text))
         {
             let reason = format!(
-                "expected the host part of an IPv6 address, and a prefix length from 1 to 127; the AAAA record of `{}` is \
-                 not imported",
-                zone::shown(&label.text)
+                "expected the host part of an IPv6 address, and a prefix length from 1 to 127; the AAAA record of \
+                 `{shown_name}` is not imported"
             );
-            self.report_lost(scalar, reason);
-            return;
+            return self.report_lost(scalar, reason);
         }
         let mut options = Vec::new();
         for (key, scalar) in imported_record.options {
-            if let Some(value) = self.option(provider, key, &scalar) {
-                options.push((key, value));
+            match self.option(provider, key, &scalar) {
+                Ok(value) => options.extend(value.map(|value| (key, value))),
+                Err(reason) => self.report_lost(&scalar, reason),
             }
         }
         let (sections, file) = ([self.section; 2], self.file);
@@ -165,10 +166,9 @@ impl ImportDraft<'_> {
             CredentialReach::Zone if record.zone == "auto" => return account,
             CredentialReach::Zone => ("zone", record.zone.clone()),
             CredentialReach::Name => ("name", record.full_name()),
-            CredentialReach::Record if record.families.v4() => {
-                ("record", format!("{} A", record.full_name()))
+            CredentialReach::Record => {
+                ("record", format!("{} {}", record.full_name(), record.families.types()))
             }
-            CredentialReach::Record => ("record", format!("{} AAAA", record.full_name())),
         };
         if *self.index.subjects.entry(account).or_insert_with(|| subject.clone()) == subject {
             return account;
@@ -197,31 +197,22 @@ impl ImportDraft<'_> {
     }
 
     /// The families that the record needs and the provider supports.
-    fn families(
-        &mut self,
-        provider: &ProviderInfo,
-        record: &ImportedRecord,
-        label: &NamedScalar,
-    ) -> Option<Families> {
+    fn families(&mut self, provider: &ProviderInfo, record: &ImportedRecord) -> Option<Families> {
         let [has_v4, has_v6] = address_types(provider);
-        let (v4, v6) = (record.families.v4() && has_v4, record.families.v6() && has_v6);
-        let families = Families::from_switches(v4.into(), v6.into());
-        if families != Some(record.families) {
-            let less = if v4 { "IPv6" } else { "IPv4" };
-            let reason = match families {
-                Some(_) => format!(
-                    "Dynflare does not support {less} at {}, so `{}` is imported without it",
-                    provider.name,
-                    zone::shown(&label.text)
-                ),
-                None => format!(
-                    "Dynflare does not support this address family at {} (`{}`)",
-                    provider.name,
-                    zone::shown(&label.text)
-                ),
-            };
-            self.report_lost(label, reason);
-        }
+        let families =
+            Families::from_switches(record.families.v4() && has_v4, record.families.v6() && has_v6);
+        let (provider, name) = (provider.name, zone::shown(&record.name.text));
+        let reason = match families {
+            Some(families) if families == record.families => return Some(families),
+            Some(families) => {
+                let missing = if families.v4() { "IPv6" } else { "IPv4" };
+                format!(
+                    "Dynflare does not support {missing} at {provider}, so `{name}` is imported without it"
+                )
+            }
+            None => format!("Dynflare does not support this address family at {provider} (`{name}`)"),
+        };
+        self.report_lost(&record.name, reason);
         families
     }
 
@@ -230,126 +221,86 @@ impl ImportDraft<'_> {
         &mut self,
         provider: &ProviderInfo,
         record: &ImportedRecord,
-        label: &NamedScalar,
-    ) -> Option<(String, String)> {
-        let full_name = normalized(&label.text);
-        let (zone, name) = match &record.zone {
-            ImportedZone::None(label) => return Some((label.clone(), "@".to_owned())),
-            ImportedZone::Unknown => return self.guess_zone(provider, full_name, label),
-            ImportedZone::OfAbsoluteName(zone) => {
-                let zone = normalized(zone);
-                let is_outside = full_name.contains('.') && zone::strip_zone(&full_name, &zone).is_none();
-                let name = match zone::check_zone(&zone) {
-                    Ok(()) if is_outside => {
-                        Err(format!("`{}` is not in the zone `{zone}`", zone::shown(&full_name)))
-                    }
-                    _ => zone::relative_name(&full_name, &zone),
-                };
-                (zone, name)
-            }
-            ImportedZone::OfRelativeName(zone) => {
-                let zone = normalized(zone);
-                let name = zone::relative_name(&full_name, &zone);
-                (zone, name)
-            }
+    ) -> Result<(String, String), String> {
+        let full_name = normalized(&record.name.text);
+        let zone = match &record.zone {
+            ImportedZone::None(label) => return Ok((label.clone(), "@".to_owned())),
+            ImportedZone::Unknown => return self.guess_zone(provider, full_name, &record.name),
+            ImportedZone::OfAbsoluteName(zone) | ImportedZone::OfRelativeName(zone) => normalized(zone),
         };
-        match name {
-            Ok(name) => Some((zone, name)),
-            Err(reason) => {
-                self.report_lost(label, reason);
-                None
-            }
+        zone::check_zone(&zone)?;
+        let is_outside = full_name.contains('.') && zone::strip_zone(&full_name, &zone).is_none();
+        if is_outside && matches!(record.zone, ImportedZone::OfAbsoluteName(_)) {
+            return Err(format!("`{}` is not in the zone `{zone}`", zone::shown(&full_name)));
         }
+        zone::relative_name(&full_name, &zone).map(|name| (zone, name))
     }
 
     /// Finds the zone of an absolute name.
     fn guess_zone(
         &mut self,
         provider: &ProviderInfo,
-        full_name: String,
+        name: String,
         label: &NamedScalar,
-    ) -> Option<(String, String)> {
-        if let Err(reason) = zone::check_absolute(&full_name) {
-            self.report_lost(label, reason);
-            return None;
-        }
-        let zone_and_name = self.zones.iter().find_map(|zone| {
-            let zone = normalized(zone);
-            zone::strip_zone(&full_name, &zone).map(|name| (zone, name))
-        });
-        if zone_and_name.is_some() {
-            return zone_and_name;
+    ) -> Result<(String, String), String> {
+        zone::check_absolute(&name)?;
+        let split_at = |zone: String| zone::strip_zone(&name, &zone).map(|relative| (zone, relative));
+        if let Some(parts) = self.zones.iter().find_map(|zone| split_at(normalized(zone))) {
+            return Ok(parts);
         }
         if finds_zones(provider) {
-            return Some(("auto".to_owned(), full_name));
+            return Ok(("auto".to_owned(), name));
         }
-        let zone = zone::guess(&full_name);
-        let name = zone::strip_zone(&full_name, &zone)?;
+        let zone = zone::guess(&name);
         let reason = format!(
-            "the zone `{zone}` was guessed from `{full_name}`; if it is wrong, import again with `--zone`"
+            "the zone `{zone}` was guessed from `{name}`; if it is wrong, import again with `--zone`"
         );
         self.report_changed(label, reason);
-        Some((zone, name))
+        Ok(split_at(zone).expect("invariant: a guessed zone is the end of the name"))
     }
 
-    /// Converts an option to what the provider supports.
-    fn option(&mut self, provider: &ProviderInfo, key: &'static str, scalar: &NamedScalar) -> Option<String> {
+    /// Converts an option to what the provider supports. `None` if it is not needed. The error says why it is lost.
+    fn option(
+        &mut self,
+        provider: &ProviderInfo,
+        key: &str,
+        scalar: &NamedScalar,
+    ) -> Result<Option<String>, String> {
         let name = provider.name;
         match key {
-            "proxied" if !provider.supports(AttributeKind::Proxied) => {
-                if scalar.as_bool() != Some(false) {
-                    self.report_lost(scalar, format!("{name} does not support `proxied`"));
-                }
-                None
+            "proxied" if provider.supports(AttributeKind::Proxied) => {
+                Ok(Some(scalar.as_bool().ok_or("expected true or false")?.to_string()))
             }
-            "proxied" => {
-                let flag = scalar.as_bool();
-                if flag.is_none() {
-                    self.report_lost(scalar, "expected true or false");
-                }
-                flag.map(|flag| flag.to_string())
-            }
-            "comment" if !provider.supports(AttributeKind::Comment) => {
-                self.report_lost(scalar, format!("Dynflare cannot set comments at {name}"));
-                None
-            }
-            "comment" => self.marked_comment(scalar),
-            "ttl" if !provider.supports(AttributeKind::Ttl) => {
-                self.report_lost(
-                    scalar,
-                    format!("Dynflare cannot set the TTL at {name}; the provider's default applies"),
-                );
-                None
-            }
-            "ttl" => self.ttl(provider, scalar),
-            "refresh_after" if provider.adapter == AdapterKind::Records => None,
-            _ => Some(scalar.text.clone()),
+            "proxied" if scalar.as_bool() == Some(false) => Ok(None),
+            "proxied" => Err(format!("{name} does not support `proxied`")),
+            "comment" if provider.supports(AttributeKind::Comment) => Ok(self.marked_comment(scalar)),
+            "comment" => Err(format!("Dynflare cannot set comments at {name}")),
+            "ttl" if provider.supports(AttributeKind::Ttl) => self.ttl(provider, scalar),
+            "ttl" => Err(format!("Dynflare cannot set the TTL at {name}; the provider's default applies")),
+            "refresh_after" if provider.adapter == AdapterKind::Records => Ok(None),
+            _ => Ok(Some(scalar.text.clone())),
         }
     }
 
-    fn ttl(&mut self, provider: &ProviderInfo, scalar: &NamedScalar) -> Option<String> {
-        let Some(seconds) = crate::time::parse_seconds(&scalar.text) else {
-            self.report_lost(scalar, "the TTL is not a number of seconds, so the provider's default applies");
-            return None;
-        };
+    fn ttl(&mut self, provider: &ProviderInfo, scalar: &NamedScalar) -> Result<Option<String>, String> {
+        let seconds = crate::time::parse_seconds(&scalar.text)
+            .ok_or("the TTL is not a number of seconds, so the provider's default applies")?;
         // At Cloudflare, which is the only provider with a proxy, 1 means "automatic".
         if seconds == 0 || (seconds == 1 && !provider.supports(AttributeKind::Proxied)) {
             self.report_needless(scalar, "the provider's default TTL applies");
-            return None;
+            return Ok(None);
         }
         // Values that were valid for the other client stay valid.
         let min_ttl = if provider.has_variable_min_ttl() { 1 } else { u64::from(provider.min_ttl) };
         if seconds != 1 && seconds < min_ttl {
             self.report_changed(scalar, format!("the minimum TTL at {} is {min_ttl} seconds", provider.name));
-            return Some(min_ttl.to_string());
+            return Ok(Some(min_ttl.to_string()));
         }
         if seconds > MAX_TTL {
-            self.report_lost(
-                scalar,
-                format!("a TTL cannot be longer than {MAX_TTL} seconds, so the provider's default applies"),
-            );
-            return None;
+            return Err(format!(
+                "a TTL cannot be longer than {MAX_TTL} seconds, so the provider's default applies"
+            ));
         }
-        Some(seconds.to_string())
+        Ok(Some(seconds.to_string()))
     }
 }

@@ -4,11 +4,12 @@
 //! treated as secrets. Storing a harmless text in a separate file does no damage, but displaying a secret
 //! does.
 
-/// A text whose secrets are replaced by placeholders.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct RedactedText {
-    /// The text with placeholders.
-    pub(crate) text: String,
+use crate::value::DraftEntry;
+use itertools::Itertools as _;
+
+/// Replaces secrets by placeholders, and collects them.
+pub(crate) struct Redactor {
+    style: PlaceholderStyle,
     /// The secrets by the names of their placeholders.
     pub(crate) secrets: Vec<(String, String)>,
 }
@@ -55,15 +56,6 @@ pub(crate) enum PlaceholderStyle {
     Get,
 }
 
-impl PlaceholderStyle {
-    fn of(self, key: &str) -> String {
-        match self {
-            Self::Http => format!("{{secret:{key}}}"),
-            Self::Get => format!("{{{key}}}"),
-        }
-    }
-}
-
 /// Whether a value must be treated as a secret.
 fn is_secret(name: &str, value: &str) -> bool {
     if value.is_empty() || value.contains('{') || value.contains('%') && value.len() <= 2 {
@@ -81,110 +73,97 @@ fn is_random(word: &str) -> bool {
     all && ((word.len() >= 12 && digits && letters) || word.len() >= 24)
 }
 
-/// Creates a unique placeholder name from letters, digits and `_`.
-fn key(name: &str, secrets: &[(String, String)]) -> String {
-    let plain: String =
-        name.to_lowercase().chars().map(|c| if c.is_ascii_alphanumeric() { c } else { '_' }).collect();
-    let plain = plain.trim_matches('_');
-    let base =
-        if plain.is_empty() || plain.starts_with(|c: char| c.is_ascii_digit()) { "secret" } else { plain };
-    // These names are already placeholders in requests.
-    let base = match base {
-        "ip" | "ipv4" | "ipv6" | "fqdn" | "host" | "zone" | "name" | "type" | "ttl" | "value" => "secret",
-        other => other,
-    };
-    let is_taken = |candidate: &str| secrets.iter().any(|(known, _)| known == candidate);
-    if !is_taken(base) {
-        return base.to_owned();
+impl Redactor {
+    pub(crate) fn new(style: PlaceholderStyle) -> Self {
+        Self { style, secrets: Vec::new() }
     }
-    let numbered = |number: usize| format!("{base}_{number}");
-    // Among one more candidate than there are secrets, at least one is free.
-    (2..secrets.len() + 3).map(numbered).find(|candidate| !is_taken(candidate)).unwrap_or_default()
-}
 
-/// Splits a URL. `None` if it contains a user name or password before the host, which Dynflare does not
-/// support.
-pub(crate) fn extract_url_secrets(text: &str, mark: PlaceholderStyle) -> Option<RedactedText> {
-    let mut secrets: Vec<(String, String)> = Vec::new();
-    let (scheme, rest) = text.split_once("://").map_or(("", text), |(scheme, rest)| (scheme, rest));
-    let (rest, query) = rest.split_once('?').map_or((rest, None), |(rest, query)| (rest, Some(query)));
-    let mut pieces = rest.split('/');
-    let host = pieces.next().unwrap_or_default();
-    if host.contains('@') {
-        return None;
+    /// The secrets as the entries of a nested table.
+    pub(crate) fn into_entries(self, table: &str, line: usize) -> Vec<DraftEntry> {
+        let entry =
+            |(key, value): &(String, String)| DraftEntry::secret(&format!("{table}.{key}"), value, line);
+        self.secrets.iter().map(entry).collect()
     }
-    let mut out = if scheme.is_empty() { host.to_owned() } else { format!("{scheme}://{host}") };
-    for piece in pieces {
-        out.push('/');
-        if is_random(piece) {
-            let key = key("token", &secrets);
-            out.push_str(&mark.of(&key));
-            secrets.push((key, piece.to_owned()));
-        } else {
-            out.push_str(piece);
+
+    /// Notes a secret, and returns its placeholder. That has a unique name of letters, digits and `_`.
+    fn placeholder(&mut self, name: &str, secret: String) -> String {
+        let plain = name.to_lowercase().replace(|c: char| !c.is_ascii_alphanumeric(), "_");
+        let base = match plain.trim_matches('_') {
+            // These names are already placeholders in requests.
+            "ip" | "ipv4" | "ipv6" | "fqdn" | "host" | "zone" | "name" | "type" | "ttl" | "value" => "secret",
+            plain if plain.is_empty() || plain.starts_with(|c: char| c.is_ascii_digit()) => "secret",
+            plain => plain,
+        };
+        let mut keys =
+            std::iter::once(base.to_owned()).chain((2_u32..).map(|number| format!("{base}_{number}")));
+        let key = keys.find(|key| self.secrets.iter().all(|(known, _)| known != key)).unwrap_or_default();
+        self.secrets.push((key.clone(), secret));
+        match self.style {
+            PlaceholderStyle::Http => format!("{{secret:{key}}}"),
+            PlaceholderStyle::Get => format!("{{{key}}}"),
         }
     }
-    if let Some(query) = query {
-        out.push('?');
-        out.push_str(&pairs(query, mark, &mut secrets));
-    }
-    Some(RedactedText { text: out, secrets })
-}
 
-/// Splits parameters such as `a=1&token=2`.
-fn pairs(query: &str, mark: PlaceholderStyle, secrets: &mut Vec<(String, String)>) -> String {
-    let mut list = Vec::new();
-    for pair in query.split('&') {
-        match pair.split_once('=') {
+    /// A URL without its secrets. `None` if it contains a user name or password before the host, which Dynflare does not
+    /// support.
+    pub(crate) fn redact_url(&mut self, text: &str) -> Option<String> {
+        let (scheme, rest) = text.split_once("://").unwrap_or(("", text));
+        let (rest, query) = rest.split_once('?').map_or((rest, None), |(rest, query)| (rest, Some(query)));
+        let mut pieces = rest.split('/');
+        let host = pieces.next().filter(|host| !host.contains('@'))?;
+        let mut url = if scheme.is_empty() { host.to_owned() } else { format!("{scheme}://{host}") };
+        for piece in pieces {
+            url.push('/');
+            url += &if is_random(piece) {
+                self.placeholder("token", piece.to_owned())
+            } else {
+                piece.to_owned()
+            };
+        }
+        url.extend(query.map(|query| format!("?{}", self.redact_parameters(query))));
+        Some(url)
+    }
+
+    /// Parameters such as `a=1&token=2` without their secrets.
+    fn redact_parameters(&mut self, query: &str) -> String {
+        let redact = |pair: &str| match pair.split_once('=') {
             Some((name, value)) if is_secret(name, value) => {
-                let key = key(name, secrets);
-                list.push(format!("{name}={}", mark.of(&key)));
-                secrets.push((key, crate::url::decoded(value)));
+                format!("{name}={}", self.placeholder(name, crate::url::decoded(value)))
             }
-            Some(_) | None => list.push(pair.to_owned()),
-        }
+            Some(_) | None => pair.to_owned(),
+        };
+        query.split('&').map(redact).join("&")
     }
-    list.join("&")
-}
 
-/// Splits a body, which is a form or JSON that can already contain placeholders.
-pub(crate) fn extract_body_secrets(
-    text: &str,
-    mark: PlaceholderStyle,
-    secrets: &mut Vec<(String, String)>,
-) -> String {
-    if !text.trim_start().starts_with(['{', '[']) {
-        return pairs(text, mark, secrets);
-    }
-    let mut out = String::new();
-    let mut rest = text;
-    let mut name: Option<String> = None;
-    while let Some(at) = rest.find('"') {
-        let Some(length) = literal(&rest[at..]) else { break };
-        let literal = &rest[at..at + length];
-        out.push_str(&rest[..at]);
-        let value: Option<String> = serde_json::from_str(literal).ok();
-        let after = rest[at + length..].trim_start();
-        let between = rest[..at].trim();
-        let is_value = name.is_some() && between == ":";
-        match (value, is_value) {
-            (Some(value), true) if is_secret(name.as_deref().unwrap_or_default(), &value) => {
-                let key = key(name.as_deref().unwrap_or_default(), secrets);
-                out.push('"');
-                out.push_str(&mark.of(&key));
-                out.push('"');
-                secrets.push((key, value));
-                name = None;
-            }
-            (value, is_value) => {
-                out.push_str(literal);
-                name = value.filter(|_| !is_value && after.starts_with(':'));
-            }
+    /// A body without its secrets. It is a form, or JSON that can already contain placeholders.
+    pub(crate) fn redact_body(&mut self, text: &str) -> String {
+        if !text.trim_start().starts_with(['{', '[']) {
+            return self.redact_parameters(text);
         }
-        rest = &rest[at + length..];
+        let (mut body, mut rest) = (String::new(), text);
+        let mut name: Option<String> = None;
+        while let Some(at) = rest.find('"')
+            && let Some(length) = literal(&rest[at..])
+        {
+            let (between, literal, after) = (&rest[..at], &rest[at..at + length], &rest[at + length..]);
+            body.push_str(between);
+            match (
+                name.take().filter(|_| between.trim() == ":"),
+                serde_json::from_str::<String>(literal).ok(),
+            ) {
+                (Some(name), Some(value)) if is_secret(&name, &value) => {
+                    body.extend(["\"", &self.placeholder(&name, value), "\""]);
+                }
+                (Some(_), _) => body.push_str(literal),
+                (None, text) => {
+                    body.push_str(literal);
+                    name = text.filter(|_| after.trim_start().starts_with(':'));
+                }
+            }
+            rest = after;
+        }
+        body + rest
     }
-    out.push_str(rest);
-    out
 }
 
 /// Length of a JSON string, including its quotes.
@@ -207,45 +186,39 @@ mod tests {
 
     #[test]
     fn replaces_secrets_in_urls() {
-        let split = extract_url_secrets(
-            "https://dns.example.net/u/a1b2c3d4e5f6g7/set?host=box&token=s%40&ip={ip}",
-            PlaceholderStyle::Http,
-        )
-        .expect("the URL has no user name");
+        let mut redactor = Redactor::new(PlaceholderStyle::Http);
         assert_eq!(
-            split.text,
-            "https://dns.example.net/u/{secret:token}/set?host=box&token={secret:token_2}&ip={ip}"
+            redactor
+                .redact_url("https://dns.example.net/u/a1b2c3d4e5f6g7/set?host=box&token=s%40&ip={ip}")
+                .as_deref(),
+            Some("https://dns.example.net/u/{secret:token}/set?host=box&token={secret:token_2}&ip={ip}")
         );
         assert_eq!(
-            split.secrets,
+            redactor.secrets,
             [("token".to_owned(), "a1b2c3d4e5f6g7".to_owned()), ("token_2".to_owned(), "s@".to_owned())]
         );
-        assert_eq!(extract_url_secrets("https://user:password@example.net/", PlaceholderStyle::Http), None);
-        let plain =
-            extract_url_secrets("https://dns.example.net/nic/update?hostname={fqdn}", PlaceholderStyle::Get)
-                .expect("the URL has no user name");
-        assert_eq!(
-            (plain.text.as_str(), plain.secrets.len()),
-            ("https://dns.example.net/nic/update?hostname={fqdn}", 0)
-        );
+        assert_eq!(redactor.redact_url("https://user:password@example.net/"), None);
+        let mut redactor = Redactor::new(PlaceholderStyle::Get);
+        let plain = "https://dns.example.net/nic/update?hostname={fqdn}";
+        assert_eq!(redactor.redact_url(plain).as_deref(), Some(plain));
+        assert!(redactor.secrets.is_empty());
     }
 
     #[test]
     fn replaces_secrets_in_bodies() {
-        let mut secrets = Vec::new();
+        let mut redactor = Redactor::new(PlaceholderStyle::Http);
         let text =
             r#"{"token": "a \"b\"", "ttl": {ttl}, "list": ["x"], "name": "{name}", "note": "all is well"}"#;
-        let out = extract_body_secrets(text, PlaceholderStyle::Http, &mut secrets);
+        let out = redactor.redact_body(text);
         assert_eq!(
             out,
             r#"{"token": "{secret:token}", "ttl": {ttl}, "list": ["x"], "name": "{name}", "note": "all is well"}"#
         );
-        assert_eq!(secrets, [("token".to_owned(), "a \"b\"".to_owned())]);
-        let mut secrets = Vec::new();
+        assert_eq!(redactor.secrets, [("token".to_owned(), "a \"b\"".to_owned())]);
         assert_eq!(
-            extract_body_secrets("name={name}&pw=x", PlaceholderStyle::Get, &mut secrets),
+            Redactor::new(PlaceholderStyle::Get).redact_body("name={name}&pw=x"),
             "name={name}&pw={pw}"
         );
-        assert_eq!(extract_body_secrets("{\"torn", PlaceholderStyle::Http, &mut secrets), "{\"torn");
+        assert_eq!(redactor.redact_body("{\"torn"), "{\"torn");
     }
 }

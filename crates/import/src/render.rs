@@ -1,21 +1,21 @@
 //! Writes the configuration and the report. Secrets are kept separate from the configuration.
 
-use crate::draft::{
-    DraftAccount, DraftEntry, DraftRecord, DraftValue, Families, ImportDraft, VERBATIM_OPTION,
-};
+use crate::draft::{DraftEntry, DraftRecord, DraftValue, ImportDraft, VERBATIM_OPTION};
 use crate::files::locate;
-use crate::finding::{ImportFinding, ImportFindingKind, ImportRemark, group_findings, single_line};
+use crate::finding::{ImportFinding, ImportFindingKind, ImportRemark, report_sections, single_line};
+use crate::numbering::NameCounts;
 use crate::provider::{address_types, finds_zones};
+use crate::toml_text::{TomlValues, assignment, quoted};
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
 use dynflare_core::account_field::FieldVisibility;
+use itertools::Itertools as _;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::{self, Write};
-use toml_writer::{ToTomlValue, TomlStringBuilder};
+use std::fmt::Write as _;
 
 /// The result of an import.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct ImportedConfig {
     /// The programs of each file.
     pub tools: Vec<Vec<Tool>>,
@@ -34,14 +34,16 @@ pub struct ImportedConfig {
 }
 
 /// A secret that the configuration refers to.
-#[derive(Clone)]
+#[derive(Clone, derive_more::Debug)]
 pub struct ExtractedSecret {
     /// The name of its file.
     pub file: String,
     /// The key that uses it: `providers.cloudflare.token`.
     pub config_key: String,
     /// Where it was read: `ddclient.conf:12`. If it is missing, a description of what the user must fill in.
+    #[debug(skip)]
     pub origin: String,
+    #[debug(skip)]
     text: Option<String>,
 }
 
@@ -49,15 +51,6 @@ impl ExtractedSecret {
     /// The secret itself. `None` if the user must fill it in.
     pub fn expose(&self) -> Option<&str> {
         self.text.as_deref()
-    }
-}
-
-impl fmt::Debug for ExtractedSecret {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("ExtractedSecret")
-            .field("file", &self.file)
-            .field("config_key", &self.config_key)
-            .finish_non_exhaustive()
     }
 }
 
@@ -109,22 +102,12 @@ impl ImportedConfig {
 
     /// The findings as text, grouped under a heading for each kind.
     pub fn report(&self) -> String {
-        let mut text = String::new();
-        let mut last = None;
-        for group in group_findings(&self.findings) {
-            let kind = group.first.kind;
-            if last.replace(kind) != Some(kind) {
-                let _ = writeln!(text, "{}{}:", if text.is_empty() { "" } else { "\n" }, kind.heading());
-            }
-            let _ = writeln!(text, "  {}", group.text(&self.files));
-        }
-        text
+        let sections = report_sections(&self.findings, &self.files, |_| true);
+        sections
+            .iter()
+            .map(|(kind, lines)| format!("{}:\n  {}\n", kind.heading(), lines.join("\n  ")))
+            .join("\n")
     }
-}
-
-/// Quotes a text as a TOML 1.0 basic string.
-pub(crate) fn quoted(text: &str) -> String {
-    TomlStringBuilder::new(text).as_basic().to_toml_value()
 }
 
 /// Whether a text is a reference to a value instead of the value itself.
@@ -133,8 +116,8 @@ pub(crate) fn is_reference(text: &str) -> bool {
 }
 
 /// Converts a draft to the final result.
-pub(crate) fn render_draft(mut draft: ImportDraft<'_>) -> ImportedConfig {
-    let pool = draft.render_pool();
+pub(crate) fn render_draft(mut draft: ImportDraft) -> ImportedConfig {
+    let pool = draft.choose_pool();
     let files: Vec<String> = draft.files.list.iter().map(|file| file.name.clone()).collect();
     if draft.records.is_empty() && !draft.findings.iter().any(|finding| finding.affects_records) {
         draft.file = 0;
@@ -144,84 +127,62 @@ pub(crate) fn render_draft(mut draft: ImportDraft<'_>) -> ImportedConfig {
     let mut findings = std::mem::take(&mut draft.findings);
     findings.sort_by_key(|finding| (finding.kind, finding.file, finding.line));
     let (tools, records) = (draft.tools.clone(), draft.records.len());
-    let config = ImportedConfig {
-        tools,
-        secrets: Vec::new(),
-        findings,
-        records,
-        origin_lines: Vec::new(),
-        files,
-        lines: Vec::new(),
-    };
-    let mut writer = Writer { draft: &draft, config, taken: BTreeMap::new(), origin: (0, 1) };
-    let files = writer.config.files.iter().enumerate();
-    let from: Vec<String> =
-        files.map(|(index, file)| file.clone() + &writer.config.tool_names(index)).collect();
-    writer.commented("", &format!("Created by `dynflare import` from {}.", from.join(", ")));
+    let config = ImportedConfig { tools, findings, records, files, ..ImportedConfig::default() };
+    let from = config.files.iter().enumerate().map(|(index, file)| file.clone() + &config.tool_names(index));
+    let heading = format!("Created by `dynflare import` from {}.", from.format(", "));
+
+    let mut writer = Writer { draft: &draft, config, secret_files: NameCounts::default(), origin: (0, 1) };
+    writer.commented("", &heading);
     writer.line("# Run `dynflare check` to check this file, then `dynflare plan` to see pending changes.");
     writer.line("version = 1");
     writer.line("");
     for setting in &draft.settings {
         writer.begin(setting.file, setting.label.line);
-        writer.commented(&format!("{} = {} ", setting.key, setting.value), &draft.origin_of_setting(setting));
+        writer.commented(&(assignment(setting.key, &setting.value) + " "), &draft.origin_of_setting(setting));
     }
     let (source_file, source_line) =
         draft.sources.first().map_or((0, 1), |source| (source.file, source.scalar.line));
     writer.begin(source_file, source_line);
-    let tables =
-        pool.iter().position(|line| line.starts_with('[')).map_or(pool.len(), |at| at.saturating_sub(1));
-    for line in &pool[..tables] {
-        writer.line(line);
-    }
-    // Omits accounts without a record.
-    let used: BTreeSet<usize> = draft.records.iter().map(|record| record.account).collect();
-    let names = names(&draft.accounts, &used);
-    writer.records(&draft.records, &names);
-    for index in used {
-        writer.account(&draft.accounts[index], &names[&index]);
+    writer.values(&pool.settings);
+    let accounts = account_names(&draft);
+    writer.records(&draft.records, &accounts);
+    for (index, name) in &accounts {
+        let account = &draft.accounts[*index];
+        let kind = Some(account.provider.id).filter(|id| id != name);
+        let (table, origin) = (format!("providers.{name}"), (account.file, account.line));
+        writer.table((&table, kind), origin, &account.values, &account.entries);
     }
     writer.begin(source_file, source_line);
-    for line in &pool[tables..] {
-        writer.line(line);
+    for (table, values) in &pool.tables {
+        writer.line("");
+        writer.line(&format!("[{table}]"));
+        writer.values(values);
     }
-    let mut kinds: BTreeMap<&str, usize> = BTreeMap::new();
+    let mut kinds = NameCounts::default();
     for target in &draft.targets {
-        let count = kinds.entry(target.kind).or_default();
-        *count += 1;
-        let name = if *count == 1 { target.kind.to_owned() } else { format!("{}-{count}", target.kind) };
-        writer.table(&format!("notify.{name}"), target.file, target.line);
-        writer.line(&format!("type = {}", quoted(target.kind)));
-        for (key, value) in &target.toml_values {
-            writer.line(&format!("{key} = {value}"));
-        }
-        for entry in &target.entries {
-            writer.part(entry, &format!("notify.{name}"), target.file);
-        }
+        let (table, origin) = (format!("notify.{}", kinds.next(target.kind)), (target.file, target.line));
+        writer.table((&table, Some(target.kind)), origin, &target.values, &target.entries);
     }
     writer.left_out();
     writer.config
 }
 
-/// Names the accounts after their providers, with a number if there are several.
-fn names(accounts: &[DraftAccount], used: &BTreeSet<usize>) -> BTreeMap<usize, String> {
-    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    let mut names = BTreeMap::new();
-    for index in used {
-        let provider = accounts[*index].provider.id;
+/// Names the accounts after their providers, by their indexes. Omits accounts without a record.
+fn account_names(draft: &ImportDraft) -> BTreeMap<usize, String> {
+    let used: BTreeSet<usize> = draft.records.iter().map(|record| record.account).collect();
+    let mut counts = NameCounts::default();
+    let name = |index: usize| match draft.accounts[index].provider.id {
         // These identifiers denote custom requests, and are not suitable as names.
-        let base = if matches!(provider, "get" | "http") { "custom" } else { provider };
-        let count = counts.entry(base).or_default();
-        *count += 1;
-        names.insert(*index, if *count == 1 { base.to_owned() } else { format!("{base}-{count}") });
-    }
-    names
+        "get" | "http" => (index, counts.next("custom")),
+        provider => (index, counts.next(provider)),
+    };
+    used.into_iter().map(name).collect()
 }
 
 struct Writer<'d> {
-    draft: &'d ImportDraft<'d>,
+    draft: &'d ImportDraft,
     config: ImportedConfig,
-    /// The number of secrets with each file name.
-    taken: BTreeMap<String, usize>,
+    secret_files: NameCounts,
     /// The file and line from which the next lines are created.
     origin: (usize, usize),
 }
@@ -243,11 +204,31 @@ impl Writer<'_> {
         self.line(&format!("{line}# {}", single_line(comment)));
     }
 
-    /// Begins a table.
-    fn table(&mut self, name: &str, file: usize, line: usize) {
+    fn values(&mut self, values: &TomlValues) {
+        for (key, value) in values {
+            self.line(&assignment(key, value));
+        }
+    }
+
+    /// Writes the table of an account or a notification target, with its `type` if it needs one.
+    fn table(
+        &mut self,
+        (table, kind): (&str, Option<&str>),
+        (file, line): (usize, usize),
+        values: &TomlValues,
+        entries: &[DraftEntry],
+    ) {
         self.begin(file, line);
         self.line("");
-        self.commented(&format!("[{name}] "), &self.draft.position_text(file, line));
+        self.commented(&format!("[{table}] "), &self.draft.position_text(file, line));
+        if let Some(kind) = kind {
+            self.line(&assignment("type", &kind.into()));
+        }
+        self.values(values);
+        for entry in entries {
+            self.begin(file, entry.line);
+            self.entry(table, entry);
+        }
     }
 
     fn records(&mut self, records: &[DraftRecord], names: &BTreeMap<usize, String>) {
@@ -257,10 +238,13 @@ impl Writer<'_> {
         }
         self.line("records = [");
         for record in records {
-            let options: Vec<String> =
-                record.options.iter().map(|(key, value)| option_text(key, value)).collect();
-            let options = if options.is_empty() { String::new() } else { format!("?{}", options.join("&")) };
-            let text = format!("{}{options}", self.record_text(record, names));
+            let mut text = self.record_text(record, names);
+            if !record.options.is_empty() {
+                text.extend([
+                    "?",
+                    &record.options.iter().map(|(key, value)| option_text(key, value)).join("&"),
+                ]);
+            }
             self.begin(record.file, record.label.line);
             let origin = self.draft.position_text(record.file, record.label.line);
             self.commented(&format!("    {}, ", quoted(&text)), &origin);
@@ -286,81 +270,48 @@ impl Writer<'_> {
         {
             return if accounts.len() == 1 { name } else { format!("{account}:{name}") };
         }
-        let types = match record.families {
-            Families::V4 => "A",
-            Families::V6 => "AAAA",
-            Families::Both => "A+AAAA",
-        };
-        format!("{account}:{}:{types}:{}", record.zone, record.name)
+        format!("{account}:{}:{}:{}", record.zone, record.families.types(), record.name)
     }
 
-    fn account(&mut self, account: &DraftAccount, name: &str) {
-        self.table(&format!("providers.{name}"), account.file, account.line);
-        if name != account.provider.id {
-            self.line(&format!("type = {}", quoted(account.provider.id)));
-        }
-        for line in &account.verbatim {
-            self.line(line);
-        }
-        for entry in &account.entries {
-            self.part(entry, &format!("providers.{name}"), account.file);
-        }
-    }
-
-    fn part(&mut self, entry: &DraftEntry, table: &str, file: usize) {
-        self.begin(file, entry.line);
-        let (text, origin) = match (&entry.value, entry.visibility) {
-            (DraftValue::Reference(text), _) => {
-                return self.line(&format!("{} = {}", entry.key, quoted(text)));
+    /// Writes a key. The file of a secret is named after it.
+    fn entry(&mut self, table: &str, DraftEntry { key, value, visibility, .. }: &DraftEntry) {
+        let (text, origin) = match value {
+            DraftValue::Reference(text) => return self.line(&assignment(key, &text.into())),
+            DraftValue::Literal(text) if *visibility == FieldVisibility::Plain && !is_reference(text) => {
+                return self.line(&assignment(key, &text.into()));
             }
-            (DraftValue::Literal(text), FieldVisibility::Plain) if !is_reference(text) => {
-                return self.line(&format!("{} = {}", entry.key, quoted(text)));
-            }
-            (DraftValue::Literal(text), _) => {
+            DraftValue::Literal(text) => {
                 (Some(text.clone()), format!("{}:{}", self.config.files[self.origin.0], self.origin.1))
             }
-            (DraftValue::Absent(description), _) => {
+            DraftValue::Absent(description) => {
                 self.commented("", &format!("Fill in: {description}."));
                 (None, description.clone())
             }
         };
-        let config_key = format!("{table}.{}", entry.key);
-        self.secret(&entry.key, ExtractedSecret { file: String::new(), config_key, origin, text });
-    }
-
-    /// Writes a key whose value is a secret. The file of the secret is named after the key.
-    fn secret(&mut self, key: &str, mut secret: ExtractedSecret) {
-        let base: String = secret
-            .config_key
-            .trim_start_matches("providers.")
-            .replace("credentials.", "")
-            .replace("secrets.", "")
-            .chars()
-            .filter(|c| *c != '"')
-            .map(|c| if c.is_ascii_alphanumeric() || c == '-' || c == '_' { c } else { '-' })
-            .collect();
-        let count = self.taken.entry(base.clone()).or_default();
-        *count += 1;
-        secret.file = if *count == 1 { base } else { format!("{base}-{count}") };
+        let config_key = format!("{table}.{key}");
+        let name =
+            config_key.trim_start_matches("providers.").replace("credentials.", "").replace("secrets.", "");
+        let name = name.replace('"', "").replace(|c: char| !c.is_ascii_alphanumeric() && c != '_', "-");
         self.config.lines.push((format!("{key} = "), Some(self.config.secrets.len())));
         self.config.origin_lines.push(self.origin);
-        self.config.secrets.push(secret);
+        self.config.secrets.push(ExtractedSecret {
+            file: self.secret_files.next(&name),
+            config_key,
+            origin,
+            text,
+        });
     }
 
     /// Lists the settings that were not imported as comments at the end of the configuration.
     fn left_out(&mut self) {
-        let findings = self.config.findings.clone();
-        let mut last = None;
-        for group in group_findings(&findings) {
-            let kind = group.first.kind;
-            if kind >= ImportFindingKind::Changed && !group.first.affects_records {
-                continue;
+        let is_shown =
+            |finding: &ImportFinding| finding.kind < ImportFindingKind::Changed || finding.affects_records;
+        for (kind, lines) in report_sections(&self.config.findings, &self.config.files, is_shown) {
+            self.line("");
+            self.line(&format!("# {}:", kind.heading()));
+            for line in lines {
+                self.line(&format!("#   {line}"));
             }
-            if last.replace(kind) != Some(kind) {
-                self.line("");
-                self.line(&format!("# {}:", kind.heading()));
-            }
-            self.commented("", &format!("  {}", group.text(&self.config.files)));
         }
     }
 }

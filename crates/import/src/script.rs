@@ -79,7 +79,7 @@ pub(crate) fn has_times(words: &[ShellWord]) -> bool {
         .is_some_and(|word| word.text.starts_with(|c: char| c.is_ascii_digit() || c == '*' || c == '@'))
 }
 
-impl ImportDraft<'_> {
+impl ImportDraft {
     /// Reports a command that is not imported. Assignments only have an effect where their variables are used.
     pub(crate) fn report_command(&mut self, words: &[ShellWord]) {
         let label = NamedScalar::new("command", words[0].line, "");

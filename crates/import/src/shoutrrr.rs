@@ -9,13 +9,13 @@ mod mail;
 mod messengers;
 mod url;
 
-use crate::draft::{DraftEntry, DraftNotificationTarget, DraftValue, ImportDraft};
+use crate::draft::ImportDraft;
+use crate::target::DraftTarget;
 use crate::tree::NamedScalar;
-use dynflare_core::account_field::FieldVisibility;
 use url::NotificationUrl;
 
 /// Adds the targets of a URL, and reports each parameter that has no effect on them.
-pub(crate) fn add(draft: &mut ImportDraft<'_>, scalar: &NamedScalar) {
+pub(crate) fn add(draft: &mut ImportDraft, scalar: &NamedScalar) {
     let Some(mut url) = NotificationUrl::parse(&scalar.text) else {
         return draft.report_ignored(scalar, "not a valid notification URL");
     };
@@ -43,42 +43,9 @@ pub(crate) fn add(draft: &mut ImportDraft<'_>, scalar: &NamedScalar) {
     }
     for mut target in targets {
         target.entries.iter_mut().for_each(|entry| entry.line = scalar.line);
-        draft.add_notification_target(DraftNotificationTarget { line: scalar.line, ..target });
+        draft.add_target(scalar.line, target);
     }
 }
 
 /// The targets of a URL. `None` if it cannot be converted; its last remark then says why, if it has any.
-type UrlTargets = Option<Vec<DraftNotificationTarget>>;
-
-fn target(kind: &'static str) -> DraftNotificationTarget {
-    DraftNotificationTarget { kind, entries: Vec::new(), toml_values: Vec::new(), line: 0, file: 0 }
-}
-
-impl DraftNotificationTarget {
-    /// Adds a text, if there is one.
-    fn with_plain<'t>(self, key: &str, text: impl Into<Option<&'t str>>) -> Self {
-        self.with_entry(key, text.into(), FieldVisibility::Plain)
-    }
-
-    /// Adds a secret, if there is one.
-    fn with_secret<'t>(self, key: &str, text: impl Into<Option<&'t str>>) -> Self {
-        self.with_entry(key, text.into(), FieldVisibility::Secret)
-    }
-
-    fn with_entry(mut self, key: &str, text: Option<&str>, visibility: FieldVisibility) -> Self {
-        let value = text.map(|text| DraftValue::Literal(text.to_owned()));
-        self.entries.extend(value.map(|value| DraftEntry {
-            key: key.to_owned(),
-            value,
-            visibility,
-            line: 0,
-        }));
-        self
-    }
-
-    /// Adds a number, if there is one.
-    fn with_number(mut self, key: &'static str, number: Option<i32>) -> Self {
-        self.toml_values.extend(number.map(|number| (key, number.to_string())));
-        self
-    }
-}
+type UrlTargets = Option<Vec<DraftTarget>>;

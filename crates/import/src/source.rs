@@ -8,7 +8,8 @@
 use crate::draft::{AddressSource, Families, ImportDraft, ImportedSource};
 use crate::finding::ImportRemark;
 use crate::ledger::SettingTable;
-use crate::redaction::{self, PlaceholderStyle};
+use crate::numbering::numbered;
+use crate::redaction::{PlaceholderStyle, Redactor};
 use crate::shell::base_name;
 use crate::tree::NamedScalar;
 use crate::url::host;
@@ -151,7 +152,7 @@ pub(crate) fn classify_command(text: &str) -> AddressSource {
     })
 }
 
-impl ImportDraft<'_> {
+impl ImportDraft {
     /// A setting that selects the source of the current section. If its value is unknown, the records get no source.
     pub(crate) fn source_setting(
         &mut self,
@@ -165,10 +166,16 @@ impl ImportDraft<'_> {
         keys.scalar(key)
     }
 
-    /// Reports a source that Dynflare does not support. The records of the current section are left out.
-    pub(crate) fn reject_source(&mut self, families: Families, scalar: &NamedScalar, reason: &str) {
+    /// Reports a source that Dynflare does not support, and returns what stands for it.
+    pub(crate) fn unsupported_source(&mut self, scalar: &NamedScalar, reason: &str) -> AddressSource {
         self.report_lost(scalar, reason);
-        self.add_source(families, AddressSource::Unsupported, scalar);
+        AddressSource::Unsupported
+    }
+
+    /// Adds a source that Dynflare does not support. The records of the current section are left out.
+    pub(crate) fn reject_source(&mut self, families: Families, scalar: &NamedScalar, reason: &str) {
+        let source = self.unsupported_source(scalar, reason);
+        self.add_source(families, source, scalar);
     }
 
     /// Adds a network interface as the source.
@@ -180,7 +187,7 @@ impl ImportDraft<'_> {
     pub(crate) fn add_source(&mut self, families: Families, source: AddressSource, scalar: &NamedScalar) {
         let source = match source {
             AddressSource::Script(script) => {
-                let path = format!("/etc/dynflare/address{}", self.placeholder_suffix(&script));
+                let path = self.placeholder("/etc/dynflare/address", &script);
                 let reason = format!(
                     "Dynflare runs commands without a shell, but this one needs a shell: save it as `{path}`, a \
                      script that prints only the address"
@@ -207,12 +214,11 @@ impl ImportDraft<'_> {
 
     /// Returns the URL if it contains no secret. Otherwise the user must fill in the secret part.
     fn shown(&mut self, url: &str, scalar: &NamedScalar) -> String {
-        if redaction::extract_url_secrets(url, PlaceholderStyle::Http)
-            .is_some_and(|split| split.secrets.is_empty())
-        {
+        let mut redactor = Redactor::new(PlaceholderStyle::Http);
+        if redactor.redact_url(url).is_some() && redactor.secrets.is_empty() {
             return url.to_owned();
         }
-        let placeholder = format!("to-be-filled-in{}", self.placeholder_suffix(url));
+        let placeholder = self.placeholder("to-be-filled-in", url);
         let reason = format!(
             "this URL contains a secret, so it is not copied: replace `{placeholder}` with the rest of the URL"
         );
@@ -221,12 +227,9 @@ impl ImportDraft<'_> {
         format!("{scheme}://{}/{placeholder}", host(url))
     }
 
-    /// A suffix that distinguishes the places to fill in: empty for the first, `-2` for the second.
-    fn placeholder_suffix(&mut self, text: &str) -> String {
+    /// The name for a text that the user must fill in. Each further text has its own number.
+    fn placeholder(&mut self, name: &str, text: &str) -> String {
         let next = self.placeholders.len() + 1;
-        match *self.placeholders.entry(text.to_owned()).or_insert(next) {
-            1 => String::new(),
-            number => format!("-{number}"),
-        }
+        numbered(name, *self.placeholders.entry(text.to_owned()).or_insert(next))
     }
 }

@@ -1,9 +1,11 @@
 //! Converts durations and schedules of other programs.
 
-use crate::draft::ImportDraft;
+use crate::draft::{DraftSetting, ImportDraft};
+use crate::script::has_times;
 use crate::shell::ShellWord;
 use crate::tree::NamedScalar;
 use dynflare_core::quantity::{parse_duration, show_duration};
+use itertools::Itertools as _;
 use std::time::Duration;
 
 /// The shortest interval that Dynflare accepts, in seconds.
@@ -51,33 +53,29 @@ pub(crate) fn format_duration(seconds: u64) -> String {
 }
 
 /// Whether the times of checks have already been set.
-pub(crate) fn has_check_times(draft: &ImportDraft<'_>) -> bool {
+fn has_check_times(draft: &ImportDraft) -> bool {
     draft.settings.iter().any(|setting| TIME_SETTINGS.contains(&setting.key))
 }
 
 /// Sets `interval` or `schedule`. Only one of them can be set, and the first value is kept.
-pub(crate) fn set_check_times(
-    draft: &mut ImportDraft<'_>,
-    key: &'static str,
-    value: String,
-    scalar: &NamedScalar,
-) {
-    let other =
-        draft.settings.iter().find(|setting| TIME_SETTINGS.contains(&setting.key) && setting.key != key);
-    let before = other.map(|setting| draft.origin_of_setting(setting));
-    match before {
-        Some(before) => {
-            let reason = format!(
-                "Dynflare checks all records at the same times, and these are already set ({before})"
-            );
-            draft.report_ignored(scalar, reason);
-        }
-        None => draft.set(key, value, scalar),
+pub(crate) fn set_check_times(draft: &mut ImportDraft, key: &'static str, value: &str, scalar: &NamedScalar) {
+    let is_other = |setting: &&DraftSetting| TIME_SETTINGS.contains(&setting.key) && setting.key != key;
+    let Some(other) = draft.settings.iter().find(is_other) else { return draft.set(key, value, scalar) };
+    let origin = draft.origin_of_setting(other);
+    let reason =
+        format!("Dynflare checks all records at the same times, and these are already set ({origin})");
+    draft.report_ignored(scalar, reason);
+}
+
+/// Sets `interval` from a duration. A number without a unit is in seconds.
+pub(crate) fn read_interval(draft: &mut ImportDraft, scalar: Option<NamedScalar>) {
+    if let Some(scalar) = scalar {
+        set_interval(draft, parse_seconds(&scalar.text), &scalar);
     }
 }
 
 /// Sets `interval`.
-pub(crate) fn set_interval(draft: &mut ImportDraft<'_>, seconds: Option<u64>, scalar: &NamedScalar) {
+pub(crate) fn set_interval(draft: &mut ImportDraft, seconds: Option<u64>, scalar: &NamedScalar) {
     match seconds {
         None if scalar.text.starts_with('-') => {
             draft.report_ignored(scalar, "the interval cannot be negative, so the default applies");
@@ -88,21 +86,20 @@ pub(crate) fn set_interval(draft: &mut ImportDraft<'_>, seconds: Option<u64>, sc
         }
         Some(seconds) => {
             let fitting = seconds.clamp(MIN_INTERVAL, MAX_INTERVAL);
+            let text = format_duration(fitting);
             if fitting != seconds {
-                let reason = format!(
-                    "the interval must be between 10 seconds and 7 days, so it is now {}",
-                    format_duration(fitting)
-                );
+                let reason =
+                    format!("the interval must be between 10 seconds and 7 days, so it is now {text}");
                 draft.report_changed(scalar, reason);
             }
-            set_check_times(draft, "interval", format!("\"{}\"", format_duration(fitting)), scalar);
+            set_check_times(draft, "interval", &text, scalar);
         }
     }
 }
 
 /// The option `refresh_after` of a record. 0 seconds disable it.
 pub(crate) fn refresh_option(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     scalar: &NamedScalar,
 ) -> Option<(&'static str, NamedScalar)> {
     let Some(seconds) = parse_seconds(&scalar.text) else {
@@ -112,16 +109,14 @@ pub(crate) fn refresh_option(
     let fitting = (seconds > 0).then(|| seconds.clamp(3_600, 365 * 86_400))?;
     let text = format_duration(fitting);
     if fitting != seconds {
-        draft.report_changed(
-            scalar,
-            format!("the interval must be between 1 hour and 365 days, so it is now {text}"),
-        );
+        let reason = format!("the interval must be between 1 hour and 365 days, so it is now {text}");
+        draft.report_changed(scalar, reason);
     }
     Some(("refresh_after", scalar.with_text(&text)))
 }
 
 /// Sets `schedule` or `interval` from a cron expression, or from `@every 5m`, `@hourly` and similar.
-pub(crate) fn set_schedule(draft: &mut ImportDraft<'_>, scalar: &NamedScalar) {
+pub(crate) fn set_schedule(draft: &mut ImportDraft, scalar: &NamedScalar) {
     let is_first = !has_check_times(draft);
     let mut text = scalar.text.trim();
     let mut timezone = None;
@@ -136,21 +131,17 @@ pub(crate) fn set_schedule(draft: &mut ImportDraft<'_>, scalar: &NamedScalar) {
     // `schedule_timezone` is only valid together with `schedule`.
     let is_scheduled = draft.settings.iter().any(|setting| setting.key == "schedule");
     if let Some(name) = timezone.filter(|_| is_first && is_scheduled) {
-        draft.set("schedule_timezone", crate::render::quoted(name), scalar);
+        draft.set("schedule_timezone", name, scalar);
     }
 }
 
 /// Sets the times in front of a command in a crontab. Other commands have none.
-pub(crate) fn set_crontab_times(draft: &mut ImportDraft<'_>, words: &[ShellWord]) {
-    let line = words.first().map_or(1, |word| word.line);
-    let words: Vec<&str> = words.iter().take(5).map(|word| word.text.as_str()).collect();
-    let count = match words.first() {
-        None | Some(&"@reboot") => return,
-        Some(first) if first.starts_with('@') => 1,
-        Some(first) if first.starts_with(|c: char| c.is_ascii_digit() || c == '*') => words.len(),
-        Some(_) => return,
+pub(crate) fn set_crontab_times(draft: &mut ImportDraft, words: &[ShellWord]) {
+    let Some(first) = words.first().filter(|first| has_times(words) && first.text != "@reboot") else {
+        return;
     };
-    let times = NamedScalar { key: "crontab".to_owned(), line, text: words[..count].join(" ") };
+    let fields = words.iter().take(if first.text.starts_with('@') { 1 } else { 5 });
+    let times = NamedScalar::new("crontab", first.line, &fields.map(|word| &word.text).join(" "));
     let is_first = !has_check_times(draft);
     set_schedule(draft, &times);
     if is_first && has_check_times(draft) {
@@ -161,16 +152,10 @@ pub(crate) fn set_crontab_times(draft: &mut ImportDraft<'_>, words: &[ShellWord]
 }
 
 /// Converts the part after the time zone.
-fn expression(draft: &mut ImportDraft<'_>, text: &str, scalar: &NamedScalar) {
+fn expression(draft: &mut ImportDraft, text: &str, scalar: &NamedScalar) {
     let fields = match text {
-        "@once" => {
-            draft.report_changed(scalar, "to run only once, use `dynflare update` instead of `dynflare run`");
-            return;
-        }
-        "@disabled" | "@nevermore" => {
-            set_check_times(draft, "schedule", "\"on events only\"".to_owned(), scalar);
-            return;
-        }
+        "@once" => return set_interval(draft, Some(0), scalar),
+        "@disabled" | "@nevermore" => return set_check_times(draft, "schedule", "on events only", scalar),
         "@hourly" => "0 * * * *",
         "@daily" | "@midnight" => "0 0 * * *",
         "@weekly" => "0 0 * * 0",
@@ -179,23 +164,16 @@ fn expression(draft: &mut ImportDraft<'_>, text: &str, scalar: &NamedScalar) {
         _ => text,
     };
     if let Some(every) = fields.strip_prefix("@every") {
-        set_interval(draft, parse_seconds(every), scalar);
-        return;
+        return set_interval(draft, parse_seconds(every), scalar);
     }
     let fields: Vec<&str> = fields.split_whitespace().collect();
     if fields.len() != 5 || !fields.iter().zip(CRON_FIELDS).all(|(field, row)| is_cron_field(field, row)) {
-        draft.report_ignored(scalar, "expected a cron expression with five fields");
-        return;
+        return draft.report_ignored(scalar, "expected a cron expression with five fields");
     }
     let minutes = fields[0].strip_prefix("*/").filter(|_| fields[1..] == ["*", "*", "*", "*"]);
-    match minutes
-        .and_then(|minutes| minutes.parse::<u64>().ok())
-        .filter(|minutes| 60_u64.is_multiple_of((*minutes).max(1)))
-    {
-        Some(minutes) if minutes > 0 => set_interval(draft, Some(minutes * 60), scalar),
-        Some(_) | None => {
-            set_check_times(draft, "schedule", format!("\"{}\"", fields.join(" ").replace('?', "*")), scalar);
-        }
+    match minutes.and_then(|minutes| minutes.parse::<u64>().ok()) {
+        Some(minutes) if 60_u64.is_multiple_of(minutes) => set_interval(draft, Some(minutes * 60), scalar),
+        Some(_) | None => set_check_times(draft, "schedule", &fields.join(" ").replace('?', "*"), scalar),
     }
 }
 

@@ -1,6 +1,7 @@
 //! The programs whose files can be imported.
 
 use crate::tree::NodeEntry;
+use strum::{EnumString, IntoStaticStr, VariantArray};
 
 /// Parts of the names of dynamic DNS clients and services, and of their requests.
 const DYNAMIC_DNS_WORDS: &str = "cloudflare-dns ddclient ddns dns-update dns_records dnsexit dnsomatic duckdns \
@@ -14,13 +15,15 @@ pub(crate) fn mentions_dynamic_dns(text: &str) -> bool {
 }
 
 /// A program whose files can be imported.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, EnumString, IntoStaticStr, VariantArray)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Tool {
     /// `curl` or `wget`: scripts and crontabs.
     Curl,
     /// ddclient: `ddclient.conf`.
     Ddclient,
     /// `NewFuture`'s ddns: `config.json`.
+    #[strum(serialize = "newfuture")]
     Ddns,
     /// ddns-go: `.ddns_go_config.yaml`.
     DdnsGo,
@@ -29,6 +32,7 @@ pub enum Tool {
     /// dness: `dness.conf`.
     Dness,
     /// The original dynflare: a crontab line, variables.
+    #[default]
     Dynflare,
     /// favonia's cloudflare-ddns: variables.
     Favonia,
@@ -45,58 +49,24 @@ pub enum Tool {
 }
 
 impl Tool {
-    /// All programs, ordered by their `--from` identifiers.
-    pub const ALL: [Self; 13] = [
-        Self::Curl,
-        Self::Ddclient,
-        Self::Ddns,
-        Self::DdnsGo,
-        Self::DdnsUpdater,
-        Self::Dness,
-        Self::Dynflare,
-        Self::Favonia,
-        Self::Godns,
-        Self::Inadyn,
-        Self::Openwrt,
-        Self::Oznu,
-        Self::Timothymiller,
-    ];
+    /// All programs.
+    pub const ALL: &[Self] = Self::VARIANTS;
 
     /// The identifier for `--from`.
     pub fn word(self) -> &'static str {
-        match self {
-            Self::Curl => "curl",
-            Self::Ddclient => "ddclient",
-            Self::Ddns => "newfuture",
-            Self::DdnsGo => "ddns-go",
-            Self::DdnsUpdater => "ddns-updater",
-            Self::Dness => "dness",
-            Self::Dynflare => "dynflare",
-            Self::Favonia => "favonia",
-            Self::Godns => "godns",
-            Self::Inadyn => "inadyn",
-            Self::Openwrt => "openwrt",
-            Self::Oznu => "oznu",
-            Self::Timothymiller => "timothymiller",
-        }
+        self.into()
     }
 
     /// Its usual name.
     pub fn name(self) -> &'static str {
         match self {
-            Self::Curl => "curl",
-            Self::Ddclient => "ddclient",
             Self::Ddns => "NewFuture's ddns",
-            Self::DdnsGo => "ddns-go",
-            Self::DdnsUpdater => "ddns-updater",
-            Self::Dness => "dness",
             Self::Dynflare => "the original dynflare",
             Self::Favonia => "favonia's cloudflare-ddns",
-            Self::Godns => "godns",
-            Self::Inadyn => "inadyn",
             Self::Openwrt => "OpenWrt",
             Self::Oznu => "oznu's cloudflare-ddns",
             Self::Timothymiller => "timothymiller's cloudflare-ddns",
+            _ => self.word(),
         }
     }
 
@@ -157,10 +127,5 @@ impl Tool {
         } else {
             None
         }
-    }
-
-    /// The program with this identifier.
-    pub fn of(word: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|tool| tool.word() == word)
     }
 }

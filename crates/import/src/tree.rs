@@ -11,6 +11,14 @@ pub(crate) use yaml::RESET;
 /// The deepest permitted nesting.
 const MAX_DEPTH: usize = 64;
 
+/// Fails if a document in this syntax is nested too deeply.
+fn check_depth(syntax: &str, depth: usize, line: usize) -> Result<(), ImportError> {
+    if depth <= MAX_DEPTH {
+        return Ok(());
+    }
+    Err(ImportError::at_line(line, format!("the {syntax} is nested more than {MAX_DEPTH} levels deep")))
+}
+
 /// A value and its position.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Node {
@@ -176,11 +184,9 @@ impl Node {
             NodeValue::Number(text) => serde_json::from_str(text).unwrap_or_else(|_| text.clone().into()),
             NodeValue::Text(text) => text.clone().into(),
             NodeValue::List(items) => items.iter().map(Self::to_json).collect(),
-            NodeValue::Map(entries) => entries
-                .iter()
-                .map(|entry| (entry.key.clone(), entry.node.to_json()))
-                .collect::<serde_json::Map<_, _>>()
-                .into(),
+            NodeValue::Map(entries) => {
+                entries.iter().map(|entry| (&entry.key, entry.node.to_json())).collect()
+            }
         }
     }
 

@@ -1,26 +1,42 @@
 //! Values that a file contains, or only refers to.
 
-use std::fmt;
+use dynflare_core::account_field::FieldVisibility;
 
-/// A value of an account or of a notification target.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum DraftValue {
-    /// The value itself.
-    Literal(String),
-    /// A reference to the value: `file:…`, `env:…`, `cmd:…`.
-    Reference(String),
-    /// The file does not contain the value. This describes what is missing.
-    Absent(String),
+/// A key of an account or of a notification target.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct DraftEntry {
+    /// The key.
+    pub(crate) key: String,
+    /// Its value.
+    pub(crate) value: DraftValue,
+    /// Whether the value is secret.
+    pub(crate) visibility: FieldVisibility,
+    /// The line from which it was read.
+    pub(crate) line: usize,
 }
 
-impl fmt::Debug for DraftValue {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Literal(_) => "Given(***)",
-            Self::Reference(_) => "Reference(***)",
-            Self::Absent(_) => "Absent",
-        })
+impl DraftEntry {
+    /// An entry with a secret value.
+    pub(crate) fn secret(key: &str, text: &str, line: usize) -> Self {
+        let value = DraftValue::Literal(text.to_owned());
+        Self { key: key.to_owned(), value, visibility: FieldVisibility::Secret, line }
     }
+
+    /// An entry with a value that may be shown.
+    pub(crate) fn plain(key: &str, text: &str, line: usize) -> Self {
+        Self { visibility: FieldVisibility::Plain, ..Self::secret(key, text, line) }
+    }
+}
+
+/// A value of an account or of a notification target.
+#[derive(Clone, derive_more::Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum DraftValue {
+    /// The value itself.
+    Literal(#[debug(skip)] String),
+    /// A reference to the value: `file:…`, `env:…`, `cmd:…`.
+    Reference(#[debug(skip)] String),
+    /// The file does not contain the value. This describes what is missing.
+    Absent(#[debug(skip)] String),
 }
 
 impl DraftValue {
@@ -60,6 +76,11 @@ impl DraftValue {
             "{subject} is not known: set it yourself, or import the file that sets it as well, such as `.env`"
         )
     }
+}
+
+/// Replaces the placeholders of another program, in this order.
+pub(crate) fn replace_placeholders(text: &str, placeholders: &[(&str, &str)]) -> String {
+    placeholders.iter().fold(text.to_owned(), |text, (from, to)| text.replace(from, to))
 }
 
 /// The characters at the start of a text that can be part of the name of a variable.

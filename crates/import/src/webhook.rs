@@ -1,53 +1,42 @@
 //! Converts webhooks.
 
-use crate::draft::{DraftEntry, DraftNotificationTarget, ImportDraft};
-use crate::redaction::{self, PlaceholderStyle};
-use crate::render::quoted;
+use crate::draft::{DraftEntry, ImportDraft};
+use crate::redaction::{PlaceholderStyle, Redactor};
+use crate::target::DraftTarget;
 use crate::tree::NamedScalar;
+use crate::value::replace_placeholders;
 
-/// Adds a webhook for these events, which are a TOML list. `placeholders` are those of the other program, each with
-/// that of Dynflare. `entries` contains its headers.
+/// Adds a webhook for these events. `placeholders` are those of the other program, each with that of Dynflare.
 pub(crate) fn add(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     (url, body): (&NamedScalar, Option<NamedScalar>),
-    (events, placeholders): (&str, &[(&str, &str)]),
-    mut entries: Vec<DraftEntry>,
+    (events, placeholders): (&[&str], &[(&str, &str)]),
+    headers: Vec<DraftEntry>,
 ) {
-    let convert =
-        |text: &str| placeholders.iter().fold(text.to_owned(), |text, (from, to)| text.replace(from, to));
-    entries.insert(0, DraftEntry::secret("webhook_url", &convert(&url.text), url.line));
-    let method = quoted(if body.is_some() { "POST" } else { "GET" });
-    let mut toml_values = vec![("method", method), ("on", events.to_owned())];
+    let convert = |text: &str| replace_placeholders(text, placeholders);
+    let mut target = DraftTarget::new("webhook");
+    target.values.push(("method", if body.is_some() { "POST" } else { "GET" }.into()));
+    target.values.push(("on", events.iter().copied().collect()));
+    target.entries.push(DraftEntry::secret("webhook_url", &convert(&url.text), url.line));
+    target.entries.extend(headers);
     if let Some(body) = body {
-        add_body(draft, &body, &convert(&body.text), (&mut entries, &mut toml_values));
+        add_body(draft, &mut target, &body.with_text(&convert(&body.text)));
     }
-    let line = url.line;
-    draft.add_notification_target(DraftNotificationTarget {
-        kind: "webhook",
-        entries,
-        toml_values,
-        line,
-        file: 0,
-    });
+    draft.add_target(url.line, target);
 }
 
-/// Adds the body of a webhook to its entries and other values. It can contain one secret.
-pub(crate) fn add_body(
-    draft: &mut ImportDraft<'_>,
-    scalar: &NamedScalar,
-    body: &str,
-    (entries, values): (&mut Vec<DraftEntry>, &mut Vec<(&'static str, String)>),
-) {
-    let mut secrets = Vec::new();
-    let text = redaction::extract_body_secrets(body, PlaceholderStyle::Get, &mut secrets);
-    match secrets.as_slice() {
-        [] => values.push(("body", quoted(&text))),
+/// Adds the body of a webhook. It can contain one secret.
+pub(crate) fn add_body(draft: &mut ImportDraft, target: &mut DraftTarget, body: &NamedScalar) {
+    let mut redactor = Redactor::new(PlaceholderStyle::Get);
+    let text = redactor.redact_body(&body.text);
+    match redactor.secrets.as_slice() {
+        [] => target.values.push(("body", text.into())),
         [(key, value)] => {
-            values.push(("body", quoted(&text.replace(&format!("{{{key}}}"), "{token}"))));
-            entries.push(DraftEntry::secret("token", value, scalar.line));
+            target.values.push(("body", text.replace(&format!("{{{key}}}"), "{token}").into()));
+            target.entries.push(DraftEntry::secret("token", value, body.line));
         }
         _ => draft.report_ignored(
-            scalar,
+            body,
             "the body contains several secrets, but only one (`{token}`) is supported; the message is sent as JSON instead",
         ),
     }

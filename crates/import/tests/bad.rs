@@ -128,10 +128,10 @@ fn treats_credentials_that_look_like_references_as_text() {
 
 #[test]
 fn each_tool_is_found_by_its_identifier() {
-    for tool in Tool::ALL {
-        assert_eq!(Tool::of(tool.word()), Some(tool));
+    for &tool in Tool::ALL {
+        assert_eq!(tool.word().parse(), Ok(tool));
     }
-    assert_eq!(Tool::of("nothing"), None);
+    assert!("nothing".parse::<Tool>().is_err());
 }
 
 /// Checks the properties of every successful import.

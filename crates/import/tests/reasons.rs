@@ -193,7 +193,7 @@ fn the_time_grows_only_linearly_with_the_size_of_the_file() {
 
 #[test]
 fn a_file_above_the_limit_is_refused_by_all_readers() {
-    for from in Tool::ALL {
+    for &from in Tool::ALL {
         let file = ImportFile { path: "file".into(), bytes: vec![b'\n'; LIMIT + 1] };
         let options = ImportOptions { from: Some(from), ..ImportOptions::default() };
         let (_, error) = import(&[file], &options).expect_err("the file is too large");

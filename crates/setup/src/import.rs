@@ -29,7 +29,7 @@ pub struct ImportArgs {
     #[arg(required = true, value_name = "FILE")]
     files: Vec<PathBuf>,
     /// Client the files come from, if it cannot be detected
-    #[arg(long, value_name = "CLIENT", value_parser = PossibleValuesParser::new(Tool::ALL.map(Tool::word)))]
+    #[arg(long, value_name = "CLIENT", value_parser = PossibleValuesParser::new(Tool::ALL.iter().map(|tool| tool.word())))]
     from: Option<String>,
     /// Write the configuration to this file, and its secrets to files next to it
     #[arg(long, value_name = "FILE")]
@@ -74,7 +74,7 @@ fn error(message: String) -> Error {
 
 fn import_files(arguments: &ImportArgs, output: &Output) -> Result<Exit, Error> {
     let files = arguments.files.iter().map(|path| read(path)).collect::<Result<Vec<ImportFile>, _>>()?;
-    let from = arguments.from.as_deref().and_then(Tool::of);
+    let from = arguments.from.as_deref().and_then(|word| word.parse().ok());
     let options = ImportOptions { from, zones: arguments.zone.clone(), opens_files: true };
     let mut imported = dynflare_import::import(&files, &options)
         .map_err(|(index, error)| import_error(&arguments.files[index], &error))?;

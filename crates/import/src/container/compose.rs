@@ -35,7 +35,7 @@ pub(super) fn is_file(text: &str) -> bool {
 
 /// Reads a file that begins after the line `start`. `outer` has priority over the variables in its `.env`.
 pub(super) fn read(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     (text, start): (&str, usize),
     outer: KnownVariables,
     depth: usize,
@@ -92,7 +92,7 @@ pub(super) fn read(
 }
 
 /// Opens the file that a setting names. If it cannot be read, this is reported.
-fn open(draft: &mut ImportDraft<'_>, path: &NamedScalar, is_required: bool) -> Option<(usize, Rc<str>)> {
+fn open(draft: &mut ImportDraft, path: &NamedScalar, is_required: bool) -> Option<(usize, Rc<str>)> {
     let file = draft.files.open(path.line, &path.text);
     if let Some(error) =
         file.as_ref().err().filter(|error| is_required || error.kind() != ErrorKind::NotFound)
@@ -117,7 +117,7 @@ fn text_of(node: &Node, key: &str, label: &str) -> Option<NamedScalar> {
 
 /// The containers of an item of `include`.
 fn include(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     item: &Node,
     known: &Rc<KnownVariables>,
     depth: usize,
@@ -154,7 +154,7 @@ fn services(documents: &[Node]) -> Services {
 
 /// The entries of a service, after those of the services that it extends.
 fn extended(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     container: &mut Container,
     (all, name): (&Services, &str),
     depth: usize,
@@ -178,8 +178,8 @@ fn extended(
     };
     let others = of_file.as_ref().unwrap_or(all);
     if depth == MAX_DEPTH || !others.contains_key(&base.text) {
-        let reason = "cannot find the service that this one extends".to_owned();
-        container.remarks.push((ImportRemark::Lost, NamedScalar::new("extends", *line, ""), reason));
+        let reason = "cannot find the service that this one extends";
+        container.remarks.extend(ImportRemark::Lost.finding("extends", *line, reason));
         return Ok(own.to_vec());
     }
     Ok([extended(draft, container, (others, &base.text), depth + 1)?.as_slice(), own].concat())
@@ -191,12 +191,8 @@ fn without_reset(entries: Vec<NodeEntry>) -> Vec<NodeEntry> {
     let last_resets: BTreeMap<String, usize> =
         resets.filter_map(|(at, entry)| Some((entry.node.scalar()?, at))).collect();
     let applies = |at: &usize, key: &str| key != RESET && last_resets.get(key).is_none_or(|reset| reset < at);
-    entries
-        .into_iter()
-        .enumerate()
-        .filter(|(at, entry)| applies(at, &entry.key))
-        .map(|(_, entry)| entry)
-        .collect()
+    let kept = entries.into_iter().enumerate().filter(|(at, entry)| applies(at, &entry.key));
+    kept.map(|(_, entry)| entry).collect()
 }
 
 /// Adds an entry of a service. `secrets` are the definitions at the top level.
@@ -232,11 +228,8 @@ fn add_entry(
         "volumes" => {
             for item in node.items() {
                 let long_syntax = || Some(format!("{}:{}", text(item, "source")?, text(item, "target")?));
-                container.set(NamedScalar::new(
-                    key,
-                    item.line,
-                    &item.scalar().or_else(long_syntax).unwrap_or_default(),
-                ));
+                let volume = item.scalar().or_else(long_syntax).unwrap_or_default();
+                container.set(NamedScalar::new(key, item.line, &volume));
             }
         }
         "profiles" if !node.is_empty() => {
@@ -246,11 +239,7 @@ fn add_entry(
             if !node.items().into_iter().filter_map(Node::scalar).any(is_active) {
                 let reason = "Compose only starts this service with `--profile`; if you use it, set COMPOSE_PROFILES in \
                               `.env`, otherwise remove its records";
-                container.remarks.push((
-                    ImportRemark::Uncertain,
-                    NamedScalar::new(key, *line, ""),
-                    reason.to_owned(),
-                ));
+                container.remarks.extend(ImportRemark::Uncertain.finding(key, *line, reason));
             }
         }
         "deploy" => container
@@ -277,33 +266,23 @@ fn add_environment(container: &mut Container, node: &Node) -> Result<(), ImportE
         {
             let reason =
                 "Compose writes this number differently, such as `01` as `1`; put the right value in quotes";
-            container.remarks.push((
-                ImportRemark::Uncertain,
-                NamedScalar::new(key, *line, ""),
-                reason.to_owned(),
-            ));
+            container.remarks.extend(ImportRemark::Uncertain.finding(key, *line, reason));
         }
         let text = match node.scalar() {
             Some(name) if key == RESET => format!("{name}="),
             Some(text) => format!("{key}={text}"),
             None if node.is_empty() => key.clone(),
             None => {
-                return Err(ImportError::at_line(
-                    *line,
-                    format!("the variable `{key}` must be a single value"),
-                ));
+                let message = format!("the variable `{key}` must be a single value");
+                return Err(ImportError::at_line(*line, message));
             }
         };
         container.add_variable(&NamedScalar::new("environment", *line, &text));
     }
     for item in node.items().into_iter().filter(|_| matches!(node.value, NodeValue::List(_))) {
-        let error =
-            || ImportError::at_line(item.line, "`environment` must contain entries such as NAME=value");
-        container.add_variable(&NamedScalar::new(
-            "environment",
-            item.line,
-            &item.scalar().ok_or_else(error)?,
-        ));
+        let message = "`environment` must contain entries such as NAME=value";
+        let text = item.scalar().ok_or_else(|| ImportError::at_line(item.line, message))?;
+        container.add_variable(&NamedScalar::new("environment", item.line, &text));
     }
     Ok(())
 }

@@ -30,11 +30,7 @@ fn arguments(words: &[ShellWord]) -> Option<&[ShellWord]> {
 }
 
 /// Reads a script that begins after a line. Its other commands are reported.
-pub(super) fn read(
-    draft: &mut ImportDraft<'_>,
-    script: (&str, usize),
-    known: KnownVariables,
-) -> Vec<Container> {
+pub(super) fn read(draft: &mut ImportDraft, script: (&str, usize), known: KnownVariables) -> Vec<Container> {
     let mut containers = Vec::new();
     for line in expanded_lines(script, known) {
         for words in shell::commands(&line) {

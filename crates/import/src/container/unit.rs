@@ -21,11 +21,7 @@ const UNSUPPORTED: &[&str] = &[
 ];
 
 /// Reads the current file, whose lines begin after `start`.
-pub(super) fn read(
-    draft: &mut ImportDraft<'_>,
-    text: &str,
-    start: usize,
-) -> Result<Vec<Container>, ImportError> {
+pub(super) fn read(draft: &mut ImportDraft, text: &str, start: usize) -> Result<Vec<Container>, ImportError> {
     let path = draft.files.list[draft.file].path.clone();
     if draft.files.exists(Path::new(&format!("{}.d", path.display()))) {
         let reason =
@@ -64,16 +60,11 @@ pub(super) fn read(
     }
     // systemd replaces the variables of the service in the command that starts the container.
     let known = Rc::new(known_variables(&service.variables(draft)?.0));
-    for (remark, label, reason) in service.remarks {
-        draft.report(remark, &label, reason);
-    }
+    draft.report_all(service.remarks);
     let mut containers = Vec::new();
     for command in &commands {
-        containers.extend(run::read(
-            draft,
-            (&command.text, command.line - 1),
-            KnownVariables::within(&known),
-        ));
+        let script = (command.text.as_str(), command.line - 1);
+        containers.extend(run::read(draft, script, KnownVariables::within(&known)));
     }
     if !of_container.is_empty() {
         let mut container = Container { known, ..Container::default() };
@@ -93,10 +84,8 @@ fn add_setting(container: &mut Container, setting: &NamedScalar) -> Result<(), I
     let words = || {
         let words = quoted_words(&setting.text, true);
         let words = words.ok_or_else(|| ImportError::at_line(setting.line, "a closing quote is missing"))?;
-        Ok(words
-            .iter()
-            .map(|word| ShellWord { text: known.expand(word), line: setting.line })
-            .collect::<Vec<_>>())
+        let expand = |word: &String| ShellWord { text: known.expand(word), line: setting.line };
+        Ok(words.iter().map(expand).collect::<Vec<_>>())
     };
     match (setting.key.as_str(), setting.text.is_empty()) {
         ("Environment", true) => container.environment.clear(),

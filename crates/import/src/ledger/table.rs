@@ -152,13 +152,7 @@ impl SettingTable {
     }
 
     /// A single value. An unknown one is reported with this remark, and a list or table is an error.
-    fn single(
-        &self,
-        setting: &Setting,
-        (node, line): (&Node, usize),
-        remark: ImportRemark,
-    ) -> Option<NamedScalar> {
-        let name = &setting.name;
+    fn single(&self, name: &str, node: &Node, line: usize, remark: ImportRemark) -> Option<NamedScalar> {
         match &node.value {
             NodeValue::Indirect(value) => self.ledger.report(remark, name, line, &value.unknown_reason()),
             NodeValue::List(_) | NodeValue::Map(_) => {
@@ -172,13 +166,13 @@ impl SettingTable {
     /// A single value.
     pub(crate) fn scalar(&self, key: &str) -> Option<NamedScalar> {
         let setting = self.read(key)?;
-        self.single(setting, (&setting.entry.node, setting.entry.line), ImportRemark::Lost)
+        self.single(&setting.name, &setting.entry.node, setting.entry.line, ImportRemark::Lost)
     }
 
     /// A single value that affects neither records nor addresses.
     pub(crate) fn harmless(&self, key: &str) -> Option<NamedScalar> {
         let setting = self.read(key)?;
-        self.single(setting, (&setting.entry.node, setting.entry.line), ImportRemark::Ignored)
+        self.single(&setting.name, &setting.entry.node, setting.entry.line, ImportRemark::Ignored)
     }
 
     /// A single value without which the import fails.
@@ -211,10 +205,8 @@ impl SettingTable {
     pub(crate) fn choice<T: Copy>(&self, key: &str, words: &[(&str, T)]) -> Option<T> {
         let expected: Vec<String> = words.iter().map(|(word, _)| format!("`{word}`")).collect();
         self.parsed((key, words[0].1), &expected.join(" or "), |scalar| {
-            words
-                .iter()
-                .find(|(word, _)| word.eq_ignore_ascii_case(&scalar.text))
-                .map(|(_, meaning)| *meaning)
+            let row = words.iter().find(|(word, _)| word.eq_ignore_ascii_case(&scalar.text));
+            row.map(|(_, meaning)| *meaning)
         })
     }
 
@@ -232,7 +224,7 @@ impl SettingTable {
     pub(crate) fn list(&self, key: &str) -> Vec<NamedScalar> {
         let Some(setting) = self.read(key) else { return Vec::new() };
         let items = setting.entry.node.items().into_iter().filter(|item| !item.is_empty());
-        items.filter_map(|item| self.single(setting, (item, item.line), ImportRemark::Lost)).collect()
+        items.filter_map(|item| self.single(&setting.name, item, item.line, ImportRemark::Lost)).collect()
     }
 
     /// The items of a list of any values.
@@ -277,6 +269,16 @@ impl SettingTable {
             None => DraftValue::Absent(format!("the path in `{}`", file.scalar.key)),
         };
         Some(ImportedCredential { value, ..file })
+    }
+
+    /// The values of these keys, as the options of a record with the same keys.
+    pub(crate) fn options(&self, keys: &[&'static str]) -> Vec<(&'static str, NamedScalar)> {
+        keys.iter().filter_map(|key| Some((*key, self.scalar(key)?))).collect()
+    }
+
+    /// The credentials with these keys, each as in [`Self::credential_or_file`].
+    pub(crate) fn credentials_or_files(&self, keys: &[&str]) -> ImportedCredentials {
+        keys.iter().filter_map(|key| Some(((*key).to_owned(), self.credential_or_file(key)?))).collect()
     }
 
     /// The credentials with these keys.

@@ -4,7 +4,7 @@
 //! Sources: <https://ddclient.net/protocols.html>, the changelog of ddclient, the sample files of
 //! distributions, and configurations that users have published.
 
-use super::{HETZNER, MappingRow, NO_API, SHUT_DOWN, SITELUTIONS, TWODNS, none, noted, row};
+use super::{FREEDNS, HETZNER, MappingRow, NO_API, SHUT_DOWN, SITELUTIONS, TWODNS, none, noted, row};
 
 const LOGIN: &[(&str, &str)] = &[("username", "{login}"), ("password", "{password}")];
 /// `record` is the host if that is a number.
@@ -37,10 +37,7 @@ pub(super) const ROWS: &[MappingRow] = &[
         "this protocol only sends mail; to get mail about changes, add a `[notify.NAME]` table with `type = \"mail\"`",
     ),
     row("enom", "enom", &[("password", "{password}")]),
-    noted(
-        row("freedns", "freedns", &[("token", "{token}")]),
-        "FreeDNS needs the token from the name's update URL instead of a user name and password",
-    ),
+    noted(row("freedns", "freedns", &[("token", "{token}")]), FREEDNS),
     row("freemyip", "freemyip", &[("token", "{password}")]),
     row("gandi", "gandi", &[("token", "{password}")]),
     row("godaddy", "godaddy", &[("api_key", "{login}"), ("api_secret", "{password}")]),

@@ -3,7 +3,7 @@
 //! Sources: the manual inadyn.conf(5) and the project's website. Some plugins expect a token in `username`,
 //! others in `password`.
 
-use super::{MappingRow, NO_API, SHUT_DOWN, SITELUTIONS, TWODNS, none, noted, row};
+use super::{DDNSS, FREEDNS, MappingRow, NO_API, SHUT_DOWN, SITELUTIONS, TWODNS, none, noted, row};
 
 const LOGIN: &[(&str, &str)] = &[("username", "{username}"), ("password", "{password}")];
 
@@ -19,10 +19,7 @@ pub(super) const ROWS: &[MappingRow] = &[
         "dyndns2",
         &[("server", "{ddns-server}"), ("username", "{username}"), ("password", "{password}")],
     ),
-    noted(
-        row("ddnss.de", "ddnss", &[("key", "{key}")]),
-        "DDNSS.de needs the update key from its website instead of a user name and password",
-    ),
+    noted(row("ddnss.de", "ddnss", &[("key", "{key}")]), DDNSS),
     row("desec.io", "desec-dyndns", &[("token", "{password}")]),
     row("dedyn.io", "desec-dyndns", &[("token", "{password}")]),
     none("dhis.org", NO_API),
@@ -52,10 +49,7 @@ pub(super) const ROWS: &[MappingRow] = &[
     row("dynv6.com", "dynv6", &[("token", "{password}")]),
     row("ipv4.dynv6.com", "dynv6", &[("token", "{username}")]),
     row("easydns.com", "easydns-dyndns", &[("username", "{username}"), ("token", "{password}")]),
-    noted(
-        row("freedns.afraid.org", "freedns", &[("token", "{token}")]),
-        "FreeDNS needs the token from the name's update URL instead of a user name and password",
-    ),
+    noted(row("freedns.afraid.org", "freedns", &[("token", "{token}")]), FREEDNS),
     row("freemyip.com", "freemyip", &[("token", "{password}")]),
     row("freemyip.com", "freemyip", &[("token", "{username}")]),
     none("gira.de", NO_API),

@@ -2,7 +2,7 @@
 //!
 //! Source: the documentation of each program.
 
-use super::{HETZNER, MappingRow, NO_API, SHUT_DOWN, none, noted, row};
+use super::{DDNSS, HETZNER, MappingRow, NO_API, SHUT_DOWN, none, noted, row};
 
 const LOGIN: &[(&str, &str)] = &[("username", "{username}"), ("password", "{password}")];
 const TOKEN: &[(&str, &str)] = &[("token", "{token}")];
@@ -20,10 +20,7 @@ pub(super) const DDNS_UPDATER: &[MappingRow] = &[
     row("cloudflare", "cloudflare", TOKEN),
     row("cloudflare", "cloudflare", &[("email", "{email}"), ("key", "{key}")]),
     row("dd24", "keysystems", &[("password", "{password}")]),
-    noted(
-        row("ddnss", "ddnss", &[("key", "{update_key}")]),
-        "DDNSS.de needs the update key from its website instead of a user name and password",
-    ),
+    noted(row("ddnss", "ddnss", &[("key", "{update_key}")]), DDNSS),
     row("desec", "desec", TOKEN),
     row("digitalocean", "digitalocean", TOKEN),
     row("dnsomatic", "dnsomatic", LOGIN),

@@ -3,7 +3,7 @@
 //! Source: the documentation of `OpenWrt` (<https://openwrt.org/docs/guide-user/services/ddns/client>) and
 //! configurations that users have published.
 
-use super::{MappingRow, SHUT_DOWN, TWODNS, none, noted, row};
+use super::{FREEDNS, MappingRow, SHUT_DOWN, TWODNS, none, noted, row};
 
 const LOGIN: &[(&str, &str)] = &[("username", "{username}"), ("password", "{password}")];
 const TOKEN: &[(&str, &str)] = &[("token", "{password}")];
@@ -50,6 +50,3 @@ pub(super) const ROWS: &[MappingRow] = &[
     row("ydns.io", "ydns", LOGIN),
     row("zoneedit.com", "zoneedit", &[("username", "{username}"), ("token", "{password}")]),
 ];
-
-const FREEDNS: &str =
-    "FreeDNS needs the token from the name's update URL instead of a user name and password";

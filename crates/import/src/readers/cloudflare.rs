@@ -1,14 +1,15 @@
 //! Reads the variables of favonia's cloudflare-ddns, and those of timothymiller's, which are mostly the same.
 
-use super::expression::{self, SubdomainMatchMode};
-use super::reasons::LOG;
-use crate::draft::{AddressSource, DraftEntry, DraftNotificationTarget, Families, ImportDraft, Switch};
+use super::expression;
+use super::reasons::{FAMILY_OF_REQUESTS, LOG};
+use crate::draft::{AddressSource, DraftEntry, Families, ImportDraft};
 use crate::finding::ImportRemark::{Changed, Ignored, Lost, Needless};
 use crate::ledger::{KnownSettings, SettingTable};
 use crate::mapping;
 use crate::record::{ImportedRecord, ImportedZone};
 use crate::shoutrrr;
 use crate::source;
+use crate::target::DraftTarget;
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
 
@@ -50,7 +51,7 @@ const KNOWN: KnownSettings = &[
 ];
 
 /// Reads the variables of one container.
-pub(super) fn read_variables(draft: &mut ImportDraft<'_>, variables: &SettingTable) -> KnownSettings {
+pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) -> KnownSettings {
     read_times(draft, variables);
     read_notifications(draft, variables);
     let names = [("DOMAINS", Families::Both), ("IP4_DOMAINS", Families::V4), ("IP6_DOMAINS", Families::V6)];
@@ -75,7 +76,7 @@ pub(super) fn read_variables(draft: &mut ImportDraft<'_>, variables: &SettingTab
         // Older versions of favonia's program have the names with `POLICY`.
         let [older, newer] = ["POLICY", "PROVIDER"]
             .map(|end| draft.source_setting(family, variables, &format!("{prefix}_{end}")));
-        newer.or(older).is_none_or(|scalar| add_address_source(draft, family, &scalar) == Switch::On)
+        newer.or(older).is_none_or(|scalar| add_address_source(draft, family, &scalar))
     });
     let proxied = variables.scalar("PROXIED");
     let options = [
@@ -84,9 +85,7 @@ pub(super) fn read_variables(draft: &mut ImportDraft<'_>, variables: &SettingTab
         ("on_stop", variables.enabled("DELETE_ON_STOP").map(|label| label.with_text("delete"))),
     ];
     for (list, families) in &lists {
-        let Some(families) =
-            Families::from_switches((v4 && families.v4()).into(), (v6 && families.v6()).into())
-        else {
+        let Some(families) = Families::from_switches(v4 && families.v4(), v6 && families.v6()) else {
             draft.report_lost(list, "this address family is disabled, so these names are not imported");
             continue;
         };
@@ -119,13 +118,10 @@ pub(super) fn read_variables(draft: &mut ImportDraft<'_>, variables: &SettingTab
 }
 
 /// Evaluates a condition for this name; the result is `true` or `false` as text.
-fn condition_of(draft: &mut ImportDraft<'_>, condition: &NamedScalar, name: &str) -> Option<NamedScalar> {
-    let sub = if draft.tool == Tool::Timothymiller {
-        SubdomainMatchMode::BelowOrEqual
-    } else {
-        SubdomainMatchMode::Below
-    };
-    let is_true = expression::is_true(&condition.text, name, sub).or_else(|| condition.as_bool());
+fn condition_of(draft: &mut ImportDraft, condition: &NamedScalar, name: &str) -> Option<NamedScalar> {
+    let has_inclusive_sub = draft.tool == Tool::Timothymiller;
+    let is_true =
+        expression::is_true(&condition.text, name, has_inclusive_sub).or_else(|| condition.as_bool());
     if is_true.is_none() {
         draft.report_lost(condition, "expected true, false or a condition such as `is(www.example.org)`");
     }
@@ -133,30 +129,23 @@ fn condition_of(draft: &mut ImportDraft<'_>, condition: &NamedScalar, name: &str
 }
 
 /// Splits a list of names at commas, except inside `{…}`.
-fn split(text: &str) -> Vec<String> {
-    let mut list = Vec::new();
-    let (mut one, mut depth) = (String::new(), 0_usize);
-    for c in text.chars() {
+fn split(text: &str) -> impl Iterator<Item = &str> {
+    let mut depth = 0_usize;
+    let is_separator = move |c: char| {
         match c {
             '{' | '[' => depth += 1,
             '}' | ']' => depth = depth.saturating_sub(1),
-            ',' | '\n' if depth == 0 => {
-                list.push(std::mem::take(&mut one));
-                continue;
-            }
             _ => {}
         }
-        one.push(c);
-    }
-    list.push(one);
-    list.retain(|one| !one.trim().is_empty());
-    list
+        matches!(c, ',' | '\n') && depth == 0
+    };
+    text.split(is_separator).filter(|entry| !entry.trim().is_empty())
 }
 
 /// The host parts of `{hostid6=[::1,mac(00-00-5e-00-53-01)]}`.
 ///
 /// `None` if the attribute is unknown. The IPv6 address of the name is then unknown too.
-fn host_ids(draft: &mut ImportDraft<'_>, scalar: &NamedScalar, attributes: &str) -> Option<Vec<String>> {
+fn host_ids(draft: &mut ImportDraft, scalar: &NamedScalar, attributes: &str) -> Option<Vec<String>> {
     let inside = attributes.trim().trim_end_matches('}').trim();
     let Some(value) =
         inside.strip_prefix("hostid6").map(str::trim_start).and_then(|rest| rest.strip_prefix('='))
@@ -173,20 +162,16 @@ fn host_ids(draft: &mut ImportDraft<'_>, scalar: &NamedScalar, attributes: &str)
 }
 
 /// Adds the address source of a family. Returns whether the family is enabled.
-pub(super) fn add_address_source(
-    draft: &mut ImportDraft<'_>,
-    families: Families,
-    scalar: &NamedScalar,
-) -> Switch {
+pub(super) fn add_address_source(draft: &mut ImportDraft, families: Families, scalar: &NamedScalar) -> bool {
     let (kind, rest) = scalar.text.split_once(':').unwrap_or((&scalar.text, ""));
     let source = match kind.trim() {
-        "none" | "unmanaged" => return Switch::Off,
+        "none" | "unmanaged" => return false,
         "static.empty" => {
             draft.report_lost(
                 scalar,
                 "not supported; to delete records when there is no address, set `on_no_address = \"delete\"`",
             );
-            return Switch::Off;
+            return false;
         }
         "cloudflare.trace" | "cloudflare" | "" => AddressSource::Public("Cloudflare".to_owned()),
         "cloudflare.doh" => AddressSource::Public("Cloudflare's DNS".to_owned()),
@@ -196,28 +181,19 @@ pub(super) fn add_address_source(
         "url" => source::classify_url(rest.trim()),
         "url.via4" if families == Families::V4 => source::classify_url(rest.trim()),
         "url.via6" if families == Families::V6 => source::classify_url(rest.trim()),
-        "url.via4" | "url.via6" => {
-            draft.report_lost(
-                scalar,
-                "Dynflare always asks for IPv4 addresses over IPv4 and for IPv6 addresses over IPv6",
-            );
-            AddressSource::Unsupported
-        }
+        "url.via4" | "url.via6" => draft.unsupported_source(scalar, FAMILY_OF_REQUESTS),
         "static" | "literal" => {
             let bare: Vec<&str> = rest.split(',').filter_map(|one| one.trim().split('/').next()).collect();
             AddressSource::Custom(format!("static:{}", bare.join(",")))
         }
         "file" => AddressSource::Custom(format!("file:{}", rest.trim())),
-        _ => {
-            draft.report_lost(scalar, "unknown address source");
-            AddressSource::Unsupported
-        }
+        _ => draft.unsupported_source(scalar, "unknown address source"),
     };
     draft.add_source(families, source, scalar);
-    Switch::On
+    true
 }
 
-fn read_times(draft: &mut ImportDraft<'_>, variables: &SettingTable) {
+fn read_times(draft: &mut ImportDraft, variables: &SettingTable) {
     if let Some(scalar) = variables.harmless("UPDATE_CRON") {
         crate::time::set_schedule(draft, &scalar);
     }
@@ -225,20 +201,18 @@ fn read_times(draft: &mut ImportDraft<'_>, variables: &SettingTable) {
     if draft.settings.iter().any(|setting| setting.key == "schedule")
         && let Some(zone) = variables.harmless("TZ")
     {
-        draft.set("schedule_timezone", crate::render::quoted(&zone.text), &zone);
+        draft.set("schedule_timezone", &zone.text, &zone);
     }
     if let Some(scalar) = variables.harmless("DETECTION_TIMEOUT") {
         match crate::time::parse_seconds(&scalar.text).filter(|seconds| (1..=300).contains(seconds)) {
-            Some(seconds) => {
-                draft.set("deadline", format!("\"{}\"", crate::time::format_duration(seconds)), &scalar);
-            }
+            Some(seconds) => draft.set("deadline", crate::time::format_duration(seconds), &scalar),
             None => draft.report_ignored(&scalar, "`deadline` must be between 1 second and 5 minutes"),
         }
     }
 }
 
 /// Reads monitoring pings and notification targets.
-fn read_notifications(draft: &mut ImportDraft<'_>, variables: &SettingTable) {
+fn read_notifications(draft: &mut ImportDraft, variables: &SettingTable) {
     for (name, kind) in [("HEALTHCHECKS", "healthchecks"), ("UPTIMEKUMA", "kuma")] {
         if let Some(url) = variables.harmless(name) {
             add_ping_target(draft, kind, &url);
@@ -254,13 +228,7 @@ fn read_notifications(draft: &mut ImportDraft<'_>, variables: &SettingTable) {
 }
 
 /// Adds a target that is pinged.
-pub(super) fn add_ping_target(draft: &mut ImportDraft<'_>, kind: &'static str, url: &NamedScalar) {
-    let (entries, line) = (vec![DraftEntry::secret("ping_url", &url.text, url.line)], url.line);
-    draft.add_notification_target(DraftNotificationTarget {
-        kind,
-        entries,
-        toml_values: Vec::new(),
-        line,
-        file: 0,
-    });
+pub(super) fn add_ping_target(draft: &mut ImportDraft, kind: &'static str, url: &NamedScalar) {
+    let entries = vec![DraftEntry::secret("ping_url", &url.text, url.line)];
+    draft.add_target(url.line, DraftTarget { entries, ..DraftTarget::new(kind) });
 }

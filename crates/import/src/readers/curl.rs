@@ -156,7 +156,7 @@ pub(crate) fn is_script(text: &str) -> bool {
 }
 
 /// Reads the file.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSettings, ImportError> {
+pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
     let lines = expanded_lines((text, 0), KnownVariables::default());
     let is_service = |word: &ShellWord| {
         let is_update =
@@ -188,7 +188,7 @@ pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSetti
 }
 
 /// Adds the records of a request. `asks_service` says whether the script asks a public service for its address.
-fn add_request(draft: &mut ImportDraft<'_>, label: &NamedScalar, request: Request, asks_service: bool) {
+fn add_request(draft: &mut ImportDraft, label: &NamedScalar, request: Request, asks_service: bool) {
     let credential = |(key, text): &(&str, String)| {
         ((*key).to_owned(), ImportedCredential { value: value_of_expanded(text), scalar: label.clone() })
     };
@@ -223,7 +223,7 @@ fn add_request(draft: &mut ImportDraft<'_>, label: &NamedScalar, request: Reques
     note_unread(draft, request.others);
 }
 
-fn note_unread(draft: &ImportDraft<'_>, options: impl IntoIterator<Item = NamedScalar>) {
+fn note_unread(draft: &ImportDraft, options: impl IntoIterator<Item = NamedScalar>) {
     for option in options {
         draft.ledger.note_unread(option.into());
     }
@@ -231,7 +231,7 @@ fn note_unread(draft: &ImportDraft<'_>, options: impl IntoIterator<Item = NamedS
 
 /// Adds the record of a request to Cloudflare, whose body is JSON.
 fn add_cloudflare_record(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     label: &NamedScalar,
     (body, credentials): (&str, &ImportedCredentials),
     asks_service: bool,
@@ -248,8 +248,7 @@ fn add_cloudflare_record(
         Some(_) => update_url::add_address(draft, label, "$", asks_service),
         None => {}
     }
-    let options =
-        ["ttl", "proxied", "comment"].into_iter().filter_map(|key| Some((key, keys.scalar(key)?))).collect();
+    let options = keys.options(&["ttl", "proxied", "comment"]);
     let (name, families) =
         (keys.scalar("name"), keys.choice("type", &[("A", Families::V4), ("AAAA", Families::V6)]));
     let account = mapping::account(draft, &label.with_text("cloudflare"), credentials);

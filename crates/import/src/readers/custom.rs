@@ -3,12 +3,13 @@
 use crate::draft::{DraftEntry, ImportDraft};
 use crate::ledger::ImportedCredentials;
 use crate::mapping;
-use crate::redaction::{self, PlaceholderStyle};
-use crate::render::quoted;
+use crate::redaction::{PlaceholderStyle, Redactor};
 use crate::tree::NamedScalar;
 use crate::url;
+use crate::value::replace_placeholders;
 use dynflare_provider::registry::{self, FieldVisibility};
 use dynflare_provider::{custom_api, update_url};
+use toml_edit::Value;
 
 /// The default script of the dyndns2 protocol (<https://help.dyn.com/remote-access-api/perform-update/>).
 const SCRIPT: &str = "/nic/update";
@@ -16,7 +17,7 @@ const SCRIPT: &str = "/nic/update";
 /// Creates an account for a server that uses the dyndns2 protocol or a similar one. `path` is only used for unknown
 /// servers, and has the placeholders of inadyn. The credentials are `login` and `password`.
 pub(super) fn account_of_server(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     scalar: &NamedScalar,
     (server, path): (&str, Option<&str>),
     credentials: &ImportedCredentials,
@@ -44,7 +45,7 @@ pub(super) fn account_of_server(
 
 /// Creates an account for a server with another path or its own query parameters.
 fn get(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     scalar: &NamedScalar,
     (host, path, query): (&str, &str, &str),
     credentials: &ImportedCredentials,
@@ -53,28 +54,23 @@ fn get(
     let path = placed(path, &mut used);
     let address = format!("https://{host}{path}");
     let query = if query.is_empty() { String::new() } else { format!("?{}", placed(query, &mut used)) };
-    let Some(split) = redaction::extract_url_secrets(&format!("{address}{query}"), PlaceholderStyle::Get)
-    else {
-        draft.report_lost(
-            scalar,
-            "the URL must not contain a user name and password; set `username` and `password` instead",
-        );
+    let mut redactor = Redactor::new(PlaceholderStyle::Get);
+    let Some(url) = redactor.redact_url(&format!("{address}{query}")) else {
+        let reason =
+            "the URL must not contain a user name and password; set `username` and `password` instead";
+        draft.report_lost(scalar, reason);
         return None;
     };
-    let (address, query) = split.text.split_once('?').unwrap_or((&split.text, ""));
-    let mut verbatim = vec!["like = \"dyndns2\"".to_owned(), format!("url = {}", quoted(address))];
+    let (address, query) = url.split_once('?').unwrap_or((&url, ""));
+    let mut values = vec![("like", "dyndns2".into()), ("url", address.into())];
     if !query.is_empty() {
-        let render_pair = |pair: &str| {
-            let (key, value) = pair.split_once('=').unwrap_or((pair, ""));
-            format!("[{}, {}]", quoted(key), quoted(value))
-        };
-        let pairs: Vec<String> = query.split('&').map(render_pair).collect();
-        verbatim.push(format!("query = [{}]", pairs.join(", ")));
+        let pairs = query.split('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
+        values.push(("query", pairs.map(|(key, value)| Value::from_iter([key, value])).collect()));
     }
     if !used.contains(&"password") {
         used.extend(["username", "password"]);
     } else if !query.is_empty() {
-        verbatim.push("basic = \"\"".to_owned());
+        values.push(("basic", "".into()));
     }
     let mut entries = Vec::new();
     for (key, visibility) in [("username", FieldVisibility::Plain), ("password", FieldVisibility::Secret)] {
@@ -88,108 +84,84 @@ fn get(
         let (value, line) = (credential.value.clone(), credential.scalar.line);
         entries.push(DraftEntry { key: format!("credentials.{key}"), value, visibility, line });
     }
-    let secret = |(key, value): &(String, String)| {
-        DraftEntry::secret(&format!("credentials.{key}"), value, scalar.line)
-    };
-    entries.extend(split.secrets.iter().map(secret));
+    entries.extend(redactor.into_entries("credentials", scalar.line));
     draft.report_changed(scalar, "responses are read as in the dyndns2 protocol; if the server uses different ones, see https://github.com/dynflare/dynflare/blob/main/docs/guide/own-provider.md");
-    Some(draft.add_account((&update_url::OWN, scalar.line), verbatim, entries))
+    Some(draft.add_account((&update_url::OWN, scalar.line), values, entries))
 }
 
 /// Converts placeholders of inadyn, such as `%h`, to those of Dynflare.
 fn placed(value: &str, used: &mut Vec<&'static str>) -> String {
-    let mut out = String::new();
-    let mut rest = value;
-    while let Some(at) = rest.find('%') {
-        out.push_str(&rest[..at]);
-        let (word, known) = match rest[at + 1..].chars().next() {
-            Some('h') => ("{fqdn}", None),
-            Some('i') => ("{ip}", None),
-            Some('u') => ("{username}", Some("username")),
-            Some('p') => ("{password}", Some("password")),
-            Some('%') => ("%", None),
+    let mut converted = String::new();
+    let mut characters = value.chars().peekable();
+    while let Some(character) = characters.next() {
+        let letter = characters.next_if(|letter| character == '%' && "hiup%".contains(*letter));
+        let name = match letter {
+            Some('h') => "fqdn",
+            Some('i') => "ip",
+            Some('u') => "username",
+            Some('p') => "password",
             Some(_) | None => {
-                out.push('%');
-                rest = &rest[at + 1..];
+                converted.push(character);
                 continue;
             }
         };
-        used.extend(known);
-        out.push_str(word);
-        rest = &rest[at + 2..];
+        used.push(name);
+        converted.extend(["{", name, "}"]);
     }
-    out.push_str(rest);
-    out
+    converted
 }
 
-/// An HTTP API that receives the address in the URL or in the body.
-pub(super) struct ImportedHttpRequest<'a> {
-    /// The URL, with Dynflare's placeholders.
-    pub(super) url: &'a str,
-    /// The body, with Dynflare's placeholders.
-    pub(super) body: Option<&'a str>,
-    /// The text that a successful response contains.
-    pub(super) success_text: Option<&'a str>,
-    /// The HTTP method.
-    pub(super) method: &'a str,
-}
-
-/// Creates an account of `type = "http"`. If that is not possible, reports why and returns `None`.
+/// Creates an account of `type = "http"`. URL and body have Dynflare's placeholders, and a request with a body uses POST.
+/// A successful response contains `success_text`. If that is not possible, reports why and returns `None`.
 pub(super) fn http_account(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     scalar: &NamedScalar,
-    request: &ImportedHttpRequest<'_>,
+    (url, body): (&str, Option<&str>),
+    success_text: Option<&str>,
 ) -> Option<usize> {
-    let Some(mut split) = redaction::extract_url_secrets(request.url, PlaceholderStyle::Http) else {
+    let mut redactor = Redactor::new(PlaceholderStyle::Http);
+    let Some(url) = redactor.redact_url(url) else {
         draft.report_lost(scalar, "the URL must not contain a user name and password; add a provider with `type = \"http\"` and put them into `headers`");
         return None;
     };
-    if !split.text.starts_with("http") {
+    if !url.starts_with("http") {
         draft.report_lost(scalar, "the URL must start with https://");
         return None;
     }
-    let body = request
-        .body
-        .map(|body| redaction::extract_body_secrets(body, PlaceholderStyle::Http, &mut split.secrets));
-    let mut verbatim =
-        vec![format!("method = {}", quoted(request.method)), format!("url = {}", quoted(&split.text))];
-    verbatim.extend(body.map(|body| format!("body = {}", quoted(&body))));
-    verbatim.extend(request.success_text.map(|text| format!("contains = {}", quoted(text))));
-    let secret =
-        |(key, value): &(String, String)| DraftEntry::secret(&format!("secrets.{key}"), value, scalar.line);
-    let entries = split.secrets.iter().map(secret).collect();
-    Some(draft.add_account((&custom_api::INFO, scalar.line), verbatim, entries))
+    let method = if body.is_some() { "POST" } else { "GET" };
+    let mut values = vec![("method", method.into()), ("url", url.into())];
+    values.extend(body.map(|body| ("body", redactor.redact_body(body).into())));
+    values.extend(success_text.map(|text| ("contains", text.into())));
+    Some(draft.add_account(
+        (&custom_api::INFO, scalar.line),
+        values,
+        redactor.into_entries("secrets", scalar.line),
+    ))
 }
 
 /// A callback, which several clients support: a URL, and a body for POST, with placeholders for the address
 /// and the name.
-pub(super) struct CallbackSyntax<'a> {
+pub(super) struct CallbackSyntax {
     /// The key of the body in the other program's settings. The URL is always in `id`.
-    pub(super) body_key: &'a str,
+    pub(super) body_key: &'static str,
     /// The placeholders of the other program, and those of Dynflare.
-    pub(super) placeholders: &'a [(&'a str, &'a str)],
+    pub(super) placeholders: [(&'static str, &'static str); 4],
     /// Texts that indicate an unknown placeholder: in the URL, and in the body.
-    pub(super) unknown_markers: (&'a str, &'a str),
+    pub(super) unknown_markers: (&'static str, &'static str),
     /// The syntax of a placeholder, for messages.
-    pub(super) placeholder_syntax: &'a str,
+    pub(super) placeholder_syntax: &'static str,
 }
 
 /// Creates an account of `type = "http"` for a callback. If that is not possible, reports why and returns
 /// `None`.
 pub(super) fn callback(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     scalar: &NamedScalar,
     credentials: &ImportedCredentials,
-    callback: &CallbackSyntax<'_>,
+    callback: &CallbackSyntax,
 ) -> Option<usize> {
     let placed = |key: &str| {
-        let text = credentials.get(key)?.value.literal()?.to_owned();
-        Some(
-            callback
-                .placeholders
-                .iter()
-                .fold(text, |text, (marker, placeholder)| text.replace(marker, placeholder)),
-        )
+        Some(replace_placeholders(credentials.get(key)?.value.literal()?, &callback.placeholders))
     };
     let Some(url) = placed("id") else {
         draft.report_lost(scalar, "the callback has no URL");
@@ -198,16 +170,10 @@ pub(super) fn callback(
     let body = placed(callback.body_key);
     let (in_url, in_body) = callback.unknown_markers;
     if url.contains(in_url) || body.as_deref().unwrap_or_default().contains(in_body) {
-        draft.report_lost(
-            scalar,
-            format!("the callback contains an unknown placeholder (`{}`)", callback.placeholder_syntax),
-        );
+        let reason =
+            format!("the callback contains an unknown placeholder (`{}`)", callback.placeholder_syntax);
+        draft.report_lost(scalar, reason);
         return None;
     }
-    let method = if body.is_some() { "POST" } else { "GET" };
-    http_account(
-        draft,
-        scalar,
-        &ImportedHttpRequest { url: &url, body: body.as_deref(), success_text: None, method },
-    )
+    http_account(draft, scalar, (&url, body.as_deref()), None)
 }

@@ -9,13 +9,13 @@ mod syntax;
 
 use super::custom;
 use super::reasons::{CERTIFICATES, HTTPS, LOG, RATE, RETRIES, STATE, TIMEOUT};
-use crate::draft::{DraftNotificationTarget, DraftValue, ImportDraft};
+use crate::draft::{DraftValue, ImportDraft};
 use crate::error::ImportError;
 use crate::finding::ImportRemark::{self, Changed, Ignored, Lost, Needless};
 use crate::ledger::{ImportedCredentials, KnownSettings, SettingTable};
 use crate::mapping;
 use crate::record::{ImportedRecord, ImportedZone};
-use crate::render::quoted;
+use crate::target::DraftTarget;
 use crate::tree::{NamedScalar, NodeEntry};
 use crate::zone::shown;
 use crate::{time, url, zone};
@@ -92,7 +92,7 @@ const WITH_ZONE: &[&str] = &[
 const WITH_WILDCARD: &[&str] = &["dyndns1", "dyndns2", "easydns", "woima"];
 
 /// Reads the file.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSettings, ImportError> {
+pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
     let mut lines = Vec::new();
     for line in syntax::lines(text)? {
         let is_name = |word: &NamedScalar| zone::check_absolute(&word.text).is_ok();
@@ -100,22 +100,16 @@ pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSetti
             let reason = "the words after a space are the login and the password; separate hosts with commas";
             draft.report(ImportRemark::Uncertain, last, reason);
         }
-        let login = line
-            .words
-            .iter()
-            .zip(["login", "password"])
-            .map(|(word, key)| NamedScalar::new(key, word.line, &word.text));
-        let entries =
-            line.settings.into_iter().chain(login).map(|scalar| match scalar.key.strip_suffix("_env") {
-                Some(key) => {
-                    NodeEntry::new(key, scalar.line, DraftValue::Reference(format!("env:{}", scalar.text)))
-                }
-                None => scalar.into(),
-            });
-        lines.push((
-            draft.ledger.table(line.hosts.first().map_or(1, |host| host.line), entries.collect()),
-            line.hosts,
-        ));
+        let login = line.words.iter().zip(["login", "password"]);
+        let login = login.map(|(word, key)| NamedScalar::new(key, word.line, &word.text));
+        let entry = |scalar: NamedScalar| match scalar.key.strip_suffix("_env") {
+            Some(key) => {
+                NodeEntry::new(key, scalar.line, DraftValue::Reference(format!("env:{}", scalar.text)))
+            }
+            None => scalar.into(),
+        };
+        let entries = line.settings.into_iter().chain(login).map(entry).collect();
+        lines.push((draft.ledger.table(line.hosts.first().map_or(1, |host| host.line), entries), line.hosts));
     }
     if lines.iter().all(|(_, hosts)| hosts.is_empty()) {
         return Err(ImportError::about_file("the file contains no host names"));
@@ -137,35 +131,24 @@ pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSetti
 }
 
 /// Reads the settings of a line that apply to all hosts.
-fn read_global_settings(draft: &mut ImportDraft<'_>, settings: &SettingTable) {
-    if let Some(scalar) = settings.harmless("daemon") {
-        time::set_interval(draft, time::parse_seconds(&scalar.text), &scalar);
-    }
+fn read_global_settings(draft: &mut ImportDraft, settings: &SettingTable) {
+    time::read_interval(draft, settings.harmless("daemon"));
     if let Some(scalar) = settings.harmless("ssl_ca_file") {
-        draft.set("ca_file", format!("[{}]", quoted(&scalar.text)), &scalar);
+        draft.set("ca_file", toml_edit::Value::from_iter([&scalar.text]), &scalar);
     }
     if let Some(scalar) = settings.scalar("proxy") {
         crate::proxy::set_proxy(draft, &scalar, "http");
     }
     if let Some(scalar) = settings.harmless("postscript") {
-        let words: Vec<String> = scalar.text.split_whitespace().map(quoted).collect();
-        let toml_values =
-            vec![("command", format!("[{}]", words.join(", "))), ("on", "[\"changed\"]".to_owned())];
-        let (entries, line) = (Vec::new(), scalar.line);
-        draft.add_notification_target(DraftNotificationTarget {
-            kind: "program",
-            entries,
-            toml_values,
-            line,
-            file: 0,
-        });
+        let target = DraftTarget::new("program").with_list("command", scalar.text.split_whitespace());
+        draft.add_target(scalar.line, target.with_list("on", ["changed"]));
         draft.report_changed(&scalar, "the program receives the address in $DYNFLARE_TO and all details as JSON on standard input, not as arguments");
     }
 }
 
 /// Reads the hosts of one line with their settings. `last_defaults` are the defaults at the end of the file.
 fn read_hosts(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     (settings, last_defaults): (&SettingTable, &SettingTable),
     hosts: &[NamedScalar],
 ) {
@@ -188,8 +171,8 @@ fn read_hosts(
         };
         let mut name = host.clone();
         // At these providers, ddclient uses only the first label of the name.
-        if let (Some(zone), false) = (own_zone(&word), name.text.contains('.')) {
-            name.text.push_str(zone);
+        if matches!(word.as_str(), "duckdns" | "freemyip") && !name.text.contains('.') {
+            name.text.push_str(if word == "duckdns" { ".duckdns.org" } else { ".freemyip.com" });
         }
         let mut options = Vec::new();
         if WITH_ZONE.contains(&word.as_str()) || word == "porkbun" {
@@ -202,15 +185,6 @@ fn read_hosts(
             draft.add_record(account, record.wildcard());
         }
         draft.add_host(account, record);
-    }
-}
-
-/// The provider's own zone that contains its hosts.
-fn own_zone(word: &str) -> Option<&'static str> {
-    match word {
-        "duckdns" => Some(".duckdns.org"),
-        "freemyip" => Some(".freemyip.com"),
-        _ => None,
     }
 }
 
@@ -228,7 +202,7 @@ fn zone(word: &str, settings: &SettingTable) -> ImportedZone {
 
 /// Creates the account for a protocol.
 fn account(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     protocol: &NamedScalar,
     settings: &SettingTable,
     credentials: &mut ImportedCredentials,

@@ -7,11 +7,11 @@ use super::reasons::{API_ADDRESS, CERTIFICATES, LOG, PATTERNS, STATE};
 use crate::draft::{AddressSource, Families, ImportDraft};
 use crate::error::ImportError;
 use crate::finding::ImportRemark::{self, Ignored, Lost, Needless};
-use crate::ledger::{ImportedCredentials, KnownSettings, SettingTable};
+use crate::ledger::{KnownSettings, SettingTable};
 use crate::mapping;
 use crate::record::{ImportedRecord, ImportedZone};
 use crate::source;
-use crate::tree::{NamedScalar, Node, Syntax};
+use crate::tree::{NamedScalar, Syntax};
 
 const KNOWN: KnownSettings = &[
     ("$schema", Needless, "only the other program uses it"),
@@ -30,8 +30,22 @@ const KNOWN: KnownSettings = &[
     ),
 ];
 
+/// The provider `callback`.
+const CALLBACK: CallbackSyntax = CallbackSyntax {
+    body_key: "token",
+    placeholders: [
+        ("__DOMAIN__", "{name}"),
+        ("__RECORDTYPE__", "{type}"),
+        ("__TTL__", "{ttl}"),
+        ("__IP__", "{ip}"),
+    ],
+    // A body can contain `__` for other reasons.
+    unknown_markers: ("__", "__LINE__"),
+    placeholder_syntax: "__…__",
+};
+
 /// Reads the file, which can contain a list of configurations.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSettings, ImportError> {
+pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
     for node in Syntax::Json.read(text)?.items() {
         read_configuration(draft, &draft.ledger.table_of(node, ""));
     }
@@ -39,7 +53,7 @@ pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSetti
 }
 
 /// Reads the variables of one container. They are named after the keys of the file: `DDNS_IPV4`.
-pub(super) fn read_variables(draft: &mut ImportDraft<'_>, variables: &SettingTable) -> KnownSettings {
+pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) -> KnownSettings {
     let keys = variables.without_prefix("DDNS_");
     if keys.has("ipv4") || keys.has("ipv6") {
         read_configuration(draft, &keys);
@@ -50,7 +64,7 @@ pub(super) fn read_variables(draft: &mut ImportDraft<'_>, variables: &SettingTab
     KNOWN
 }
 
-fn read_configuration(draft: &mut ImportDraft<'_>, keys: &SettingTable) {
+fn read_configuration(draft: &mut ImportDraft, keys: &SettingTable) {
     if let Some(scalar) = keys.harmless("interval") {
         crate::time::set_interval(draft, crate::time::parse_minutes(&scalar.text), &scalar);
     }
@@ -67,14 +81,12 @@ fn read_configuration(draft: &mut ImportDraft<'_>, keys: &SettingTable) {
 }
 
 /// Reads the settings of a provider, whose name is in `key`.
-fn read_provider(draft: &mut ImportDraft<'_>, keys: &SettingTable, key: &str) {
+fn read_provider(draft: &mut ImportDraft, keys: &SettingTable, key: &str) {
     draft.begin_input_section();
     let provider = if keys.has(key) { keys.scalar(key) } else { Some(keys.label(key).with_text("dnspod")) };
     // The token of a callback can be a table, which is sent as JSON.
-    let credential = |key: &str| Some((key.to_owned(), keys.credential_or_file(key)?));
-    let credentials = ["id", "token"].into_iter().filter_map(credential).collect();
-    let mut options: Vec<(&'static str, NamedScalar)> =
-        keys.scalar("ttl").map(|scalar| ("ttl", scalar)).into_iter().collect();
+    let credentials = keys.credentials_or_files(&["id", "token"]);
+    let mut options = keys.options(&["ttl"]);
     // Keys that belong to a provider can also be outside of `extra`.
     let extra = keys.table("extra");
     for key in ["proxied", "comment"] {
@@ -94,7 +106,7 @@ fn read_provider(draft: &mut ImportDraft<'_>, keys: &SettingTable, key: &str) {
         draft.report_changed(scalar, "only the first entry of this list is used");
     }
     let account = provider.and_then(|provider| match provider.text.as_str() {
-        "callback" => callback(draft, &provider, &credentials),
+        "callback" => custom::callback(draft, &provider, &credentials, &CALLBACK),
         _ => mapping::account(draft, &provider, &credentials),
     });
     for (key, index, families) in [("ipv4", "index4", Families::V4), ("ipv6", "index6", Families::V6)] {
@@ -102,10 +114,8 @@ fn read_provider(draft: &mut ImportDraft<'_>, keys: &SettingTable, key: &str) {
         let Some(first) = names.first() else { continue };
         if rules.iter().any(|scalar| scalar.as_bool() == Some(false) && scalar.text != "0") {
             for scalar in &names {
-                draft.report_changed(
-                    scalar,
-                    format!("`{index}` disables this address family, so there is no record for it"),
-                );
+                let reason = format!("`{index}` disables this address family, so there is no record for it");
+                draft.report_changed(scalar, reason);
             }
             continue;
         }
@@ -141,16 +151,11 @@ fn list(keys: &SettingTable, key: &str) -> Vec<NamedScalar> {
     for scalar in keys.list(key) {
         let text = &scalar.text;
         let json = if text.contains('"') { text.clone() } else { text.replace('\'', "\"") };
+        let is_one_source = |kind: &&str| text.to_lowercase().starts_with(kind);
         if let (true, Ok(list)) = (text.starts_with('['), Syntax::Json.read(&json)) {
-            items.extend(
-                list.items()
-                    .into_iter()
-                    .map(|item| scalar.with_text(&Node::scalar(item).unwrap_or_default())),
-            );
-        } else if ["cmd:", "shell:", "regex:", "url:"]
-            .iter()
-            .any(|kind| text.to_lowercase().starts_with(kind))
-        {
+            items
+                .extend(list.items().iter().map(|item| scalar.with_text(&item.scalar().unwrap_or_default())));
+        } else if ["cmd:", "shell:", "regex:", "url:"].iter().any(is_one_source) {
             items.push(scalar);
         } else {
             items.extend(scalar.split(&[',', ';']));
@@ -159,7 +164,7 @@ fn list(keys: &SettingTable, key: &str) -> Vec<NamedScalar> {
     items
 }
 
-fn ask(draft: &mut ImportDraft<'_>, families: Families, scalar: &NamedScalar) {
+fn ask(draft: &mut ImportDraft, families: Families, scalar: &NamedScalar) {
     let text = scalar.text.as_str();
     let (kind, rest) = text.split_once(':').map_or((text, None), |(kind, rest)| (kind, Some(rest)));
     let kind = kind.to_lowercase();
@@ -177,22 +182,4 @@ fn ask(draft: &mut ImportDraft<'_>, families: Families, scalar: &NamedScalar) {
         Some(_) | None => return draft.reject_source(families, scalar, "unknown address source"),
     };
     draft.add_source(families, source, scalar);
-}
-
-/// Reads `callback`: the URL is in `id`, and the body for POST is in `token`.
-fn callback(
-    draft: &mut ImportDraft<'_>,
-    provider: &NamedScalar,
-    credentials: &ImportedCredentials,
-) -> Option<usize> {
-    let placeholders =
-        [("__DOMAIN__", "{name}"), ("__RECORDTYPE__", "{type}"), ("__TTL__", "{ttl}"), ("__IP__", "{ip}")];
-    // A body can contain `__` for other reasons.
-    let callback = CallbackSyntax {
-        body_key: "token",
-        placeholders: &placeholders,
-        unknown_markers: ("__", "__LINE__"),
-        placeholder_syntax: "__…__",
-    };
-    custom::callback(draft, provider, credentials, &callback)
 }

@@ -2,10 +2,10 @@
 
 use super::custom::{self, CallbackSyntax};
 use super::reasons::{PATTERNS, WEB_INTERFACE};
-use crate::draft::{DraftEntry, Families, ImportDraft, Switch};
+use crate::draft::{DraftEntry, Families, ImportDraft};
 use crate::error::ImportError;
 use crate::finding::ImportRemark::{self, Needless};
-use crate::ledger::{ImportedCredentials, KnownSettings, SettingTable};
+use crate::ledger::{KnownSettings, SettingTable};
 use crate::mapping;
 use crate::record::{ImportedRecord, ImportedZone};
 use crate::source;
@@ -19,8 +19,21 @@ const KNOWN: KnownSettings = &[
     ("cmd gettype ipv6reg netinterface url webhookheaders webhookrequestbody", ImportRemark::None, ""),
 ];
 
+/// The provider `callback`.
+const CALLBACK: CallbackSyntax = CallbackSyntax {
+    body_key: "secret",
+    placeholders: [
+        ("#{ip}", "{ip}"),
+        ("#{domain}", "{name}"),
+        ("#{recordType}", "{type}"),
+        ("#{ttl}", "{ttl}"),
+    ],
+    unknown_markers: ("#{", "#{"),
+    placeholder_syntax: "#{…}",
+};
+
 /// Reads the file.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSettings, ImportError> {
+pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
     let keys = draft.ledger.table_of(&Syntax::Yaml.read(text)?, "");
     // Older versions have a single configuration at the top level.
     for configuration in keys.tables("dnsconf").iter().chain(keys.has("dns").then_some(&keys)) {
@@ -30,17 +43,17 @@ pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSetti
     Ok(KNOWN)
 }
 
-fn read_configuration(draft: &mut ImportDraft<'_>, keys: &SettingTable) {
+fn read_configuration(draft: &mut ImportDraft, keys: &SettingTable) {
     draft.begin_input_section();
     let dns = keys.table("dns");
     let provider = dns.scalar("name").unwrap_or_else(|| dns.label("name").with_text("alidns"));
     let credentials = dns.credentials(&["id", "secret", "extparam"]);
     let account = if provider.text == "callback" {
-        callback_of(draft, &provider, &credentials)
+        custom::callback(draft, &provider, &credentials, &CALLBACK)
     } else {
         mapping::account(draft, &provider, &credentials)
     };
-    let ttl = keys.scalar("ttl");
+    let common_options = keys.options(&["ttl"]);
     for (key, families) in [("ipv4", Families::V4), ("ipv6", Families::V6)] {
         let family = keys.table(key);
         let domains = family.list("domains");
@@ -53,8 +66,7 @@ fn read_configuration(draft: &mut ImportDraft<'_>, keys: &SettingTable) {
         if domains.is_empty() {
             draft.report_changed(&keys.label(key), "it has no `domains`, so there is no record for it");
         }
-        let mut options: Vec<(&'static str, NamedScalar)> =
-            ttl.clone().map(|scalar| ("ttl", scalar)).into_iter().collect();
+        let mut options = common_options.clone();
         let kind =
             family.choice("gettype", &[("url", "url"), ("netInterface", "netinterface"), ("cmd", "cmd")]);
         match (kind, kind.and_then(|kind| family.scalar(kind))) {
@@ -64,7 +76,7 @@ fn read_configuration(draft: &mut ImportDraft<'_>, keys: &SettingTable) {
                 }
                 // ddns-go uses this interface for requests to web services and to the provider.
                 if let Some(scalar) = keys.scalar("httpinterface") {
-                    draft.uplinks.insert(scalar.text.clone(), Switch::On);
+                    draft.uplinks.insert(scalar.text.clone(), true);
                     options.push(("uplink", scalar));
                 }
             }
@@ -89,7 +101,7 @@ fn read_configuration(draft: &mut ImportDraft<'_>, keys: &SettingTable) {
 
 /// Reads a name such as `www.example.org` or `www:example.org`, which can have parameters: `?key=value`.
 fn record(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     account: usize,
     (scalar, families): (&NamedScalar, Families),
     mut options: Vec<(&'static str, NamedScalar)>,
@@ -111,25 +123,8 @@ fn record(
     draft.add_record(account, ImportedRecord { name: scalar.with_text(name), zone, families, options });
 }
 
-/// Reads `callback`: a URL, and a body for POST, with placeholders for the address and the name.
-fn callback_of(
-    draft: &mut ImportDraft<'_>,
-    provider: &NamedScalar,
-    credentials: &ImportedCredentials,
-) -> Option<usize> {
-    let placeholders =
-        [("#{ip}", "{ip}"), ("#{domain}", "{name}"), ("#{recordType}", "{type}"), ("#{ttl}", "{ttl}")];
-    let callback = CallbackSyntax {
-        body_key: "secret",
-        placeholders: &placeholders,
-        unknown_markers: ("#{", "#{"),
-        placeholder_syntax: "#{…}",
-    };
-    custom::callback(draft, provider, credentials, &callback)
-}
-
 /// Reads the webhook, which is called after changes and after the third failure.
-fn read_webhook(draft: &mut ImportDraft<'_>, keys: &SettingTable) {
+fn read_webhook(draft: &mut ImportDraft, keys: &SettingTable) {
     const PLACEHOLDERS: &[(&str, &str)] = &[
         ("#{ipv4Addr}", "{to}"),
         ("#{ipv6Addr}", "{to}"),
@@ -143,7 +138,7 @@ fn read_webhook(draft: &mut ImportDraft<'_>, keys: &SettingTable) {
     for header in keys.scalar("webhookheaders").iter().flat_map(|headers| headers.split(&['\n'])) {
         match header.text.split_once(':') {
             Some((name, value)) => {
-                let key = format!("headers.{}", crate::render::quoted(name.trim()));
+                let key = format!("headers.{}", crate::toml_text::quoted(name.trim()));
                 headers.push(DraftEntry::secret(&key, value.trim(), header.line));
             }
             None => draft.report_ignored(&header, "a header must have the form NAME: VALUE"),
@@ -151,5 +146,5 @@ fn read_webhook(draft: &mut ImportDraft<'_>, keys: &SettingTable) {
     }
     draft.report_changed(&url, "each message is about one record, so the placeholders for IPv4 and IPv6 are now the same: {to}, {kind} and {name}");
     let body = keys.scalar("webhookrequestbody");
-    crate::webhook::add(draft, (&url, body), ("[\"changed\", \"failing\"]", PLACEHOLDERS), headers);
+    crate::webhook::add(draft, (&url, body), (&["changed", "failing"], PLACEHOLDERS), headers);
 }

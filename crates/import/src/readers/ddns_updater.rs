@@ -1,7 +1,7 @@
 //! Reads `config.json` of ddns-updater and its variables
 //! (<https://github.com/qdm12/ddns-updater/tree/master/docs>).
 
-use super::custom::{self, ImportedHttpRequest};
+use super::custom;
 use super::reasons::{API_ADDRESS, LOG, NO_PROVIDER, RATE, RESOLVER, STATE, TIMEOUT, WEB_INTERFACE};
 use crate::draft::{Families, ImportDraft};
 use crate::error::ImportError;
@@ -9,7 +9,7 @@ use crate::finding::ImportRemark::{Changed, Ignored, Lost, Needless};
 use crate::ledger::{KnownSettings, SettingTable};
 use crate::record::{ImportedRecord, ImportedZone};
 use crate::tree::{NamedScalar, Node, Syntax};
-use crate::{mapping, provider, shoutrrr, zone};
+use crate::{mapping, provider, shoutrrr, source, time, zone};
 
 /// Its variables, including those of older versions, and the keys in its file.
 const KNOWN: KnownSettings = &[
@@ -56,13 +56,13 @@ const SOURCE_VARIABLES: &[(&str, Families)] = &[
 const FILE_SECTION: usize = 0;
 
 /// Reads the file.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSettings, ImportError> {
+pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
     draft.section = FILE_SECTION;
     read_document(draft, &Syntax::Json.read(text)?);
     Ok(KNOWN)
 }
 
-fn read_document(draft: &mut ImportDraft<'_>, node: &Node) {
+fn read_document(draft: &mut ImportDraft, node: &Node) {
     let keys = draft.ledger.table_of(node, "");
     if !keys.has("settings") {
         draft.report_lost(&keys.label("settings"), "it is empty, so there are no records");
@@ -75,7 +75,7 @@ fn read_document(draft: &mut ImportDraft<'_>, node: &Node) {
 }
 
 /// Reads an entry of `settings`. `None` if it cannot be imported, which has been reported.
-fn read_setting(draft: &mut ImportDraft<'_>, keys: &SettingTable) -> Option<()> {
+fn read_setting(draft: &mut ImportDraft, keys: &SettingTable) -> Option<()> {
     let provider = keys.required("provider")?;
     let word = provider.text.to_lowercase();
     let Some(domain) = keys.scalar("domain") else {
@@ -101,8 +101,7 @@ fn read_setting(draft: &mut ImportDraft<'_>, keys: &SettingTable) -> Option<()> 
     let (suffix, before) = (keys.scalar("ipv6_suffix"), draft.records.len());
     for (account, families) in accounts {
         for name in names.split(&[',']) {
-            let mut options: Vec<_> =
-                ["ttl", "proxied"].into_iter().filter_map(|key| Some((key, keys.scalar(key)?))).collect();
+            let mut options = keys.options(&["ttl", "proxied"]);
             // The identifier of a zone can only be used if the zone's name is known.
             if let Some(scalar) = keys.scalar("zone_identifier").filter(|_| word == "cloudflare") {
                 if zone != ImportedZone::Unknown
@@ -139,7 +138,7 @@ fn read_setting(draft: &mut ImportDraft<'_>, keys: &SettingTable) -> Option<()> 
 /// The families of an account. If both are permitted, ddns-updater updates one that the provider supports. At some
 /// providers, the credentials belong to a single record.
 fn families_of_account(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     account: usize,
     families: Families,
     provider: &NamedScalar,
@@ -162,7 +161,7 @@ fn families_of_account(
 
 /// Converts `0:0:0:0:72ad:8fbb:a54e:bedd/64` to host part and prefix length. The length in the setting is
 /// that of the host part.
-fn host_id(draft: &mut ImportDraft<'_>, scalar: &NamedScalar) -> Option<(NamedScalar, Option<NamedScalar>)> {
+fn host_id(draft: &mut ImportDraft, scalar: &NamedScalar) -> Option<(NamedScalar, Option<NamedScalar>)> {
     let (address, length) = scalar.text.split_once('/').unwrap_or((&scalar.text, "64"));
     let address = address.parse::<std::net::Ipv6Addr>().ok();
     let length = length.parse::<u8>().ok().filter(|length| (1..128).contains(length));
@@ -170,14 +169,14 @@ fn host_id(draft: &mut ImportDraft<'_>, scalar: &NamedScalar) -> Option<(NamedSc
         draft.report_lost(scalar, "expected the host part of an IPv6 address and its length, such as `::1:2:3:4/64`; the AAAA record is not imported");
         return None;
     };
-    let host = NamedScalar { text: address.to_string(), ..scalar.clone() };
-    let prefix = (length != 64).then(|| NamedScalar { text: (128 - length).to_string(), ..scalar.clone() });
+    let host = scalar.with_text(&address.to_string());
+    let prefix = (length != 64).then(|| scalar.with_text(&(128 - length).to_string()));
     Some((host, prefix))
 }
 
 /// Reads `custom`: a URL to which the address is added as a parameter.
 fn custom_url(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     provider: &NamedScalar,
     keys: &SettingTable,
     families: Families,
@@ -189,11 +188,9 @@ fn custom_url(
         draft.report_lost(provider, "the setting needs `url`, and `ipv4key` or `ipv6key` for the address");
         return None;
     };
-    let success_text = success.as_ref().map(|scalar| scalar.text.as_str()).filter(|text| {
-        !text.chars().any(|c| {
-            matches!(c, '.' | '*' | '+' | '?' | '[' | ']' | '(' | ')' | '|' | '^' | '$' | '\\' | '{')
-        })
-    });
+    let is_plain =
+        |text: &&str| !text.contains(['.', '*', '+', '?', '[', ']', '(', ')', '|', '^', '$', '\\', '{']);
+    let success_text = success.as_ref().map(|scalar| scalar.text.as_str()).filter(is_plain);
     if let (Some(scalar), None) = (&success, success_text) {
         draft.report_lost(scalar, "regular expressions are not supported, so every response with status 200 counts as a success; to check the text as well, set `contains`");
     }
@@ -202,23 +199,21 @@ fn custom_url(
         let Some(key) = key else { continue };
         let joint = if url.text.contains('?') { '&' } else { '?' };
         let full_url = format!("{}{joint}{}={{ip}}", url.text, key.text);
-        let request = ImportedHttpRequest { url: &full_url, body: None, success_text, method: "GET" };
-        accounts.extend(custom::http_account(draft, provider, &request).map(|account| (account, one)));
+        let account = custom::http_account(draft, provider, (&full_url, None), success_text);
+        accounts.extend(account.map(|account| (account, one)));
     }
     Some(accounts)
 }
 
 /// Reads the variables of one container.
 pub(super) fn read_variables(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     variables: &SettingTable,
 ) -> Result<KnownSettings, ImportError> {
     if let Some(scalar) = variables.scalar("CONFIG") {
         let mut node = Syntax::Json.read(&scalar.text).map_err(|error| {
-            ImportError::at_line(
-                scalar.line + error.line.unwrap_or(1) - 1,
-                format!("in CONFIG, {}", error.message),
-            )
+            let line = scalar.line + error.line.unwrap_or(1) - 1;
+            ImportError::at_line(line, format!("in CONFIG, {error}"))
         })?;
         node.move_lines(scalar.line - 1);
         read_document(draft, &node);
@@ -226,35 +221,29 @@ pub(super) fn read_variables(
         draft.section = FILE_SECTION;
         draft.report_settings_file(&variables.label("CONFIG"));
     }
-    if let Some(scalar) = variables.harmless("PERIOD").or_else(|| variables.harmless("DELAY")) {
-        crate::time::set_interval(draft, crate::time::parse_seconds(&scalar.text), &scalar);
-    }
+    time::read_interval(draft, variables.harmless("PERIOD").or_else(|| variables.harmless("DELAY")));
     for url in variables.harmless("SHOUTRRR_ADDRESSES").iter().flat_map(|urls| urls.split(&[','])) {
         shoutrrr::add(draft, &url);
     }
     if let Some(scalar) = variables.harmless("HEALTH_HEALTHCHECKSIO_UUID") {
         let base = variables.harmless("HEALTH_HEALTHCHECKSIO_BASE_URL");
         let base = base.as_ref().map_or("https://hc-ping.com", |base| base.text.trim_end_matches('/'));
-        super::cloudflare::add_ping_target(
-            draft,
-            "healthchecks",
-            &scalar.with_text(&format!("{base}/{}", scalar.text)),
-        );
+        let url = scalar.with_text(&format!("{base}/{}", scalar.text));
+        super::cloudflare::add_ping_target(draft, "healthchecks", &url);
     }
     for (names, families) in SOURCE_VARIABLES {
-        for source in
-            names.split(' ').filter_map(|name| variables.scalar(name)).flat_map(|list| list.split(&[',']))
-        {
-            if source.text.contains("://") {
+        let lists = names.split(' ').filter_map(|name| variables.scalar(name));
+        for item in lists.flat_map(|list| list.split(&[','])) {
+            if item.text.contains("://") {
                 draft.add_source(
                     *families,
-                    crate::source::classify_url(source.text.trim_start_matches("url:")),
-                    &source,
+                    source::classify_url(item.text.trim_start_matches("url:")),
+                    &item,
                 );
             } else {
                 let reason =
                     "Dynflare always asks several independent services; `dynflare sources` lists them";
-                draft.report_needless(&source, reason);
+                draft.report_needless(&item, reason);
             }
         }
     }

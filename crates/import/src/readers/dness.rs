@@ -12,7 +12,7 @@ use crate::tree::Syntax;
 const KNOWN: KnownSettings = &[("log", Needless, LOG), ("base_url", Lost, API_ADDRESS)];
 
 /// Reads the file, in which `{{NAME}}` is a variable.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSettings, ImportError> {
+pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
     let mut node = Syntax::Toml.read(text)?;
     node.convert(0, &|text| DraftValue::of_template(text, ("{{", "}}")));
     let keys = draft.ledger.table_of(&node, "");
@@ -28,7 +28,7 @@ pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSetti
 }
 
 /// Reads an entry of `domains`. `None` if it cannot be imported, which has been reported.
-fn read_domain(draft: &mut ImportDraft<'_>, keys: &SettingTable) -> Option<()> {
+fn read_domain(draft: &mut ImportDraft, keys: &SettingTable) -> Option<()> {
     let provider = keys.required("type")?;
     let word = provider.text.to_lowercase();
     let account = mapping::account(draft, &provider, &keys.credentials(&mapping::keys(draft.tool, &word)))?;
@@ -37,7 +37,7 @@ fn read_domain(draft: &mut ImportDraft<'_>, keys: &SettingTable) -> Option<()> {
         draft.report_lost(scalar, "expected \"4\" or \"6\"");
     }
     let has = |family: &str| types.iter().any(|scalar| scalar.text == family);
-    let families = Families::from_switches((has("4") || !keys.has("ip_types")).into(), has("6").into())?;
+    let families = Families::from_switches(has("4") || !keys.has("ip_types"), has("6"))?;
     let key = match word.as_str() {
         "cloudflare" => "zone",
         "he" | "dynu" | "noip" => "hostname",

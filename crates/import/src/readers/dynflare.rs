@@ -82,13 +82,13 @@ fn is_named_record(word: &str) -> bool {
 }
 
 /// Reads the variables of one container.
-pub(super) fn read_variables(draft: &mut ImportDraft<'_>, variables: &SettingTable) -> KnownSettings {
+pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) -> KnownSettings {
     add_records(draft, variables, Vec::new());
     KNOWN
 }
 
 /// Reads a crontab. Variables on separate lines apply to the commands below them.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSettings, ImportError> {
+pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
     let mut outer = draft.ledger.variables(1, Vec::new());
     for (start, text) in text.lines().enumerate() {
         let assignments = env::parse((text, start), EnvFileSyntax::Unknown, &mut KnownVariables::of_shell())?;
@@ -118,7 +118,7 @@ pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSetti
 
 /// Reads a command: the words in front of the program, and the program with its arguments.
 fn read_command(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     (before, program): (&[ShellWord], &[ShellWord]),
     outer: &SettingTable,
 ) {
@@ -183,19 +183,15 @@ fn accounts(variables: &SettingTable) -> Accounts {
 /// Determines the credentials for Cloudflare: an API token, or an email address with a global API key.
 fn account(imported: &ImportedCredentials) -> ImportedCredentials {
     let part = |name: &str| imported.get(name).cloned();
-    let mut credentials = ImportedCredentials::new();
-    match (part("email"), part("key"), part("secret")) {
+    let mut credentials = match (part("email"), part("key"), part("secret")) {
         // In the original program, `CLOUDFLARE_API_KEY` contains the email address if there is no separate
         // one.
         (Some(email), Some(key), _) | (_, Some(email), Some(key)) => {
-            credentials.insert("email".to_owned(), email);
-            credentials.insert("key".to_owned(), key);
+            [("email".to_owned(), email), ("key".to_owned(), key)].into()
         }
-        (None, Some(token), None) | (_, None, Some(token)) => {
-            credentials.insert("token".to_owned(), token);
-        }
-        (_, None, None) => {}
-    }
+        (None, Some(token), None) | (_, None, Some(token)) => [("token".to_owned(), token)].into(),
+        (_, None, None) => ImportedCredentials::new(),
+    };
     credentials.extend(part("token").map(|token| ("token".to_owned(), token)));
     credentials
 }
@@ -228,7 +224,7 @@ fn split_record<'s>(accounts: &Accounts, text: &'s str) -> Result<[&'s str; 4], 
 }
 
 /// Adds the records in the variables and in the arguments, with their accounts.
-fn add_records(draft: &mut ImportDraft<'_>, variables: &SettingTable, arguments: Vec<NamedScalar>) {
+fn add_records(draft: &mut ImportDraft, variables: &SettingTable, arguments: Vec<NamedScalar>) {
     if let Some(scalar) = variables.scalar("DYNFLARE_OWNER") {
         draft.set_owner(&scalar);
     }
@@ -247,17 +243,11 @@ fn add_records(draft: &mut ImportDraft<'_>, variables: &SettingTable, arguments:
                 continue;
             }
         };
-        let families = match rtype.to_ascii_uppercase().as_str() {
-            "A" => Families::V4,
-            "AAAA" => Families::V6,
-            "A+AAAA" => Families::Both,
-            _ => {
-                draft.report_lost(
-                    scalar,
-                    "only A and AAAA records are imported; add this one by hand, with its `content`",
-                );
-                continue;
-            }
+        let is_meant = |families: &Families| families.types().eq_ignore_ascii_case(rtype);
+        let Some(families) = [Families::V4, Families::V6, Families::Both].into_iter().find(is_meant) else {
+            let reason = "only A and AAAA records are imported; add this one by hand, with its `content`";
+            draft.report_lost(scalar, reason);
+            continue;
         };
         let (label, credentials) = (scalar.with_text(provider), accounts.get(provider).unwrap_or(&none));
         let account = match registry::find(provider).filter(|provider| provider.id != "cloudflare") {

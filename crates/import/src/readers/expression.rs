@@ -4,18 +4,11 @@
 /// The deepest permitted nesting of parentheses.
 const MAX_DEPTH: usize = 32;
 
-/// The names that `sub(d)` matches.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum SubdomainMatchMode {
-    /// The names below `d`.
-    Below,
-    /// The names below `d`, and `d` itself.
-    BelowOrEqual,
-}
-
-/// Whether the condition is true for this name. `None` if it is invalid.
-pub(super) fn is_true(condition: &str, name: &str, sub: SubdomainMatchMode) -> Option<bool> {
-    let mut reader = Reader { rest: condition.trim(), name: name.trim_end_matches('.').to_lowercase(), sub };
+/// Whether the condition is true for this name. `None` if it is invalid. `sub(d)` matches the names below `d`, and also
+/// `d` itself if `has_inclusive_sub`.
+pub(super) fn is_true(condition: &str, name: &str, has_inclusive_sub: bool) -> Option<bool> {
+    let name = name.trim_end_matches('.').to_lowercase();
+    let mut reader = Reader { rest: condition.trim(), name, has_inclusive_sub };
     let value = reader.read_or(0)?;
     reader.rest.is_empty().then_some(value)
 }
@@ -23,18 +16,14 @@ pub(super) fn is_true(condition: &str, name: &str, sub: SubdomainMatchMode) -> O
 struct Reader<'c> {
     rest: &'c str,
     name: String,
-    sub: SubdomainMatchMode,
+    has_inclusive_sub: bool,
 }
 
 impl Reader<'_> {
     fn skip_word(&mut self, word: &str) -> bool {
-        match self.rest.strip_prefix(word) {
-            Some(rest) => {
-                self.rest = rest.trim_start();
-                true
-            }
-            None => false,
-        }
+        let Some(rest) = self.rest.strip_prefix(word) else { return false };
+        self.rest = rest.trim_start();
+        true
     }
 
     fn read_or(&mut self, depth: usize) -> Option<bool> {
@@ -65,26 +54,20 @@ impl Reader<'_> {
             return self.skip_word(")").then_some(value);
         }
         let end = self.rest.find(|c: char| !c.is_ascii_alphanumeric()).unwrap_or(self.rest.len());
-        let word = self.rest[..end].to_owned();
-        self.rest = self.rest[end..].trim_start();
-        match word.as_str() {
+        let (word, rest) = self.rest.split_at(end);
+        self.rest = rest.trim_start();
+        match word {
             "true" | "t" | "T" | "TRUE" | "True" | "1" => Some(true),
             "false" | "f" | "F" | "FALSE" | "False" | "0" => Some(false),
             "is" | "sub" => {
-                if !self.skip_word("(") {
-                    return None;
-                }
-                let (inside, rest) = self.rest.split_once(')')?;
+                let (inside, rest) = self.rest.strip_prefix('(')?.split_once(')')?;
                 self.rest = rest.trim_start();
-                let names = inside.split(',').map(|name| name.trim().trim_end_matches('.').to_lowercase());
-                let domain = self.name.clone();
-                let below = |zone: &str| domain.strip_suffix(zone).is_some_and(|rest| rest.ends_with('.'));
-                let matches = |zone: String| match (word.as_str(), self.sub) {
-                    ("is", _) => domain == zone,
-                    (_, SubdomainMatchMode::Below) => below(&zone),
-                    (_, SubdomainMatchMode::BelowOrEqual) => domain == zone || below(&zone),
+                let zones = inside.split(',').map(|zone| zone.trim().trim_end_matches('.').to_lowercase());
+                let matches = |zone: String| match self.name.strip_suffix(&zone) {
+                    Some("") => word == "is" || self.has_inclusive_sub,
+                    labels => word == "sub" && labels.is_some_and(|labels| labels.ends_with('.')),
                 };
-                Some(names.filter(|name| !name.is_empty()).any(matches))
+                Some(zones.filter(|zone| !zone.is_empty()).any(matches))
             }
             _ => None,
         }
@@ -110,13 +93,9 @@ mod tests {
             ("", "example.org", None),
             ("true false", "example.org", None),
         ] {
-            assert_eq!(
-                is_true(condition, name, SubdomainMatchMode::Below),
-                expected,
-                "{condition} of {name}"
-            );
+            assert_eq!(is_true(condition, name, false), expected, "{condition} of {name}");
         }
-        assert_eq!(is_true("sub(example.org)", "example.org", SubdomainMatchMode::BelowOrEqual), Some(true));
-        assert_eq!(is_true(&"(".repeat(10_000), "example.org", SubdomainMatchMode::Below), None);
+        assert_eq!(is_true("sub(example.org)", "example.org", true), Some(true));
+        assert_eq!(is_true(&"(".repeat(10_000), "example.org", false), None);
     }
 }

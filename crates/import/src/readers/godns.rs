@@ -1,15 +1,15 @@
 //! Reads `config.json` or `config.yaml` of godns (<https://github.com/TimothyYe/godns>).
 
 use super::reasons::{CERTIFICATES, LOG, RESOLVER, RUN_ONCE, USER_AGENT};
-use crate::draft::{AddressSource, DraftEntry, DraftNotificationTarget, Families, ImportDraft};
+use crate::draft::{AddressSource, DraftEntry, Families, ImportDraft};
 use crate::error::ImportError;
 use crate::finding::ImportRemark::{self, Changed, Ignored, Lost, Needless};
-use crate::ledger::{ImportedCredentials, KnownSettings, SettingTable};
+use crate::ledger::{ImportedCredential, KnownSettings, SettingTable};
 use crate::mapping;
 use crate::record::{ImportedRecord, ImportedZone};
-use crate::render::quoted;
-use crate::source;
+use crate::target::DraftTarget;
 use crate::tree::{NamedScalar, Syntax};
+use crate::{source, time};
 use dynflare_core::account_field::FieldVisibility::{self, Plain, Secret};
 use std::collections::BTreeMap;
 
@@ -51,12 +51,12 @@ const TARGET_KEYS: &[(&str, &str, &str, FieldVisibility)] = &[
 ];
 
 /// Reads the file.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSettings, ImportError> {
+pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
     let keys = draft.ledger.table_of(&Syntax::of(text).read(text)?, "");
     let (provider, proxied) = (keys.scalar("provider"), keys.scalar("proxied"));
-    let (credentials, providers) = (read_credentials(&keys), keys.table("providers"));
-    let by_provider: BTreeMap<&str, ImportedCredentials> =
-        providers.keys().into_iter().map(|name| (name, read_credentials(&providers.table(name)))).collect();
+    let (credentials, providers) = (keys.credentials_or_files(CREDENTIALS), keys.table("providers"));
+    let of_provider = |name| (name, providers.table(name).credentials_or_files(CREDENTIALS));
+    let by_provider: BTreeMap<&str, _> = providers.keys().into_iter().map(of_provider).collect();
     let families = keys.choice("ip_type", &[("IPv4", Families::V4), ("IPv6", Families::V6)]);
     for domain in keys.tables("domains") {
         let (names, provider) =
@@ -74,20 +74,15 @@ pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSetti
             draft.report_lost(&zone, "this domain has no `sub_domains`");
         }
         // For Duck DNS, godns only sends the subdomain. Its documentation uses the website of Duck DNS as the domain.
-        let zone = ImportedZone::OfRelativeName(if word == "duckdns" {
-            "duckdns.org".to_owned()
-        } else {
-            zone.text
-        });
+        let zone = if word == "duckdns" { "duckdns.org".to_owned() } else { zone.text };
+        let zone = ImportedZone::OfRelativeName(zone);
         for name in names {
             let options = proxied.clone().map(|scalar| ("proxied", scalar)).into_iter().collect();
             draft.add_record(account, ImportedRecord { name, zone: zone.clone(), families, options });
         }
     }
     read_sources(draft, &keys, families.unwrap_or(Families::V4));
-    if let Some(scalar) = keys.scalar("interval") {
-        crate::time::set_interval(draft, crate::time::parse_seconds(&scalar.text), &scalar);
-    }
+    time::read_interval(draft, keys.scalar("interval"));
     if let Some(scalar) = keys.enabled("use_proxy").and_then(|_| keys.scalar("socks5_proxy")) {
         crate::proxy::set_proxy(draft, &scalar, "socks5h");
     }
@@ -107,12 +102,8 @@ pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSetti
             ("{{.CurrentIP}}", "{to}"),
             ("{{.IPType}}", "{type}"),
         ];
-        crate::webhook::add(
-            draft,
-            (&url, webhook.scalar("request_body")),
-            ("[\"changed\"]", &placeholders),
-            Vec::new(),
-        );
+        let body = webhook.scalar("request_body");
+        crate::webhook::add(draft, (&url, body), (&["changed"], &placeholders), Vec::new());
     }
     Ok(KNOWN)
 }
@@ -127,11 +118,7 @@ fn enabled_table(keys: &SettingTable, key: &str) -> Option<SettingTable> {
     Some(table)
 }
 
-fn read_credentials(keys: &SettingTable) -> ImportedCredentials {
-    CREDENTIALS.iter().filter_map(|key| Some(((*key).to_owned(), keys.credential_or_file(key)?))).collect()
-}
-
-fn read_sources(draft: &mut ImportDraft<'_>, keys: &SettingTable, families: Families) {
+fn read_sources(draft: &mut ImportDraft, keys: &SettingTable, families: Families) {
     let before = draft.sources.len();
     // godns asks the other sources only if the router does not answer.
     if let Some(router) = enabled_table(keys, "mikrotik") {
@@ -159,7 +146,7 @@ fn read_sources(draft: &mut ImportDraft<'_>, keys: &SettingTable, families: Fami
 
 /// Reads an enabled target of `notify`.
 fn read_notification_target(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     (kind, label): (&str, &NamedScalar),
     keys: &SettingTable,
 ) {
@@ -174,37 +161,31 @@ fn read_notification_target(
         return draft.report_ignored(label, reason);
     };
     keys.explain_rest(Ignored, "this setting of the notification is not imported");
-    let mut entries = Vec::new();
+    let mut target = DraftTarget::new(kind);
     for &(_, foreign, key, visibility) in TARGET_KEYS.iter().filter(|row| row.0 == kind) {
-        if let Some(credential) = keys.credential_or_file(foreign) {
-            entries.push(DraftEntry {
-                key: key.to_owned(),
-                value: credential.value,
-                visibility,
-                line: credential.scalar.line,
-            });
+        if let Some(ImportedCredential { value, scalar }) = keys.credential_or_file(foreign) {
+            target.entries.push(DraftEntry { key: key.to_owned(), value, visibility, line: scalar.line });
         }
     }
     let text = |key: &str| keys.scalar(key).map(|scalar| scalar.text);
-    let mut toml_values = Vec::new();
     match kind {
         "pushover" => match keys.scalar("priority") {
             Some(scalar) if matches!(scalar.text.as_str(), "-2" | "-1" | "0" | "1") => {
-                toml_values.push(("priority", scalar.text));
+                target = target.with_number("priority", scalar.text.parse().ok());
             }
             Some(scalar) => draft.report_ignored(&scalar, "the priority must be between -2 and 1"),
             None => {}
         },
-        "ntfy" => toml_values.extend(text("server").map(|server| {
+        "ntfy" => target.values.extend(text("server").map(|server| {
             let scheme = if server.contains("://") { "" } else { "https://" };
-            ("base_url", quoted(&format!("{scheme}{}", server.trim_end_matches('/'))))
+            ("base_url", format!("{scheme}{}", server.trim_end_matches('/')).into())
         })),
         "mail" => {
             let port = text("smtp_port").unwrap_or_else(|| "587".to_owned());
             let security = match port.as_str() {
                 "465" => "tls",
                 // A password is never sent unencrypted.
-                "25" if entries.is_empty() => "none",
+                "25" if target.entries.is_empty() => "none",
                 _ => "starttls",
             };
             let values = [
@@ -213,16 +194,9 @@ fn read_notification_target(
                 ("from", text("send_from").or_else(|| text("smtp_username"))),
                 ("to", text("send_to")),
             ];
-            toml_values.extend(values.into_iter().filter_map(|(key, text)| Some((key, quoted(&text?)))));
+            target.values.extend(values.into_iter().filter_map(|(key, text)| Some((key, text?.into()))));
         }
         _ => {}
     }
-    toml_values.push(("on", "[\"changed\"]".to_owned()));
-    draft.add_notification_target(DraftNotificationTarget {
-        kind,
-        entries,
-        toml_values,
-        line: keys.line,
-        file: 0,
-    });
+    draft.add_target(keys.line, target.with_list("on", ["changed"]));
 }

@@ -59,15 +59,15 @@ const WITH_WILDCARD: &[&str] = &[
 ];
 
 /// Reads the file.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSettings, ImportError> {
+pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
     let (globals, sections) = syntax::parse(text)?;
     if sections.is_empty() {
         return Err(ImportError::about_file("the file contains no `provider` or `custom` section"));
     }
     let globals = draft.ledger.table(1, globals);
-    read_period(draft, &globals);
+    time::read_interval(draft, globals.harmless("period"));
     if let Some(scalar) = globals.harmless("ca-trust-file") {
-        draft.set("ca_file", format!("[{}]", crate::render::quoted(&scalar.text)), &scalar);
+        draft.set("ca_file", toml_edit::Value::from_iter([&scalar.text]), &scalar);
     }
     let mut names = BTreeSet::new();
     let is_last =
@@ -84,21 +84,10 @@ pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSetti
     Ok(KNOWN)
 }
 
-fn read_period(draft: &mut ImportDraft<'_>, keys: &SettingTable) {
-    if let Some(scalar) = keys.harmless("period") {
-        time::set_interval(draft, time::parse_seconds(&scalar.text), &scalar);
-    }
-}
-
 /// Reads one account with its hosts. `title` has the kind of the section as its key, and its name.
-fn read_section(
-    draft: &mut ImportDraft<'_>,
-    title: &NamedScalar,
-    keys: &SettingTable,
-    globals: &SettingTable,
-) {
+fn read_section(draft: &mut ImportDraft, title: &NamedScalar, keys: &SettingTable, globals: &SettingTable) {
     draft.begin_input_section();
-    read_period(draft, keys);
+    time::read_interval(draft, keys.harmless("period"));
     let word = if title.key == "custom" { "custom".to_owned() } else { plugin(&title.text) };
     let interfaces = if keys.has("iface") { keys } else { globals };
     let families = match title.text.split_once('@') {
@@ -110,8 +99,7 @@ fn read_section(
     if !keys.has("hostname") && !keys.has("alias") {
         draft.report_lost(title, "the section has no `hostname`");
     }
-    let mut options: Vec<_> =
-        ["ttl", "proxied"].into_iter().filter_map(|key| Some((key, keys.scalar(key)?))).collect();
+    let mut options = keys.options(&["ttl", "proxied"]);
     options.extend(globals.scalar("forced-update").and_then(|scalar| time::refresh_option(draft, &scalar)));
     let (zone, wildcard) = (zone(keys, &word), keys.enabled("wildcard"));
     for host in [keys.list("hostname"), keys.list("alias")].concat() {
@@ -135,7 +123,7 @@ fn read_section(
 
 /// Creates the account for a host. Some accounts contain the host.
 fn account(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     keys: &SettingTable,
     plugin: &NamedScalar,
     host: &NamedScalar,
@@ -186,7 +174,7 @@ fn plugin(name: &str) -> String {
 
 /// The families of a section. inadyn sends a single address, which is IPv4 unless `allow-ipv6` is set.
 fn families(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     (keys, globals): (&SettingTable, &SettingTable),
     word: &str,
 ) -> Families {
@@ -208,7 +196,7 @@ fn families(
 
 /// Adds the source of a section. `interfaces` is the table whose `iface` applies.
 fn add_source(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     (keys, interfaces): (&SettingTable, &SettingTable),
     families: Families,
 ) {

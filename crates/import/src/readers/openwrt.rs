@@ -1,7 +1,7 @@
 //! Reads `/etc/config/ddns` of `OpenWrt` (<https://openwrt.org/docs/guide-user/base-system/ddns>).
 
 use super::custom;
-use super::reasons::{LOG, NO_PROVIDER, RESOLVER, RETRIES, STATE};
+use super::reasons::{FAMILY_OF_REQUESTS, LOG, NO_PROVIDER, RESOLVER, RETRIES, STATE};
 use super::update_url::{self, UpdateUrl};
 use crate::draft::{Families, ImportDraft};
 use crate::error::{ImportError, check_readable};
@@ -11,6 +11,7 @@ use crate::record::{ImportedRecord, ImportedZone};
 use crate::shell::quoted_words;
 use crate::substitution::escaped;
 use crate::tree::{NamedScalar, NodeEntry};
+use crate::value::replace_placeholders;
 use crate::{mapping, source, time};
 use std::collections::BTreeSet;
 
@@ -23,11 +24,7 @@ const KNOWN: KnownSettings = &[
     ("ddns_dateformat ddns_logdir ddns_loglines use_logfile use_syslog", Needless, LOG),
     ("ddns_rundir", Needless, STATE),
     ("dns_server force_dnstcp is_glue use_api_check", Needless, RESOLVER),
-    (
-        "force_ipversion",
-        Needless,
-        "Dynflare always asks for IPv4 addresses over IPv4 and for IPv6 addresses over IPv6",
-    ),
+    ("force_ipversion", Needless, FAMILY_OF_REQUESTS),
     ("interface", Needless, "Dynflare notices by itself when the address of an interface changes"),
     ("retry_count retry_interval retry_max_count retry_unit", Needless, RETRIES),
     ("upd_privateip", Needless, "Dynflare only publishes public addresses and those in `allow`"),
@@ -52,7 +49,7 @@ pub(crate) fn is_config(text: &str) -> bool {
 }
 
 /// Reads the file.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSettings, ImportError> {
+pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
     let mut services = Vec::new();
     for (title, entries) in sections(text)? {
         let options = draft.ledger.table(title.line, entries);
@@ -75,10 +72,9 @@ pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSetti
         let has_several_networks =
             networks.range((is_v6, None)..).nth(1).is_some_and(|other| other.0 == is_v6);
         let families = is_v6.map(|is_v6| if is_v6 { Families::V6 } else { Families::V4 });
-        if families
-            .and_then(|families| read_service(draft, options, families, has_several_networks))
-            .is_none()
-        {
+        let result =
+            families.and_then(|families| read_service(draft, options, families, has_several_networks));
+        if result.is_none() {
             options.explain_rest(Lost, NO_PROVIDER);
         }
     }
@@ -113,17 +109,13 @@ fn sections(text: &str) -> Result<Vec<(NamedScalar, Vec<NodeEntry>)>, ImportErro
 /// A duration, which is split into a number and its unit.
 fn duration(options: &SettingTable, key: &str, default_unit: &str) -> Option<NamedScalar> {
     let number = options.scalar(&format!("{key}_interval"))?;
-    let unit = options.scalar(&format!("{key}_unit"));
-    Some(number.with_text(&format!(
-        "{}{}",
-        number.text,
-        unit.as_ref().map_or(default_unit, |unit| &unit.text)
-    )))
+    let unit = options.scalar(&format!("{key}_unit")).map_or(default_unit.to_owned(), |unit| unit.text);
+    Some(number.with_text(&format!("{}{unit}", number.text)))
 }
 
 /// Reads one service, which updates one name and family. `None` if it cannot be imported, which has been reported.
 fn read_service(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     options: &SettingTable,
     families: Families,
     has_several_networks: bool,
@@ -139,9 +131,7 @@ fn read_service(
     if let Some(option) = options.scalar("proxy") {
         crate::proxy::set_proxy(draft, &option, "http");
     }
-    if let Some(option) = duration(options, "check", "minutes") {
-        time::set_interval(draft, time::parse_seconds(&option.text), &option);
-    }
+    time::read_interval(draft, duration(options, "check", "minutes"));
     let mut credentials = options.credentials(&["username", "password"]);
     let Some(service) = options.scalar("service_name").filter(|option| option.text != "-") else {
         match options.scalar("update_url") {
@@ -193,7 +183,7 @@ fn name_and_zone(host: &str, lookup_host: Option<&NamedScalar>, service: &str) -
 
 /// Reads a service with its own URL: `https://[USERNAME]:[PASSWORD]@…?hostname=[DOMAIN]&myip=[IP]`.
 fn custom_service(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     (url, host): (&NamedScalar, &NamedScalar),
     families: Families,
     mut credentials: ImportedCredentials,
@@ -201,36 +191,28 @@ fn custom_service(
     let text = |key: &str| {
         credentials.get(key).and_then(|credential| credential.value.literal()).unwrap_or_default()
     };
-    let filled = [
-        ("[USERNAME]", text("username")),
-        ("[PASSWORD]", text("password")),
-        ("[DOMAIN]", &host.text),
-        ("[IP]", ""),
-    ]
-    .into_iter()
-    .fold(escaped(&url.text), |url, (placeholder, value)| url.replace(placeholder, &encoded(value)));
-    let Some(known) = UpdateUrl::find(&filled) else {
-        draft.report_lost(url, "expected a URL that begins with http:// or https://");
-        return;
+    let with_values = |url: &str, [user, password, name, address]: [&str; 4]| {
+        let rows = [("[USERNAME]", user), ("[PASSWORD]", password), ("[DOMAIN]", name), ("[IP]", address)];
+        replace_placeholders(url, &rows)
+    };
+    let [user, password, name] = [text("username"), text("password"), &host.text].map(encoded);
+    let Some(known) = UpdateUrl::find(&with_values(&escaped(&url.text), [&user, &password, &name, ""]))
+    else {
+        return draft.report_lost(url, "expected a URL that begins with http:// or https://");
     };
     if known.is_update() {
-        update_url::add(draft, url, &known, (families, true), credentials);
-        return;
+        return update_url::add(draft, url, &known, (families, true), credentials);
     }
     // The placeholders of inadyn, which the conversion of other servers expects.
-    let request = [("[USERNAME]", "%u"), ("[PASSWORD]", "%p"), ("[DOMAIN]", "%h"), ("[IP]", "%i")]
-        .into_iter()
-        .fold(url.text.clone(), |url, (placeholder, mark)| url.replace(placeholder, mark));
+    let request = with_values(&url.text, ["%u", "%p", "%h", "%i"]);
     mapping::rename_credential(&mut credentials, ("username", "login"));
     let (server, path) = crate::url::server_and_path(&request);
     let Some(account) = custom::account_of_server(draft, url, (server, Some(path)), &credentials) else {
         return;
     };
     let (name, zone) = name_and_zone(&host.text, None, &known.host);
-    draft.add_record(
-        account,
-        ImportedRecord { name: host.with_text(&name), zone, families, options: Vec::new() },
-    );
+    let name = host.with_text(&name);
+    draft.add_record(account, ImportedRecord { name, zone, families, options: Vec::new() });
 }
 
 /// A value for a part of a URL.
@@ -247,7 +229,7 @@ fn other_network(options: &SettingTable) -> Option<NamedScalar> {
 
 /// Adds the source of the address: `ip_source` with its own option. `None` if it is not understood.
 fn add_source(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     options: &SettingTable,
     families: Families,
     has_several_networks: bool,

@@ -19,7 +19,7 @@ const KNOWN: KnownSettings = &[
 ];
 
 /// Reads the variables of one container.
-pub(super) fn read_variables(draft: &mut ImportDraft<'_>, variables: &SettingTable) -> KnownSettings {
+pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) -> KnownSettings {
     if let Some(scalar) = variables.harmless("CRON") {
         crate::time::set_schedule(draft, &scalar);
     }

@@ -3,6 +3,8 @@
 pub(super) const API_ADDRESS: &str = "to use another API address, set `base_url` in `[providers.NAME]`";
 pub(super) const CERTIFICATES: &str =
     "certificates are always checked; to trust your own, list it in `ca_file`";
+pub(super) const FAMILY_OF_REQUESTS: &str =
+    "Dynflare always asks for IPv4 addresses over IPv4 and for IPv6 addresses over IPv6";
 pub(super) const HTTPS: &str = "Dynflare uses HTTPS unless the provider does not support it";
 pub(super) const LOG: &str = "Dynflare logs to standard error; use `-v` for more output, `-q` for less";
 pub(super) const NO_PROVIDER: &str = "it belongs to a provider that is not imported";

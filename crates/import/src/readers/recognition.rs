@@ -43,10 +43,7 @@ const UNSUPPORTED: &[(&str, &[&str])] = &[
 ];
 
 /// Recognizes all files of the user. If this fails, the draft names the file.
-pub(super) fn kinds(
-    draft: &mut ImportDraft<'_>,
-    from: Option<Tool>,
-) -> Result<Vec<ImportFileKind>, ImportError> {
+pub(super) fn kinds(draft: &mut ImportDraft, from: Option<Tool>) -> Result<Vec<ImportFileKind>, ImportError> {
     let files = &draft.files.list;
     let found: Vec<_> = files.iter().map(recognise).collect();
     let has_containers = |(_, kind): &(_, &Result<_, _>)| matches!(kind, Ok(ImportFileKind::Containers(_)));
@@ -155,7 +152,7 @@ fn recognise(file: &InputFile) -> Result<ImportFileKind, ImportError> {
 }
 
 fn unrecognized(description: &str) -> ImportError {
-    let words: Vec<&str> = Tool::ALL.into_iter().map(Tool::word).collect();
+    let words: Vec<&str> = Tool::ALL.iter().map(|tool| tool.word()).collect();
     let error = ImportError::about_file(format!("it is unclear which client {description} belongs to"))
         .with_hint(format!("name the client with --from: {}", words.join(", ")));
     ImportError { is_unknown_client: true, ..error }
@@ -184,11 +181,8 @@ fn by_keys(node: &Node) -> Option<Tool> {
     if domains.is_some_and(|domains| domains.items().first().is_some_and(|first| first.has("domain_name"))) {
         return Some(Tool::Godns);
     }
-    if node.has("dns")
-        || node.has("index4")
-        || node.has("index6")
-        || (node.has("providers") && node.has("$schema"))
-    {
+    let has_own_key = ["dns", "index4", "index6"].iter().any(|key| node.has(key));
+    if has_own_key || node.has("providers") && node.has("$schema") {
         return Some(Tool::Ddns);
     }
     if domains.is_some() && (node.has("provider") || node.has("providers")) {

@@ -5,13 +5,14 @@
 //! the user must fill in the value.
 
 use super::cloudflare;
-use crate::draft::{DraftValue, Families, ImportDraft, Switch};
+use crate::draft::{DraftValue, Families, ImportDraft};
 use crate::error::ImportError;
 use crate::finding::ImportRemark::{self, Lost};
 use crate::ledger::{ImportedCredentials, KnownSettings, SettingTable};
 use crate::mapping;
 use crate::record::{ImportedRecord, ImportedZone};
 use crate::tree::{NamedScalar, Node, NodeEntry, NodeValue, Syntax};
+use itertools::Itertools as _;
 
 const KNOWN: KnownSettings = &[
     ("purgeUnknownRecords=false", ImportRemark::None, ""),
@@ -27,7 +28,7 @@ const KNOWN: KnownSettings = &[
 const PREFIX: &str = "CF_DDNS_";
 
 /// Reads the file.
-pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSettings, ImportError> {
+pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
     let mut node = Syntax::Json.read(text)?;
     node.convert(0, &|text| match text.split_once(PREFIX).map(|(before, _)| before) {
         Some(before) if before.ends_with("${") => DraftValue::of_template(text, ("${", "}")),
@@ -39,17 +40,17 @@ pub(super) fn read(draft: &mut ImportDraft<'_>, text: &str) -> Result<KnownSetti
     let [a, aaaa] = [("a", "ip4_provider", Families::V4), ("aaaa", "ip6_provider", Families::V6)].map(
         |(switch, key, family)| {
             let source = draft.source_setting(family, &keys, key);
-            let has_source = source
-                .is_none_or(|scalar| cloudflare::add_address_source(draft, family, &scalar) == Switch::On);
-            Switch::from(keys.flag(switch, true) == Some(true) && has_source)
+            let has_source =
+                source.is_none_or(|scalar| cloudflare::add_address_source(draft, family, &scalar));
+            keys.flag(switch, true) == Some(true) && has_source
         },
     );
     let (ttl, zones) = (keys.scalar("ttl"), keys.tables("cloudflare"));
     // A name without an identifier is enough for a file with one zone.
-    let mut names = draft.zones.iter().filter(|zone| !zone.contains('='));
-    let only_name = names.next().filter(|_| zones.len() == 1 && names.next().is_none());
+    let names = draft.zones.iter().filter(|zone| !zone.contains('='));
+    let only_name = names.exactly_one().ok().filter(|_| zones.len() == 1).cloned();
     for zone in &zones {
-        read_zone(draft, zone, Families::from_switches(a, aaaa), (ttl.as_ref(), only_name));
+        read_zone(draft, zone, Families::from_switches(a, aaaa), (ttl.as_ref(), only_name.as_ref()));
     }
     Ok(KNOWN)
 }
@@ -67,7 +68,7 @@ fn credentials(authentication: &SettingTable) -> ImportedCredentials {
 }
 
 fn read_zone(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     keys: &SettingTable,
     families: Option<Families>,
     (ttl, only_name): (Option<&NamedScalar>, Option<&String>),
@@ -90,10 +91,8 @@ fn read_zone(
         draft.report(ImportRemark::Missing, &keys.label("zone_id"), reason);
     }
     let mut hints = draft.zones.iter().filter_map(|hint| hint.split_once('='));
-    let zone = hints
-        .find(|(hint, _)| hint.eq_ignore_ascii_case(&id))
-        .map(|(_, zone)| zone)
-        .or(only_name.map(String::as_str));
+    let zone = hints.find(|(hint, _)| hint.eq_ignore_ascii_case(&id)).map(|(_, zone)| zone.to_owned());
+    let zone = zone.or(only_name.cloned());
     let zone_id = (!id.is_empty() && !id.starts_with(PREFIX)).then(|| keys.label("zone_id").with_text(&id));
     let default = keys.scalar("proxied");
     if !keys.has("subdomains") {
@@ -107,14 +106,12 @@ fn read_zone(
             continue;
         };
         let name = NamedScalar::new(&label.key, item.line, &name);
-        let Some(zone) = zone else {
+        let Some(zone) = &zone else {
             let id = if is_valid || id.starts_with(PREFIX) { &id } else { "ID" };
-            draft.report_lost(
-                &name,
-                format!(
-                    "the file contains only the ID of the zone; import again with `--zone {id}=example.org`"
-                ),
+            let reason = format!(
+                "the file contains only the ID of the zone; import again with `--zone {id}=example.org`"
             );
+            draft.report_lost(&name, reason);
             continue;
         };
         let options = [
@@ -123,13 +120,13 @@ fn read_zone(
             ("zone_id", zone_id.clone()),
         ];
         let options = options.into_iter().filter_map(|(key, scalar)| Some((key, scalar?))).collect();
-        let zone = ImportedZone::OfRelativeName(zone.to_owned());
+        let zone = ImportedZone::OfRelativeName(zone.clone());
         draft.add_record(account, ImportedRecord { name, zone, families, options });
     }
 }
 
 /// The name of a subdomain, and its own `proxied` setting if it has one. `None` if its name is not known.
-fn subdomain(draft: &mut ImportDraft<'_>, item: &Node, path: &str) -> Option<(String, Option<NamedScalar>)> {
+fn subdomain(draft: &mut ImportDraft, item: &Node, path: &str) -> Option<(String, Option<NamedScalar>)> {
     // A name alone is short for a table.
     let name = || NodeEntry { key: "name".to_owned(), line: item.line, node: item.clone() };
     let is_table = matches!(item.value, NodeValue::Map(_) | NodeValue::Null);
@@ -139,10 +136,8 @@ fn subdomain(draft: &mut ImportDraft<'_>, item: &Node, path: &str) -> Option<(St
     let (name, proxied) = (keys.scalar("name"), keys.scalar("proxied"));
     // An empty name is the zone itself, so a missing one must not count as empty.
     if !table.has("name") {
-        draft.report_lost(
-            &NamedScalar::new(path, item.line, ""),
-            "it has no `name`, so there is no record for it",
-        );
+        let label = NamedScalar::new(path, item.line, "");
+        draft.report_lost(&label, "it has no `name`, so there is no record for it");
     }
     (table.has("name") && !keys.is_unknown("name")).then(|| (name.unwrap_or_default().text, proxied))
 }

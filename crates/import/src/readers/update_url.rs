@@ -152,7 +152,7 @@ fn decoded(text: &str) -> String {
 /// Adds the records of a URL. Credentials that are not in the URL are in `credentials`, as `login` and `password`.
 /// `is_public` says whether an address in a variable comes from a public service.
 pub(super) fn add(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     scalar: &NamedScalar,
     url: &UpdateUrl,
     (families, is_public): (Families, bool),
@@ -200,7 +200,7 @@ pub(super) fn add(
 }
 
 /// Adds the source of an address that the user has written into the request. Any other address is detected.
-pub(super) fn add_address(draft: &mut ImportDraft<'_>, scalar: &NamedScalar, value: &str, is_public: bool) {
+pub(super) fn add_address(draft: &mut ImportDraft, scalar: &NamedScalar, value: &str, is_public: bool) {
     if let Ok(address) = value.parse::<IpAddr>() {
         let families = if address.is_ipv4() { Families::V4 } else { Families::V6 };
         draft.add_source(families, AddressSource::Custom(format!("static:{address}")), scalar);

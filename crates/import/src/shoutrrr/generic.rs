@@ -1,10 +1,11 @@
 //! Converts `generic://` URLs, which send messages to any HTTP endpoint
 //! (<https://containrrr.dev/shoutrrr/v0.8/services/generic/>).
 
+use super::UrlTargets;
 use super::url::NotificationUrl;
-use super::{UrlTargets, target};
 use crate::draft::ImportDraft;
-use crate::render::quoted;
+use crate::target::DraftTarget;
+use crate::toml_text::quoted;
 use crate::tree::NamedScalar;
 use crate::url::decoded;
 use crate::webhook;
@@ -19,7 +20,7 @@ const METHODS: &[&str] = &["GET", "PATCH", "POST", "PUT"];
 /// The webhook of a URL.
 pub(super) fn convert(
     url: &mut NotificationUrl,
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     scalar: &NamedScalar,
 ) -> UrlTargets {
     let method =
@@ -38,7 +39,8 @@ pub(super) fn convert(
     let is_json = url.take_word("template", &["json"]).is_some();
     let [content_type, title_key, message_key] =
         ["contenttype", "titlekey", "messagekey"].map(|name| url.take(&[name]));
-    let (mut target, mut query, mut fields) = (target("webhook"), Vec::new(), serde_json::Map::new());
+    let (mut target, mut query, mut fields) =
+        (DraftTarget::new("webhook"), Vec::new(), serde_json::Map::new());
     let is_setting = |key: &str| SETTINGS.iter().any(|name| key.eq_ignore_ascii_case(name));
     for pair in std::mem::take(&mut url.raw_parameters) {
         let (key, value) = pair.split_once('=').unwrap_or((&pair, ""));
@@ -64,8 +66,8 @@ pub(super) fn convert(
     fields.insert(title_key.unwrap_or("title".to_owned()), "{title}".into());
     fields.insert(message_key.unwrap_or("message".to_owned()), "{message}".into());
     let body = if is_json { serde_json::Value::Object(fields).to_string() } else { "{message}".to_owned() };
-    target.toml_values.push(("method", quoted(&method)));
-    webhook::add_body(draft, scalar, &body, (&mut target.entries, &mut target.toml_values));
+    target.values.push(("method", method.into()));
+    webhook::add_body(draft, &mut target, &scalar.with_text(&body));
     Some(vec![target])
 }
 
@@ -85,14 +87,14 @@ fn header_name(word: &str) -> String {
 mod tests {
     use super::*;
     use crate::draft::DraftValue;
-    use crate::tool::Tool;
+    use crate::toml_text::assignment;
 
     /// The address, the other entries, and the settings of a webhook.
-    type Webhook = (String, Vec<(String, String)>, Vec<(&'static str, String)>);
+    type Webhook = (String, Vec<(String, String)>, Vec<String>);
 
     /// The webhook of a URL.
     fn converted(text: &str) -> Option<Webhook> {
-        let mut draft = ImportDraft::new(Tool::Favonia, &[], crate::files::InputFiles::default());
+        let mut draft = ImportDraft::default();
         crate::shoutrrr::add(
             &mut draft,
             &NamedScalar { key: "SHOUTRRR".to_owned(), line: 1, text: text.to_owned() },
@@ -105,7 +107,11 @@ mod tests {
         }
         let at =
             entries.iter().position(|(key, _)| key == "webhook_url").expect("every webhook has an address");
-        Some((entries.remove(at).1, entries, target.toml_values))
+        Some((
+            entries.remove(at).1,
+            entries,
+            target.values.iter().map(|(key, value)| assignment(key, value)).collect(),
+        ))
     }
 
     #[test]
@@ -140,15 +146,13 @@ mod tests {
     fn sends_the_same_body_and_headers() {
         let pair = |key: &str, value: &str| (key.to_owned(), value.to_owned());
         let (_, entries, values) = converted("generic://example.org/").expect("a webhook");
-        assert_eq!(
-            (entries, values),
-            (vec![], vec![("method", quoted("POST")), ("body", quoted("{message}"))])
-        );
+        assert_eq!(entries, []);
+        assert_eq!(values, ["method = \"POST\"", "body = \"{message}\""]);
         let text = "generic://example.org/?template=JSON&titleKey=subject&$room=attic&$key=pass+word&@acceptLanguage=de&\
                     contentType=application/x-json&method=put";
         let (_, entries, values) = converted(text).expect("a webhook");
         let body = r#"{"key":"{token}","message":"{message}","room":"attic","subject":"{title}"}"#;
-        assert_eq!(values, [("method", quoted("PUT")), ("body", quoted(body))]);
+        assert_eq!(values, ["method = \"PUT\"".to_owned(), format!("body = {}", quoted(body))]);
         let expected = [
             pair("headers.\"Accept-Language\"", "de"),
             pair("headers.Content-Type", "application/x-json"),

@@ -1,9 +1,8 @@
 //! Converts URLs for e-mail.
 
+use super::UrlTargets;
 use super::url::{NotificationUrl, split_list};
-use super::{UrlTargets, target};
-use crate::draft::DraftNotificationTarget;
-use crate::render::quoted;
+use crate::target::DraftTarget;
 use crate::url::host;
 use std::net::IpAddr;
 
@@ -65,7 +64,7 @@ pub(super) fn from_smtp(url: &mut NotificationUrl) -> UrlTargets {
         _ => "starttls",
     };
     let sender = sender(url, &format!("{name}:{}", port.unwrap_or(25)), security, &from);
-    Some(vec![with_recipients(sender, &split_list(&to))])
+    Some(vec![sender.with_list("to", split_list(&to))])
 }
 
 /// Converts Apprise's `mailtos://USER:PASSWORD@DOMAIN/?smtp=SERVER&from=ADDRESS&to=ADDRESS`.
@@ -123,7 +122,7 @@ pub(super) fn from_mailto(url: &mut NotificationUrl) -> UrlTargets {
     // Each hidden recipient gets a separate e-mail.
     let hidden = split_list(&url.take(&["bcc"]).unwrap_or_default());
     let lists = std::iter::once(visible.as_slice()).chain(hidden.chunks(1));
-    Some(lists.map(|recipients| with_recipients(sender.clone(), recipients)).collect())
+    Some(lists.map(|recipients| sender.clone().with_list("to", recipients)).collect())
 }
 
 /// The name of a server in lower case, and its port.
@@ -135,14 +134,8 @@ fn split_port(server: &str) -> (String, Option<u16>) {
 }
 
 /// A target without recipients.
-fn sender(url: &NotificationUrl, server: &str, security: &str, from: &str) -> DraftNotificationTarget {
+fn sender(url: &NotificationUrl, server: &str, security: &str, from: &str) -> DraftTarget {
     let (user, password) = url.user.as_deref().zip(url.password.as_deref()).unzip();
-    let target = target("mail").with_plain("server", server).with_plain("from", from);
+    let target = DraftTarget::new("mail").with_plain("server", server).with_plain("from", from);
     target.with_plain("username", user).with_secret("password", password).with_plain("security", security)
-}
-
-fn with_recipients(mut target: DraftNotificationTarget, recipients: &[String]) -> DraftNotificationTarget {
-    let quoted: Vec<String> = recipients.iter().map(|recipient| quoted(recipient)).collect();
-    target.toml_values.push(("to", format!("[{}]", quoted.join(", "))));
-    target
 }

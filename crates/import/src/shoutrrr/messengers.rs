@@ -1,7 +1,8 @@
 //! Converts URLs for chats and push services.
 
+use super::UrlTargets;
 use super::url::NotificationUrl;
-use super::{UrlTargets, target};
+use crate::target::DraftTarget;
 use crate::url::decoded;
 use std::ops::RangeInclusive;
 
@@ -16,7 +17,7 @@ pub(super) fn discord(url: &mut NotificationUrl) -> UrlTargets {
         let token = url.path.first().filter(|path| *path != "raw").or(url.user.as_ref())?;
         format!("https://discord.com/api/webhooks/{}/{token}{thread}", url.host)
     };
-    (!url.host.is_empty()).then(|| vec![target("discord").with_secret("webhook_url", &*webhook)])
+    (!url.host.is_empty()).then(|| vec![DraftTarget::new("discord").with_secret("webhook_url", &*webhook)])
 }
 
 /// `gotify://SERVER/PATH/TOKEN`.
@@ -26,7 +27,7 @@ pub(super) fn gotify(url: &mut NotificationUrl) -> UrlTargets {
     let (path, _) = url.raw_path.trim_end_matches('/').rsplit_once('/')?;
     let server = format!("{}{path}", url.host);
     let base_url = format!("{}://{server}", url.take_transport());
-    let target = target("gotify").with_plain("base_url", &*base_url).with_secret("token", &*token);
+    let target = DraftTarget::new("gotify").with_plain("base_url", &*base_url).with_secret("token", &*token);
     Some(vec![target.with_number("priority", priority)])
 }
 
@@ -57,7 +58,8 @@ pub(super) fn ntfy(url: &mut NotificationUrl) -> UrlTargets {
         (token, user, password) => (None, None, token.or(password).or(user)),
     };
     let to_target = |topic: &String| {
-        let target = target("ntfy").with_plain("base_url", &*base_url).with_secret("topic", &**topic);
+        let target =
+            DraftTarget::new("ntfy").with_plain("base_url", &*base_url).with_secret("topic", &**topic);
         let target =
             target.with_plain("username", user.as_deref()).with_secret("password", password.as_deref());
         target.with_secret("token", token.as_deref()).with_number("priority", priority)
@@ -78,7 +80,7 @@ pub(super) fn pushover(url: &mut NotificationUrl) -> UrlTargets {
     recipients.retain(|name| name != "ALL_DEVICES");
     let (groups, devices): (Vec<_>, Vec<_>) = recipients.into_iter().partition(|name| name.starts_with('#'));
     let to_target = |key: &str| {
-        target("pushover")
+        DraftTarget::new("pushover")
             .with_secret("token", &*token)
             .with_secret("user_key", key)
             .with_number("priority", priority)
@@ -117,7 +119,8 @@ pub(super) fn slack(url: &mut NotificationUrl) -> UrlTargets {
         }
         format!("/services/{}", parts.join("/"))
     };
-    let webhook = target("slack").with_secret("webhook_url", &*format!("https://hooks.slack.com{path}"));
+    let webhook =
+        DraftTarget::new("slack").with_secret("webhook_url", &*format!("https://hooks.slack.com{path}"));
     let channels = url.take_recipients(&["to"]);
     if channels.iter().any(|channel| channel.contains(':') || channel.rfind('@') > Some(0)) {
         return url
@@ -148,8 +151,9 @@ pub(super) fn telegram(url: &mut NotificationUrl) -> UrlTargets {
             None => (chat.as_str(), default_topic),
         };
         let prefix = if chat.starts_with('@') || chat.parse::<i64>().is_ok() { "" } else { "@" };
-        let target =
-            target("telegram").with_secret("token", token).with_plain("chat_id", &*format!("{prefix}{chat}"));
+        let target = DraftTarget::new("telegram")
+            .with_secret("token", token)
+            .with_plain("chat_id", &*format!("{prefix}{chat}"));
         Some(target.with_number("thread_id", topic))
     };
     url.take_recipients(&["channels", "chats", "to"]).iter().map(to_target).collect()

@@ -3,7 +3,7 @@
 //!
 //! Comments and trailing commas are accepted, as by some of the programs, although RFC 8259 does not permit them.
 
-use super::{LineIndex, MAX_DEPTH, Node, NodeEntry, NodeValue};
+use super::{LineIndex, Node, NodeEntry, NodeValue, check_depth};
 use crate::error::ImportError;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
@@ -93,12 +93,7 @@ impl Reader<'_> {
         let piece = raw.get();
         let offset = (piece.as_ptr() as usize).wrapping_sub(self.text.as_ptr() as usize);
         let line = if offset <= self.text.len() { self.lines.line(offset) } else { 1 };
-        if depth > MAX_DEPTH {
-            return Err(ImportError::at_line(
-                line,
-                format!("the JSON is nested more than {MAX_DEPTH} levels deep"),
-            ));
-        }
+        check_depth("JSON", depth, line)?;
         let failed = |error: serde_json::Error| mistake(&error, line);
         let value = match piece.bytes().next() {
             Some(b'{') => {

@@ -1,6 +1,6 @@
 //! Parses TOML with line numbers.
 
-use super::{LineIndex, MAX_DEPTH, Node, NodeEntry, NodeValue};
+use super::{LineIndex, Node, NodeEntry, NodeValue, check_depth};
 use crate::error::ImportError;
 use ::toml::Spanned;
 use ::toml::de::{DeTable, DeValue};
@@ -9,10 +9,8 @@ pub(super) fn read(text: &str) -> Result<Node, ImportError> {
     let lines = LineIndex::new(text);
     let table = DeTable::parse(text).map_err(|error| {
         let line = error.span().map_or(1, |span| lines.line(span.start));
-        ImportError::at_line(
-            line,
-            format!("invalid TOML: {}", error.message().lines().next().unwrap_or_default()),
-        )
+        let message = error.message().lines().next().unwrap_or_default();
+        ImportError::at_line(line, format!("invalid TOML: {message}"))
     })?;
     entries(&lines, table.get_ref(), 0).map(|entries| Node { line: 1, value: NodeValue::Map(entries) })
 }
@@ -30,12 +28,7 @@ fn entries(lines: &LineIndex, table: &DeTable<'_>, depth: usize) -> Result<Vec<N
 
 fn node(lines: &LineIndex, value: &Spanned<DeValue<'_>>, depth: usize) -> Result<Node, ImportError> {
     let line = lines.line(value.span().start);
-    if depth > MAX_DEPTH {
-        return Err(ImportError::at_line(
-            line,
-            format!("the TOML is nested more than {MAX_DEPTH} levels deep"),
-        ));
-    }
+    check_depth("TOML", depth, line)?;
     let value = match value.get_ref() {
         DeValue::String(text) => NodeValue::Text(text.to_string()),
         DeValue::Integer(number) => NodeValue::Number(number.to_string()),

@@ -1,7 +1,7 @@
 //! Parses YAML with line numbers. Aliases are replaced by the values of their anchors, and `<<` merges the
 //! entries of another table.
 
-use super::{MAX_DEPTH, NamedScalar, Node, NodeEntry, NodeValue};
+use super::{NamedScalar, Node, NodeEntry, NodeValue, check_depth};
 use crate::error::ImportError;
 use crate::files::EXPANSION_LIMIT;
 use saphyr_parser::{Event, Parser, ScalarStyle, Span};
@@ -66,11 +66,6 @@ impl Reader {
             *is_reset = tag.suffix == "reset";
         }
         match event {
-            Event::Nothing
-            | Event::StreamStart
-            | Event::StreamEnd
-            | Event::DocumentStart(_)
-            | Event::DocumentEnd => {}
             Event::Alias(anchor) => {
                 let node = self.anchors.get(&anchor).cloned();
                 let node =
@@ -96,6 +91,8 @@ impl Reader {
                     self.put(Node { line: open.line, value }, open.anchor)?;
                 }
             }
+            // The limits of the stream and of its documents.
+            _ => {}
         }
         Ok(())
     }
@@ -110,12 +107,7 @@ impl Reader {
     }
 
     fn opened(&mut self, line: usize, anchor: usize, kind: Kind) -> Result<(), ImportError> {
-        if self.open.len() >= MAX_DEPTH {
-            return Err(ImportError::at_line(
-                line,
-                format!("the YAML is nested more than {MAX_DEPTH} levels deep"),
-            ));
-        }
+        check_depth("YAML", self.open.len() + 1, line)?;
         self.open.push(OpenNode { line, anchor, kind });
         Ok(())
     }
@@ -138,10 +130,8 @@ impl Reader {
                 None => {
                     let key = node.scalar().unwrap_or_default();
                     if key.is_empty() && !matches!(node.value, NodeValue::Text(_) | NodeValue::Null) {
-                        return Err(ImportError::at_line(
-                            node.line,
-                            format!("a key must be text, not {}", node.noun()),
-                        ));
+                        let message = format!("a key must be text, not {}", node.noun());
+                        return Err(ImportError::at_line(node.line, message));
                     }
                     *waiting = Some((key, node.line));
                 }

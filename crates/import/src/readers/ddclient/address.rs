@@ -14,7 +14,7 @@ const ROUTERS: &str = "2wire 3com alcatel allnet cayman cisco dlink e-tech elsa 
 /// Adds the address sources and returns the families that are enabled. Hosts without a source get that of the last
 /// defaults, even if these are below them.
 pub(super) fn families(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     (settings, last_defaults): (&SettingTable, &SettingTable),
     protocol: &NamedScalar,
 ) -> Option<Families> {
@@ -47,11 +47,11 @@ pub(super) fn families(
             draft.add_source(*family, source, scalar);
         }
     }
-    Families::from_switches(sources[0].0.is_some().into(), sources[1].0.is_some().into())
+    Families::from_switches(sources[0].0.is_some(), sources[1].0.is_some())
 }
 
 /// The family of `use`, which only detects one address: IPv4, unless the settings ask for IPv6.
-fn family_of_use(draft: &mut ImportDraft<'_>, settings: &SettingTable, scalar: &NamedScalar) -> Families {
+fn family_of_use(draft: &mut ImportDraft, settings: &SettingTable, scalar: &NamedScalar) -> Families {
     let kind = scalar.text.to_lowercase();
     let text = settings.scalar(&kind).map(|scalar| scalar.text.to_lowercase()).unwrap_or_default();
     let of_service = source::families_of(&url::host(&text));
@@ -75,7 +75,7 @@ fn family_of_use(draft: &mut ImportDraft<'_>, settings: &SettingTable, scalar: &
 
 /// Converts an address source. `end` is the suffix of its settings, such as `v4`.
 fn convert_source(
-    draft: &mut ImportDraft<'_>,
+    draft: &mut ImportDraft,
     settings: &SettingTable,
     scalar: &NamedScalar,
     (end, families): (&str, Families),
@@ -136,6 +136,5 @@ fn convert_source(
             return AddressSource::Custom("router".to_owned());
         }
     };
-    draft.report_lost(scalar, reason);
-    AddressSource::Unsupported
+    draft.unsupported_source(scalar, &reason)
 }

@@ -1,6 +1,5 @@
 //! Splits `ddclient.conf` into lines of settings and hosts.
 
-use crate::draft::Switch;
 use crate::error::{ImportError, check_readable};
 use crate::tree::NamedScalar;
 use dynflare_core::encoding::UNREADABLE;
@@ -49,14 +48,10 @@ fn logical(text: &str) -> Vec<LogicalLine> {
     let mut open = LogicalLine::default();
     for (index, raw) in text.lines().enumerate() {
         let bare = without_comment(raw);
-        let (bare, continues) = match bare.trim_end().strip_suffix('\\') {
-            Some(bare) => (bare, Switch::On),
-            None => (bare, Switch::Off),
-        };
+        let continued = bare.trim_end().strip_suffix('\\');
         open.lines.push((open.text.len(), index + 1));
-        open.text.push(' ');
-        open.text.push_str(bare);
-        if continues == Switch::Off {
+        open.text.extend([" ", continued.unwrap_or(bare)]);
+        if continued.is_none() {
             lines.push(std::mem::take(&mut open));
         }
     }
