@@ -6,15 +6,16 @@ mod render;
 mod scratch_record;
 mod write_test;
 
-use crate::findings::{Finding, FindingLevel, FindingSubject, configuration, sorted, worst};
-use crate::other_instances::{self, OtherInstance};
+use crate::findings::FindingSubject::{OtherClients, Record, Service, Sources};
+use crate::findings::{Finding, FindingLevel, configuration, sorted, worst};
+use crate::other_instances;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat};
 use dynflare_command::output::Output;
 use dynflare_command::progress;
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::status;
-use dynflare_config::{self as config, Diagnostic, Environment, SecretsToRead, Settings};
+use dynflare_config::{self as config, Environment, SecretsToRead};
 use dynflare_report::clean::Cleaner;
 
 /// The options of `dynflare doctor`.
@@ -31,40 +32,6 @@ pub struct Args {
     pub yes: bool,
 }
 
-/// The usable part of the configuration.
-enum UsableConfig {
-    /// The complete configuration.
-    Complete(Box<Settings>, Vec<Diagnostic>),
-    /// The configuration without accounts, because it has other errors or their secrets cannot be read.
-    WithoutAccounts { settings: Box<Settings>, notices: Vec<Diagnostic>, mistakes: Vec<Diagnostic> },
-    /// The configuration cannot be used.
-    Unusable(Vec<Diagnostic>),
-}
-
-impl UsableConfig {
-    fn of(environment: &Environment, arguments: &config::ConfigArguments) -> Self {
-        let errors = match config::load(environment, arguments, SecretsToRead::All) {
-            Ok((settings, notices)) => return Self::Complete(Box::new(settings), notices),
-            Err(errors) => errors,
-        };
-        match config::load(environment, arguments, SecretsToRead::Sources) {
-            Ok((settings, notices)) => {
-                Self::WithoutAccounts { settings: Box::new(settings), notices, mistakes: errors }
-            }
-            Err(_) => Self::Unusable(errors),
-        }
-    }
-
-    fn cleaner(&self) -> Cleaner {
-        match self {
-            Self::Complete(settings, _) | Self::WithoutAccounts { settings, .. } => {
-                Cleaner::new(settings.secrets())
-            }
-            Self::Unusable(_) => Cleaner::default(),
-        }
-    }
-}
-
 /// Runs all checks and shows the findings.
 pub async fn run(
     arguments: Args,
@@ -72,70 +39,55 @@ pub async fn run(
     environment: &Environment,
     format: OutputFormat,
 ) -> Exit {
-    let config = UsableConfig::of(environment, &invocation.arguments);
-    let cleaner = config.cleaner();
+    let load = |secrets| config::load(environment, &invocation.arguments, secrets).map(Box::new);
+    // After an error, the configuration may still be usable without its accounts.
+    let (loaded, errors, has_accounts) = match load(SecretsToRead::All) {
+        Ok(loaded) => (Some(loaded), Vec::new(), true),
+        Err(errors) => (load(SecretsToRead::Sources).ok(), errors, false),
+    };
+    let loaded = loaded.as_deref();
+    let cleaner = loaded.map(|(settings, _)| Cleaner::new(settings.secrets())).unwrap_or_default();
     let detail = Output::detail_level(invocation.verbosity);
     let output = Output { detail, format, cleaner: cleaner.clone(), writer: None };
-    let mut findings = match &config {
-        UsableConfig::Complete(settings, notices) => configuration::judge(settings, notices, &cleaner),
-        UsableConfig::WithoutAccounts { mistakes: errors, .. } | UsableConfig::Unusable(errors) => {
-            configuration::error_findings(errors, &cleaner)
-        }
+    let mut findings = match loaded.filter(|_| has_accounts) {
+        Some((settings, notices)) => configuration::judge(settings, notices, &cleaner),
+        None => configuration::error_findings(&errors, &cleaner),
     };
     // For every command, it is an error if there is nothing to do.
     let is_usable = worst(&findings) < FindingLevel::Error;
-    match &config {
-        UsableConfig::Complete(settings, _) if arguments.write && is_usable => {
+    if arguments.write {
+        if let Some((settings, _)) = loaded.filter(|_| is_usable) {
             return Box::pin(write_test::run(settings, arguments.yes, &output)).await;
         }
-        _ if arguments.write => {
-            render::print_findings(&findings, &[], Exit::Usage, &output);
-            return Exit::Usage;
-        }
-        UsableConfig::Complete(settings, notices) => {
-            let checks = Box::pin(gather::gather_all_findings(settings, arguments, notices, &cleaner));
-            findings.extend(progress::show_while("running all checks", &output, checks).await);
-        }
-        UsableConfig::WithoutAccounts { settings, notices, .. } => {
-            let checks = gather::gather_without_accounts(settings, arguments, notices, &cleaner);
-            findings.extend(
-                progress::show_while("running the checks that need no account", &output, checks).await,
-            );
-            let message = "not checked, because the configuration is invalid";
-            findings.push(
-                Finding::new(FindingLevel::Note, FindingSubject::Record, message).hint("see `configuration`"),
-            );
-        }
-        UsableConfig::Unusable(_) => {
-            let message = "not checked, because the configuration is invalid";
-            findings.push(
-                Finding::new(FindingLevel::Note, FindingSubject::Sources, message)
-                    .hint("see `configuration`"),
-            );
-        }
+        render::print_findings(&findings, &[], Exit::Usage, &output);
+        return Exit::Usage;
+    }
+    if let Some((settings, notices)) = loaded {
+        let checks = Box::pin(gather::gather(settings, notices, has_accounts, arguments, &cleaner));
+        let message =
+            if has_accounts { "running all checks" } else { "running the checks that need no account" };
+        findings.extend(progress::show_while(message, &output, checks).await);
+    }
+    if !has_accounts {
+        let subject = if loaded.is_some() { Record } else { Sources };
+        let message = "not checked, because the configuration is invalid";
+        findings.push(Finding::note(subject, message).hint("see `configuration`"));
     }
     let folders = StateDirs::find(environment, &invocation.arguments);
     if folders.have_installed_service() && !status::is_daemon_running(&folders).await {
-        let finding =
-            Finding::new(FindingLevel::Error, FindingSubject::Service, "the service is not running");
-        findings.push(finding.hint(status::STOPPED_SERVICE_HINT));
+        findings
+            .push(Finding::error(Service, "the service is not running").hint(status::STOPPED_SERVICE_HINT));
     }
     if other_instances::runs_replaced_program() {
         let message = "the program was replaced, but the service still runs the previous one";
-        let finding = Finding::new(FindingLevel::Warning, FindingSubject::Service, message);
-        findings.push(finding.hint("run `sudo dynflare service install`"));
+        findings.push(Finding::warning(Service, message).hint("run `sudo dynflare service install`"));
     }
     if folders.have_installed_service() {
-        let to_finding = |other: OtherInstance| {
-            Finding::new(FindingLevel::Warning, FindingSubject::OtherClients, other.message())
-                .hint(other.hint())
-        };
-        let others = other_instances::find(invocation.is_command, &other_instances::service_names());
-        let is_contradicted = |finding: &Finding| {
-            finding.subject == FindingSubject::OtherClients && finding.level == FindingLevel::Ok
-        };
-        findings.retain(|finding| others.is_empty() || !is_contradicted(finding));
-        findings.extend(others.into_iter().map(to_finding));
+        for other in other_instances::find(invocation.is_command, &other_instances::service_names()) {
+            // This contradicts that there is no sign of another client.
+            findings.retain(|finding| (finding.subject, finding.level) != (OtherClients, FindingLevel::Ok));
+            findings.push(Finding::warning(OtherClients, other.message()).hint(other.hint()));
+        }
     }
     let findings = sorted(findings);
     let exit = exit(&findings, is_usable);

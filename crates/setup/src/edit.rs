@@ -22,6 +22,7 @@ use dynflare_command::failure::report_errors;
 use dynflare_command::output::Output;
 use dynflare_config::{ColourMode, Diagnostic};
 use dynflare_report::human::error_text;
+use itertools::Itertools as _;
 
 #[cfg(doc)]
 use {draft::ConfigDraft, prepared::PreparedEdit};
@@ -43,6 +44,11 @@ impl EditError {
         Self::Failed(error_text(head, cause, hint, ""), Exit::Usage)
     }
 
+    /// An error in the value of an argument or a field.
+    pub(crate) fn in_argument(name: &str, cause: &str) -> Self {
+        Self::usage(&format!("cannot use `{name}`"), cause, None)
+    }
+
     /// An error of the provider or the system.
     pub(crate) fn failed(head: &str, cause: &str, hint: Option<&str>) -> Self {
         Self::Failed(error_text(head, cause, hint, ""), Exit::Failed)
@@ -58,9 +64,7 @@ impl EditError {
     pub(crate) fn text(&self) -> String {
         match self {
             Self::Cancelled => "cancelled".to_owned(),
-            Self::Invalid(errors) => {
-                errors.iter().map(|error| error.render(ColourMode::Never)).collect::<Vec<_>>().join("\n")
-            }
+            Self::Invalid(errors) => errors.iter().map(|error| error.render(ColourMode::Never)).join("\n"),
             Self::Failed(text, _) => text.clone(),
         }
     }

@@ -5,15 +5,17 @@
 
 mod service;
 
-use crate::output_file::{self, FileToWrite, OverwriteProtection};
+use crate::output_file::{self, FileToWrite, error_text};
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use dynflare_command::exit::Exit;
+use dynflare_command::failure::report_errors;
 use dynflare_command::file_mode::FileMode;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_config::{ConfigArguments, Diagnostic, Environment, SecretsToRead, load_text};
 use dynflare_import::{ImportError, ImportFile, ImportOptions, ImportedConfig, LIMIT, SecretPlacement, Tool};
+use dynflare_report::shell::quote_path;
 use serde_json::{Value, json};
 use std::fs;
 use std::io::{self, Read};
@@ -44,13 +46,8 @@ pub struct ImportArgs {
     #[arg(long)]
     include_secrets: bool,
     /// Also generate service files, in a directory next to the configuration
-    #[arg(
-long,
-value_name = "KIND",
-requires = "output",
-conflicts_with = "include_secrets",
-value_parser = PossibleValuesParser::new(["systemd"])
-)]
+    #[arg(long, value_name = "KIND", requires = "output", conflicts_with = "include_secrets")]
+    #[arg(value_parser = PossibleValuesParser::new(["systemd"]))]
     generate: Option<String>,
     /// Zone of the imported names, or ID=ZONE if a file only contains the zone's ID; may be repeated
     #[arg(long, value_name = "ZONE")]
@@ -59,18 +56,11 @@ value_parser = PossibleValuesParser::new(["systemd"])
 
 /// Converts the files, and prints or writes the result.
 pub fn run(arguments: &ImportArgs, output: &Output) -> Exit {
-    match import_files(arguments, output) {
-        Ok(exit) => exit,
-        Err(error) => dynflare_command::failure::report_errors(&[*error], output.format),
-    }
+    import_files(arguments, output).unwrap_or_else(|error| report_errors(&[*error], output.format))
 }
 
+/// Boxed, so that results stay small.
 type Error = Box<Diagnostic>;
-
-#[expect(clippy::unnecessary_box_returns, reason = "all errors here are boxed, so that results stay small")]
-fn error(message: String) -> Error {
-    Box::new(Diagnostic::without_location(message))
-}
 
 fn import_files(arguments: &ImportArgs, output: &Output) -> Result<Exit, Error> {
     let files = arguments.files.iter().map(|path| read(path)).collect::<Result<Vec<ImportFile>, _>>()?;
@@ -87,17 +77,17 @@ fn import_files(arguments: &ImportArgs, output: &Output) -> Result<Exit, Error> 
     let configuration = imported.configuration(&placement);
     if let Some(path) = &arguments.report {
         let text = format!("{}{}", heading(&imported, &arguments.files), imported.report());
-        let file = FileToWrite { path: path.clone(), text, mode: FileMode::Usual };
-        write(&file, OverwriteProtection::from_force(arguments.force || path.is_file()))?;
+        write(&FileToWrite::usual(path.clone(), text), arguments.force || path.is_file())?;
     }
     if let Some(path) = &arguments.output {
         save(path, &configuration, &imported, arguments)?;
     }
+    let exit = if imported.records == 0 { Exit::Failed } else { Exit::Success };
     match output.format {
-        OutputFormat::Json => output.json(&json_result(&imported, &configuration, arguments)),
+        OutputFormat::Json => output.json(&json_result(&imported, &configuration, arguments, exit)),
         OutputFormat::Text => print_result(&imported, &configuration, arguments, output),
     }
-    Ok(if imported.records == 0 { Exit::Failed } else { Exit::Success })
+    Ok(exit)
 }
 
 /// Reports the values that the other client accepts, but Dynflare does not.
@@ -113,54 +103,37 @@ fn note_errors(imported: &mut ImportedConfig) {
 }
 
 fn read(path: &Path) -> Result<ImportFile, Error> {
-    let to_error = |cause: io::Error| read_error(path, &cause);
     let mut bytes = Vec::new();
-    let limit = LIMIT as u64 + 1;
-    if path == Path::new("-") {
-        io::stdin().lock().take(limit).read_to_end(&mut bytes).map_err(to_error)?;
+    let mut read_from = |input: &mut dyn Read| input.take(LIMIT as u64 + 1).read_to_end(&mut bytes);
+    let result = if path == Path::new("-") {
+        read_from(&mut io::stdin())
     } else {
-        let file = fs::File::open(path).map_err(to_error)?;
-        if file.metadata().is_ok_and(|metadata| metadata.is_dir()) {
-            return Err(error(format!("cannot read `{}`: it is a directory", display_path(path))));
-        }
-        file.take(limit).read_to_end(&mut bytes).map_err(to_error)?;
-    }
-    Ok(ImportFile {
-        path: if path == Path::new("-") { display_path(path).into() } else { path.to_owned() },
-        bytes,
-    })
+        fs::File::open(path).and_then(|mut file| {
+            if path.is_dir() { Err(io::Error::other("it is a directory")) } else { read_from(&mut file) }
+        })
+    };
+    result.map_err(|cause| read_error(path, &cause))?;
+    let path = if path == Path::new("-") { display_path(path).into() } else { path.to_owned() };
+    Ok(ImportFile { path, bytes })
 }
 
-#[expect(clippy::unnecessary_box_returns, reason = "all errors here are boxed, so that results stay small")]
-fn read_error(path: &Path, cause: &io::Error) -> Error {
-    let diagnostic =
-        Diagnostic::without_location(format!("cannot read `{}`: {}", display_path(path), error_text(cause)));
+fn read_error(path: &Path, cause: &io::Error) -> Diagnostic {
     // With sudo for the whole command, the new files would belong to root.
     let needs_root = cfg!(unix) && cause.kind() == io::ErrorKind::PermissionDenied && path != Path::new("-");
-    Box::new(if needs_root {
-        let path = dynflare_report::shell::quote_path(path);
-        diagnostic.with_hint(format!("run `sudo cat {path} | dynflare import -` with your other options"))
-    } else {
-        diagnostic
-    })
+    let hint = format!("run `sudo cat {} | dynflare import -` with your other options", quote_path(path));
+    let message = format!("cannot read `{}`: {}", display_path(path), error_text(cause));
+    Diagnostic::without_location(message).with_optional_hint(needs_root.then_some(hint))
 }
 
 fn display_path(path: &Path) -> String {
     if path == Path::new("-") { "standard input".to_owned() } else { path.display().to_string() }
 }
 
-/// The system's error message without its number.
-fn error_text(error: &io::Error) -> String {
-    let text = error.to_string();
-    text.split(" (os error").next().unwrap_or_default().to_lowercase()
-}
-
-#[expect(clippy::unnecessary_box_returns, reason = "all errors here are boxed, so that results stay small")]
-fn import_error(path: &Path, error: &ImportError) -> Error {
+fn import_error(path: &Path, error: &ImportError) -> Diagnostic {
     let line = error.line.map_or_else(String::new, |line| format!(", line {line}"));
     let path = display_path(error.other_file.as_deref().unwrap_or(path));
     let diagnostic = Diagnostic::without_location(format!("cannot import `{path}`{line}: {error}"));
-    Box::new(diagnostic.with_optional_hint(error.hint.clone()))
+    diagnostic.with_optional_hint(error.hint.clone())
 }
 
 fn file_name(path: &Path) -> String {
@@ -172,15 +145,21 @@ fn secrets_folder(path: &Path) -> PathBuf {
     path.with_extension("secrets")
 }
 
+fn exists_error(path: &Path, end: &str) -> Diagnostic {
+    let message = format!("`{}` already exists{end}", path.display());
+    Diagnostic::without_location(message).with_hint("use `--force` to overwrite it")
+}
+
+fn io_error(action: &str, path: &Path, cause: &io::Error) -> Diagnostic {
+    Diagnostic::without_location(format!("cannot {action} `{}`: {}", path.display(), error_text(cause)))
+}
+
 /// Writes a file. An existing one is replaced atomically, or kept.
-fn write(file: &FileToWrite, protection: OverwriteProtection) -> Result<(), Error> {
-    let path = file.path.display();
-    if protection == OverwriteProtection::On && file.path.try_exists().unwrap_or(false) {
-        let error = Diagnostic::without_location(format!("`{path}` already exists"));
-        return Err(Box::new(error.with_hint("use `--force` to overwrite it")));
+fn write(file: &FileToWrite, overwrites: bool) -> Result<(), Error> {
+    if !overwrites && file.path.exists() {
+        return Err(exists_error(&file.path, "").into());
     }
-    output_file::replace(file)
-        .map_err(|cause| error(format!("cannot write `{path}`: {}", error_text(&cause))))
+    Ok(output_file::replace(file).map_err(|cause| io_error("write", &file.path, &cause))?)
 }
 
 /// All files to write: the configuration, its secrets, and the service files.
@@ -195,13 +174,7 @@ fn output_files(
         vec![FileToWrite { path: path.to_owned(), text: configuration.to_owned(), mode: FileMode::Secret }];
     let folder = secrets_folder(path);
     for secret in imported.secrets.iter().filter(|_| !arguments.include_secrets) {
-        if let Some(text) = secret.expose() {
-            files.push(FileToWrite {
-                path: folder.join(&secret.file),
-                text: format!("{text}\n"),
-                mode: FileMode::Secret,
-            });
-        }
+        files.extend(secret.expose().map(|text| FileToWrite::secret(folder.join(&secret.file), text)));
     }
     if arguments.generate.is_some() {
         files.extend(service::files(path, imported));
@@ -216,14 +189,9 @@ fn save(
     imported: &ImportedConfig,
     arguments: &ImportArgs,
 ) -> Result<(), Error> {
-    let protection = OverwriteProtection::from_force(arguments.force);
     let files = output_files(path, configuration, imported, arguments);
-    let existing = files.iter().find(|file| file.path.try_exists().unwrap_or(false));
-    if let (OverwriteProtection::On, Some(existing)) = (protection, existing) {
-        let message = format!("`{}` already exists; nothing was written", existing.path.display());
-        return Err(Box::new(
-            Diagnostic::without_location(message).with_hint("use `--force` to overwrite it"),
-        ));
+    if let Some(existing) = files.iter().find(|file| !arguments.force && file.path.exists()) {
+        return Err(exists_error(&existing.path, "; nothing was written").into());
     }
     // The directory is also needed for secrets that the user must fill in.
     if !arguments.include_secrets && !imported.secrets.is_empty() {
@@ -233,10 +201,7 @@ fn save(
         create_private_directory(&service::folder(path))?;
     }
     // The configuration is written last, so that its secrets always exist.
-    for file in files.iter().skip(1).chain(files.first()) {
-        write(file, protection)?;
-    }
-    Ok(())
+    files.iter().skip(1).chain(files.first()).try_for_each(|file| write(file, arguments.force))
 }
 
 /// Creates a directory that only the owner can access, unless it exists.
@@ -245,9 +210,7 @@ fn create_private_directory(folder: &Path) -> Result<(), Error> {
     builder.recursive(true);
     #[cfg(unix)]
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
-    builder.create(folder).map_err(|cause| {
-        error(format!("cannot create the directory `{}`: {}", folder.display(), error_text(&cause)))
-    })
+    Ok(builder.create(folder).map_err(|cause| io_error("create the directory", folder, &cause))?)
 }
 
 fn heading(imported: &ImportedConfig, files: &[PathBuf]) -> String {
@@ -272,10 +235,9 @@ fn print_result(imported: &ImportedConfig, configuration: &str, arguments: &Impo
         output.error(&format!("\n{}", report.trim_end()));
     }
     let folder = arguments.output.as_deref().map_or_else(|| PathBuf::from(DEFAULT_DIR), secrets_folder);
-    let is_written = arguments.output.is_some();
-    let missing = imported.secrets.iter().filter(|secret| secret.expose().is_none() || !is_written);
+    let is_saved = arguments.output.is_some() || arguments.include_secrets;
     let missing: Vec<_> =
-        missing.filter(|secret| secret.expose().is_none() || !arguments.include_secrets).collect();
+        imported.secrets.iter().filter(|secret| secret.expose().is_none() || !is_saved).collect();
     if !missing.is_empty() {
         output.error("\nSave these secrets to files that only you can read (mode 0600):");
         for secret in &missing {
@@ -289,7 +251,7 @@ fn print_result(imported: &ImportedConfig, configuration: &str, arguments: &Impo
     if let Some(next) = next(imported, arguments) {
         output.line(&format!("\n{next}"));
     } else if let Some(path) = arguments.output.as_deref().filter(|_| cfg!(unix) && imported.records > 0) {
-        let path = dynflare_report::shell::quote_path(path);
+        let path = quote_path(path);
         output.error(&format!(
             "hint: to start the service, run `sudo dynflare service install --config {path}`"
         ));
@@ -302,32 +264,33 @@ fn next(imported: &ImportedConfig, arguments: &ImportArgs) -> Option<String> {
     Some(service::next_steps(path, imported))
 }
 
-fn json_result(imported: &ImportedConfig, configuration: &str, arguments: &ImportArgs) -> Value {
+fn json_result(imported: &ImportedConfig, configuration: &str, arguments: &ImportArgs, exit: Exit) -> Value {
     let finding_json = |finding: &dynflare_import::ImportFinding| {
+        let given_path = arguments.files.get(finding.file).map(|path| display_path(path));
         json!({
-        "kind": finding.kind.as_str(),
-        "file": arguments.files.get(finding.file).map_or_else(|| imported.files[finding.file].clone(), |path| display_path(path)),
-        "line": finding.line,
-        "setting": finding.setting,
-        "why": finding.reason,
+            "kind": finding.kind.as_str(),
+            "file": given_path.as_ref().unwrap_or(&imported.files[finding.file]),
+            "line": finding.line,
+            "setting": finding.setting,
+            "why": finding.reason,
         })
     };
     let secret_json = |secret: &dynflare_import::ExtractedSecret| {
         json!({
-        "file": secret.file,
-        "used": secret.config_key,
-        "from": secret.origin,
-        "there": secret.expose().is_some(),
+            "file": secret.file,
+            "used": secret.config_key,
+            "from": secret.origin,
+            "there": secret.expose().is_some(),
         })
     };
     json!({
-    "from": imported.tools.iter().flatten().map(|tool| tool.word()).collect::<Vec<_>>(),
-    "configuration": configuration,
-    "records": imported.records,
-    "secrets": imported.secrets.iter().map(secret_json).collect::<Vec<_>>(),
-    "findings": imported.findings.iter().map(finding_json).collect::<Vec<_>>(),
-    "next": next(imported, arguments),
-    "exit": if imported.records == 0 { Exit::Failed } else { Exit::Success }.code(),
+        "from": imported.tools.iter().flatten().map(|tool| tool.word()).collect::<Vec<_>>(),
+        "configuration": configuration,
+        "records": imported.records,
+        "secrets": imported.secrets.iter().map(secret_json).collect::<Vec<_>>(),
+        "findings": imported.findings.iter().map(finding_json).collect::<Vec<_>>(),
+        "next": next(imported, arguments),
+        "exit": exit.code(),
     })
 }
 

@@ -21,6 +21,7 @@ use crate::manage::credentials::{self, CredentialArgs};
 use crate::manage::{self, AddArgs, EditCommand, page};
 use crate::terminal::{TerminalSession, until_interrupted};
 use crate::{output_file, prompt, service};
+use browser::LastPage;
 use choices::{NOTHING_WRITTEN, SetupChoices, StartMethod};
 use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
@@ -116,8 +117,7 @@ async fn set_up(arguments: &Args, terminal: &TerminalSession<'_>) -> Result<Exit
     let draft = new_draft(terminal)?;
     let mut options = add_options(arguments)?;
     let given_start = arguments.generate.as_deref().map(StartMethod::parse_files).transpose();
-    let given_start =
-        given_start.map_err(|reason| EditError::usage("cannot use `--generate`", &reason, None))?;
+    let given_start = given_start.map_err(|reason| EditError::in_argument("--generate", &reason))?;
     if terminal.is_interactive {
         terminal.say("This creates a configuration file. Nothing is written until the last step; press Ctrl-C to cancel.\n");
     }
@@ -137,8 +137,14 @@ async fn set_up(arguments: &Args, terminal: &TerminalSession<'_>) -> Result<Exit
     }
     let overwrites = exists || arguments.force;
     if arguments.browser {
-        return Box::pin(browser::run(arguments, (draft, options), (given_start, overwrites), terminal))
-            .await;
+        let last_page = LastPage {
+            prepared: None,
+            start: given_start,
+            overwrites,
+            starts_daemon: arguments.starts_daemon,
+            terminal,
+        };
+        return Box::pin(browser::run(arguments, draft, options, last_page)).await;
     }
     options.records = ask_names(&options.records, terminal).await?;
     let mut edit = manage::names::add(draft, options, &arguments.credentials, terminal).await?;
@@ -187,11 +193,7 @@ fn add_options(arguments: &Args) -> Result<AddOptions, EditError> {
         "a" | "ipv4" => Ok("A"),
         "aaaa" | "ipv6" => Ok("AAAA"),
         "a+aaaa" | "both" | "ipv4+ipv6" => Ok("A+AAAA"),
-        _ => Err(EditError::usage(
-            "cannot use `--type`",
-            &format!("expected A, AAAA or A+AAAA, found `{text}`"),
-            None,
-        )),
+        _ => Err(EditError::in_argument("--type", &format!("expected A, AAAA or A+AAAA, found `{text}`"))),
     });
     Ok(AddOptions {
         records: split_records(arguments.names.iter().map(String::as_str)),
@@ -219,7 +221,7 @@ async fn confirm_overwriting(
             "A new configuration no longer updates {names}. To keep them, use `dynflare add NAME`."
         ));
     }
-    let is_confirmed = terminal.confirm(&format!("{} already exists. Overwrite it?", path.display())).await?;
+    let is_confirmed = prompt::confirm(&format!("{} already exists. Overwrite it?", path.display())).await?;
     if is_confirmed { Ok(()) } else { Err(EditError::Cancelled) }
 }
 
@@ -273,13 +275,12 @@ async fn ask_start(terminal: &TerminalSession<'_>) -> Result<StartMethod, EditEr
     let offered = StartMethod::offered();
     terminal.say("");
     for method in &offered {
-        terminal.say(&format!("  {:10}  {}", method.word(), method.description()));
+        terminal.say(&format!("  {:10}  {}", method.to_string(), method.description()));
     }
-    let default = offered[0];
+    let default = offered[0].to_string();
     loop {
-        let answer =
-            prompt::line(&format!("Start Dynflare automatically with [{}]: ", default.word())).await?;
-        match StartMethod::parse_answer(if answer.trim().is_empty() { default.word() } else { &answer }) {
+        let answer = prompt::line(&format!("Start Dynflare automatically with [{default}]: ")).await?;
+        match StartMethod::parse_answer(if answer.trim().is_empty() { &default } else { &answer }) {
             Ok(method) => return Ok(method),
             Err(reason) => terminal.say(&reason),
         }

@@ -13,7 +13,7 @@ use crate::edit::prepared::{DnsEffect, PreparedEdit};
 use crate::edit::tasks::{self, RemovalKind};
 use crate::generate::SERVICE_CONFIG;
 use crate::terminal::{TerminalSession, until_interrupted};
-use crate::{other_instances, service};
+use crate::{other_instances, prompt, service};
 use credentials::CredentialArgs;
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::print_notices;
@@ -168,10 +168,8 @@ pub fn reminder(settings: &Settings, is_at_terminal: bool) -> Option<ConfigNotic
     let first = names.first().filter(|_| has_service || is_at_terminal)?;
     let command = if has_service { "sudo dynflare add" } else { "dynflare init" };
     let message = format!("this command updates {} only once", join_some(&names));
-    Some(
-        ConfigNotice::new_note(message, None)
-            .with_hint(format!("to follow your address, run `{command} {first}`")),
-    )
+    let hint = format!("to follow your address, run `{command} {first}`");
+    Some(ConfigNotice::new_note(message, None).with_hint(hint))
 }
 
 /// Joins the arguments of `set` as in a record.
@@ -182,13 +180,9 @@ fn encode_options(words: &[String]) -> Result<String, EditError> {
             .split_once('=')
             .ok_or_else(|| EditError::usage(&format!("cannot set `{word}`"), "it has no value", hint))?;
         if !config::OPTIONS.iter().any(|option| option.key == key) {
-            let hint =
-                format!("the options are {}", quoted_list(config::OPTIONS.iter().map(|option| option.key)));
-            return Err(EditError::usage(
-                &format!("cannot set `{key}`"),
-                "there is no such option",
-                Some(&hint),
-            ));
+            let options = quoted_list(config::OPTIONS.iter().map(|option| option.key));
+            let (head, hint) = (format!("cannot set `{key}`"), format!("the options are {options}"));
+            return Err(EditError::usage(&head, "there is no such option", Some(&hint)));
         }
         Ok(format!("{key}={}", value.replace('%', "%25").replace('&', "%26").replace('+', "%2B")))
     };
@@ -216,19 +210,13 @@ async fn prepare_removal(
     let deleting = tasks::remove(draft, &names, RemovalKind::DeleteRecords)?;
     let planned = terminal.plan(&deleting).await;
     terminal.say(&planned.as_ref().map_or_else(EditError::text, |planned| planned.lines.join("\n")));
-    match planned {
-        Ok(planned)
-            if planned.is_destructive && terminal.confirm("Delete these DNS records too?").await? =>
-        {
-            Ok(deleting)
-        }
-        Err(_)
-            if !terminal.confirm("Remove it from the configuration, and keep the DNS records?").await? =>
-        {
-            Err(EditError::Cancelled)
-        }
-        Ok(_) | Err(_) => Ok(keeping),
-    }
+    let Ok(planned) = planned else {
+        let is_confirmed =
+            prompt::confirm("Remove it from the configuration, and keep the DNS records?").await?;
+        return if is_confirmed { Ok(keeping) } else { Err(EditError::Cancelled) };
+    };
+    let deletes = planned.is_destructive && prompt::confirm("Delete these DNS records too?").await?;
+    Ok(if deletes { deleting } else { keeping })
 }
 
 async fn prepare_login(

@@ -2,6 +2,7 @@
 //! started by hand. They would update the same records.
 
 use crate::generate::SERVICE_CONFIG;
+use crate::output_file::paths_in;
 use dynflare_config::ConfigEditor;
 use dynflare_config::record::full_name;
 use dynflare_core::name::DomainName;
@@ -54,12 +55,12 @@ pub(crate) fn names_in(file: &ConfigEditor) -> Vec<String> {
 
 /// The names that the service updates.
 pub(crate) fn service_names() -> Vec<String> {
-    names_in(
-        &fs::read_to_string(SERVICE_CONFIG)
-            .ok()
-            .and_then(|text| ConfigEditor::parse(&text))
-            .unwrap_or_default(),
-    )
+    names_in_file(SERVICE_CONFIG)
+}
+
+fn names_in_file(path: &str) -> Vec<String> {
+    let file = fs::read_to_string(path).ok().and_then(|text| ConfigEditor::parse(&text));
+    names_in(&file.unwrap_or_default())
 }
 
 /// The other instances that this user can see. `is_command` recognizes the names of commands.
@@ -96,13 +97,7 @@ fn names_in_line(line: &str) -> Vec<String> {
     for pair in words.windows(2) {
         let word = pair[1].strip_prefix("RECORDS=").unwrap_or(pair[1]).trim_matches(['"', '\'']);
         if matches!(pair[0], "--config" | "-c") {
-            names.extend(
-                fs::read_to_string(word)
-                    .ok()
-                    .and_then(|text| ConfigEditor::parse(&text))
-                    .iter()
-                    .flat_map(names_in),
-            );
+            names.extend(names_in_file(word));
         } else if !pair[0].starts_with("--") || matches!(pair[0], "--record" | "--quiet" | "--json") {
             let is_name = |name: &String| name.contains('.') && DomainName::parse(name).is_ok();
             names.extend(
@@ -116,8 +111,7 @@ fn names_in_line(line: &str) -> Vec<String> {
 }
 
 fn files(directory: &str) -> impl Iterator<Item = PathBuf> {
-    let entries = fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
-    entries.filter(|path| path.is_file())
+    paths_in(directory).filter(|path| path.is_file())
 }
 
 /// Whether a line of a crontab updates records.

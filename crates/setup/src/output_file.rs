@@ -1,8 +1,9 @@
-//! Writes the files that a command creates. Existing files are only replaced on request.
+//! Writes the files that a command creates. A replaced file can be restored.
 
 use dynflare_command::file_mode::FileMode;
-use std::fs::{self, OpenOptions};
-use std::io::{self, Write};
+use dynflare_net::atomic_file;
+use std::fs::{self, File, OpenOptions};
+use std::io;
 use std::path::{Path, PathBuf};
 
 /// A file to write.
@@ -13,19 +14,15 @@ pub(crate) struct FileToWrite {
     pub(crate) mode: FileMode,
 }
 
-/// Whether existing files are kept or replaced.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum OverwriteProtection {
-    /// They are kept.
-    On,
-    /// They are replaced.
-    Off,
-}
+impl FileToWrite {
+    /// A file with the usual permissions.
+    pub(crate) fn usual(path: PathBuf, text: String) -> Self {
+        Self { path, text, mode: FileMode::Usual }
+    }
 
-impl OverwriteProtection {
-    /// The protection with the argument `--force`, or without it.
-    pub(crate) fn from_force(force: bool) -> Self {
-        if force { Self::Off } else { Self::On }
+    /// A file with a secret in its only line.
+    pub(crate) fn secret(path: PathBuf, secret: &str) -> Self {
+        Self { path, text: format!("{secret}\n"), mode: FileMode::Secret }
     }
 }
 
@@ -77,55 +74,43 @@ pub(crate) fn check_writable(path: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// The first of these files that already exists.
-pub(crate) fn find_existing(files: &[FileToWrite]) -> Option<&Path> {
-    files.iter().map(|file| file.path.as_path()).find(|path| path.symlink_metadata().is_ok())
+/// The name if it is free, or else the same name with the first free number.
+pub(crate) fn unused_name(name: &str, is_free: impl Fn(&str) -> bool) -> String {
+    let mut names =
+        std::iter::once(name.to_owned()).chain((2_u32..).map(|number| format!("{name}-{number}")));
+    names.find(|name| is_free(name)).expect("there is always a free number")
+}
+
+/// The paths in a directory. There are none if it cannot be read.
+pub(crate) fn paths_in(directory: impl AsRef<Path>) -> impl Iterator<Item = PathBuf> {
+    fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path())
+}
+
+/// The error message of the system, without the error number.
+pub(crate) fn error_text(error: &io::Error) -> String {
+    error.to_string().split(" (os error").next().unwrap_or_default().to_lowercase()
 }
 
 /// Writes all files. The previous content of a replaced file is saved next to it. If a file cannot be written, everything
 /// is undone, and the path and the error are returned.
-pub(crate) fn write(
-    files: &[FileToWrite],
-    protection: OverwriteProtection,
-) -> Result<WrittenFiles, (PathBuf, io::Error)> {
+pub(crate) fn write(files: &[FileToWrite]) -> Result<WrittenFiles, (PathBuf, io::Error)> {
     let mut written = WrittenFiles::default();
     for file in files {
-        let is_new = file.path.symlink_metadata().is_err();
-        let done = folder(&file.path).and_then(|()| match protection {
-            OverwriteProtection::On => fill(&file.path, file),
-            OverwriteProtection::Off => {
-                written.backups.extend(back_up(file)?.map(|backup| (file.path.clone(), backup)));
-                replace(file)
-            }
-        });
-        match done {
-            Ok(()) if is_new => written.new_files.push(file.path.clone()),
-            Ok(()) => {}
-            Err(error) => {
-                written.undo();
-                return Err((file.path.clone(), error));
-            }
+        if let Err(error) = write_one(file, &mut written) {
+            written.undo();
+            return Err((file.path.clone(), error));
         }
     }
     Ok(written)
 }
 
-fn folder(path: &Path) -> io::Result<()> {
-    match path.parent() {
-        Some(folder) if folder != Path::new("") => fs::create_dir_all(folder),
-        Some(_) | None => Ok(()),
-    }
-}
-
-/// Creates a file that does not exist, completely or not at all.
-fn fill(path: &Path, file: &FileToWrite) -> io::Result<()> {
-    let mut options = OpenOptions::new();
-    options.write(true).create_new(true);
-    file.mode.apply(&mut options);
-    let mut open = options.open(path)?;
-    open.write_all(file.text.as_bytes()).and_then(|()| open.sync_all()).inspect_err(|_| {
-        let _gone = fs::remove_file(path);
-    })
+fn write_one(file: &FileToWrite, written: &mut WrittenFiles) -> io::Result<()> {
+    let is_new = file.path.symlink_metadata().is_err();
+    file.path.parent().map_or(Ok(()), fs::create_dir_all)?;
+    written.backups.extend(back_up(file)?.map(|backup| (file.path.clone(), backup)));
+    replace(file)?;
+    written.new_files.extend(is_new.then(|| file.path.clone()));
+    Ok(())
 }
 
 /// Saves the previous content of a file that is about to change, in `NAME.backup`. Returns the path of the copy.
@@ -136,12 +121,9 @@ fn back_up(file: &FileToWrite) -> io::Result<Option<PathBuf>> {
         Err(error) => return Err(error),
         Ok(_) => {}
     }
-    let name = file.path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-    let numbered = (2_u32..).map(|number| format!("{name}.backup-{number}"));
-    let names = std::iter::once(format!("{name}.backup")).chain(numbered);
-    let is_free = |path: &PathBuf| path.symlink_metadata().is_err();
-    let backup = names.map(|name| file.path.with_file_name(name)).find(is_free);
-    let backup = backup.expect("there is always a free number");
+    let name = format!("{}.backup", file.path.file_name().unwrap_or_default().display());
+    let is_free = |name: &str| file.path.with_file_name(name).symlink_metadata().is_err();
+    let backup = file.path.with_file_name(unused_name(&name, is_free));
     // The copy has the same permissions.
     fs::copy(&file.path, &backup)?;
     Ok(Some(backup))
@@ -150,29 +132,41 @@ fn back_up(file: &FileToWrite) -> io::Result<Option<PathBuf>> {
 /// Replaces a file in one step. A link stays, and so do the owner and, unless the file is secret, the permissions.
 pub(crate) fn replace(file: &FileToWrite) -> io::Result<()> {
     let path = file.path.canonicalize().unwrap_or_else(|_| file.path.clone());
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let temporary = path.with_file_name(format!(".{name}.{}", std::process::id()));
     let previous = fs::metadata(&path).ok();
     // An existing file can contain secrets, so its replacement is private until it has the same permissions.
     let mode = if previous.is_some() { FileMode::Secret } else { file.mode };
-    fill(&temporary, &FileToWrite { mode, ..file.clone() })?;
-    let finish = || {
+    replace_content(&path, file.text.as_bytes(), mode, |new| {
         #[cfg(unix)]
         {
-            use std::os::unix::fs::{MetadataExt as _, lchown};
+            use std::os::unix::fs::{MetadataExt as _, fchown};
             let owner = previous.as_ref().map(|previous| (previous.uid(), previous.gid()));
-            if let Some((user, group)) = owner.or_else(|| dynflare_net::atomic_file::foreign_owner(&path)) {
+            if let Some((user, group)) = owner.or_else(|| atomic_file::foreign_owner(&path)) {
                 // Only root can do this. The files of other users already have their owner.
-                lchown(&temporary, Some(user), Some(group)).ok();
+                fchown(new, Some(user), Some(group)).ok();
             }
         }
-        if let Some(previous) = previous.as_ref().filter(|_| file.mode == FileMode::Usual) {
-            fs::set_permissions(&temporary, previous.permissions())?;
-        }
-        fs::rename(&temporary, &path)
-    };
-    finish().inspect_err(|_| {
-        let _gone = fs::remove_file(&temporary);
+        let previous = previous.filter(|_| file.mode == FileMode::Usual);
+        previous.map_or(Ok(()), |previous| new.set_permissions(previous.permissions()))
+    })
+}
+
+/// Replaces a file in one step. The new one starts with this mode, and `adjust` sets its owner and permissions.
+/// [`atomic_file::replace`] only writes private files.
+pub(crate) fn replace_content(
+    path: &Path,
+    content: &[u8],
+    mode: FileMode,
+    adjust: impl FnOnce(&File) -> io::Result<()>,
+) -> io::Result<()> {
+    let name = path.file_name().unwrap_or_default().display();
+    let temporary = path.with_file_name(format!(".{name}.{}", std::process::id()));
+    let mut options = OpenOptions::new();
+    mode.apply(&mut options);
+    let file = options.write(true).create_new(true).open(&temporary)?;
+    let written = adjust(&file).and_then(|()| atomic_file::write_and_sync(file, content));
+    written.and_then(|()| fs::rename(&temporary, path)).inspect_err(|_| {
+        // The caller reports the first error.
+        fs::remove_file(&temporary).ok();
     })
 }
 
@@ -191,18 +185,17 @@ mod tests {
         };
         let read = |name: &str| fs::read_to_string(folder.join(name)).ok();
         for text in ["one", "two", "three"] {
-            write(&[file("a", text), file("same", "x")], OverwriteProtection::Off).expect("a file");
+            write(&[file("a", text), file("same", "x")]).expect("a file");
         }
         assert_eq!(["a.backup", "a.backup-2"].map(read), ["one", "two"].map(|text| Some(text.to_owned())));
         assert_eq!(read("same.backup"), None, "its content has not changed");
 
-        let written = write(&[file("a", "four"), file("new", "x")], OverwriteProtection::Off);
+        let written = write(&[file("a", "four"), file("new", "x")]);
         written.expect("both files can be written").undo();
         assert_eq!((read("a").as_deref(), read("new"), read("a.backup-3")), (Some("three"), None, None));
 
         // A file below another file cannot be written, so the first one is restored.
-        let (path, _) = write(&[file("a", "five"), file("a/b", "x")], OverwriteProtection::Off)
-            .expect_err("`a` is not a directory");
+        let (path, _) = write(&[file("a", "five"), file("a/b", "x")]).expect_err("`a` is not a directory");
         assert_eq!((path, read("a").as_deref()), (folder.join("a/b"), Some("three")));
         fs::remove_dir_all(&folder).expect("the directory exists");
     }

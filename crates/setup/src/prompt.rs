@@ -18,12 +18,12 @@ use dynflare_net::secret::Secret;
 use std::io::{self, BufRead, IsTerminal};
 
 /// The reason why there is no answer.
-#[derive(Debug)]
+#[derive(Debug, derive_more::From)]
 pub(crate) enum PromptError {
     /// The user cancelled: end of input, or Ctrl-C while typing a secret.
     Cancelled,
     /// The terminal cannot be used.
-    Failed(String),
+    Failed(io::Error),
 }
 
 /// Whether a user can answer questions at a terminal.
@@ -35,31 +35,22 @@ fn print(text: &str) {
     editor::print(&mut io::stderr(), text);
 }
 
-/// Whether the terminal supports moving the cursor.
-pub(crate) fn supports_lists() -> bool {
-    terminal::supports_cursor()
-}
-
 /// Asks for a line.
 pub(crate) async fn line(prompt: &str) -> Result<String, PromptError> {
     if terminal::supports_cursor() {
         let prompt = prompt.to_owned();
-        return with_single_keys(move || {
-            editor::edit_line(&prompt, (&mut io::stdin().lock(), &mut io::stderr()))
-        })
-        .await;
+        let edit = move || editor::edit_line(&prompt, (&mut io::stdin().lock(), &mut io::stderr()));
+        return with_single_keys(edit).await;
     }
     print(prompt);
-    let result = || {
-        let mut line = String::new();
-        io::stdin().lock().read_line(&mut line).map(|length| (length > 0).then_some(line))
-    };
-    match tokio::task::spawn_blocking(result).await {
-        Ok(Ok(Some(line))) => Ok(line.trim_end_matches(['\n', '\r']).to_owned()),
-        Ok(Ok(None)) => Err(PromptError::Cancelled),
-        Ok(Err(error)) => Err(PromptError::Failed(error.to_string())),
-        Err(error) => Err(PromptError::Failed(error.to_string())),
-    }
+    let line = tokio::task::spawn_blocking(|| io::stdin().lines().next()).await.map_err(io::Error::other)?;
+    Ok(line.ok_or(PromptError::Cancelled)??.trim_end_matches('\r').to_owned())
+}
+
+/// Asks a question whose default answer is no.
+pub(crate) async fn confirm(question: &str) -> Result<bool, PromptError> {
+    let answer = line(&format!("{question} [y/N]: ")).await?;
+    Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
 }
 
 /// Asks for an item of a list, which the user can search. `preferred` is selected first, and `no_match` is shown if the
@@ -104,24 +95,16 @@ pub(crate) async fn secret(prompt: &str) -> Result<Secret, PromptError> {
 async fn with_single_keys<T: Send + 'static>(
     ask: impl FnOnce() -> Result<T, PromptError> + Send + 'static,
 ) -> Result<T, PromptError> {
-    let _hidden = HiddenInput::begin().map_err(|error| PromptError::Failed(error.to_string()))?;
-    match tokio::task::spawn_blocking(ask).await {
-        Ok(result) => result,
-        Err(error) => Err(PromptError::Failed(error.to_string())),
-    }
+    let _hidden = HiddenInput::begin()?;
+    tokio::task::spawn_blocking(ask).await.map_err(io::Error::other)?
 }
 
 /// Reads single keys: in this mode, the terminal does not process them (termios(3), without `ICANON` and
 /// `ISIG`).
 fn read_hidden(input: &mut impl BufRead) -> Result<Secret, PromptError> {
     let mut bytes: Vec<u8> = Vec::new();
-    let mut key = [0_u8];
     loop {
-        let count = io::Read::read(input, &mut key);
-        if count.map_err(|error| PromptError::Failed(error.to_string()))? == 0 {
-            return Err(PromptError::Cancelled);
-        }
-        match key[0] {
+        match keys::read_byte(input)?.ok_or(PromptError::Cancelled)? {
             // Ctrl-C, or Ctrl-D on an empty line.
             3 => return Err(PromptError::Cancelled),
             4 if bytes.is_empty() => return Err(PromptError::Cancelled),
@@ -133,9 +116,7 @@ fn read_hidden(input: &mut impl BufRead) -> Result<Secret, PromptError> {
             other => bytes.push(other),
         }
     }
-    String::from_utf8(bytes)
-        .map(Secret::new)
-        .map_err(|_| PromptError::Failed("the input is not UTF-8 text".to_owned()))
+    Ok(Secret::new(String::from_utf8(bytes).map_err(|_| io::Error::other("the input is not UTF-8 text"))?))
 }
 
 /// Hides the input of the terminal until it is dropped.

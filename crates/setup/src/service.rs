@@ -15,17 +15,20 @@ mod init_system;
 #[cfg(unix)]
 mod install;
 #[cfg(unix)]
+mod requested_edits;
+#[cfg(unix)]
 mod secrets;
 #[cfg(unix)]
 mod uninstall;
 
+use crate::generate::DeploymentKind;
 use crate::output_file::WrittenFiles;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
 use dynflare_config::Environment;
 use dynflare_report::human::error_text;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// The commands of `dynflare service`.
 #[derive(clap::Subcommand, Clone, Debug, PartialEq, Eq)]
@@ -62,9 +65,9 @@ pub enum ServiceCommand {
 }
 
 /// The kind of `dynflare generate` for the init system of this system, if `dynflare service` supports it.
-pub(crate) fn init_system_kind() -> Option<&'static str> {
+pub(crate) fn init_system_kind() -> Option<DeploymentKind> {
     #[cfg(unix)]
-    return init_system::InitSystem::find().map(|init_system| init_system.id);
+    return init_system::InitSystem::find().map(|init_system| init_system.kind);
     #[cfg(not(unix))]
     None
 }
@@ -72,18 +75,11 @@ pub(crate) fn init_system_kind() -> Option<&'static str> {
 /// A configuration that `dynflare init` has written for the service.
 #[cfg_attr(not(unix), expect(dead_code, reason = "no init system of this system is supported"))]
 pub(crate) struct NewServiceConfig {
-    path: PathBuf,
+    pub(crate) path: PathBuf,
     /// What is undone if the service cannot start with it.
-    written: WrittenFiles,
+    pub(crate) written: WrittenFiles,
     /// The files that are deleted once the service has its copies.
-    obsolete: Vec<PathBuf>,
-}
-
-impl NewServiceConfig {
-    pub(crate) fn new(path: PathBuf, written: WrittenFiles, mut obsolete: Vec<PathBuf>) -> Self {
-        obsolete.retain(|_| path != Path::new(crate::generate::SERVICE_CONFIG));
-        Self { path, written, obsolete }
-    }
+    pub(crate) obsolete: Vec<PathBuf>,
 }
 
 /// What [`install_without_password`] has done.

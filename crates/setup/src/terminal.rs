@@ -4,13 +4,11 @@ use crate::edit::EditError;
 use crate::edit::prepared::{DnsEffect, PreparedEdit};
 use crate::findings::record::describe_long_ttl;
 use crate::prompt::{self, PromptError};
-use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, StepMode};
 use dynflare_command::output::Output;
 use dynflare_command::progress;
 use dynflare_config::Environment;
 use dynflare_config::record::full_name;
-use dynflare_report::human::error_text;
 
 /// The input and the output of a command.
 #[derive(Clone, Copy, Debug)]
@@ -26,7 +24,9 @@ impl From<PromptError> for EditError {
     fn from(error: PromptError) -> Self {
         match error {
             PromptError::Cancelled => Self::Cancelled,
-            PromptError::Failed(reason) => Self::failed("cannot read from this terminal", &reason, None),
+            PromptError::Failed(reason) => {
+                Self::failed("cannot read from this terminal", &reason.to_string(), None)
+            }
         }
     }
 }
@@ -55,23 +55,14 @@ impl<'t> TerminalSession<'t> {
             return Ok(());
         }
         let hint = format!("set it with `{argument}`");
-        Err(EditError::usage(
-            &format!("{subject} is missing"),
-            "there is no terminal to ask for it",
-            Some(&hint),
-        ))
+        let cause = "there is no terminal to ask for it";
+        Err(EditError::usage(&format!("{subject} is missing"), cause, Some(&hint)))
     }
 
     /// Asks for a text that is not shown.
     pub(crate) async fn secret(&self, question: &str, argument: &str) -> Result<String, EditError> {
         self.require_user("an answer", argument)?;
         Ok(prompt::secret(question).await?.expose().trim().to_owned())
-    }
-
-    /// Asks a question whose default answer is no.
-    pub(crate) async fn confirm(&self, question: &str) -> Result<bool, EditError> {
-        let answer = prompt::line(&format!("{question} [y/N]: ")).await?;
-        Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
     }
 
     /// Asks the providers what the change would do.
@@ -91,17 +82,16 @@ impl<'t> TerminalSession<'t> {
             self.say(&planned.lines.join("\n"));
             if !self.is_interactive {
                 let cause = "an existing record would get another address";
-                let text = error_text("cannot continue", cause, Some("add `--yes` to allow it"), "");
-                return Err(EditError::Failed(text, Exit::Usage));
+                return Err(EditError::usage("cannot continue", cause, Some("add `--yes` to allow it")));
             }
-            if !self.confirm("This replaces the address of an existing record. Continue?").await? {
+            if !prompt::confirm("This replaces the address of an existing record. Continue?").await? {
                 return Err(EditError::Cancelled);
             }
         }
         let Some((_, _, ttl)) = edit.long_ttls.first().cloned() else { return Ok(planned) };
         if may_ask && self.is_interactive {
             self.say(&describe_long_ttls(edit).join("\n"));
-            if self.confirm(&format!("Shorten this to {ttl} s (ttl={ttl})?")).await? {
+            if prompt::confirm(&format!("Shorten this to {ttl} s (ttl={ttl})?")).await? {
                 edit.shorten_ttls()?;
             }
         } else {
@@ -126,7 +116,7 @@ impl<'t> TerminalSession<'t> {
             Err(EditError::Cancelled) => return Err(EditError::Cancelled),
             Err(error) => {
                 self.say(&error.text());
-                if !self.confirm("The names cannot be updated now. Continue anyway?").await? {
+                if !prompt::confirm("The names cannot be updated now. Continue anyway?").await? {
                     return Err(EditError::Cancelled);
                 }
             }
@@ -138,10 +128,8 @@ impl<'t> TerminalSession<'t> {
 /// Tells a user who is not asked how to shorten long TTLs.
 fn note_long_ttls(edit: &mut PreparedEdit) {
     for (sentence, (selector, _, ttl)) in describe_long_ttls(edit).into_iter().zip(&edit.long_ttls) {
-        edit.notes.push(format!(
-            "{sentence}; to shorten this, run `dynflare set {} ttl={ttl}`",
-            full_name(selector)
-        ));
+        let name = full_name(selector);
+        edit.notes.push(format!("{sentence}; to shorten this, run `dynflare set {name} ttl={ttl}`"));
     }
 }
 

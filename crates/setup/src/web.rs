@@ -24,8 +24,9 @@ use hyper::Method;
 use hyper::header::SET_COOKIE;
 use layout::FormPage;
 use maud::{Markup, html};
+use parking_lot::Mutex;
 use sessions::{ATTEMPT_WINDOW, BrowserSessions, TOKEN_FIELD};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use tasks::TaskPages;
 pub(crate) use tasks::ttl_choice;
 
@@ -36,6 +37,8 @@ pub(crate) const MAX_FORM_SIZE: usize = 64 * 1024;
 const PROGRAM_PATHS: [&str; 2] = ["/metrics", "/status"];
 
 /// The changes in the browser of a running daemon.
+#[derive(derive_more::Debug)]
+#[debug("BrowserTasks {{ .. }}")]
 pub struct BrowserTasks {
     access: Mutex<Access>,
     /// Only one request at a time changes the configuration or checks a password.
@@ -48,12 +51,6 @@ struct Access {
     /// Whether the user has chosen the addresses with `listen`. Otherwise, only the password has opened the page.
     has_chosen_address: bool,
     sessions: BrowserSessions,
-}
-
-impl std::fmt::Debug for BrowserTasks {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("BrowserTasks").finish_non_exhaustive()
-    }
 }
 
 impl BrowserTasks {
@@ -72,10 +69,6 @@ impl BrowserTasks {
         tasks
     }
 
-    fn access(&self) -> MutexGuard<'_, Access> {
-        self.access.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     async fn log_in(
         &self,
         request: &IncomingRequest<'_>,
@@ -85,7 +78,7 @@ impl BrowserTasks {
         if sessions::is_foreign_login(request) {
             return foreign_form();
         }
-        if !self.access().sessions.note_attempt(sessions::visitor_address(request), now()) {
+        if !self.access.lock().sessions.note_attempt(sessions::visitor_address(request), now()) {
             let problem = format!("too many wrong passwords; try again in {} minutes", ATTEMPT_WINDOW / 60);
             return login_page(request, Some(&problem));
         }
@@ -95,7 +88,7 @@ impl BrowserTasks {
             return login_page(request, Some("the password is wrong"));
         }
         layout::redirect("./")
-            .with_header(SET_COOKIE, self.access().sessions.start(request, &configured, now()))
+            .with_header(SET_COOKIE, self.access.lock().sessions.start(request, &configured, now()))
     }
 
     /// Runs a task in a thread of its own. It reads files and can run the programs of secrets, and it must be completed
@@ -117,25 +110,23 @@ impl BrowserTasks {
 
 impl PageTasks for BrowserTasks {
     fn reconfigure(&self, settings: &Settings) {
-        let mut access = self.access();
+        let mut access = self.access.lock();
         access.password = settings.page_password.as_ref().map(|password| password.value.clone());
         access.has_chosen_address = !settings.general.listen.value.is_empty();
     }
 
     fn max_form_size(&self, path: &str) -> Option<usize> {
         let has_form = tasks::PATHS.contains(&path) || matches!(path, "/check" | "/login" | "/logout");
-        (has_form && self.access().password.is_some()).then_some(MAX_FORM_SIZE)
+        (has_form && self.access.lock().password.is_some()).then_some(MAX_FORM_SIZE)
     }
 
     fn route<'a>(&'a self, request: &'a IncomingRequest<'a>) -> PageRoute<'a> {
         let answer = |response: ServerResponse| PageRoute::Answer(response.into());
-        let mut access = self.access();
+        let mut access = self.access.lock();
         let Some(password) = access.password.clone() else { return PageRoute::Status(None) };
         if !access.has_chosen_address && check_publishable(request.peer.ip().to_canonical()).is_ok() {
-            return answer(ServerResponse::text(
-                403,
-                "this page is only for the own network; set `listen` to change that",
-            ));
+            let text = "this page is only for the own network; set `listen` to change that";
+            return answer(ServerResponse::text(403, text));
         }
         let is_open_to_programs = access.has_chosen_address && !sessions::is_forwarded(request);
         if request.path == "/healthz" || is_open_to_programs && PROGRAM_PATHS.contains(&request.path) {

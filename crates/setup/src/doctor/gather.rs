@@ -5,10 +5,10 @@ mod local;
 mod providers;
 
 use super::Args;
-use crate::findings::files::SecretReadState;
+use crate::findings::FindingSubject::{self, Configuration, Credential, Record, Sources};
 use crate::findings::{
-    Finding, FindingLevel, FindingSubject, clock, connection, ipv6, last_run, offline, other_clients, quorum,
-    record, resolver, sources, trust,
+    Finding, clock, connection, files, ipv6, last_run, offline, other_clients, quorum, record, resolver,
+    sources, trust,
 };
 use dynflare_command::detection::{ask_router, detect_all, detect_nat};
 use dynflare_config::round_setup;
@@ -20,6 +20,7 @@ use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_daemon::discovery;
 use dynflare_engine::round::{DetectionPath, DetectionSetup};
+use dynflare_engine::state_file::LoadedState;
 use dynflare_net::server_clocks::ServerClocks;
 use dynflare_net::{Network, RequestEffect, tls};
 use dynflare_report::clean::Cleaner;
@@ -28,7 +29,6 @@ use dynflare_report::history;
 use dynflare_source::interception::{self, InterceptionProbes};
 use dynflare_source::{AddressFilters, SourceQuestion, detection, interface};
 use std::collections::BTreeMap;
-use std::future::Future;
 use std::net::IpAddr;
 use std::sync::Mutex;
 use std::time::Duration;
@@ -39,99 +39,84 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The operators whose servers are needed for that.
 const PROBED_OPERATORS: [&str; 2] = ["google", "opendns"];
 
-/// Checks the sources, the providers and this machine.
-pub(super) async fn gather_all_findings(
+/// Checks the sources and this machine, and the providers if the settings `has_accounts`.
+pub(super) async fn gather(
     settings: &Settings,
-    arguments: Args,
     notices: &[Diagnostic],
+    has_accounts: bool,
+    arguments: Args,
     cleaner: &Cleaner,
 ) -> Vec<Finding> {
-    let (network, clocks) = network_with_clocks(settings);
+    let (mut settings, clocks) = (settings.clone(), ServerClocks::listening());
+    let network = round_setup::network(&settings).with_server_clocks(clocks.clone());
+    let (results, is_offline) = if has_accounts {
+        check_with_accounts(&mut settings, arguments, &network, cleaner).await
+    } else {
+        check_detection(&settings, arguments, &network, cleaner).await
+    };
+    let mut findings = local::check_files(&settings, notices, has_accounts, cleaner);
+    findings.extend(results);
+    let servers = clocks.offsets();
+    findings.extend(clock::judge(
+        dynflare_engine::now(),
+        &servers,
+        &providers::signed_accounts(&settings),
+        cleaner,
+    ));
+    if is_offline && servers.is_empty() { offline::summarize(findings) } else { findings }
+}
+
+/// The checks of sources and providers, and whether this machine seems to be offline. Adds the names of services.
+async fn check_with_accounts(
+    settings: &mut Settings,
+    arguments: Args,
+    network: &Network,
+    cleaner: &Cleaner,
+) -> (Vec<Finding>, bool) {
     let now = dynflare_engine::now();
-    let (mut saved_state, mut unread) = local::read_saved_state(settings);
-    let mut settings = settings.clone();
-    let problems = discovery::find_services(&mut settings, &network, &mut saved_state, now).await;
-    let settings = &settings;
-    let history = local::history(settings).unwrap_or_else(|reason| {
-        unread.push(reason);
-        history::HistoryContents::default()
-    });
+    let LoadedState { mut saved_state, warning, .. } = round_setup::read_saved_state(settings);
+    let problems = discovery::find_services(settings, network, &mut saved_state, now).await;
+    let history = settings.state_dir.value.as_deref().map(history::read).transpose();
+    let history_error = history.as_ref().err().map(|error| format!("cannot read the history: {error}"));
+    let history = history.ok().flatten().unwrap_or_default();
     let incidents = saved_state.troubles.clone();
-    let ((mut findings, mut is_offline), events, permissions) = tokio::join!(
-        check_detection(settings, arguments, (&network, cleaner)),
-        spawn_check(FindingSubject::Record, providers::plan_changes(settings, saved_state, &network)),
-        spawn_check(FindingSubject::Credential, providers::query_permissions(settings, &network)),
+    let ((mut findings, is_offline), (events, plan_error), (permissions, permissions_error)) = tokio::join!(
+        check_detection(settings, arguments, network, cleaner),
+        spawn_check(Record, providers::plan_changes(settings, saved_state, network)),
+        spawn_check(Credential, providers::query_permissions(settings, network)),
     );
-    let events = events.unwrap_or_else(|finding| {
-        findings.push(finding);
-        Vec::new()
-    });
-    let permissions = permissions.unwrap_or_else(|finding| {
-        findings.push(finding);
-        BTreeMap::new()
-    });
-    findings.extend(problems.iter().map(|problem| {
-        Finding::new(FindingLevel::Warning, FindingSubject::Configuration, cleaner.clean(problem))
-    }));
-    is_offline &= !events.iter().any(providers::has_answered);
+    findings.extend(plan_error.into_iter().chain(permissions_error));
+    findings.extend(problems.iter().map(|problem| Finding::warning(Configuration, cleaner.clean(problem))));
     findings.extend(providers::check_credentials(settings, &events, &permissions, cleaner));
     findings.extend(last_run::judge(&events, &incidents, now, cleaner));
     findings.extend(record::judge(&events, cleaner));
     findings.extend(other_clients::judge(&events, &history.events, now, cleaner));
-    findings.extend(local::check_files(settings, (notices, SecretReadState::Complete), &unread, cleaner));
-    findings.extend(check_time(settings, &clocks, cleaner));
-    if is_offline && clocks.offsets().is_empty() { offline::summarize(findings) } else { findings }
-}
-
-/// Checks the sources and this machine, but no provider.
-pub(super) async fn gather_without_accounts(
-    settings: &Settings,
-    arguments: Args,
-    notices: &[Diagnostic],
-    cleaner: &Cleaner,
-) -> Vec<Finding> {
-    let (network, clocks) = network_with_clocks(settings);
-    let (mut findings, is_offline) = check_detection(settings, arguments, (&network, cleaner)).await;
-    findings.extend(local::check_files(settings, (notices, SecretReadState::Partial), &[], cleaner));
-    findings.extend(check_time(settings, &clocks, cleaner));
-    if is_offline && clocks.offsets().is_empty() { offline::summarize(findings) } else { findings }
-}
-
-/// The network, and the dates in the responses that it receives.
-fn network_with_clocks(settings: &Settings) -> (Network, ServerClocks) {
-    let clocks = ServerClocks::listening();
-    (round_setup::network(settings).with_server_clocks(clocks.clone()), clocks)
+    let read_errors = warning.iter().map(ToString::to_string).chain(history_error);
+    findings.extend(read_errors.map(|reason| files::judge_read_error(&reason, cleaner)));
+    (findings, is_offline && !events.iter().any(providers::has_answered))
 }
 
 /// The checks that need no accounts, and whether this machine seems to be offline.
 async fn check_detection(
     settings: &Settings,
     arguments: Args,
-    (network, cleaner): (&Network, &Cleaner),
+    network: &Network,
+    cleaner: &Cleaner,
 ) -> (Vec<Finding>, bool) {
-    let router = arguments.router;
     let needs = detection_needs(settings);
     let paths: Vec<DetectionPath> = needs.keys().cloned().collect();
     let setup = round_setup::detection_setup(settings, network, &SavedState::default());
-    let ((reports, router), named, trust) = tokio::join!(
-        async {
-            tokio::join!(
-                spawn_check(FindingSubject::Sources, run_detections(settings, setup.clone(), paths)),
-                ask_router(settings, router, network)
-            )
-        },
+    let ((reports, detection_error), router, named, trust) = tokio::join!(
+        spawn_check(Sources, run_detections(settings, setup.clone(), paths)),
+        ask_router(settings, arguments.router, network),
         round_setup::ask_named_sources(settings, &setup),
         check_trust(settings, network, cleaner),
     );
     let mut findings = vec![trust];
-    let reports = reports.unwrap_or_else(|finding| {
-        findings.push(finding);
-        Vec::new()
-    });
+    findings.extend(detection_error);
     findings.extend(named.iter().map(|report| sources::judge_named_source(report, cleaner)));
     if needs.is_empty() {
-        let skipped =
-            Finding::new(FindingLevel::Note, FindingSubject::Sources, "skipped: no record needs an address");
+        let skipped = Finding::note(Sources, "skipped: no record needs an address");
         findings.extend(named.is_empty().then(|| skipped.hint("add a record")));
         return (findings, false);
     }
@@ -206,9 +191,7 @@ async fn check_trust(settings: &Settings, network: &Network, cleaner: &Cleaner) 
     let (config, system) = tokio::join!(network.trust_store().config(tls::HTTP), authorities);
     let fault = config.err().map(|error| error.into_fault(RequestEffect::Read));
     // If reading the system's store panics, it counts as empty.
-    let system = system.unwrap_or_default();
-    let facts = trust::TrustFacts { system, files: settings.ca_files.len(), fault: fault.as_ref() };
-    trust::judge(&facts, cleaner)
+    trust::judge(system.unwrap_or_default(), settings.ca_files.len(), fault.as_ref(), cleaner)
 }
 
 /// Checks which of this machine's IPv6 addresses the sources see, if a record contains the whole address.
@@ -259,22 +242,12 @@ async fn check_plain_dns(
     resolver::judge_interception(Some((family, &interception::judge(&observed))))
 }
 
-/// Compares the clock with the dates that the servers report.
-fn check_time(settings: &Settings, clocks: &ServerClocks, cleaner: &Cleaner) -> Vec<Finding> {
-    let (servers, signed) = (clocks.offsets(), providers::signed_accounts(settings));
-    clock::judge(
-        &clock::ClockFacts { now: dynflare_engine::now(), servers: &servers, signed_accounts: &signed },
-        cleaner,
-    )
-}
-
 /// Runs one check in its own task. If it panics, that is a finding, and the other checks continue.
-async fn spawn_check<T: Send + 'static>(
+async fn spawn_check<T: Default + Send + 'static>(
     subject: FindingSubject,
     check: impl Future<Output = T> + Send + 'static,
-) -> Result<T, Finding> {
-    tokio::spawn(check).await.map_err(|_| {
-        let message = "an internal error interrupted this check";
-        Finding::new(FindingLevel::Error, subject, message).hint("please report this error")
-    })
+) -> (T, Option<Finding>) {
+    let error =
+        Finding::error(subject, "an internal error interrupted this check").hint("please report this error");
+    tokio::spawn(check).await.map_or((T::default(), Some(error)), |result| (result, None))
 }

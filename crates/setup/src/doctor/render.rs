@@ -17,7 +17,7 @@ pub(super) fn print_findings(findings: &[Finding], report: &[String], exit: Exit
             let values: Vec<Value> = findings.iter().map(value).collect();
             let mut all = json!({
                 "findings": values,
-                "worst": worst(findings).as_str(),
+                "worst": worst(findings).to_string(),
                 "errors": count(findings, FindingLevel::Error),
                 "warnings": count(findings, FindingLevel::Warning),
                 "notes": count(findings, FindingLevel::Note),
@@ -48,8 +48,8 @@ fn count(findings: &[Finding], level: FindingLevel) -> usize {
 
 fn value(finding: &Finding) -> Value {
     json!({
-        "level": finding.level.as_str(),
-        "subject": finding.subject.as_str(),
+        "level": finding.level.to_string(),
+        "subject": finding.subject.to_string(),
         "what": finding.message,
         "hint": finding.hint,
     })
@@ -73,7 +73,7 @@ fn headline(findings: &[Finding]) -> String {
     let problems = [(FindingLevel::Error, Style::Bad), (FindingLevel::Warning, Style::Warning)].into_iter();
     let problems = problems.filter_map(|(level, style)| {
         let count = count(findings, level);
-        (count > 0).then(|| style.paint(pluralize(count, level.as_str())))
+        (count > 0).then(|| style.paint(pluralize(count, &level.to_string())))
     });
     let problems: Vec<String> = problems.collect();
     if problems.is_empty() { Style::Good.paint("no problems found") } else { problems.join(", ") }
@@ -81,7 +81,7 @@ fn headline(findings: &[Finding]) -> String {
 
 fn finding_text(finding: &Finding) -> String {
     let hint = finding.hint.as_ref().map(|hint| format!("\n  hint: {hint}")).unwrap_or_default();
-    format!("{}: {}: {}{hint}", finding.level.as_str(), finding.subject.as_str(), finding.message)
+    format!("{}: {}: {}{hint}", finding.level, finding.subject, finding.message)
 }
 
 /// The summary of the findings that are not listed: `ok: 9 checks passed, 2 notes (…)`.

@@ -4,6 +4,7 @@
 //! Its name and addresses are always the same. A later test therefore recognizes and deletes a record that a killed one
 //! has left, without any saved state. No other value is ever changed or deleted.
 
+use crate::edit::lookup;
 use dynflare_config::Settings;
 use dynflare_config::round_setup::RoundSetup;
 use dynflare_core::address::DetectedAddress;
@@ -16,7 +17,6 @@ use dynflare_core::record_policy::{CleanupPolicy, RecordPolicy};
 use dynflare_core::safety::SafetyLimits;
 use dynflare_engine::round::{AddressInput, ManagedRecord, Round, RoundMode};
 use dynflare_engine::state::StateHandle;
-use dynflare_provider::{Adapter, ProviderZone};
 use dynflare_report::event::{ApplyProgress, RecordEvent, RecordOutcome};
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -41,7 +41,7 @@ const MAX_DELETIONS: usize = 3;
 pub(super) struct ScratchRecord<'a> {
     settings: &'a Settings,
     setup: &'a RoundSetup,
-    pub(super) record: ManagedRecord,
+    record: ManagedRecord,
     state: StateHandle,
     /// Whether a write of this test may have created it.
     pub(super) may_exist: bool,
@@ -56,12 +56,9 @@ impl<'a> ScratchRecord<'a> {
     ) -> Result<Self, Fault> {
         let (zone, name) = (configured.zone.as_ref(), &configured.template.key().name);
         let accounts = setup.round(settings, Vec::new(), StateHandle::default(), RoundMode::Plan).accounts;
-        let zone = match (zone.zip(configured.zone_id.as_ref()), &accounts[&configured.adapter_key()]) {
-            (Some((name, id)), _) => ProviderZone { name: name.clone(), id: id.clone() },
-            (None, Adapter::Records(adapter)) => adapter.find_zone(zone, name).await?,
-            (None, Adapter::RrSets(adapter)) => adapter.find_zone(zone, name).await?,
-            (None, Adapter::Push(_)) => unreachable!("invariant: only providers with zones are tested"),
-        };
+        let adapter = &accounts[&configured.adapter_key()];
+        let zone = lookup::zone(adapter, (zone, configured.zone_id.as_deref()), name).await?;
+        let zone = zone.expect("invariant: only providers with zones are tested");
         let name = DomainName::parse(&format!("{LABEL}.{}", zone.name))
             .map_err(|error| Fault::new(FaultClass::Invalid, format!("the test name is invalid: {error}")))?;
         let key = RrSetKey { name, rtype: RecordType::A };
@@ -80,6 +77,10 @@ impl<'a> ScratchRecord<'a> {
             ..configured.clone()
         };
         Ok(Self { settings, setup, record, state: StateHandle::default(), may_exist: false })
+    }
+
+    pub(super) fn name(&self) -> String {
+        self.record.template.key().name.to_string()
     }
 
     /// Deletes a record that an earlier test has left.

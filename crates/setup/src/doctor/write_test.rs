@@ -17,6 +17,7 @@ use dynflare_core::fault::Fault;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
 use dynflare_provider::registry::{AdapterKind, ProviderInfo};
 use dynflare_provider::{RequestBudgets, cloudflare, custom_api, exec, rfc2136, update_url};
+use dynflare_report::clean::Cleaner;
 use dynflare_report::event::RecordEvent;
 use dynflare_report::status::confirmation_text;
 use dynflare_report::words::join_and;
@@ -37,6 +38,7 @@ struct AccountResults<'a> {
     findings: Vec<Finding>,
     /// The result of each step, without names, addresses or texts of the provider.
     steps: Vec<String>,
+    cleaner: &'a Cleaner,
 }
 
 /// Tests all accounts and prints the results. `is_confirmed` is whether the user has agreed in advance.
@@ -67,25 +69,21 @@ impl<'a> WriteTests<'a> {
     async fn run(&self, is_confirmed: bool) -> Option<Vec<AccountResults<'a>>> {
         let mut tests = Vec::new();
         for (account, settings) in &self.settings.accounts {
-            let mut results = AccountResults {
-                account,
-                provider: provider_of(settings),
-                findings: Vec::new(),
-                steps: Vec::new(),
-            };
+            let (provider, cleaner) = (provider_of(settings), &self.output.cleaner);
+            let mut results =
+                AccountResults { account, provider, findings: Vec::new(), steps: Vec::new(), cleaner };
             let record = self.unless_interrupted(self.find_record(&mut results)).await?;
             tests.push((record, results));
         }
-        let name = |record: &ScratchRecord<'_>| record.record.template.key().name.to_string();
-        let names: Vec<String> = tests.iter().filter_map(|(record, _)| record.as_ref().map(name)).collect();
+        let names: Vec<String> =
+            tests.iter().filter_map(|(record, _)| Some(record.as_ref()?.name())).collect();
         if !is_confirmed && !names.is_empty() {
-            let question = format!("Create, change and delete {}? [y/N]: ", join_and(&names));
-            let answer = self.unless_interrupted(prompt::line(&question)).await?.ok()?;
-            matches!(answer.trim().to_lowercase().as_str(), "y" | "yes").then_some(())?;
+            let question = format!("Create, change and delete {}?", join_and(&names));
+            self.unless_interrupted(prompt::confirm(&question)).await?.ok()?.then_some(())?;
         }
         for (record, results) in &mut tests {
             if let Some(record) = record {
-                let message = format!("testing {}", name(record));
+                let message = format!("testing {}", record.name());
                 progress::show_while(&message, self.output, Box::pin(self.test(record, results))).await;
             }
         }
@@ -113,7 +111,7 @@ impl<'a> WriteTests<'a> {
             Some(configured) => {
                 return match ScratchRecord::next_to(configured, self.settings, self.setup).await {
                     Ok(record) => Some(record),
-                    failed => results.note("prepare", "cannot find the zone", failed, self.output),
+                    failed => results.note("prepare", "cannot find the zone", failed),
                 };
             }
         };
@@ -123,18 +121,18 @@ impl<'a> WriteTests<'a> {
     }
 
     async fn test(&self, record: &mut ScratchRecord<'_>, results: &mut AccountResults<'_>) {
-        let name = record.record.template.key().name.to_string();
+        let name = record.name();
         if self.write(record, &name, results).await.is_none() && *self.is_interrupted.borrow() {
             results.steps.push("interrupted".to_owned());
             results.add(FindingLevel::Error, "the test was interrupted", "run it again");
         }
         if record.may_exist {
             let failure = format!("cannot delete {name}; delete it at the provider, or run this test again");
-            results.note("delete", &failure, record.delete().await, self.output);
+            results.note("delete", &failure, record.delete().await);
         }
         if results.findings.is_empty() {
             let message = format!("`{}`: created, changed and deleted {name}", results.account);
-            results.findings.push(Finding::new(FindingLevel::Ok, FindingSubject::Record, message));
+            results.findings.push(Finding::ok(FindingSubject::Record, message));
         }
     }
 
@@ -148,21 +146,11 @@ impl<'a> WriteTests<'a> {
         let proceed = || (!*self.is_interrupted.borrow()).then_some(());
         let [first, second] = ADDRESSES.map(Some);
         proceed()?;
-        results.note(
-            "prepare",
-            &format!("cannot check whether {name} is free"),
-            record.prepare().await,
-            self.output,
-        )?;
+        results.note("prepare", &format!("cannot check whether {name} is free"), record.prepare().await)?;
         proceed()?;
-        results.note("create", &format!("cannot create {name}"), record.write(first).await, self.output)?;
+        results.note("create", &format!("cannot create {name}"), record.write(first).await)?;
         proceed()?;
-        let change = results.note(
-            "change",
-            &format!("cannot change {name}"),
-            record.write(second).await,
-            self.output,
-        )?;
+        let change = results.note("change", &format!("cannot change {name}"), record.write(second).await)?;
         self.unless_interrupted(self.ask_name_servers(&change, results)).await
     }
 
@@ -195,14 +183,14 @@ impl AccountResults<'_> {
     }
 
     /// Notes the result of a step. `failure` is the start of the message for a fault.
-    fn note<T>(&mut self, step: &str, failure: &str, result: Result<T, Fault>, output: &Output) -> Option<T> {
+    fn note<T>(&mut self, step: &str, failure: &str, result: Result<T, Fault>) -> Option<T> {
         match &result {
             Ok(_) => self.steps.push(format!("{step} ok")),
             Err(fault) => {
                 self.steps.push(format!("{step} failed ({})", fault.class));
                 let message = format!("`{}`: {failure}", self.account);
-                let finding = Finding::of_fault(FindingSubject::Record, &message, fault, &output.cleaner);
-                self.findings.push(Finding { level: FindingLevel::Error, ..finding });
+                self.findings
+                    .push(Finding::error(FindingSubject::Record, message).caused_by(fault, self.cleaner));
             }
         }
         result.ok()

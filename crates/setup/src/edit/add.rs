@@ -1,19 +1,21 @@
 //! Adds names: finds the account that can update each of them, and chooses its record.
 
-use super::draft::{ConfigDraft, numbered};
+use super::draft::ConfigDraft;
 use super::file_edit::{FileEdit, option_pairs, provider_of, selects, with_options};
 use super::nat_warning::nat_warning;
 use super::prepared::PreparedEdit;
 use super::{EditError, lookup};
+use crate::output_file::unused_name;
 use dynflare_command::exit::Exit;
 use dynflare_config::record::full_name;
 use dynflare_config::{Environment, SecretsToRead, Settings, secret_from_variables};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{Record, RecordType, RrSetKey};
+use dynflare_core::record::{Record, RecordType};
 use dynflare_core::record_notation::{RecordNotation, split_options};
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_engine::round::RoundMode;
+use dynflare_provider::ProviderZone;
 use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::human::fault_block;
@@ -71,22 +73,6 @@ impl From<EditError> for AddError {
     }
 }
 
-impl AddError {
-    /// The error for a user who is not asked for credentials.
-    pub(crate) fn into_error(self) -> EditError {
-        match self {
-            Self::Other(error) => error,
-            Self::NoAccount(name, mut refusals) => refusals.pop().map_or_else(
-                || {
-                    let hint = format!("run `dynflare add {name}`, which asks for credentials");
-                    EditError::usage(&format!("cannot add {name}"), "no account can update it", Some(&hint))
-                },
-                |refusal| refusal.error,
-            ),
-        }
-    }
-}
-
 /// Splits what the user has typed into records. A comma in options does not separate.
 pub(crate) fn split_records<'w>(words: impl IntoIterator<Item = &'w str>) -> Vec<String> {
     let words = words.into_iter().flat_map(|word| word.split(|c| c == ',' && !word.contains('?')));
@@ -101,20 +87,11 @@ pub(crate) async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<
         let (selector, given) = split_options(record);
         if let Some(option) = given.split('&').find(|option| !option.is_empty() && !option.contains('=')) {
             let cause = format!("the option `{option}` has no value");
-            return Err(EditError::usage(
-                &format!("cannot add {selector}"),
-                &cause,
-                Some("write it like `proxied=true`"),
-            )
-            .into());
+            let hint = Some("write it like `proxied=true`");
+            return Err(EditError::usage(&format!("cannot add {selector}"), &cause, hint).into());
         }
-        if edit
-            .draft
-            .file
-            .records()
-            .iter()
-            .any(|text| selects(selector, text) && has_addresses(text, selector))
-        {
+        let existing = edit.draft.file.records();
+        if existing.iter().any(|text| selects(selector, text) && has_addresses(text, selector)) {
             edit.apply(FileEdit::SetOptions { selector: selector.to_owned(), options: given.to_owned() })?;
             edit.notes.push(format!("{} is already in the configuration", full_name(record)));
         } else {
@@ -192,8 +169,9 @@ pub(crate) fn add_account(
     let names = account_names(&edit.draft, &edit.draft.settings(SecretsToRead::None)?);
     // Variables would replace some of the new values, so a secret in them could reach another server.
     let is_reserved = has_variables(account.info, &edit.draft.environment);
-    let is_free = |name: &String| !(names.contains(name) || is_reserved && name == account.info.id);
-    let name = numbered(account.info.id).find(is_free).unwrap_or_default();
+    let name = unused_name(account.info.id, |name| {
+        !(names.contains(name) || is_reserved && name == account.info.id)
+    });
     name_default_account(edit)?;
     let (provider, values) = (account.info.id.to_owned(), account.values.clone());
     edit.apply(FileEdit::SetAccount { name: name.clone(), provider, values })?;
@@ -334,7 +312,7 @@ impl Trial<'_> {
             Err(error) => return Ok(Err(AccountRefusal { error, is_denied: false })),
         };
         let (found_zone, existing) = match self.read(&settings, &text).await {
-            Ok(found) => found.unzip(),
+            Ok(found) => found.map(|(zone, records)| (zone.name, records)).unzip(),
             Err(fault) => {
                 let head = format!("cannot add {} with the account `{}`", self.name, self.account);
                 let message = fault_block(&head, &fault, &Cleaner::new(settings.secrets()));
@@ -345,10 +323,8 @@ impl Trial<'_> {
                 } else if !self.options.accepts_untested {
                     return Err(EditError::Failed(message, Exit::TemporaryFailure));
                 }
-                edit.notes.push(format!(
-                    "{} was not tested, because {} does not answer",
-                    self.name, self.info.name
-                ));
+                let (name, provider) = (self.name, self.info.name);
+                edit.notes.push(format!("{name} was not tested, because {provider} does not answer"));
                 (None, None)
             }
         };
@@ -365,16 +341,12 @@ impl Trial<'_> {
         &self,
         settings: &Settings,
         text: &str,
-    ) -> Result<Option<(DomainName, Vec<Record>)>, Fault> {
-        let records = settings.all_records();
-        let records: Vec<_> = records.filter(|record| split_options(&record.text).0 == text).collect();
-        let (Some(first), Some(adapter)) = (records.first(), lookup::open(settings, self.account)) else {
-            return Ok(None);
-        };
-        let keys: Vec<RrSetKey> = records.iter().map(|record| record.key().clone()).collect();
-        let found = lookup::records(&adapter, (first.zone.as_ref(), first.zone_id.as_deref()), &keys).await;
+    ) -> Result<Option<(ProviderZone, Vec<Record>)>, Fault> {
+        let records = settings.all_records().filter(|record| split_options(&record.text).0 == text);
+        let Some(adapter) = lookup::open(settings, self.account) else { return Ok(None) };
+        let found = lookup::records(&adapter, &records.collect::<Vec<_>>()).await;
         adapter.close().await;
-        Ok(found?.map(|(zone, records)| (zone.name, records)))
+        found
     }
 
     /// The option with the TTL of a new record. The TTL of an existing one only changes if the user agrees.
@@ -418,23 +390,16 @@ fn leave_out_unknown_ipv6(edit: &mut PreparedEdit, events: &[RecordEvent]) -> Re
             && events.iter().any(|other| other.record_text == event.record_text && is_unknown(&other.outcome))
         {
             let (head, options) = split_options(text);
-            let ipv4 = complete_text(&event.account, event.zone.as_ref(), "A", &event.key.name);
-            edit.apply(FileEdit::RemoveRecords(complete_text(
-                &event.account,
-                None,
-                "A+AAAA",
-                &event.key.name,
-            )))?;
+            let (account, name) = (&event.account, &event.key.name);
+            let ipv4 = complete_text(account, event.zone.as_ref(), "A", name);
+            edit.apply(FileEdit::RemoveRecords(complete_text(account, None, "A+AAAA", name)))?;
             edit.apply(FileEdit::AddRecord(with_options(&ipv4, options)))?;
             for selector in edit.long_ttls.iter_mut().map(|(selector, ..)| selector) {
                 if selector == head {
                     selector.clone_from(&ipv4);
                 }
             }
-            edit.notes.push(format!(
-                "{} only gets the IPv4 address, because IPv6 does not work here",
-                event.key.name
-            ));
+            edit.notes.push(format!("{name} only gets the IPv4 address, because IPv6 does not work here"));
         }
     }
     Ok(())

@@ -2,9 +2,8 @@
 
 use super::EditError;
 use crate::generate::SERVICE_CONFIG;
-use crate::output_file::{self, FileToWrite, OverwriteProtection, WrittenFiles};
+use crate::output_file::{self, FileToWrite, WrittenFiles, unused_name};
 use dynflare_command::exit::Exit;
-use dynflare_command::file_mode::FileMode;
 use dynflare_config::{
     self as config, ConfigArguments, ConfigEditor, ConfigNotice, Diagnostic, Environment, SecretsToRead,
     Settings, default_config_paths,
@@ -70,11 +69,8 @@ impl ConfigDraft {
             let file = draft.previous.as_ref().and_then(|text| ConfigEditor::parse(text.expose()));
             draft.file = file.filter(|file| file.get(&["version"]).is_some()).ok_or_else(|| {
                 let hint = "convert it with `dynflare import`";
-                EditError::usage(
-                    &draft.cannot_change(),
-                    "it is the configuration of another client",
-                    Some(hint),
-                )
+                let cause = "it is the configuration of another client";
+                EditError::usage(&draft.cannot_change(), cause, Some(hint))
             })?;
         }
         for name in RECORDS_VARIABLES {
@@ -173,7 +169,7 @@ impl ConfigDraft {
     pub(crate) fn add_secret(&mut self, default_name: &str, secret: &Secret) -> String {
         let default_name = default_name.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
         let previous = ConfigEditor::parse(self.previous_text()).unwrap_or_default();
-        let is_free = |name: &String| {
+        let is_free = |name: &str| {
             let path = self.path.with_file_name(name);
             let is_same = || std::fs::read_to_string(&path).is_ok_and(|text| text.trim() == secret.expose());
             let is_passed = config::service_credential(name).exists();
@@ -187,7 +183,7 @@ impl ConfigDraft {
                 && self.count_references(&self.file, name) == 0
                 && self.secrets.iter().all(|(other, _)| other != name)
         };
-        let name = numbered(&default_name).find(is_free).expect("there is always a free number");
+        let name = unused_name(&default_name, is_free);
         self.secrets.push((name.clone(), secret.clone()));
         name
     }
@@ -203,14 +199,9 @@ impl ConfigDraft {
 
     /// The secrets and the configuration, in this order, so that the configuration never refers to missing files.
     pub(crate) fn files(&self) -> Vec<FileToWrite> {
-        let secret_file = |(name, secret): &(String, Secret)| FileToWrite {
-            path: self.path.with_file_name(name),
-            text: format!("{}\n", secret.expose()),
-            mode: FileMode::Secret,
-        };
-        let config =
-            FileToWrite { path: self.path.clone(), text: self.file.to_string(), mode: FileMode::Usual };
-        self.secrets.iter().map(secret_file).chain([config]).collect()
+        let secrets = self.secrets.iter().map(|(name, secret)| (self.path.with_file_name(name), secret));
+        let secrets = secrets.map(|(path, secret)| FileToWrite::secret(path, secret.expose()));
+        secrets.chain([FileToWrite::usual(self.path.clone(), self.file.to_string())]).collect()
     }
 
     fn cannot_change(&self) -> String {
@@ -278,7 +269,7 @@ impl ConfigDraft {
     /// Writes the files, or none of them. A replaced secret is kept in a copy.
     pub(crate) fn save(&self) -> Result<WrittenFiles, EditError> {
         self.check_writable()?;
-        let mut written = write(&self.files(), OverwriteProtection::Off)?;
+        let mut written = write(&self.files())?;
         written.delete_backup_of(&self.path);
         Ok(written)
     }
@@ -304,18 +295,10 @@ fn without_value(line: &str) -> &str {
 }
 
 /// Writes all files, or none.
-pub(crate) fn write(
-    files: &[FileToWrite],
-    protection: OverwriteProtection,
-) -> Result<WrittenFiles, EditError> {
-    output_file::write(files, protection).map_err(|(path, error)| {
+pub(crate) fn write(files: &[FileToWrite]) -> Result<WrittenFiles, EditError> {
+    output_file::write(files).map_err(|(path, error)| {
         EditError::failed(&format!("cannot write {}", path.display()), &error.to_string(), None)
     })
-}
-
-/// A name, and then the same name with a number.
-pub(crate) fn numbered(name: &str) -> impl Iterator<Item = String> {
-    std::iter::once(name.to_owned()).chain((2_u32..).map(move |number| format!("{name}-{number}")))
 }
 
 /// The path of a new configuration: the system-wide one for root, otherwise the user's.

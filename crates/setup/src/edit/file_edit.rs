@@ -4,7 +4,7 @@
 //! name a file or a program, or pair a saved secret with another server. Root therefore accepts them from the service.
 
 use super::EditError;
-use super::draft::{ConfigDraft, numbered};
+use super::draft::ConfigDraft;
 use dynflare_config::record::full_name;
 use dynflare_config::{ConfigEditor, account_keys};
 use dynflare_core::record_notation::{RecordNotation, split_options};
@@ -71,12 +71,6 @@ pub(crate) fn provider_of(file: &ConfigEditor, account: &str) -> Option<&'static
 }
 
 impl FileEdit {
-    /// Adds a notification target with a name that the file does not have.
-    pub(crate) fn new_notification(file: &ConfigEditor, kind: &str, table: String) -> (String, Self) {
-        let name = numbered(kind).find(|name| file.get(&["notify", name]).is_none()).unwrap_or_default();
-        (name.clone(), Self::AddNotification { name, kind: kind.to_owned(), table })
-    }
-
     /// Changes the draft. Whether the result is valid shows when it is loaded.
     pub(crate) fn apply(&self, draft: &mut ConfigDraft) -> Result<(), EditError> {
         if draft.is_for_browser {

@@ -1,12 +1,13 @@
 //! Reads zones and records at a provider, and finds the provider of a name. Nothing is changed.
 
-use dynflare_config::{Settings, round_setup};
+use dynflare_config::{RecordSettings, Settings, round_setup};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RecordAttributes, RrSetKey};
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
 use dynflare_provider::registry::{self, ProviderInfo};
 use dynflare_provider::{Adapter, ProviderZone, RecordFilter, RequestBudgets, name_servers};
+use itertools::Itertools as _;
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -31,20 +32,29 @@ pub(crate) async fn zones(adapter: &Adapter) -> Result<Option<Vec<DomainName>>, 
     Ok(Some(zones))
 }
 
-/// The zone of these keys, which have the same name, and their records. `None` if the provider does not show records.
-pub(crate) async fn records(
+/// The zone of a name. The provider is not asked if its name and ID are known. `None` if the provider has no zones.
+pub(crate) async fn zone(
     adapter: &Adapter,
     (zone, zone_id): (Option<&DomainName>, Option<&str>),
-    keys: &[RrSetKey],
+    name: &DomainName,
+) -> Result<Option<ProviderZone>, Fault> {
+    Ok(match (zone.zip(zone_id), adapter) {
+        (_, Adapter::Push(_)) => None,
+        (Some((name, id)), _) => Some(ProviderZone { name: name.clone(), id: id.to_owned() }),
+        (None, Adapter::Records(records)) => Some(records.find_zone(zone, name).await?),
+        (None, Adapter::RrSets(rrsets)) => Some(rrsets.find_zone(zone, name).await?),
+    })
+}
+
+/// The zone of these records, which have the same name, and what exists of them. `None` if the provider does not show it.
+pub(crate) async fn records(
+    adapter: &Adapter,
+    records: &[&RecordSettings],
 ) -> Result<Option<(ProviderZone, Vec<Record>)>, Fault> {
-    let Some(RrSetKey { name, .. }) = keys.first() else { return Ok(None) };
-    let known = zone.zip(zone_id).map(|(name, id)| ProviderZone { name: name.clone(), id: id.to_owned() });
-    let zone = match (known, adapter) {
-        (_, Adapter::Push(_)) => return Ok(None),
-        (Some(zone), _) => zone,
-        (None, Adapter::Records(records)) => records.find_zone(zone, name).await?,
-        (None, Adapter::RrSets(rrsets)) => rrsets.find_zone(zone, name).await?,
-    };
+    let Some(first) = records.first() else { return Ok(None) };
+    let known_zone = (first.zone.as_ref(), first.zone_id.as_deref());
+    let Some(zone) = zone(adapter, known_zone, &first.key().name).await? else { return Ok(None) };
+    let keys: &[RrSetKey] = &records.iter().map(|record| record.key().clone()).collect_vec();
     let mut found = Vec::new();
     match adapter {
         Adapter::Records(records) => found = records.list_records(&zone, RecordFilter::Keys(keys)).await?,

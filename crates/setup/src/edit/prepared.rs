@@ -21,7 +21,6 @@ use dynflare_report::human::{DetailLevel, fault_block};
 use dynflare_report::round_text::{self, RoundResults};
 use dynflare_report::style;
 use std::collections::BTreeSet;
-use std::slice;
 
 /// The options that are properties of the record at the provider.
 const ATTRIBUTES: [&str; 4] = ["comment", "proxied", "tags", "ttl"];
@@ -116,11 +115,8 @@ impl PreparedEdit {
         // An unknown address of one family says nothing about this change, if the other one works.
         let is_unknown = |event: &RecordEvent| matches!(event.outcome, RecordOutcome::NotAgreed(_));
         let is_skipped = |event: &RecordEvent| matches!(event.outcome, RecordOutcome::Absent(_));
-        let tested: BTreeSet<_> = events
-            .iter()
-            .filter(|event| !is_unknown(event) && !is_skipped(event))
-            .map(|event| event.key.name.clone())
-            .collect();
+        let tested = events.iter().filter(|event| !is_unknown(event) && !is_skipped(event));
+        let tested: BTreeSet<_> = tested.map(|event| event.key.name.clone()).collect();
         events.retain(|event| !is_unknown(event) || !tested.contains(&event.key.name));
         match Exit::for_round(&events) {
             Exit::Success => Ok(DnsEffect { lines, is_destructive }),
@@ -133,12 +129,8 @@ impl PreparedEdit {
         let state = open_state(settings, mode);
         let setup = RoundSetup::new(settings, &RequestBudgets::new());
         let mut records = setup.records.clone();
-        records.retain(|record| {
-            record
-                .text
-                .as_ref()
-                .is_some_and(|text| self.updated.iter().any(|selector| selects(selector, text)))
-        });
+        let is_updated = |text: &str| self.updated.iter().any(|selector| selects(selector, text));
+        records.retain(|record| record.text.as_deref().is_some_and(is_updated));
         if self.sets_attributes() {
             // Options that are not among the saved ones are applied to existing records.
             for record in &records {
@@ -223,8 +215,7 @@ async fn delete_record(
     managed: &[String],
     mode: RoundMode,
 ) -> Result<(Vec<Record>, Vec<Record>), Fault> {
-    let zone = (record.zone.as_ref(), record.zone_id.as_deref());
-    let Some((zone, found)) = lookup::records(adapter, zone, slice::from_ref(record.key())).await? else {
+    let Some((zone, found)) = lookup::records(adapter, &[record]).await? else {
         let fault = Fault::new(FaultClass::Invalid, "the provider only accepts new addresses");
         return Err(fault.with_hint("keep the records here, and delete the name on the provider's website"));
     };

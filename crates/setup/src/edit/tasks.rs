@@ -5,6 +5,7 @@ use super::draft::ConfigDraft;
 use super::file_edit::{FileEdit, provider_of, selects};
 use super::prepared::PreparedEdit;
 use super::{EditError, lookup};
+use crate::output_file::unused_name;
 use dynflare_command::exit::Exit;
 use dynflare_config::record::full_name;
 use dynflare_config::{SecretsToRead, Settings, round_setup};
@@ -139,8 +140,8 @@ pub(crate) fn add_notification(
     kind: &str,
     table: String,
 ) -> Result<String, EditError> {
-    let (name, change) = FileEdit::new_notification(&edit.draft.file, kind, table);
-    edit.apply(change)?;
+    let name = unused_name(kind, |name| edit.draft.file.get(&["notify", name]).is_none());
+    edit.apply(FileEdit::AddNotification { name: name.clone(), kind: kind.to_owned(), table })?;
     Ok(name)
 }
 

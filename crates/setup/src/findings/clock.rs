@@ -1,10 +1,12 @@
 //! Compares this machine's clock with the clocks of the servers that it has contacted. A single wrong clock
 //! is outvoted, like a single wrong source.
 
-use super::{Finding, FindingLevel, FindingSubject};
+use super::Finding;
+use super::FindingSubject::Clock;
 use dynflare_net::http_date;
+use dynflare_net::suggest::quoted_list;
 use dynflare_report::clean::Cleaner;
-use dynflare_report::words::{format_duration, join_and, pluralize};
+use dynflare_report::words::{format_duration, pluralize};
 
 /// The earliest time that a correct clock can show: 2025-01-01, in seconds since 1970.
 const MIN_TIME: u64 = 1_735_689_600;
@@ -18,80 +20,58 @@ const MAX_SKEW: u64 = 300;
 /// The difference from which everything with a limited validity fails, in seconds: a day.
 const MAX_TLS_SKEW: u64 = 86_400;
 
-/// The facts about the clocks.
-#[derive(Clone, Copy, Debug)]
-pub struct ClockFacts<'a> {
-    /// The time of this machine's clock, in seconds since 1970.
-    pub now: u64,
-    /// For each server, how many seconds its clock is ahead of this machine's.
-    pub servers: &'a [(String, i64)],
-    /// The accounts whose signatures include the time.
-    pub signed_accounts: &'a [String],
-}
-
-/// The findings about the clock.
-pub fn judge(facts: &ClockFacts<'_>, cleaner: &Cleaner) -> Vec<Finding> {
-    let finding = |level, message: String| Finding::new(level, FindingSubject::Clock, message);
+/// The findings about the clock, which shows `now`, in seconds since 1970. `servers` says how many seconds the clock of
+/// each server is ahead of it. The signatures of the `signed_accounts` include the time.
+pub fn judge(
+    now: u64,
+    servers: &[(String, i64)],
+    signed_accounts: &[&str],
+    cleaner: &Cleaner,
+) -> Vec<Finding> {
     let sync_hint =
         "set the clock, and enable time synchronization (NTP), for example with systemd-timesyncd or chrony";
     let compare_hint = "compare this machine's clock with a reliable one";
-    if facts.now < MIN_TIME {
-        let message = format!(
-            "this machine's clock shows {}, which is wrong",
-            http_date::format_utc_minutes(facts.now)
-        );
-        return vec![finding(FindingLevel::Error, message).hint(sync_hint)];
+    if now < MIN_TIME {
+        let message =
+            format!("this machine's clock shows {}, which is wrong", http_date::format_utc_minutes(now));
+        return vec![Finding::error(Clock, message).hint(sync_hint)];
     }
-    let mut offsets: Vec<i64> = facts.servers.iter().map(|(_, offsets)| *offsets).collect();
+    let mut offsets: Vec<i64> = servers.iter().map(|(_, offsets)| *offsets).collect();
     offsets.sort_unstable();
     let Some(median) = offsets.get(offsets.len() / 2).copied() else {
-        return vec![
-            finding(FindingLevel::Note, "not checked: no server reported the time".to_owned())
-                .hint(compare_hint),
-        ];
+        return vec![Finding::note(Clock, "not checked: no server reported the time").hint(compare_hint)];
     };
-    let is_near = |offset: i64| (offset - median).abs() <= MAX_SPREAD;
-    let agreeing = offsets.iter().filter(|offset| is_near(**offset)).count();
-    if agreeing * 2 <= offsets.len() {
-        let message = format!("not checked: the clocks of {} disagree", pluralize(offsets.len(), "server"));
-        return vec![finding(FindingLevel::Note, message).hint(compare_hint)];
+    let (agreeing, wrong): (Vec<_>, Vec<_>) =
+        servers.iter().partition(|(_, offset)| (offset - median).abs() <= MAX_SPREAD);
+    if agreeing.len() <= wrong.len() {
+        let message = format!("not checked: the clocks of {} disagree", pluralize(servers.len(), "server"));
+        return vec![Finding::note(Clock, message).hint(compare_hint)];
     }
-    let (servers, skew) = (pluralize(agreeing, "server"), median.unsigned_abs());
-    let mut findings: Vec<Finding> = facts
-        .servers
-        .iter()
-        .filter(|(_, offset)| !is_near(*offset))
-        .map(|(server, offset)| {
-            let message = format!(
-                "the clock of {} is wrong by {}",
-                cleaner.excerpt(server),
-                format_duration(offset.abs_diff(median))
-            );
-            finding(FindingLevel::Note, message)
-                .hint("no action needed; only the clock of that server is wrong")
-        })
-        .collect();
+    let mut findings = Vec::new();
+    for (server, offset) in wrong {
+        let error = format_duration(offset.abs_diff(median));
+        let finding =
+            Finding::note(Clock, format!("the clock of {} is wrong by {error}", cleaner.excerpt(server)));
+        findings.push(finding.hint("no action needed; only the clock of that server is wrong"));
+    }
+    let (servers, skew) = (pluralize(agreeing.len(), "server"), median.unsigned_abs());
+    if skew <= MAX_SPREAD.unsigned_abs() {
+        findings.push(Finding::ok(Clock, format!("this machine's clock agrees with that of {servers}")));
+        return findings;
+    }
     let direction = if median > 0 { "behind" } else { "ahead of" };
     let difference =
         format!("this machine's clock is {} {direction} that of {servers}", format_duration(skew));
-    findings.push(match skew {
-        skew if skew <= MAX_SPREAD.unsigned_abs() => {
-            finding(FindingLevel::Ok, format!("this machine's clock agrees with that of {servers}"))
+    let finding = match skew {
+        ..MAX_SKEW => Finding::note(Clock, difference),
+        MAX_TLS_SKEW.. => Finding::error(Clock, difference + ": certificates look expired or not yet valid"),
+        _ if signed_accounts.is_empty() => Finding::warning(Clock, difference),
+        _ => {
+            let accounts = quoted_list(signed_accounts.iter().copied());
+            Finding::error(Clock, format!("{difference}: signed requests to {accounts} will be rejected"))
         }
-        skew if skew < MAX_SKEW => finding(FindingLevel::Note, difference).hint(sync_hint),
-        skew if skew >= MAX_TLS_SKEW => {
-            finding(FindingLevel::Error, format!("{difference}: certificates look expired or not yet valid"))
-                .hint(sync_hint)
-        }
-        _ if !facts.signed_accounts.is_empty() => {
-            let accounts: Vec<String> =
-                facts.signed_accounts.iter().map(|name| format!("`{name}`")).collect();
-            let message =
-                format!("{difference}: signed requests to {} will be rejected", join_and(&accounts));
-            finding(FindingLevel::Error, message).hint(sync_hint)
-        }
-        _ => finding(FindingLevel::Warning, difference).hint(sync_hint),
-    });
+    };
+    findings.push(finding.hint(sync_hint));
     findings
 }
 
@@ -99,16 +79,12 @@ pub fn judge(facts: &ClockFacts<'_>, cleaner: &Cleaner) -> Vec<Finding> {
 mod tests {
     use super::super::tests::level_and_message as of_findings;
     use super::*;
+    use crate::findings::FindingLevel;
 
     fn findings(now: u64, offsets: &[i64], signed_accounts: &[&str]) -> Vec<(FindingLevel, String)> {
         let servers: Vec<(String, i64)> =
             offsets.iter().enumerate().map(|(number, offsets)| (format!("s{number}"), *offsets)).collect();
-        let signed_accounts: Vec<String> = signed_accounts.iter().map(|name| (*name).to_owned()).collect();
-        let findings = judge(
-            &ClockFacts { now, servers: &servers, signed_accounts: &signed_accounts },
-            &Cleaner::default(),
-        );
-        of_findings(findings)
+        of_findings(judge(now, &servers, signed_accounts, &Cleaner::default()))
     }
 
     #[test]

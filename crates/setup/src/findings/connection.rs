@@ -28,10 +28,7 @@ pub fn judge_reachability(report: &NatReport, need: Option<FamilyRequirement>) -
 pub fn judge_detour(report: &DetectionReport, cleaner: &Cleaner) -> Option<Finding> {
     let reason = hold_reason(report)?;
     let message = cleaner.clean(&format!("{}: {}", report.label(), reason.cause));
-    Some(Finding {
-        hint: reason.hint,
-        ..Finding::new(FindingLevel::Error, FindingSubject::Connection, message)
-    })
+    Some(Finding { hint: reason.hint, ..Finding::error(FindingSubject::Connection, message) })
 }
 
 /// The finding about the default proxy. The checks of the accounts show whether it works.
@@ -39,7 +36,7 @@ pub fn describe_proxy(proxy: &Proxy) -> Finding {
     let message = format!(
         "requests to providers and notification targets use the proxy {proxy}; address sources and DNS queries do not"
     );
-    Finding::new(FindingLevel::Ok, FindingSubject::Connection, message)
+    Finding::ok(FindingSubject::Connection, message)
 }
 
 #[cfg(test)]

@@ -35,9 +35,12 @@ impl CredentialFacts<'_> {
         Finding::new(level, FindingSubject::Credential, format!("`{}`: {message}", self.account))
     }
 
-    /// The finding if the provider rejects it.
+    /// The finding if it cannot be used: a warning if that is temporary.
     fn fault_finding(&self, fault: &Fault, cleaner: &Cleaner) -> Finding {
-        Finding::of_fault(FindingSubject::Credential, &format!("`{}`", self.account), fault, cleaner)
+        let level =
+            if fault.class.policy().is_temporary() { FindingLevel::Warning } else { FindingLevel::Error };
+        Finding::new(level, FindingSubject::Credential, format!("`{}`", self.account))
+            .caused_by(fault, cleaner)
     }
 }
 
@@ -81,7 +84,7 @@ fn permission_findings(
     facts: &CredentialFacts<'_>,
     cleaner: &Cleaner,
 ) -> Vec<Finding> {
-    let CredentialFacts { account, zones, now, .. } = facts;
+    let CredentialFacts { zones, now, .. } = facts;
     let (noun, page) = (permissions.noun, &permissions.page_url);
     let renewal_hint = format!("extend it, or create a new one ({page})");
     let unusable = |problem: &str, hint| {
@@ -105,16 +108,12 @@ fn permission_findings(
             return unusable(&problem, format!("change its start date ({page})"));
         }
         CredentialValidity::Valid { until: Some(until), .. } => {
-            let remaining = until - now;
+            let (remaining, end) = (until - now, http_date::format_utc_minutes(*until));
             if remaining < EXPIRY_WARNING {
-                let message = format!(
-                    "the {noun} expires in {}, on {}",
-                    format_duration(remaining),
-                    http_date::format_utc_minutes(*until)
-                );
+                let message = format!("the {noun} expires in {}, on {end}", format_duration(remaining));
                 findings.push(facts.finding(FindingLevel::Warning, message).hint(renewal_hint));
             }
-            format!("the {noun} is valid until {}", http_date::format_utc_minutes(*until))
+            format!("the {noun} is valid until {end}")
         }
         CredentialValidity::Valid { until: None, .. } => format!("the {noun} is valid and does not expire"),
         CredentialValidity::Unknown => format!("the {noun} is accepted"),
@@ -133,10 +132,8 @@ fn permission_findings(
             }
         }
         Err(fault) => {
-            let message =
-                format!("`{account}`: the {noun} is valid, but it is unknown which zones it can access");
-            let finding = Finding::of_fault(FindingSubject::Credential, &message, fault, cleaner);
-            findings.push(Finding { level: FindingLevel::Note, ..finding });
+            let message = format!("the {noun} is valid, but it is unknown which zones it can access");
+            findings.push(facts.finding(FindingLevel::Note, message).caused_by(fault, cleaner));
         }
     }
     if permissions.scope == PermissionScope::WholeUser {
@@ -164,7 +161,7 @@ fn inactive_zones(
             zone.name, facts.account
         );
         let hint = "enter the provider's name servers for this zone at your registrar";
-        Some(Finding::new(FindingLevel::Warning, FindingSubject::Record, message).hint(hint))
+        Some(Finding::warning(FindingSubject::Record, message).hint(hint))
     };
     visible.iter().filter(|zone| facts.zones.contains(&zone.name)).filter_map(finding_of).collect()
 }
@@ -192,30 +189,21 @@ fn excessive_permissions(
     facts: &CredentialFacts<'_>,
     cleaner: &Cleaner,
 ) -> Vec<Finding> {
-    let mut findings = Vec::new();
+    let (noun, page, mut findings) = (permissions.noun, &permissions.page_url, Vec::new());
     let excess: BTreeSet<&String> = visible.iter().flat_map(|zone| &zone.unneeded).collect();
     if !excess.is_empty() {
-        let permissions_text: Vec<String> =
-            excess.into_iter().map(|permission| cleaner.excerpt(permission)).collect();
-        let list = join_some(&permissions_text);
-        let message = format!("the {} has more permissions than necessary: {list}", permissions.noun);
-        let hint = format!(
-            "remove all permissions except Zone.DNS:Edit and Zone.Zone:Read ({})",
-            permissions.page_url
-        );
+        let excess: Vec<String> = excess.into_iter().map(|permission| cleaner.excerpt(permission)).collect();
+        let message = format!("the {noun} has more permissions than necessary: {}", join_some(&excess));
+        let hint = format!("remove all permissions except Zone.DNS:Edit and Zone.Zone:Read ({page})");
         findings.push(facts.finding(FindingLevel::Warning, message).hint(hint));
     }
     let names: BTreeSet<&DomainName> = visible.iter().map(|zone| &zone.name).collect();
     let unused = names.iter().filter(|name| !facts.zones.contains(**name)).count();
     if unused > 0 && !facts.zones.is_empty() {
-        let message = format!(
-            "the {} has access to {}, but the records are only in {}",
-            permissions.noun,
-            pluralize(names.len(), "zone"),
-            zone_list(facts.zones)
-        );
-        let hint = format!("limit it to {} ({})", zone_list(facts.zones), permissions.page_url);
-        findings.push(facts.finding(FindingLevel::Note, message).hint(hint));
+        let (accessible, used) = (pluralize(names.len(), "zone"), zone_list(facts.zones));
+        let message = format!("the {noun} has access to {accessible}, but the records are only in {used}");
+        findings
+            .push(facts.finding(FindingLevel::Note, message).hint(format!("limit it to {used} ({page})")));
     }
     findings
 }

@@ -1,6 +1,7 @@
 //! Judges which of this machine's IPv6 addresses the sources see, and whether it is stable.
 
-use super::{Finding, FindingLevel, FindingSubject};
+use super::Finding;
+use super::FindingSubject::Ipv6;
 use dynflare_report::detection::{DetectionReport, TemporaryAddress};
 use dynflare_report::words::join_and;
 use dynflare_source::interface::selection::{AddressSelection, UnselectedReason};
@@ -18,80 +19,56 @@ pub fn judge_temporary_address(report: &DetectionReport) -> Option<Finding> {
         TemporaryAddress::Chosen => format!("the temporary address {address} is published, as configured"),
         TemporaryAddress::WithoutPermanent => return None,
     };
-    Some(Finding::new(FindingLevel::Ok, FindingSubject::Ipv6, message))
+    Some(Finding::ok(Ipv6, message))
 }
 
 /// The finding about the addresses of the interface with the default route, and about the detected address.
 pub fn judge_address_selection(selection: &AddressSelection, agreed: Option<IpAddr>) -> Finding {
-    let link = &selection.link;
-    let finding = |level, message: String| Finding::new(level, FindingSubject::Ipv6, message);
-    let chosen = selection.chosen.map(|selected| selected.address);
-    let stable_note = chosen.map(|chosen| format!("; {chosen} is stable")).unwrap_or_default();
-    let Some(detected) = agreed else {
-        return match &selection.chosen {
-            Some(selected) => finding(
-                FindingLevel::Ok,
-                format!(
-                    "{} of {link} is stable (preferred for {}){}",
-                    selected.address,
-                    selected.preferred,
-                    other_addresses(selection)
-                ),
-            ),
-            None => finding(
-                FindingLevel::Note,
-                format!("{link} has no public IPv6 address{}", other_addresses(selection)),
-            )
-            .hint("check whether the router announces an IPv6 prefix, and whether your Internet provider supports IPv6"),
-        };
+    let (link, others) = (&selection.link, other_addresses(selection));
+    let detected = match (agreed, selection.chosen) {
+        (None, Some(chosen)) => {
+            let (address, lifetime) = (chosen.address, chosen.preferred);
+            return Finding::ok(
+                Ipv6,
+                format!("{address} of {link} is stable (preferred for {lifetime}){others}"),
+            );
+        }
+        (None, None) => {
+            let hint = "check whether the router announces an IPv6 prefix, and whether your Internet provider supports IPv6";
+            return Finding::note(Ipv6, format!("{link} has no public IPv6 address{others}")).hint(hint);
+        }
+        (Some(detected), _) => detected,
     };
-    if let Some(selected) = selection.chosen.filter(|selected| selected.address == detected) {
-        let stability = if selected.flags.is_temporary() { "temporary" } else { "stable" };
-        let message = format!(
-            "external services see {detected} of {link}: {stability}, preferred for {}{}",
-            selected.preferred,
-            other_addresses(selection)
-        );
-        return finding(FindingLevel::Ok, message);
+    let seen = format!("external services see {detected} of {link}");
+    if let Some(chosen) = selection.chosen.filter(|chosen| chosen.address == detected) {
+        let stability = if chosen.flags.is_temporary() { "temporary" } else { "stable" };
+        return Finding::ok(Ipv6, format!("{seen}: {stability}, preferred for {}{others}", chosen.preferred));
     }
-    let hint = match chosen {
+    let chosen = selection.chosen.map(|chosen| chosen.address);
+    let Some((_, reason)) = selection.unselected.iter().find(|(other, _)| other.address == detected) else {
+        let alternative = chosen.map_or(others, |chosen| format!("; it has {chosen}"));
+        let message =
+            format!("external services see {detected}, which is not an address of {link}{alternative}");
+        return Finding::note(Ipv6, message)
+            .hint("no action needed if this is the address of a tunnel or another machine");
+    };
+    let stable = chosen.map(|chosen| format!("; {chosen} is stable")).unwrap_or_default();
+    let finding = match reason {
+        UnselectedReason::Temporary => {
+            Finding::note(Ipv6, format!("{seen}, a temporary address that will soon be replaced{stable}"))
+        }
+        UnselectedReason::Deprecated => Finding::warning(
+            Ipv6,
+            format!("{seen}, which is deprecated and should no longer be used{stable}"),
+        ),
+        reason => Finding::note(Ipv6, format!("{seen}: {reason}{stable}")),
+    };
+    finding.hint(match chosen {
         Some(_) => format!(
             "to publish the stable address, use the interface as the source: `spec = \"interface:{link}\"` with `quorum = 1` (see the IPv6 guide)"
         ),
         None => "configure the system to create a stable address, too (RFC 7217)".to_owned(),
-    };
-    let reason = selection
-        .unselected
-        .iter()
-        .find(|(selected, _)| selected.address == detected)
-        .map(|(_, reason)| reason);
-    match reason {
-        Some(UnselectedReason::Temporary) => {
-            let message = format!(
-                "external services see {detected} of {link}, a temporary address that will soon be replaced{stable_note}"
-            );
-            finding(FindingLevel::Note, message).hint(hint)
-        }
-        Some(UnselectedReason::Deprecated) => {
-            let message = format!(
-                "external services see {detected} of {link}, which is deprecated and should no longer be used{stable_note}"
-            );
-            finding(FindingLevel::Warning, message).hint(hint)
-        }
-        Some(reason) => finding(
-            FindingLevel::Note,
-            format!("external services see {detected} of {link}: {reason}{stable_note}"),
-        )
-        .hint(hint),
-        None => {
-            let alternative =
-                chosen.map_or_else(|| other_addresses(selection), |chosen| format!("; it has {chosen}"));
-            let message =
-                format!("external services see {detected}, which is not an address of {link}{alternative}");
-            finding(FindingLevel::Note, message)
-                .hint("no action needed if this is the address of a tunnel or another machine")
-        }
-    }
+    })
 }
 
 /// The reasons why the other addresses are not suitable. Link-local addresses are left out.
@@ -106,6 +83,7 @@ fn other_addresses(selection: &AddressSelection) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::findings::FindingLevel;
     use dynflare_core::address::Family;
     use dynflare_net::interfaces::NetworkSnapshot;
     use dynflare_source::AddressFilters;

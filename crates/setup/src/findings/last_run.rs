@@ -1,7 +1,7 @@
 //! Judges the updates that failed in the last run. Reading records needs fewer permissions than updating them, so the
 //! other checks can pass nevertheless.
 
-use super::{Finding, FindingLevel, FindingSubject};
+use super::{Finding, FindingSubject};
 use dynflare_core::incident::{IncidentEntry, Incidents};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
@@ -15,23 +15,21 @@ pub fn judge(events: &[RecordEvent], incidents: &Incidents, now: u64, cleaner: &
         let IncidentEntry { cause, last, .. } = incidents.of(&event.account_rrset_key())?;
         Some(((&event.account, cause, last), &event.key))
     });
-    let finding = |((account, cause, last), keys): ((&String, &String, &u64), Vec<_>)| {
-        let message = format!(
-            "the last update of {} at {account} failed {}: {}",
-            join_some(&keys),
-            format_ago(*last, now),
-            cleaner.clean(cause)
-        );
-        Finding::new(FindingLevel::Error, FindingSubject::LastRun, message)
-            .hint("fix the cause, and run `dynflare update`")
-    };
-    group(failed).into_iter().map(finding).collect()
+    let mut findings = Vec::new();
+    for ((account, cause, last), keys) in group(failed) {
+        let (records, time, cause) = (join_some(&keys), format_ago(*last, now), cleaner.clean(cause));
+        let message = format!("the last update of {records} at {account} failed {time}: {cause}");
+        let hint = "fix the cause, and run `dynflare update`";
+        findings.push(Finding::error(FindingSubject::LastRun, message).hint(hint));
+    }
+    findings
 }
 
 #[cfg(test)]
 mod tests {
     use super::super::tests::level_and_message;
     use super::*;
+    use crate::findings::FindingLevel;
     use dynflare_core::incident::{Incident, SentNotification};
     use dynflare_core::name::DomainName;
     use dynflare_core::plan::{PlanEffect, Steps};

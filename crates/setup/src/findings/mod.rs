@@ -19,12 +19,12 @@ pub mod sources;
 pub mod trust;
 
 use dynflare_core::fault::Fault;
-
 use dynflare_report::clean::Cleaner;
 use dynflare_report::words::fault_cause;
 
 /// The severity of a finding, in ascending order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::Display)]
+#[strum(serialize_all = "kebab-case")]
 pub enum FindingLevel {
     /// No problem.
     Ok,
@@ -36,20 +36,9 @@ pub enum FindingLevel {
     Error,
 }
 
-impl FindingLevel {
-    /// The name of the level.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Ok => "ok",
-            Self::Note => "note",
-            Self::Warning => "warning",
-            Self::Error => "error",
-        }
-    }
-}
-
 /// The subject of a finding, in the order of the output.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::Display)]
+#[strum(serialize_all = "kebab-case")]
 pub enum FindingSubject {
     /// Updates that failed in the last run.
     LastRun,
@@ -74,33 +63,13 @@ pub enum FindingSubject {
     /// Which of this machine's IPv6 addresses is published.
     Ipv6,
     /// Unencrypted DNS.
+    #[strum(serialize = "plain-dns")]
     Resolver,
     /// The trusted certificate authorities.
+    #[strum(serialize = "tls-roots")]
     Trust,
     /// The clock.
     Clock,
-}
-
-impl FindingSubject {
-    /// The name of the subject.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::LastRun => "last-run",
-            Self::Service => "service",
-            Self::Configuration => "configuration",
-            Self::Files => "files",
-            Self::Credential => "credential",
-            Self::Record => "record",
-            Self::OtherClients => "other-clients",
-            Self::Sources => "sources",
-            Self::Quorum => "quorum",
-            Self::Connection => "connection",
-            Self::Ipv6 => "ipv6",
-            Self::Resolver => "plain-dns",
-            Self::Trust => "tls-roots",
-            Self::Clock => "clock",
-        }
-    }
 }
 
 /// The result of a check.
@@ -122,19 +91,37 @@ impl Finding {
         Self { level, subject, message: message.into(), hint: None }
     }
 
+    /// A check that has passed.
+    pub fn ok(subject: FindingSubject, message: impl Into<String>) -> Self {
+        Self::new(FindingLevel::Ok, subject, message)
+    }
+
+    /// A finding with the level [`FindingLevel::Note`].
+    pub fn note(subject: FindingSubject, message: impl Into<String>) -> Self {
+        Self::new(FindingLevel::Note, subject, message)
+    }
+
+    /// A finding with the level [`FindingLevel::Warning`].
+    pub fn warning(subject: FindingSubject, message: impl Into<String>) -> Self {
+        Self::new(FindingLevel::Warning, subject, message)
+    }
+
+    /// A finding with the level [`FindingLevel::Error`].
+    pub fn error(subject: FindingSubject, message: impl Into<String>) -> Self {
+        Self::new(FindingLevel::Error, subject, message)
+    }
+
     /// Adds a hint.
     #[must_use]
     pub fn hint(self, hint: impl Into<String>) -> Self {
         Self { hint: Some(hint.into()), ..self }
     }
 
-    /// The finding for a failure: a warning if it is temporary, otherwise an error. `message` is the text before
-    /// the cause.
-    pub fn of_fault(subject: FindingSubject, message: &str, fault: &Fault, cleaner: &Cleaner) -> Self {
-        let level =
-            if fault.class.policy().is_temporary() { FindingLevel::Warning } else { FindingLevel::Error };
-        let hint = cleaner.clean(fault.hint.as_deref().unwrap_or(fault.class.remedy()));
-        Self::new(level, subject, format!("{message}: {}", fault_cause(fault, cleaner))).hint(hint)
+    /// Adds the cause of a failure to the message, and its hint.
+    #[must_use]
+    pub fn caused_by(self, fault: &Fault, cleaner: &Cleaner) -> Self {
+        let message = format!("{}: {}", self.message, fault_cause(fault, cleaner));
+        Self { message, ..self }.hint(cleaner.clean(fault.hint.as_deref().unwrap_or(fault.class.remedy())))
     }
 }
 
@@ -170,11 +157,13 @@ mod tests {
     fn every_fault_has_a_hint() {
         for class in FaultClass::ALL {
             let fault = Fault::new(class, "it failed");
-            let finding =
-                |fault: &Fault| Finding::of_fault(FindingSubject::Record, "x", fault, &Cleaner::default());
-            let level =
-                if class.policy().is_temporary() { FindingLevel::Warning } else { FindingLevel::Error };
-            assert_eq!(level_and_message([finding(&fault)]), [(level, "x: it failed".to_owned())]);
+            let finding = |fault: &Fault| {
+                Finding::error(FindingSubject::Record, "x").caused_by(fault, &Cleaner::default())
+            };
+            assert_eq!(
+                level_and_message([finding(&fault)]),
+                [(FindingLevel::Error, "x: it failed".to_owned())]
+            );
             assert_eq!(finding(&fault.with_hint("do this")).hint.as_deref(), Some("do this"));
         }
     }

@@ -23,24 +23,10 @@ fn name_server_hint(hint: Option<&String>) -> Option<&str> {
 
 /// Replaces the problems that follow from the missing connection by a single finding.
 pub fn summarize(findings: Vec<Finding>) -> Vec<Finding> {
+    use FindingSubject::{Connection, Credential, Ipv6, Quorum, Record, Resolver, Sources};
     let is_consequence = |finding: &Finding| {
-        let needs_network = match finding.subject {
-            FindingSubject::Credential
-            | FindingSubject::Record
-            | FindingSubject::Sources
-            | FindingSubject::Quorum
-            | FindingSubject::Connection
-            | FindingSubject::Ipv6
-            | FindingSubject::Resolver => true,
-            FindingSubject::LastRun
-            | FindingSubject::Service
-            | FindingSubject::Configuration
-            | FindingSubject::Files
-            | FindingSubject::OtherClients
-            | FindingSubject::Trust
-            | FindingSubject::Clock => false,
-        };
-        needs_network && finding.level >= FindingLevel::Warning
+        let needs_network = [Credential, Record, Sources, Quorum, Connection, Ipv6, Resolver];
+        needs_network.contains(&finding.subject) && finding.level >= FindingLevel::Warning
     };
     let (consequences, mut remaining): (Vec<Finding>, Vec<Finding>) =
         findings.into_iter().partition(is_consequence);
@@ -54,7 +40,7 @@ pub fn summarize(findings: Vec<Finding>) -> Vec<Finding> {
             "check the network connection, the router and the name servers{}",
             servers.unwrap_or_default()
         );
-        remaining.push(Finding::new(worst(&consequences), FindingSubject::Connection, message).hint(hint));
+        remaining.push(Finding::new(worst(&consequences), Connection, message).hint(hint));
     }
     remaining
 }

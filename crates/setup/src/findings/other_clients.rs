@@ -40,7 +40,7 @@ pub fn judge(events: &[RecordEvent], history: &[HistoryEvent], now: u64, cleaner
         let scope =
             if read_count == events.len() { "these records" } else { "the records that could be read" };
         let message = format!("no sign of another client that changes {scope}");
-        findings.push(Finding::new(FindingLevel::Ok, FindingSubject::OtherClients, message));
+        findings.push(Finding::ok(FindingSubject::OtherClients, message));
     }
     findings
 }
@@ -48,32 +48,20 @@ pub fn judge(events: &[RecordEvent], history: &[HistoryEvent], now: u64, cleaner
 /// Reports other records at the same name.
 fn unmanaged_records<'e>(event: &'e RecordEvent, cleaner: &'e Cleaner) -> impl Iterator<Item = Finding> + 'e {
     event.notes.iter().filter_map(move |note| {
-        let (observed, description, hint) = match note {
-            PlanNote::Left(observed, UnmanagedReason::OtherOwner) => (
-                observed,
+        let PlanNote::Left(observed, reason) = note else { return None };
+        let (description, hint) = match reason {
+            UnmanagedReason::OtherOwner => (
                 "belongs to another owner",
                 "no action needed if you want both; otherwise, stop the other instance and delete its record",
             ),
-            PlanNote::Left(observed, UnmanagedReason::Unmarked) => (
-                observed,
+            UnmanagedReason::Unmarked => (
                 "is not managed by Dynflare, so some connections go there",
                 "no action needed if you want both; otherwise, delete it",
             ),
-            PlanNote::Satisfied(_)
-            | PlanNote::Adopted(_)
-            | PlanNote::Unmarked(_)
-            | PlanNote::NotCreated(_)
-            | PlanNote::Replaces(_)
-            | PlanNote::Delegated(_)
-            | PlanNote::Overwritten { .. }
-            | PlanNote::Drift { .. } => return None,
         };
-        let message = format!(
-            "{}: the name also has the value {}, which {description}",
-            RecordIdentity::of(event),
-            cleaner.excerpt(&observed.content)
-        );
-        Some(Finding::new(FindingLevel::Note, FindingSubject::OtherClients, message).hint(hint))
+        let (record, value) = (RecordIdentity::of(event), cleaner.excerpt(&observed.content));
+        let message = format!("{record}: the name also has the value {value}, which {description}");
+        Some(Finding::note(FindingSubject::OtherClients, message).hint(hint))
     })
 }
 
@@ -86,21 +74,8 @@ struct Change<'n> {
 
 impl<'n> Change<'n> {
     fn of(event: &'n HistoryEvent, record: &RecordIdentity) -> Option<Self> {
-        match &event.details {
-            HistoryEventDetails::Changed { from: Some(from), to }
-                if event.record.as_ref() == Some(record) =>
-            {
-                Some(Self { at: event.at, from, to })
-            }
-            HistoryEventDetails::Changed { .. }
-            | HistoryEventDetails::Options { .. }
-            | HistoryEventDetails::Warning { .. }
-            | HistoryEventDetails::Failing { .. }
-            | HistoryEventDetails::Refused { .. }
-            | HistoryEventDetails::Recovered { .. }
-            | HistoryEventDetails::Config { .. }
-            | HistoryEventDetails::ConfigRight => None,
-        }
+        let HistoryEventDetails::Changed { from: Some(from), to } = &event.details else { return None };
+        (event.record.as_ref() == Some(record)).then_some(Self { at: event.at, from, to })
     }
 }
 
@@ -163,14 +138,11 @@ fn alternating_addresses(
     if times < MIN_ALTERNATIONS {
         return None;
     }
-    let message = format!(
-        "{record}: alternates between {} and {}, {} in a day",
-        values(pair[0], cleaner),
-        values(pair[1], cleaner),
-        pluralize(times, "time")
-    );
+    let [one, other] = pair.map(|addresses| values(addresses, cleaner));
+    let message =
+        format!("{record}: alternates between {one} and {other}, {} in a day", pluralize(times, "time"));
     let hint = "check whether this machine switches between two connections, such as a VPN and your normal one; see the guide about several uplinks";
-    Some(Finding::new(FindingLevel::Warning, FindingSubject::OtherClients, message).hint(hint))
+    Some(Finding::warning(FindingSubject::OtherClients, message).hint(hint))
 }
 
 #[cfg(test)]

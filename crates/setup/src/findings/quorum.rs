@@ -78,7 +78,7 @@ pub fn judge_uncovered_family(report: &DetectionReport) -> Finding {
     let hint = format!(
         "no action needed if you do not want {family}; otherwise, add sources for it to `pool` (`dynflare sources` lists them)"
     );
-    Finding::new(FindingLevel::Note, FindingSubject::Quorum, message).hint(hint)
+    Finding::note(FindingSubject::Quorum, message).hint(hint)
 }
 
 /// The hint if there is no agreement.

@@ -1,9 +1,10 @@
 //! Judges the records and their zones, as the provider shows them: whether they are up to date, or what an
 //! update would change.
 
-use super::{Finding, FindingLevel, FindingSubject};
+use super::FindingSubject::{OtherClients, Record};
+use super::{Finding, FindingLevel};
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::plan::PlanNote;
+use dynflare_core::plan::{ObservedValue, PlanNote};
 use dynflare_core::quantity::format_rounded_duration;
 use dynflare_core::record_policy::GraceState;
 use dynflare_report::cause::{guard_cause, left_over_reason};
@@ -27,36 +28,24 @@ pub fn judge(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
         }
         _ => None,
     });
-    findings.extend(group(failed).into_iter().map(|((account, fault), keys)| {
+    for ((account, fault), keys) in group(failed) {
         let message = format!("cannot read {} at {account}", join_some(&keys));
         // Even a temporary failure is an error here, because the records cannot be read now.
-        let finding = Finding::of_fault(FindingSubject::Record, &message, fault, cleaner);
-        let finding = Finding { level: FindingLevel::Error, ..finding };
-        match fault.class {
-            FaultClass::Denied => {
-                let message = format!("{message}: {}", cleaner.clean(&fault.what));
-                Finding { message, ..finding }.hint("see `credential`")
-            }
-            FaultClass::NoSuchZone
-            | FaultClass::NoSuchName
-            | FaultClass::Invalid
-            | FaultClass::RateLimited
-            | FaultClass::Barred
-            | FaultClass::Unavailable
-            | FaultClass::Unconfirmed
-            | FaultClass::Unexpected => finding,
-        }
-    }));
+        findings.push(if fault.class == FaultClass::Denied {
+            Finding::error(Record, format!("{message}: {}", cleaner.clean(&fault.what)))
+                .hint("see `credential`")
+        } else {
+            Finding::error(Record, message).caused_by(fault, cleaner)
+        });
+    }
     let warned = events.iter().flat_map(|event| {
-        let subject =
-            if is_overwritten(event) { FindingSubject::OtherClients } else { FindingSubject::Record };
-        warnings(event, cleaner)
-            .into_iter()
-            .map(move |warning| ((&event.account, subject, warning), &event.key))
+        let subject = if is_overwritten(event) { OtherClients } else { Record };
+        let warnings = warnings(event, cleaner).into_iter();
+        warnings.map(move |warning| ((&event.account, subject, warning), &event.key))
     });
     findings.extend(group(warned).into_iter().map(|((account, subject, warning), keys)| {
         let message = format!("{} at {account}: {}", join_some(&keys), warning.cause);
-        Finding { hint: warning.hint, ..Finding::new(FindingLevel::Warning, subject, message) }
+        Finding { hint: warning.hint, ..Finding::warning(subject, message) }
     }));
     findings.extend(events.iter().flat_map(|event| note_findings(event, cleaner)));
     findings.extend(ttl_findings(events));
@@ -72,7 +61,7 @@ fn ttl_findings(events: &[RecordEvent]) -> impl Iterator<Item = Finding> {
     });
     group(long_ttls).into_iter().map(|(name, ttls)| {
         let message = describe_long_ttl(name.as_str(), ttls.into_iter().max().unwrap_or_default());
-        Finding::new(FindingLevel::Note, FindingSubject::Record, message)
+        Finding::note(Record, message)
             .hint(format!("if your provider allows a shorter TTL, run `dynflare set {name} ttl=60`"))
     })
 }
@@ -85,8 +74,7 @@ pub(crate) fn describe_long_ttl(name: &str, ttl: u32) -> String {
 /// The finding about one record, unless reading it failed.
 fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
     let record = format!("{} at {}", event.key, event.account);
-    let finding =
-        |level, message: String| Finding::new(level, FindingSubject::Record, format!("{record}: {message}"));
+    let finding = |level, message: String| Finding::new(level, Record, format!("{record}: {message}"));
     Some(match &event.outcome {
         // The warning is the finding.
         RecordOutcome::Unchanged(_) if has_difference(event) => return None,
@@ -108,11 +96,8 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
         RecordOutcome::NotAgreed(family) => {
             let message = format!("cannot be updated, because the {family} address is unknown");
             let is_held = event.detections.iter().any(|report| report.is_held());
-            finding(FindingLevel::Error, message).hint(if is_held {
-                "see `connection`"
-            } else {
-                "see `quorum`"
-            })
+            let hint = if is_held { "see `connection`" } else { "see `quorum`" };
+            finding(FindingLevel::Error, message).hint(hint)
         }
         RecordOutcome::Refused(refusal) => finding(FindingLevel::Error, refusal_cause(refusal, cleaner))
             .hint(refusal_hint(refusal, event.desired.as_ref())),
@@ -134,6 +119,7 @@ pub(super) fn is_overwritten(event: &RecordEvent) -> bool {
 /// The findings from the notes about a record.
 fn note_findings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Finding> {
     let record = format!("{} at {}", event.key, event.account);
+    let value = |observed: &ObservedValue| cleaner.excerpt(&observed.content);
     let finding_of = |note: &PlanNote| {
         let (message, hint) = match note {
             _ if is_difference(event, note) => return None,
@@ -143,16 +129,13 @@ fn note_findings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Finding> {
             | PlanNote::Overwritten { .. }
             | PlanNote::Drift { .. } => return None,
             PlanNote::Unmarked(observed) => (
-                format!(
-                    "the comment of {} does not mark it as managed by Dynflare",
-                    cleaner.excerpt(&observed.content)
-                ),
+                format!("the comment of {} does not mark it as managed by Dynflare", value(observed)),
                 "add `dynflare` to the comment (`dynflare:OWNER` if `owner` is set), or later runs will not recognize it",
             ),
             PlanNote::NotCreated(observed) => (
                 format!(
                     "{} is no longer needed, but there is no proof that Dynflare created it",
-                    cleaner.excerpt(&observed.content)
+                    value(observed)
                 ),
                 "delete it at the provider if you do not need it",
             ),
@@ -167,10 +150,7 @@ fn note_findings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Finding> {
                 "write the delegated zone and its provider in the record, or delete the NS records of this zone",
             ),
         };
-        Some(
-            Finding::new(FindingLevel::Note, FindingSubject::Record, format!("{record}: {message}"))
-                .hint(hint),
-        )
+        Some(Finding::note(Record, format!("{record}: {message}")).hint(hint))
     };
     event.notes.iter().filter_map(finding_of).collect()
 }

@@ -1,24 +1,24 @@
 //! Judges unencrypted DNS: whether something on the way answers instead of the intended servers.
 
-use super::{Finding, FindingLevel, FindingSubject};
+use super::Finding;
+use super::FindingSubject::Resolver;
 use dynflare_core::address::Family;
 use dynflare_source::interception::InterceptionFinding;
 
 /// The finding. `found` is `None` if this was not checked, because the pool does not contain the necessary
 /// services.
 pub fn judge_interception(found: Option<(Family, &InterceptionFinding)>) -> Finding {
-    let finding = |level, message: String| Finding::new(level, FindingSubject::Resolver, message);
     let Some((family, found)) = found else {
         let message = "skipped: this check sends plain DNS queries to OpenDNS and Google, and they are not both in `pool`";
-        return finding(FindingLevel::Note, message.to_owned())
+        return Finding::note(Resolver, message)
             .hint("no action needed unless you use plain DNS sources (`dns:udp://`)");
     };
     let message = format!("{family}: {found}");
     match found {
-        InterceptionFinding::Clear | InterceptionFinding::Blocked => finding(FindingLevel::Ok, message),
-        InterceptionFinding::Unknown => finding(FindingLevel::Note, message).hint("fix the address detection first (see `quorum`)"),
-        InterceptionFinding::Doubtful(_) => finding(FindingLevel::Note, message).hint("use sources over HTTPS, DoT or DoH"),
-        InterceptionFinding::UnusedAddressAnswered(_) | InterceptionFinding::SameWrongAddress(_) | InterceptionFinding::ImplausibleAnswers => finding(FindingLevel::Warning, message).hint(
+        InterceptionFinding::Clear | InterceptionFinding::Blocked => Finding::ok(Resolver, message),
+        InterceptionFinding::Unknown => Finding::note(Resolver, message).hint("fix the address detection first (see `quorum`)"),
+        InterceptionFinding::Doubtful(_) => Finding::note(Resolver, message).hint("use sources over HTTPS, DoT or DoH"),
+        InterceptionFinding::UnusedAddressAnswered(_) | InterceptionFinding::SameWrongAddress(_) | InterceptionFinding::ImplausibleAnswers => Finding::warning(Resolver, message).hint(
             "use sources over HTTPS, DoT or DoH instead of plain DNS, and check the DNS settings of the router",
         ),
     }
@@ -27,6 +27,7 @@ pub fn judge_interception(found: Option<(Family, &InterceptionFinding)>) -> Find
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::findings::FindingLevel;
     use dynflare_source::interception::ProbeAnswer;
 
     #[test]

@@ -67,28 +67,21 @@ pub fn judge(report: &DetectionReport, cleaner: &Cleaner) -> Vec<Finding> {
     }
     for FailureGroup { cause, ids, hint, same_cause } in failures {
         let similar_note = if same_cause { "" } else { " (or similar)" };
-        let finding = finding(
-            FindingLevel::Note,
-            format!("no usable answer from {}: {cause}{similar_note}", join_some(&ids)),
-        );
+        let message = format!("no usable answer from {}: {cause}{similar_note}", join_some(&ids));
         let default_hint = "no action needed; if a source never answers, remove it from `pool`";
-        findings.push(finding.hint(hint.as_deref().unwrap_or(default_hint)));
+        findings.push(finding(FindingLevel::Note, message).hint(hint.as_deref().unwrap_or(default_hint)));
     }
-    let message = match (answered, replies.len()) {
-        (answered, total) if answered == total && findings.is_empty() => {
-            let (subject, plural) = if total == 1 {
-                ("the only source".to_owned(), "s")
-            } else {
-                (format!("all {total} services"), "")
-            };
-            match agreed {
-                Some(agreed) => format!("{subject} report{plural} {agreed}"),
-                None => format!("{subject} answer{plural}"),
-            }
-        }
+    let total = replies.len();
+    let message = match (total, agreed) {
         // `quorum` reports that no source has responded.
-        (0, _) => return findings,
-        (answered, total) => format!("{answered} of {} answer", pluralize(total, "service")),
+        _ if answered == 0 => return findings,
+        _ if answered < total || !findings.is_empty() => {
+            format!("{answered} of {} answer", pluralize(total, "service"))
+        }
+        (1, Some(agreed)) => format!("the only source reports {agreed}"),
+        (1, None) => "the only source answers".to_owned(),
+        (_, Some(agreed)) => format!("all {total} services report {agreed}"),
+        (_, None) => format!("all {total} services answer"),
     };
     findings.push(finding(FindingLevel::Ok, message));
     findings

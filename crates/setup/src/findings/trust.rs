@@ -1,38 +1,24 @@
 //! Judges TLS: which certificate authorities are trusted, and whether they could be read.
 
-use super::{Finding, FindingLevel, FindingSubject};
+use super::Finding;
+use super::FindingSubject::Trust;
 use dynflare_core::fault::Fault;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::words::pluralize;
 
-/// The facts about the certificate authorities.
-#[derive(Clone, Copy, Debug)]
-pub struct TrustFacts<'a> {
-    /// The number of certificate authorities that the system trusts.
-    pub system: usize,
-    /// The number of files in `ca_file`.
-    pub files: usize,
-    /// The reason why they cannot be used.
-    pub fault: Option<&'a Fault>,
-}
-
-/// The finding about the certificate authorities.
-pub fn judge(facts: &TrustFacts<'_>, cleaner: &Cleaner) -> Finding {
-    let finding = |level, message: String| Finding::new(level, FindingSubject::Trust, message);
-    if let Some(fault) = facts.fault {
-        let finding =
-            Finding::of_fault(FindingSubject::Trust, "TLS connections are not possible", fault, cleaner);
-        return Finding { level: FindingLevel::Error, ..finding };
+/// The finding about the certificate authorities: the number of those of the system and of the files in `ca_file`, and the
+/// reason why they cannot be used.
+pub fn judge(system: usize, files: usize, fault: Option<&Fault>, cleaner: &Cleaner) -> Finding {
+    if let Some(fault) = fault {
+        return Finding::error(Trust, "TLS connections are not possible").caused_by(fault, cleaner);
     }
-    let files_note = match facts.files {
-        0 => String::new(),
-        files => format!(" and {}", pluralize(files, "extra CA file")),
-    };
-    match facts.system {
-        0 => finding(FindingLevel::Note, format!("using the built-in CA certificates{files_note}")).hint(
+    let files_note =
+        if files == 0 { String::new() } else { format!(" and {}", pluralize(files, "extra CA file")) };
+    match system {
+        0 => Finding::note(Trust, format!("using the built-in CA certificates{files_note}")).hint(
             "install the CA certificates of the system (package `ca-certificates`); the built-in ones are only updated together with Dynflare",
         ),
-        count => finding(FindingLevel::Ok, format!("using {count} system CA certificates{files_note}")),
+        count => Finding::ok(Trust, format!("using {count} system CA certificates{files_note}")),
     }
 }
 
@@ -40,6 +26,7 @@ pub fn judge(facts: &TrustFacts<'_>, cleaner: &Cleaner) -> Finding {
 mod tests {
     use super::super::tests::level_and_message;
     use super::*;
+    use crate::findings::FindingLevel;
     use dynflare_core::fault::FaultClass;
 
     #[test]
@@ -58,7 +45,7 @@ mod tests {
                 "TLS connections are not possible: cannot use the CA file",
             ),
         ] {
-            let finding = judge(&TrustFacts { system, files, fault }, &Cleaner::default());
+            let finding = judge(system, files, fault, &Cleaner::default());
             assert_eq!(level_and_message([finding]), [(level, message.to_owned())]);
         }
     }

@@ -1,6 +1,6 @@
 //! The secrets of the systemd service: systemd reads their files as root and passes them on as credentials.
 
-use std::fmt::Write as _;
+use itertools::Itertools as _;
 use std::path::{Path, PathBuf};
 
 /// The directory of the service's configuration and secrets.
@@ -11,32 +11,21 @@ pub(crate) const EXAMPLE_SECRET: &str = "cloudflare-token";
 
 /// The lines of a unit that load the credentials with these names from files.
 pub(crate) fn credential_lines(credentials: &[(String, PathBuf)]) -> String {
-    credentials.iter().fold(String::new(), |mut lines, (name, path)| {
-        // `%` starts a specifier (systemd.unit(5)).
-        let [name, path] = [name.clone(), path.display().to_string()].map(|text| text.replace('%', "%%"));
-        writeln!(lines, "LoadCredential={name}:{path}").expect("invariant: writing to a string succeeds");
-        lines
-    })
-}
-
-/// The lines of a unit that load the credentials with these names. The files have the same names.
-pub(crate) fn load_credential_lines<'n>(names: impl IntoIterator<Item = &'n String>) -> String {
-    credential_lines(&installed_credentials(names))
+    // `%` starts a specifier (systemd.unit(5)).
+    let line = |(name, path): &(String, PathBuf)| format!("LoadCredential={name}:{}\n", path.display());
+    credentials.iter().map(line).join("").replace('%', "%%")
 }
 
 /// The credentials with these names, and their files in the directory of the service.
-fn installed_credentials<'n>(names: impl IntoIterator<Item = &'n String>) -> Vec<(String, PathBuf)> {
+pub(crate) fn installed_credentials<'n>(
+    names: impl IntoIterator<Item = &'n String>,
+) -> Vec<(String, PathBuf)> {
     names.into_iter().map(|name| (name.clone(), Path::new(SERVICE_CONFIG_DIR).join(name))).collect()
 }
 
-/// Replaces the example in the service's unit with the credentials of a configuration.
-pub(crate) fn with_credentials<'n>(unit: &str, names: impl IntoIterator<Item = &'n String>) -> String {
-    with_credential_lines(unit, &installed_credentials(names))
-}
-
 /// Replaces the example in the service's unit with these credentials and their files.
-pub(crate) fn with_credential_lines(unit: &str, credentials: &[(String, PathBuf)]) -> String {
-    let example = format!("#{}", load_credential_lines([&EXAMPLE_SECRET.to_owned()]));
+pub(crate) fn with_credentials(unit: &str, credentials: &[(String, PathBuf)]) -> String {
+    let example = format!("#{}", credential_lines(&installed_credentials([&EXAMPLE_SECRET.to_owned()])));
     let first = credentials.first().map_or("NAME", |(name, _)| name);
     replace_all(unit, &[(&example, &credential_lines(credentials)), (EXAMPLE_SECRET, first)])
 }
@@ -45,7 +34,7 @@ pub(crate) fn with_credential_lines(unit: &str, credentials: &[(String, PathBuf)
 /// the example.
 pub(crate) fn replace_all(text: &str, rows: &[(&str, &str)]) -> String {
     let Some(((old, new), others)) = rows.split_first() else { return text.to_owned() };
-    text.split(old).map(|part| replace_all(part, others)).collect::<Vec<_>>().join(new)
+    text.split(old).map(|part| replace_all(part, others)).join(new)
 }
 
 #[cfg(test)]
@@ -56,7 +45,7 @@ mod tests {
     fn replaces_the_example_with_all_credentials() {
         let unit = include_str!("../../../../etc/systemd/dynflare.service");
         let names = ["desec-token", "100%"].map(str::to_owned);
-        let text = with_credentials(unit, &names);
+        let text = with_credentials(unit, &installed_credentials(&names));
         let lines = "\nLoadCredential=desec-token:/etc/dynflare/desec-token\n\
                      LoadCredential=100%%:/etc/dynflare/100%%\n";
         assert!(text.contains(lines) && !text.contains(EXAMPLE_SECRET), "{text}");
@@ -68,7 +57,7 @@ mod tests {
     fn names_that_contain_the_name_of_the_example_stay_unchanged() {
         let unit = include_str!("../../../../etc/systemd/dynflare.service");
         let names = ["cloudflare-token-2", "my-cloudflare-token"].map(str::to_owned);
-        let text = with_credentials(unit, &names);
+        let text = with_credentials(unit, &installed_credentials(&names));
         for name in names {
             let line = format!("LoadCredential={name}:/etc/dynflare/{name}");
             assert!(text.lines().any(|known| known == line), "{line}: {text}");

@@ -4,7 +4,7 @@
 //! copy that refers to the secrets as systemd credentials, the units, and a drop-in that provides the secrets.
 
 use super::secrets_folder;
-use crate::generate::{self, SERVICE_CONFIG, SERVICE_CONFIG_DIR, load_credential_lines};
+use crate::generate::{self, DeploymentKind, SERVICE_CONFIG_DIR, credential_lines, installed_credentials};
 use crate::output_file::FileToWrite;
 use dynflare_command::file_mode::FileMode;
 use dynflare_import::{ImportedConfig, SecretPlacement};
@@ -22,45 +22,26 @@ pub(super) fn folder(path: &Path) -> PathBuf {
 /// The copy of the configuration at `path`, the drop-in, and the units.
 pub(super) fn files(path: &Path, imported: &ImportedConfig) -> Vec<FileToWrite> {
     let folder = folder(path);
-    let lines = load_credential_lines(imported.secrets.iter().map(|secret| &secret.file));
+    let lines = credential_lines(&installed_credentials(imported.secrets.iter().map(|secret| &secret.file)));
     let configuration = imported.configuration(&SecretPlacement::Credentials);
     let mut files = vec![
         FileToWrite { path: folder.join("dynflare.toml"), text: configuration, mode: FileMode::Secret },
-        FileToWrite {
-            path: folder.join("credentials.conf"),
-            text: format!("[Service]\n{lines}"),
-            mode: FileMode::Usual,
-        },
+        FileToWrite::usual(folder.join("credentials.conf"), format!("[Service]\n{lines}")),
     ];
-    files.extend(generate::deployment_files("systemd").into_iter().map(|(name, text)| FileToWrite {
-        path: folder.join(name),
-        text,
-        mode: FileMode::Usual,
-    }));
+    for (name, text) in DeploymentKind::Systemd.files_for(&generate::current_program()) {
+        files.push(FileToWrite::usual(folder.join(name), text));
+    }
     files
 }
 
 /// The remaining steps for the user.
 pub(super) fn next_steps(path: &Path, imported: &ImportedConfig) -> String {
     let folder = folder(path);
-    let directory = shell::quote_path(&folder);
-    let mut lines: Vec<String> = generate::install_command("systemd").into_iter().collect();
-    lines.push(format!("install -m 644 -D {directory}/dynflare.toml {SERVICE_CONFIG}"));
+    let mut commands = Vec::new();
     if !imported.secrets.is_empty() {
-        lines.push(format!(
-            "install -m 600 -t {SERVICE_CONFIG_DIR} {}/*",
-            shell::quote_path(&secrets_folder(path))
-        ));
-        lines.push(format!("install -m 644 -D {directory}/credentials.conf {DROP_IN}"));
+        let [secrets, directory] = [&secrets_folder(path), &folder].map(|path| shell::quote_path(path));
+        commands.push(format!("install -m 600 -t {SERVICE_CONFIG_DIR} {secrets}/*"));
+        commands.push(format!("install -m 644 -D {directory}/credentials.conf {DROP_IN}"));
     }
-    lines.push(format!(
-        "install -m 644 {directory}/dynflare.service {directory}/dynflare.socket /etc/systemd/system/"
-    ));
-    lines.push("systemctl enable --now dynflare".to_owned());
-    format!(
-        "To run it with systemd, as root:\n  {}\n\
-         {}",
-        lines.join("\n  "),
-        generate::service_config_note(path)
-    )
+    generate::steps::systemd_steps(&folder, path, commands)
 }

@@ -7,11 +7,9 @@ mod last_page;
 mod link;
 
 use super::Args;
-use super::choices::StartMethod;
 use crate::edit::EditError;
 use crate::edit::add::AddOptions;
 use crate::edit::draft::ConfigDraft;
-use crate::terminal::TerminalSession;
 use crate::web::add;
 use crate::web::form::FormData;
 use crate::web::layout::{self, FormPage};
@@ -20,7 +18,7 @@ use dynflare_config::SecretsToRead;
 use dynflare_daemon::status_server::status_pages::form_limits;
 use dynflare_net::encoding::percent;
 use dynflare_net::http_server::listen::HttpServer;
-use last_page::LastPage;
+pub(super) use last_page::LastPage;
 use link::{LinkService, MAX_WRONG_KEYS, SetupEvent};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -38,13 +36,14 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 /// The default address: a free port on this machine.
 const DEFAULT_ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 0);
 
-/// Serves the form until the configuration is saved. `start` is the answer of `--generate`.
+/// Serves the form until the configuration is saved.
 pub(super) async fn run(
     arguments: &Args,
-    (mut draft, mut options): (ConfigDraft, AddOptions),
-    (start, overwrites): (Option<StartMethod>, bool),
-    terminal: &TerminalSession<'_>,
+    mut draft: ConfigDraft,
+    mut options: AddOptions,
+    mut last_page: LastPage<'_>,
 ) -> Result<Exit, EditError> {
+    let terminal = last_page.terminal;
     if let (Some(info), None, true) = (options.provider, &options.account, arguments.credentials.is_given()) {
         let values = arguments.credentials.read(info, terminal).await?;
         options.account = Some(crate::edit::add::NewAccount { info, values });
@@ -62,7 +61,6 @@ pub(super) async fn run(
     let server = HttpServer::start(TcpListener::bind(address).await.map_err(failed)?, None, limits, service)
         .map_err(failed)?;
     terminal.say(&invitation(server.address(), names.first().map(String::as_str), &link));
-    let mut last_page = LastPage::new(start, (overwrites, arguments.starts_daemon), *terminal);
     let result = loop {
         let (mut page, reply) = match next_request(&mut events).await {
             Ok(request) => request,
@@ -105,11 +103,8 @@ async fn next_request(events: &mut mpsc::Receiver<SetupEvent>) -> Result<link::P
         }
         Err(_) => format!("it was not used for {} minutes", IDLE_TIMEOUT.as_secs() / 60),
     };
-    Err(EditError::failed(
-        "the setup in the browser has ended",
-        &cause,
-        Some("run the command again to get a new link"),
-    ))
+    let hint = "run the command again to get a new link";
+    Err(EditError::failed("the setup in the browser has ended", &cause, Some(hint)))
 }
 
 /// The message with the link.

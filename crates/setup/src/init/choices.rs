@@ -1,14 +1,12 @@
 //! What the user has chosen in the setup.
 
 use crate::edit::prepared::PreparedEdit;
-use crate::{generate, service};
+use crate::generate::DeploymentKind;
+use crate::service;
 use dynflare_net::suggest::nearest;
 
 /// The last line of every error message.
 pub(super) const NOTHING_WRITTEN: &str = "nothing was written";
-
-/// The kinds of `dynflare generate` that are init systems. A machine has only one.
-const INIT_SYSTEMS: [&str; 5] = ["launchd", "openrc", "procd", "systemd", "windows"];
 
 /// All answers.
 pub(super) struct SetupChoices {
@@ -18,39 +16,39 @@ pub(super) struct SetupChoices {
     pub(super) overwrites: bool,
 }
 
-/// How Dynflare is started after the setup.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum StartMethod {
+/// How Dynflare is started after the setup. It is displayed as the answer that chooses it.
+#[derive(Clone, Copy, Debug, derive_more::Display, PartialEq, Eq)]
+pub(crate) enum StartMethod {
     /// As a service of this init system, which the setup installs.
-    Service(&'static str),
+    #[display("{_0}")]
+    Service(DeploymentKind),
     /// With the files of this kind of `dynflare generate`.
-    Files(&'static str),
+    #[display("{_0}")]
+    Files(DeploymentKind),
     /// By the user.
+    #[display("none")]
     Manual,
 }
 
 impl StartMethod {
     /// The choices on this machine, with the default first. Other init systems are left out, but are valid answers.
     pub(super) fn offered() -> Vec<Self> {
+        use DeploymentKind::{Compose, Cron, Kubernetes};
         let own = service::init_system_kind();
-        let others =
-            generate::kind_names().into_iter().filter(|kind| own.is_none() || !INIT_SYSTEMS.contains(kind));
-        own.map(Self::Service).into_iter().chain([Self::Manual]).chain(others.map(Self::Files)).collect()
+        let others = if own.is_some() { &[Compose, Cron, Kubernetes] } else { DeploymentKind::ALL };
+        let others = others.iter().copied().map(Self::Files);
+        own.map(Self::Service).into_iter().chain([Self::Manual]).chain(others).collect()
     }
 
     /// Reads the argument `--generate`, which only creates files.
     pub(super) fn parse_files(text: &str) -> Result<Self, String> {
-        let (word, kinds) = (text.trim().to_lowercase(), generate::kind_names());
+        let (word, kinds) = (text.trim().to_lowercase(), DeploymentKind::NAMES);
         if matches!(word.as_str(), "" | "none" | "no" | "nothing") {
             return Ok(Self::Manual);
         }
-        kinds.iter().find(|kind| **kind == word).map(|kind| Self::Files(kind)).ok_or_else(|| {
-            match nearest(&word, kinds.iter().copied()) {
-                Some(suggestion) => {
-                    format!("there are no service files for `{text}`; did you mean `{suggestion}`?")
-                }
-                None => format!("expected one of {}, none, found `{text}`", kinds.join(", ")),
-            }
+        word.parse().map(Self::Files).map_err(|_| match nearest(&word, kinds.iter().copied()) {
+            Some(similar) => format!("there are no service files for `{text}`; did you mean `{similar}`?"),
+            None => format!("expected one of {}, none, found `{text}`", kinds.join(", ")),
         })
     }
 
@@ -62,20 +60,12 @@ impl StartMethod {
         })
     }
 
-    /// The answer that chooses it.
-    pub(super) fn word(self) -> &'static str {
-        match self {
-            Self::Service(kind) | Self::Files(kind) => kind,
-            Self::Manual => "none",
-        }
-    }
-
     pub(super) fn description(self) -> String {
         match self {
             Self::Service(_) => "as a service of this machine, which starts now".to_owned(),
             Self::Manual => "not now; you run Dynflare yourself".to_owned(),
-            Self::Files("cron") => "with a line for your crontab".to_owned(),
-            Self::Files("compose") => "with files for Docker Compose".to_owned(),
+            Self::Files(DeploymentKind::Cron) => "with a line for your crontab".to_owned(),
+            Self::Files(DeploymentKind::Compose) => "with files for Docker Compose".to_owned(),
             Self::Files(kind) => format!("with files for {kind}"),
         }
     }

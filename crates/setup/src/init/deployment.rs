@@ -4,86 +4,41 @@
 //! directory also contains the secrets, and a configuration that refers to them in the way of that system.
 
 use crate::edit::draft::ConfigDraft;
-use crate::generate::{
-    self, EXAMPLE_SECRET, SERVICE_CONFIG, SERVICE_CONFIG_DIR, absolute_path, with_credentials,
-};
+use crate::generate::steps::{self, DeploymentContent};
+use crate::generate::{self, DeploymentKind, EXAMPLE_SECRET, installed_credentials, with_credentials};
 use crate::output_file::FileToWrite;
-use dynflare_command::file_mode::FileMode;
-use dynflare_report::shell;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-/// How a system provides a secret to the program.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum SecretDelivery {
-    /// As a systemd credential.
-    Credential,
-    /// As a file in this directory.
-    Directory(&'static str),
-    /// It does not: the program reads the original configuration and the files next to it.
-    Nothing,
-}
-
-fn secret_delivery(kind: &str) -> SecretDelivery {
-    match kind {
-        "systemd" => SecretDelivery::Credential,
-        "compose" => SecretDelivery::Directory("/run/secrets"),
-        "kubernetes" => SecretDelivery::Directory("/run/secrets/dynflare"),
-        _ => SecretDelivery::Nothing,
-    }
-}
-
-/// The files for one kind of deployment, and the remaining steps for the user.
-#[derive(Debug)]
-pub(super) struct DeploymentFiles {
-    pub(super) files: Vec<FileToWrite>,
-    pub(super) next_steps: String,
-}
-
-/// Creates the files for a kind of deployment, next to the configuration.
-pub(super) fn generate_files(kind: &str, draft: &ConfigDraft) -> DeploymentFiles {
+/// The files for a kind of deployment, next to the configuration, and the remaining steps for the user.
+pub(super) fn generate_files(kind: DeploymentKind, draft: &ConfigDraft) -> (Vec<FileToWrite>, String) {
     let (path, secrets) = (&draft.path, &draft.secrets);
     // `dynflare-systemd` next to `dynflare.toml`: each configuration has its own directory.
     let stem = path.file_stem().unwrap_or_default().to_string_lossy();
     let folder = path.with_file_name(format!("{stem}-{kind}"));
-    let delivery = secret_delivery(kind);
     let names: Vec<String> = secrets.iter().map(|(name, _)| name.clone()).collect();
     let mut files = Vec::new();
-    if delivery != SecretDelivery::Nothing {
-        for (name, secret) in secrets {
-            files.push(FileToWrite {
-                path: folder.join(name),
-                text: format!("{}\n", secret.expose()),
-                mode: FileMode::Secret,
-            });
-        }
-        let text = draft.text_with_references(|name| match delivery {
-            SecretDelivery::Credential => format!("credential:{name}"),
-            SecretDelivery::Directory(directory) => format!("file:{directory}/{name}"),
-            SecretDelivery::Nothing => format!("file:{name}"),
-        });
-        files.push(FileToWrite { path: folder.join("dynflare.toml"), text, mode: FileMode::Usual });
+    if let Some(prefix) = kind.secret_prefix() {
+        files.extend(
+            secrets.iter().map(|(name, secret)| FileToWrite::secret(folder.join(name), secret.expose())),
+        );
+        let text = draft.text_with_references(|name| format!("{prefix}{name}"));
+        files.push(FileToWrite::usual(folder.join("dynflare.toml"), text));
     }
-    let paths: Vec<PathBuf> = files.iter().map(|file| file.path.clone()).collect();
-    for (name, text) in generate::deployment_files(kind) {
-        let target = folder.join(name);
+    for (name, text) in kind.files_for(&generate::current_program()) {
         // The example configuration and the example secret are left out: `files` already contains the real
         // ones.
-        if !paths.contains(&target) && name != EXAMPLE_SECRET {
-            files.push(FileToWrite {
-                path: target,
-                text: customize(kind, &text, &names, path),
-                mode: FileMode::Usual,
-            });
+        if files.iter().all(|file| file.path != folder.join(name)) && name != EXAMPLE_SECRET {
+            files.push(FileToWrite::usual(folder.join(name), customize(kind, &text, &names, path)));
         }
     }
-    DeploymentFiles { next_steps: next_steps(kind, &folder, &names, path), files }
+    (files, steps::next_steps(kind, &folder, path, DeploymentContent::Complete(&names)))
 }
 
 /// Replaces the example secret and the example path in a generated file.
-fn customize(kind: &str, text: &str, names: &[String], path: &Path) -> String {
+fn customize(kind: DeploymentKind, text: &str, names: &[String], path: &Path) -> String {
     match kind {
-        "systemd" => with_credentials(text, names),
-        "compose" => {
+        DeploymentKind::Systemd => with_credentials(text, &installed_credentials(names)),
+        DeploymentKind::Compose => {
             let list: Vec<String> =
                 names.iter().map(|name| format!("  {name}:\n    file: ./{name}\n")).collect();
             let section =
@@ -99,79 +54,39 @@ fn customize(kind: &str, text: &str, names: &[String], path: &Path) -> String {
             let text = generate::replace_all(text, &rows);
             text.split_inclusive('\n').filter(|line| !line.contains(EXAMPLE_SECRET)).collect()
         }
-        "kubernetes" => {
+        DeploymentKind::Kubernetes => {
             let [example, list] =
                 [EXAMPLE_SECRET, &names.join(", ")].map(|names| format!("files: [{names}]"));
             let first = names.first().map_or("the secrets", String::as_str);
             generate::replace_all(text, &[(&example, &list), (EXAMPLE_SECRET, first)])
         }
-        _ => generate::with_config(kind, text, path),
-    }
-}
-
-fn next_steps(kind: &str, folder: &Path, names: &[String], path: &Path) -> String {
-    let directory = shell::quote_path(folder);
-    match kind {
-        "systemd" => {
-            let program = generate::install_command(kind).map(|command| format!("  {command}\n"));
-            let secrets: Vec<String> = names
-                .iter()
-                .map(|name| format!("  install -m 600 {directory}/{name} {SERVICE_CONFIG_DIR}/{name}\n"))
-                .collect();
-            format!(
-                "To run it with systemd, as root:\n{}  install -m 644 -D {directory}/dynflare.toml {SERVICE_CONFIG}\n{}  \
-                 install -m 644 {directory}/dynflare.service {directory}/dynflare.socket /etc/systemd/system/\n  \
-                 systemctl enable --now dynflare\n\
-                 {}",
-                program.unwrap_or_default(),
-                secrets.concat(),
-                generate::service_config_note(path)
-            )
-        }
-        "compose" => {
-            let secrets =
-                names.iter().map(|name| format!(" {directory}/{name}")).collect::<Vec<_>>().concat();
-            let mut steps = vec![generate::image_step(kind, folder)];
-            if !secrets.is_empty() {
-                steps.push(format!("As root, let the container read the secrets: chown 65532{secrets}"));
-            }
-            steps.push(format!("docker compose --project-directory {directory} up -d"));
-            generate::numbered_steps("To run it with Docker Compose", &steps)
-        }
-        "kubernetes" => generate::numbered_steps(
-            "To run it in a cluster",
-            &[generate::image_step(kind, folder), format!("kubectl apply -k {directory}")],
-        ),
-        "launchd" => generate::launchd_steps(folder),
-        "openrc" | "procd" => generate::init_script_steps(kind, folder),
-        "windows" => {
-            let path = absolute_path(path);
-            format!(
-                "To run it at system start, as administrator:\n  \
-                 icacls \"{}\" /grant \"*S-1-5-19:(OI)(CI)RX\"\n  \
-                 schtasks /Create /TN Dynflare /XML \"{}\"\n\
-                 The task runs as Local Service. The first command lets it read the configuration. It must also be able to \
-                 read the program.",
-                path.parent().unwrap_or(&path).display(),
-                absolute_path(&folder.join("dynflare.xml")).display()
-            )
-        }
-        _ => generate::cron_steps(folder),
+        _ => kind.with_config(text, path),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::generate::SERVICE_CONFIG;
+
+    /// All files of a kind, as one text.
+    fn customized(kind: &str, names: &[String], path: &Path) -> String {
+        let kind: DeploymentKind = kind.parse().expect("a kind");
+        kind.files_for("/usr/bin/dynflare")
+            .iter()
+            .map(|(_, text)| customize(kind, text, names, path))
+            .collect()
+    }
+
+    fn next_steps(kind: &str, folder: &Path, names: &[String], path: &Path) -> String {
+        steps::next_steps(kind.parse().expect("a kind"), folder, path, DeploymentContent::Complete(names))
+    }
 
     #[test]
     fn replaces_the_example_secret_and_path_in_all_files() {
         let names = ["desec-token".to_owned()];
-        for kind in generate::kind_names() {
-            let text: String = generate::deployment_files(kind)
-                .into_iter()
-                .map(|(_, text)| customize(kind, &text, &names, Path::new("/x/y.toml")))
-                .collect();
+        for &kind in DeploymentKind::NAMES {
+            let text = customized(kind, &names, Path::new("/x/y.toml"));
             assert!(!text.contains(EXAMPLE_SECRET), "{kind}: {text}");
             let (present, removed) = match kind {
                 "systemd" => ("\nLoadCredential=desec-token:/etc/dynflare/desec-token\n", "#LoadCredential"),
@@ -190,10 +105,7 @@ mod tests {
 
     #[test]
     fn supports_several_secrets_and_none() {
-        let text = |kind: &str, names: &[String]| {
-            let texts = generate::deployment_files(kind).into_iter();
-            texts.map(|(_, text)| customize(kind, &text, names, Path::new("x"))).collect::<String>()
-        };
+        let text = |kind: &str, names: &[String]| customized(kind, names, Path::new("x"));
         let names = ["a-user".to_owned(), "a-key".to_owned()];
         assert!(
             text("compose", &names)
@@ -236,10 +148,7 @@ mod tests {
     fn escapes_paths_in_xml_and_gives_the_task_user_access() {
         let path = Path::new("/x & y/dynflare.toml");
         for kind in ["launchd", "windows"] {
-            let text: String = generate::deployment_files(kind)
-                .into_iter()
-                .map(|(_, text)| customize(kind, &text, &[], path))
-                .collect();
+            let text = customized(kind, &[], path);
             assert!(text.contains("/x &amp; y/dynflare.toml"), "{kind}: {text}");
         }
         let next = next_steps("windows", Path::new("/x & y/dynflare-windows"), &[], path);

@@ -1,11 +1,13 @@
 //! The end of the setup: writes the files, and loads the new configuration as a later start of the program does.
 
 use super::choices::{NOTHING_WRITTEN, SetupChoices, StartMethod};
-use super::deployment::{self, DeploymentFiles};
+use super::deployment;
 use super::missing_settings::missing_settings;
+use crate::argument_settings::arguments_for;
 use crate::edit::EditError;
 use crate::edit::draft::{self, ConfigDraft};
-use crate::output_file::{self, FileToWrite, OverwriteProtection, WrittenFiles};
+use crate::generate::SERVICE_CONFIG;
+use crate::output_file::{FileToWrite, WrittenFiles};
 use crate::service::NewServiceConfig;
 use crate::terminal::TerminalSession;
 use dynflare_command::check;
@@ -47,7 +49,7 @@ pub(super) fn write(
 ) -> Result<SetupResult, EditError> {
     let (draft, output) = (&choices.edit.draft, terminal.output);
     draft.settings(SecretsToRead::All)?;
-    let (files, deployment) = all_files(choices);
+    let (files, deployment_steps) = all_files(choices);
     if terminal.invocation.steps == StepMode::Show {
         show(draft, &files, output);
         return Ok(SetupResult { next_steps: NOTHING_WRITTEN.to_owned(), service: None, notes: Vec::new() });
@@ -55,19 +57,14 @@ pub(super) fn write(
     if let Some(existing) = find_existing(choices, terminal) {
         return Err(file_exists_error(&existing));
     }
-    let written = draft::write(&files, OverwriteProtection::Off)?;
+    let written = draft::write(&files)?;
     // Loads only the written files, as a later start of the program does.
-    let mut arguments = ConfigArguments::default();
-    arguments.set_config(Some(draft.path.clone()));
-    let (settings, notices) =
-        config::load(&draft.environment, &arguments, SecretsToRead::All).map_err(|errors| {
-            written.undo();
-            EditError::in_draft(errors)
-        })?;
+    let loaded = config::load(&draft.environment, &arguments_for(&draft.path), SecretsToRead::All);
+    let (settings, notices) = loaded.inspect_err(|_| written.undo()).map_err(EditError::in_draft)?;
     print_notices(&notices, output);
-    let next_steps = match deployment {
+    let next_steps = match deployment_steps {
         // A daemon that is started by hand would update the same records.
-        Some(deployment) => deployment.next_steps,
+        Some(steps) => steps,
         None if starts_daemon => "Dynflare starts now and keeps the records up to date.".to_owned(),
         None => manual_steps(draft),
     };
@@ -80,9 +77,10 @@ pub(super) fn write(
     terminal.say(&notes.join("\n"));
     let service = matches!(choices.start, StartMethod::Service(_)).then(|| {
         // The service gets a copy. Only a file that the user has named is kept next to it.
-        let own_files = files.iter().map(|file| file.path.clone());
-        let obsolete = own_files.filter(|_| terminal.invocation.arguments.file().is_none()).collect();
-        NewServiceConfig::new(draft.path.clone(), written, obsolete)
+        let is_kept =
+            terminal.invocation.arguments.file().is_some() || draft.path == Path::new(SERVICE_CONFIG);
+        let obsolete = files.iter().filter(|_| !is_kept).map(|file| file.path.clone()).collect();
+        NewServiceConfig { path: draft.path.clone(), written, obsolete }
     });
     if output.format == OutputFormat::Text && service.is_none() {
         check::print_summary(&settings, output);
@@ -112,16 +110,15 @@ pub(super) fn find_existing(choices: &SetupChoices, terminal: &TerminalSession<'
         file.mode != FileMode::Secret || std::fs::read_to_string(&file.path).ok().as_ref() != Some(&file.text)
     });
     let is_protected = !choices.overwrites && terminal.invocation.steps == StepMode::Apply;
-    output_file::find_existing(&files).filter(|_| is_protected).map(Path::to_owned)
+    files.into_iter().map(|file| file.path).find(|path| is_protected && path.symlink_metadata().is_ok())
 }
 
-/// The files of the configuration, and those to start Dynflare automatically.
-fn all_files(choices: &SetupChoices) -> (Vec<FileToWrite>, Option<DeploymentFiles>) {
-    let mut files = choices.edit.draft.files();
+/// The files of the configuration, and those to start Dynflare automatically, with their steps for the user.
+fn all_files(choices: &SetupChoices) -> (Vec<FileToWrite>, Option<String>) {
+    let files = choices.edit.draft.files();
     let StartMethod::Files(kind) = choices.start else { return (files, None) };
-    let deployment = deployment::generate_files(kind, &choices.edit.draft);
-    files.extend(deployment.files.clone());
-    (files, Some(deployment))
+    let (deployment, steps) = deployment::generate_files(kind, &choices.edit.draft);
+    ([files, deployment].concat(), Some(steps))
 }
 
 fn paths(files: &[FileToWrite]) -> Vec<String> {

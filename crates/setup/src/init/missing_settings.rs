@@ -1,6 +1,7 @@
 //! Finds what would be lost if a new configuration replaced the previous one, which may have errors.
 
 use dynflare_config::record::full_name;
+use itertools::Itertools as _;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
@@ -18,12 +19,8 @@ pub(super) fn missing_settings(previous: &str, new: &str) -> Vec<String> {
     let [(previous, _), (new, _)] = [previous, new].map(DeTable::parse_recoverable);
     let (previous, new) = (previous.get_ref(), new.get_ref());
     let new_names = names(new);
-    let mut missing: Vec<String> = Vec::new();
-    for name in names(previous).into_iter().filter(|name| !new_names.contains(name)) {
-        if !missing.contains(&name) {
-            missing.push(name);
-        }
-    }
+    let mut missing: Vec<String> = names(previous).into_iter().unique().collect();
+    missing.retain(|name| !new_names.contains(name));
     for (key, value) in previous.iter().filter(|(key, _)| key.get_ref() != "records") {
         match (value.get_ref(), new.get(&**key.get_ref()).map(Spanned::get_ref)) {
             // A table with tables, such as `[notify.ntfy]`.

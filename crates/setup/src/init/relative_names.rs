@@ -52,10 +52,10 @@ pub(super) async fn complete(
         }
     };
     let zone = zone.map(|text| parse_zone(&text, &zones)).transpose();
-    let zone = zone.map_err(|reason| EditError::usage("cannot use `--zone`", &reason, None))?;
+    let zone = zone.map_err(|reason| EditError::in_argument("--zone", &reason))?;
     let names =
         words.iter().map(|word| parse_name_in(word, zone.as_ref(), &zones)).collect::<Result<Vec<_>, _>>();
-    let names = names.map_err(|reason| EditError::usage("cannot use `--name`", &reason, None))?;
+    let names = names.map_err(|reason| EditError::in_argument("--name", &reason))?;
     // A record does not need the zone if the provider finds the same one.
     options.zone = zone.filter(|zone| names.iter().any(|name| name.longest_zone(&zones) != Some(zone)));
     options.records = names.iter().map(DomainName::to_string).collect();

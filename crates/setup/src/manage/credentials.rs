@@ -39,18 +39,14 @@ pub(crate) fn reject_arguments(arguments: &ConfigArguments) -> Result<(), EditEr
         ));
     }
     if arguments.values().any(|(key, _)| key == "records") {
-        return Err(EditError::usage(
-            "cannot use `--record`",
-            "this command takes the names as arguments",
-            None,
-        ));
+        return Err(EditError::in_argument("--record", "this command takes the names as arguments"));
     }
     Ok(())
 }
 
 /// The provider that `--provider` names.
 pub(crate) fn provider_argument(text: &str) -> Result<&'static ProviderInfo, EditError> {
-    providers::find(text).map_err(|reason| EditError::usage("cannot use `--provider`", &reason, None))
+    providers::find(text).map_err(|reason| EditError::in_argument("--provider", &reason))
 }
 
 /// Asks for the provider. `suggested` is the default.
@@ -63,7 +59,7 @@ pub(crate) async fn ask_provider(
     }
     terminal.require_user("the DNS provider", "--provider")?;
     loop {
-        let answer = if prompt::supports_lists() {
+        let answer = if dynflare_command::terminal::supports_cursor() {
             let items =
                 providers::all().into_iter().map(|info| prompt::ListItem { id: info.id, name: info.name });
             let no_match =
@@ -106,10 +102,9 @@ impl CredentialArgs {
     ) -> Result<BTreeMap<String, String>, EditError> {
         self.check(info)?;
         let mut values = BTreeMap::new();
-        let mut page = Some(
-            info.credential_page()
-                .map_or(format!("see {}", info.docs), |page| format!("create it at {page}")),
-        );
+        let page = info.credential_page().map(|page| format!("  create it at {page}"));
+        // It is only shown with the first question.
+        let mut page = page.unwrap_or_else(|| format!("  see {}", info.docs));
         for field in info.setup_fields() {
             let argument = if field.key == "token" {
                 "--token-file".to_owned()
@@ -117,19 +112,15 @@ impl CredentialArgs {
                 format!("--credential {}=…", field.key)
             };
             let is_required = field.requirement == FieldRequirement::Required;
-            let mut value = self
-                .given(field, info, terminal)
-                .transpose()
-                .map_err(|reason| EditError::usage(&format!("cannot use `{argument}`"), &reason, None))?;
+            let given = self.given(field, info, terminal).transpose();
+            let mut value = given.map_err(|reason| EditError::in_argument(&argument, &reason))?;
             if value.is_none() && is_required {
                 terminal.require_user(&format!("`{}` ({})", field.key, field.description), &argument)?;
             }
-            while value.is_none()
-                && terminal.is_interactive
-                && asked_fields(info).any(|asked| asked.key == field.key)
-            {
+            let is_asked = terminal.is_interactive && asked_fields(info).any(|asked| asked.key == field.key);
+            while value.is_none() && is_asked {
                 terminal.say(&format!("\n{}: {}", info.name, field.description));
-                terminal.say(&page.take().map(|page| format!("  {page}")).unwrap_or_default());
+                terminal.say(&std::mem::take(&mut page));
                 match ask(field, terminal).await? {
                     Ok(answer) if answer.is_empty() && is_required => {
                         terminal.say(&format!("`{}` is required", field.key));
@@ -188,7 +179,7 @@ impl CredentialArgs {
         }
         if self.token_file.is_some() && token_file_key(info).is_none() {
             let cause = format!("{} needs no token or other secret", info.name);
-            return Err(EditError::usage("cannot use `--token-file`", &cause, None));
+            return Err(EditError::in_argument("--token-file", &cause));
         }
         Ok(())
     }

@@ -21,10 +21,8 @@ pub(crate) async fn add(
     terminal: &TerminalSession<'_>,
 ) -> Result<PreparedEdit, EditError> {
     loop {
-        let (name, mut refusals) = match terminal
-            .wait("reading the records", add::prepare(draft.clone(), &options))
-            .await
-        {
+        let result = terminal.wait("reading the records", add::prepare(draft.clone(), &options)).await;
+        let (name, mut refusals) = match result {
             Ok(mut edit) => {
                 let is_offered = credentials.is_given()
                     || providers::in_variables(terminal.environment).len()

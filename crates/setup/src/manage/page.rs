@@ -33,11 +33,8 @@ pub(super) async fn prepare(
     let mut edit = PreparedEdit::new(draft);
     if terminal.environment.get("DYNFLARE_PAGE_PASSWORD").is_some() {
         let cause = "the variable DYNFLARE_PAGE_PASSWORD sets it";
-        return Err(EditError::failed(
-            "cannot change the password",
-            cause,
-            Some("change or remove this variable"),
-        ));
+        let hint = Some("change or remove this variable");
+        return Err(EditError::failed("cannot change the password", cause, hint));
     }
     if arguments.off {
         edit.draft.file.remove(&[password::KEY]);
@@ -46,7 +43,7 @@ pub(super) async fn prepare(
     }
     let text = match &arguments.password_file {
         Some(path) => read_file("the password", path, terminal)
-            .map_err(|reason| EditError::usage("cannot use `--password-file`", &reason, None))?,
+            .map_err(|reason| EditError::in_argument("--password-file", &reason))?,
         None => ask_password("New password for the page (not shown): ", terminal).await?,
     };
     if let Some(address) = arguments.listen {

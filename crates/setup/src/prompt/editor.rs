@@ -6,6 +6,7 @@ use super::edited_line::EditedLine;
 use super::keys::{Key, read_key};
 use dynflare_command::terminal;
 use dynflare_report::human::StandardStream;
+use std::cmp::Reverse;
 use std::io::{BufRead, Write};
 
 /// The number of items that are visible at once.
@@ -69,7 +70,7 @@ fn terminal_width() -> usize {
 
 /// Reads a key that edits the answer or ends it.
 fn next_key(input: &mut impl BufRead, line: &EditedLine) -> Result<Key, PromptError> {
-    match read_key(input).map_err(|error| PromptError::Failed(error.to_string()))? {
+    match read_key(input)? {
         None | Some(Key::Cancel) => Err(PromptError::Cancelled),
         Some(Key::EndOfInput) if line.is_empty() => Err(PromptError::Cancelled),
         Some(key) => Ok(key),
@@ -163,13 +164,8 @@ impl<'i> ListSearch<'i> {
         let text = self.line.text().trim().to_lowercase();
         let rank = |item: &ListItem| {
             let name = item.name.to_lowercase();
-            if item.id == text || name == text {
-                0
-            } else if item.id.starts_with(&text) || name.starts_with(&text) {
-                1
-            } else {
-                2
-            }
+            let is_exact = item.id == text || name == text;
+            Reverse((is_exact, item.id.starts_with(&text) || name.starts_with(&text)))
         };
         let is_match = |item: &&ListItem| {
             let name = item.name.to_lowercase();

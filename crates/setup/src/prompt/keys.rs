@@ -56,7 +56,7 @@ pub(super) fn read_key(input: &mut impl BufRead) -> io::Result<Option<Key>> {
     }))
 }
 
-fn read_byte(input: &mut impl BufRead) -> io::Result<Option<u8>> {
+pub(super) fn read_byte(input: &mut impl BufRead) -> io::Result<Option<u8>> {
     let mut byte = [0_u8];
     Ok((input.read(&mut byte)? > 0).then_some(byte[0]))
 }
@@ -72,10 +72,8 @@ fn read_character(first: u8, input: &mut impl BufRead) -> io::Result<Key> {
     };
     let mut bytes = vec![first];
     input.take(length - 1).read_to_end(&mut bytes)?;
-    Ok(std::str::from_utf8(&bytes)
-        .ok()
-        .and_then(|text| text.chars().next())
-        .map_or(Key::Other, Key::Character))
+    let character = str::from_utf8(&bytes).ok().and_then(|text| text.chars().next());
+    Ok(character.map_or(Key::Other, Key::Character))
 }
 
 /// Reads the rest of a control sequence. If the key was Escape itself, it has no effect, and this is the next key.

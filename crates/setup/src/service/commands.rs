@@ -2,7 +2,7 @@
 
 use super::init_system::{InitSystem, succeeds};
 use super::{ServiceCommand, configuration, install, secrets, uninstall};
-use crate::generate::{SERVICE_CONFIG, absolute_path};
+use crate::generate::absolute_path;
 use crate::output_file::is_root;
 use crate::terminal::{TerminalSession, until_interrupted};
 use dynflare_command::exit::Exit;
@@ -10,7 +10,7 @@ use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::status;
-use dynflare_config::{ConfigArguments, Environment, Setting};
+use dynflare_config::{Environment, Setting};
 use dynflare_daemon::status_server::control::{ControlRequest, ask};
 use dynflare_report::human::error_text;
 use dynflare_report::shell;
@@ -71,31 +71,23 @@ pub(super) fn program() -> String {
 
 /// The same command with `sudo`. Variables are named, but their values are not shown.
 fn sudo_command(command: &ServiceCommand, invocation: &Invocation, environment: &Environment) -> String {
-    let mut words = vec!["sudo".to_owned()];
-    let is_install = matches!(command, ServiceCommand::Install { .. });
-    let variables = environment.setting_variables();
-    if is_install && !variables.is_empty() {
-        words.push(format!("--preserve-env={}", variables.join(",")));
-    }
-    words.push(shell::quote(&program()));
-    words.push("service".to_owned());
+    let program = shell::quote(&program());
     match command {
+        ServiceCommand::Install { .. } => {}
         ServiceCommand::Uninstall { purge: true } => {
-            words.extend(["uninstall", "--purge"].map(str::to_owned));
+            return format!("sudo {program} service uninstall --purge");
         }
-        ServiceCommand::Uninstall { purge: false } => words.push("uninstall".to_owned()),
-        _ => words.push("install".to_owned()),
+        ServiceCommand::Uninstall { purge: false } => return format!("sudo {program} service uninstall"),
+        _ => return format!("sudo {program} service install"),
     }
-    if is_install {
-        let arguments = &invocation.arguments;
-        words.extend(arguments.words().iter().map(|word| shell::quote(word)));
-        if arguments.has_credentials() {
-            words.push("--cloudflare-api-token …".to_owned());
-        }
-        if let Some(path) = arguments.file() {
-            words.extend(["--config".to_owned(), shell::quote_path(&absolute_path(path))]);
-        }
-    }
+    let (variables, arguments) = (environment.setting_variables(), &invocation.arguments);
+    let mut words = vec!["sudo".to_owned()];
+    words.extend((!variables.is_empty()).then(|| format!("--preserve-env={}", variables.join(","))));
+    words.push(format!("{program} service install"));
+    words.extend(arguments.words().iter().map(|word| shell::quote(word)));
+    words.extend(arguments.has_credentials().then(|| "--cloudflare-api-token …".to_owned()));
+    words
+        .extend(arguments.file().map(|path| format!("--config {}", shell::quote_path(&absolute_path(path)))));
     words.join(" ")
 }
 
@@ -123,10 +115,8 @@ async fn wait_for_first_check(init_system: &InitSystem) {
 
 /// Prints the status of the daemon.
 async fn show_records(init_system: &InitSystem, output: &Output) -> Exit {
-    let mut arguments = ConfigArguments::default();
-    arguments.set_config(Some(PathBuf::from(SERVICE_CONFIG)));
     let state_dirs = StateDirs::of(&Setting::from_default(Some(state_dir(init_system))));
-    let records = || status::configured_records(&Environment::default(), &arguments);
+    let records = || status::configured_records(&Environment::default(), &configuration::service_arguments());
     status::run(&status::Args::default(), &state_dirs, records, output).await
 }
 

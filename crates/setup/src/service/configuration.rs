@@ -4,11 +4,11 @@
 use super::extension::{add_secrets, extend};
 use super::files::{InstalledFile, SECRET};
 use super::init_system::InitSystem;
-use crate::argument_settings::set_arguments;
+use crate::argument_settings::{arguments_for, set_arguments};
 use crate::edit::EditError;
 use crate::edit::draft::ConfigDraft;
-use crate::edit::prepared::PreparedEdit;
 use crate::generate::{SERVICE_CONFIG, SERVICE_CONFIG_DIR, absolute_path};
+use crate::output_file::paths_in;
 use crate::providers;
 use crate::terminal::TerminalSession;
 use dynflare_command::file_mode::FileMode;
@@ -18,6 +18,7 @@ use dynflare_config::{
     Settings, default_config_paths, separate_secrets, systemd_credentials,
 };
 use dynflare_core::record_notation::RecordNotation;
+use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -49,10 +50,8 @@ enum ConfigSource {
 }
 
 /// The arguments that select the configuration of the service.
-fn service_arguments() -> ConfigArguments {
-    let mut arguments = ConfigArguments::default();
-    arguments.set_config(Some(PathBuf::from(SERVICE_CONFIG)));
-    arguments
+pub(super) fn service_arguments() -> ConfigArguments {
+    arguments_for(Path::new(SERVICE_CONFIG))
 }
 
 /// Creates the configuration of the service, or adds what the command names to the existing one. Nothing is written.
@@ -97,16 +96,14 @@ pub(super) async fn change(
     } else if has_additions() && new.secrets.is_empty() && draft.load(SecretsToRead::ReadRecords).is_err() {
         // The user's own additions pass credentials that only the service has, so the names cannot be tested.
         let known = draft.file.records();
-        records
-            .iter()
-            .filter(|record| !known.contains(record))
-            .for_each(|record| draft.file.add_record(record));
+        for record in records.iter().filter(|record| !known.contains(record)) {
+            draft.file.add_record(record);
+        }
         return Ok((Some(draft), notes));
     }
     let mut edit = extend(draft, &new, records, terminal).await?;
     terminal.review_before_start(&mut edit, is_confirmed).await?;
-    let PreparedEdit { draft, notes: more, .. } = edit;
-    Ok((Some(draft), [notes, more].concat()))
+    Ok((Some(edit.draft), [notes, edit.notes].concat()))
 }
 
 /// The files of a draft, and the copies of the secrets that it replaces.
@@ -161,19 +158,16 @@ fn find_source(invocation: &Invocation, environment: &Environment) -> Result<Con
 
 /// The configuration of the current user, or of the user who runs this command with `sudo`.
 pub(super) fn user_config(environment: &Environment) -> Option<PathBuf> {
-    let of_sudo_user =
-        || Some(default_config_paths(&Environment::default().with("HOME", &sudo_home(environment)?)));
-    let paths = default_config_paths(environment).into_iter().chain(of_sudo_user().into_iter().flatten());
-    paths.into_iter().find(|path| path.exists())
+    let of_sudo_user = sudo_home(environment).map(|home| Environment::default().with("HOME", &home));
+    std::iter::once(environment)
+        .chain(&of_sudo_user)
+        .flat_map(default_config_paths)
+        .find(|path| path.exists())
 }
 
-/// The home directory of the user who runs this command with `sudo`.
+/// The home directory of the user who runs this command with `sudo`, according to `/etc/passwd` (passwd(5)).
 pub(super) fn sudo_home(environment: &Environment) -> Option<String> {
-    home_directory(environment.get("SUDO_USER")?)
-}
-
-/// The home directory of a user in `/etc/passwd` (passwd(5)).
-fn home_directory(user: &str) -> Option<String> {
+    let user = environment.get("SUDO_USER")?;
     let users = fs::read_to_string("/etc/passwd").ok()?;
     let fields =
         users.lines().map(|line| line.split(':').collect::<Vec<_>>()).find(|fields| fields[0] == user)?;
@@ -203,10 +197,8 @@ fn from_file(
     path: &Path,
     environment: &Environment,
 ) -> Result<(SeparatedConfig, Vec<String>), Vec<Diagnostic>> {
-    let mut arguments = ConfigArguments::default();
-    arguments.set_config(Some(path.to_owned()));
     // Reports errors with their locations.
-    let (settings, _) = config::load(environment, &arguments, SecretsToRead::Run)?;
+    let (settings, _) = config::load(environment, &arguments_for(path), SecretsToRead::Run)?;
     let mut new = separate_secrets(path, environment)?;
     new.add_accounts(&settings.accounts, environment);
     Ok((new, record_texts(&settings)))
@@ -226,28 +218,23 @@ fn from_command_line(
     // A record can name an account that only the installed configuration has.
     let records = written
         .map_or_else(|| load(&arguments, SecretsToRead::None).map(|(found, _)| record_texts(&found)), Ok)?;
+    let in_variables = providers::in_variables(environment);
     if records.is_empty() {
         // Only the accounts of records are read.
-        let example = providers::in_variables(environment).first().map(|info| info.example_record());
+        let example = in_variables.first().map(|info| info.example_record());
         arguments.set_values("records", "--record", example.into_iter().collect());
-    } else if installed && !providers::in_variables(environment).is_empty() {
+    } else if installed && !in_variables.is_empty() {
         // The other records use the saved credentials.
-        let has_variables = |record: &String| {
+        let has_variables = |record: &&String| {
             let account = RecordNotation::parse(record).and_then(|notation| notation.account);
-            account.is_none_or(|account| {
-                providers::in_variables(environment).iter().any(|info| info.id == account.text)
-            })
+            account.is_none_or(|account| in_variables.iter().any(|info| info.id == account.text))
         };
-        arguments.set_values(
-            "records",
-            "--record",
-            records.iter().filter(|record| has_variables(record)).cloned().collect(),
-        );
+        arguments.set_values("records", "--record", records.iter().filter(has_variables).cloned().collect());
     }
     let mut new = SeparatedConfig::default();
     match load(&arguments, SecretsToRead::Run) {
         Ok((settings, _)) => new.add_accounts(&settings.accounts, environment),
-        Err(_) if installed && providers::in_variables(environment).is_empty() => {}
+        Err(_) if installed && in_variables.is_empty() => {}
         Err(errors) => return Err(errors),
     }
     Ok((new, crate::edit::add::split_records(records.iter().map(String::as_str))))
@@ -256,8 +243,7 @@ fn from_command_line(
 /// The records as the user has written them.
 fn record_texts(settings: &Settings) -> Vec<String> {
     // `A+AAAA` results in two records with the same text.
-    let mut seen = BTreeSet::new();
-    settings.all_records().map(|record| &record.text).filter(|text| seen.insert(*text)).cloned().collect()
+    settings.all_records().map(|record| record.text.clone()).unique().collect()
 }
 
 /// Checks the configuration of the service, or the draft that replaces it, as the service will load it.
@@ -301,13 +287,9 @@ pub(super) fn prepare(
         );
         return Err(vec![Diagnostic::without_location(message).with_hint(hint)]);
     }
+    files.retain(|path| path != Path::new(SERVICE_CONFIG) && !path.starts_with(PASSED_CREDENTIALS));
     for path in files {
-        let is_secret = path != Path::new(SERVICE_CONFIG) && !path.starts_with(PASSED_CREDENTIALS);
-        let Some(name) =
-            path.file_name().map(|name| name.to_string_lossy().into_owned()).filter(|_| is_secret)
-        else {
-            continue;
-        };
+        let Some(name) = path.file_name().map(|name| name.to_string_lossy().into_owned()) else { continue };
         if let Some((_, other)) = config.credentials.iter().find(|(known, _)| *known == name) {
             let message =
                 format!("the secrets {} and {} have the same file name", other.display(), path.display());
@@ -320,6 +302,5 @@ pub(super) fn prepare(
 
 /// Whether the user has added settings to the unit, such as with `systemctl edit`.
 fn has_additions() -> bool {
-    let entries = fs::read_dir(super::install::DROP_IN_DIRECTORY).into_iter().flatten().flatten();
-    entries.into_iter().any(|entry| entry.path() != Path::new(super::install::DROP_IN))
+    paths_in(super::install::DROP_IN_DIRECTORY).any(|path| path != Path::new(super::install::DROP_IN))
 }

@@ -2,14 +2,16 @@
 //! every secret that works.
 
 use crate::edit::add::{self, AddError, AddOptions, name_default_account};
-use crate::edit::draft::{ConfigDraft, numbered};
+use crate::edit::draft::ConfigDraft;
 use crate::edit::file_edit::{copy_connection_settings, provider_of, selects};
 use crate::edit::prepared::PreparedEdit;
 use crate::edit::{EditError, tasks};
+use crate::output_file::unused_name;
 use crate::terminal::TerminalSession;
 use dynflare_command::options::StepMode;
 use dynflare_config::record::full_name;
 use dynflare_config::{ConfigEditor, SeparatedConfig};
+use dynflare_core::name::DomainName;
 use dynflare_core::record_notation::split_options;
 use dynflare_net::secret::Secret;
 use std::collections::BTreeMap;
@@ -35,8 +37,7 @@ pub(super) async fn extend(
             }
         }
         name_default_account(&mut edit)?;
-        let is_free = |name: &String| edit.draft.file.get(&["providers", name]).is_none();
-        let account = numbered(name).find(is_free).unwrap_or_default();
+        let account = unused_name(name, |name| edit.draft.file.get(&["providers", name]).is_none());
         copy_table(&mut edit.draft, new, table, &account);
         if let Some(info) = provider_of(&new.file, name).filter(|_| account != name) {
             edit.draft.file.set(&["providers", &account, "type"], info.id);
@@ -61,12 +62,22 @@ pub(super) async fn extend(
     }
     let options = AddOptions { records, accepts_untested: true, ..AddOptions::default() };
     let added = terminal.wait("reading the records", add::prepare(edit.draft, &options)).await;
-    let mut added = added.map_err(AddError::into_error)?;
+    let mut added = added.map_err(|error| match error {
+        AddError::Other(error) => error,
+        AddError::NoAccount(name, mut refusals) => {
+            refusals.pop().map_or_else(|| no_account(&name), |refusal| refusal.error)
+        }
+    })?;
     if !existing.is_empty() && added.draft.file.records().len() > existing.len() {
         added.notes.insert(0, added.summary.clone());
     }
     added.notes.extend(edit.notes);
     Ok(added)
+}
+
+fn no_account(name: &DomainName) -> EditError {
+    let hint = format!("run `dynflare add {name}`, which asks for credentials");
+    EditError::usage(&format!("cannot add {name}"), "no account can update it", Some(&hint))
 }
 
 /// Uses the new secrets of an account if they can update all of its names.

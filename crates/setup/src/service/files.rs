@@ -2,12 +2,14 @@
 
 use super::init_system::InitSystem;
 use crate::generate::SERVICE_CONFIG_DIR;
-use crate::output_file::WrittenFiles;
+use crate::output_file::{self, WrittenFiles, paths_in};
+use dynflare_command::file_mode::FileMode;
 use dynflare_command::state_dirs::SERVICE_FILE_LIST;
+use itertools::Itertools as _;
 use std::collections::BTreeSet;
-use std::fs::{self, File, OpenOptions, Permissions};
-use std::io::{self, Write};
-use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
+use std::fs::{self, Permissions};
+use std::io;
+use std::os::unix::fs::{MetadataExt, PermissionsExt, fchown};
 use std::path::{Path, PathBuf};
 
 /// The path of the list. Only root can change it, because it decides what is deleted.
@@ -49,23 +51,10 @@ impl InstalledFile {
 
     /// Replaces the file in one step. Its directory must exist.
     pub(super) fn write(&self) -> io::Result<()> {
-        let name = self.path.file_name().unwrap_or_default().to_string_lossy();
-        let temporary = self.path.with_file_name(format!(".{name}.{}", std::process::id()));
-        let mut options = OpenOptions::new();
-        options.write(true).create_new(true).mode(self.mode);
-        let fill = |mut file: File| {
+        output_file::replace_content(&self.path, &self.content, FileMode::Secret, |file| {
             // The user's umask does not apply.
             file.set_permissions(Permissions::from_mode(self.mode))?;
-            if let Some((user, group)) = self.owner {
-                fchown(&file, Some(user), Some(group))?;
-            }
-            file.write_all(&self.content)?;
-            file.sync_all()
-        };
-        let result = options.open(&temporary).and_then(fill);
-        result.and_then(|()| fs::rename(&temporary, &self.path)).inspect_err(|_| {
-            // The caller reports the first error.
-            fs::remove_file(&temporary).ok();
+            self.owner.map_or(Ok(()), |(user, group)| fchown(file, Some(user), Some(group)))
         })
     }
 }
@@ -133,13 +122,11 @@ impl CreatedFiles {
 
     /// Whether a directory contains files that are not in the list.
     fn has_unknown_files(&self, directory: &Path) -> bool {
-        let entries = fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
-        entries.into_iter().any(|path| path != Path::new(LIST) && !self.contains(&path))
+        paths_in(directory).any(|path| path != Path::new(LIST) && !self.contains(&path))
     }
 
     fn save(&self) -> io::Result<()> {
-        let lines: Vec<String> = self.paths.iter().map(|path| format!("{}\n", path.display())).collect();
-        let lines = lines.concat();
+        let lines = self.paths.iter().map(|path| format!("{}\n", path.display())).join("");
         let text = format!(
             "# Created by `dynflare service install`. `dynflare service uninstall` deletes these files, and keeps configuration \
              and state unless `--purge` is set.\n{lines}"

@@ -12,22 +12,23 @@ use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_config::{NEW_SECRET_HINT, SECRETS_WATCHER};
 use dynflare_report::shell;
+use itertools::Itertools as _;
 use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
 /// This program with these arguments as root, and its command line.
-fn as_root(arguments: &[String]) -> (Command, String) {
-    let sudo = (!is_root()).then(|| "sudo".to_owned());
-    let words: Vec<String> = sudo.into_iter().chain([program()]).chain(arguments.iter().cloned()).collect();
-    let mut command = Command::new(&words[0]);
+fn as_root(arguments: &[&str]) -> (Command, String) {
+    let program = program();
+    let words = [if is_root() { &[] } else { &["sudo"][..] }, &[&program], arguments].concat();
+    let mut command = Command::new(words[0]);
     command.args(&words[1..]);
-    (command, words.iter().map(|word| shell::quote(word)).collect::<Vec<_>>().join(" "))
+    (command, words.into_iter().map(shell::quote).join(" "))
 }
 
 fn install_command(config: &NewServiceConfig) -> (Command, String) {
     let path = absolute_path(&config.path).display().to_string();
-    as_root(&["service", "install", "--yes", "--config", &path].map(str::to_owned))
+    as_root(&["service", "install", "--yes", "--config", &path])
 }
 
 /// The command line that also deletes the obsolete files, for the user.
@@ -112,7 +113,8 @@ pub(crate) fn install_new_config(config: &NewServiceConfig, output: &Output) -> 
 
 /// Runs `dynflare add` as root.
 pub(crate) fn add_names(names: &[String], output: &Output) -> Exit {
-    let (mut command, line) = as_root(&[&["add".to_owned()], names].concat());
+    let (mut command, line) =
+        as_root(&["add"].into_iter().chain(names.iter().map(String::as_str)).collect_vec());
     output.error(&format!("Running: {line}"));
     if command.status().is_ok_and(|status| status.success()) { Exit::Success } else { Exit::Failed }
 }
@@ -126,9 +128,8 @@ pub(crate) fn apply_saved_config(
     let init_system = InitSystem::find()?;
     let is_installed = init_system.state_dirs.iter().any(|path| Path::new(path).symlink_metadata().is_ok());
     if !is_installed {
-        return draft
-            .is_new()
-            .then(|| "to keep the names up to date, run `sudo dynflare service install`".to_owned());
+        let note = "to keep the names up to date, run `sudo dynflare service install`";
+        return draft.is_new().then(|| note.to_owned());
     }
     if draft.path != Path::new(SERVICE_CONFIG) {
         return None;
@@ -137,16 +138,13 @@ pub(crate) fn apply_saved_config(
     let has_watcher = Path::new(SECRETS_WATCHER).exists();
     if has_watcher && !draft.secrets.is_empty() {
         // The watcher would do this a moment later, but the user's next command must see the result.
-        as_root(&["service", "refresh"].map(str::to_owned)).0.stdin(Stdio::null()).output().ok();
+        as_root(&["service", "refresh"]).0.stdin(Stdio::null()).output().ok();
     }
     if !succeeds(init_system.is_running) {
         return Some("the service is not running; start it with `sudo dynflare service install`".to_owned());
     }
     if let Some(restart) = init_system.restart_for_secrets().filter(|_| !draft.secrets.is_empty()) {
-        return restart
-            .run()
-            .err()
-            .map(|reason| format!("cannot restart the service for the new secrets: {reason}"));
+        return Some(format!("cannot restart the service for the new secrets: {}", restart.run().err()?));
     }
     (init_system.passes_secrets() && !has_watcher && !draft.secrets.is_empty())
         .then(|| NEW_SECRET_HINT.to_owned())

@@ -1,12 +1,14 @@
 //! The init systems that `dynflare service` supports: where their files are, and their commands.
 
+use crate::generate::DeploymentKind;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-/// An init system. `dynflare generate` has a kind with the same ID, whose first file is the definition of the service.
+/// An init system.
 #[derive(Debug)]
 pub(super) struct InitSystem {
-    pub(super) id: &'static str,
+    /// Its kind in `dynflare generate`, whose first file is the definition of the service.
+    pub(super) kind: DeploymentKind,
     /// Where the program is installed.
     pub(super) program: &'static str,
     /// The path and the permissions of the definition.
@@ -55,7 +57,7 @@ const LOG_FILE: &str = "/var/log/dynflare.log";
 const SHOW_LOG_FILE: &[&str] = &["tail", "-n", "50", LOG_FILE];
 
 pub(super) const SYSTEMD: InitSystem = InitSystem {
-    id: "systemd",
+    kind: DeploymentKind::Systemd,
     program: PROGRAM,
     definition: ("/etc/systemd/system/dynflare.service", 0o644),
     start: &[
@@ -81,7 +83,7 @@ pub(super) const SYSTEMD: InitSystem = InitSystem {
 };
 
 const OPENRC: InitSystem = InitSystem {
-    id: "openrc",
+    kind: DeploymentKind::Openrc,
     program: PROGRAM,
     definition: ("/etc/init.d/dynflare", 0o755),
     start: &[
@@ -102,7 +104,7 @@ const OPENRC: InitSystem = InitSystem {
 };
 
 const PROCD: InitSystem = InitSystem {
-    id: "procd",
+    kind: DeploymentKind::Procd,
     program: "/usr/bin/dynflare",
     definition: ("/etc/init.d/dynflare", 0o755),
     start: &[must(&["/etc/init.d/dynflare", "enable"]), must(&["/etc/init.d/dynflare", "restart"])],
@@ -117,7 +119,7 @@ const PROCD: InitSystem = InitSystem {
 };
 
 const LAUNCHD: InitSystem = InitSystem {
-    id: "launchd",
+    kind: DeploymentKind::Launchd,
     program: PROGRAM,
     definition: ("/Library/LaunchDaemons/io.github.dynflare.plist", 0o644),
     start: &[
@@ -154,17 +156,17 @@ impl InitSystem {
 
     /// Whether `start` returns only after the daemon is ready (`Type=notify`).
     pub(super) fn waits_until_ready(&self) -> bool {
-        self.id == SYSTEMD.id
+        self.kind == DeploymentKind::Systemd
     }
 
     /// Whether the service can only read public files and the secrets that the init system passes to it.
     pub(super) fn passes_secrets(&self) -> bool {
-        self.id == SYSTEMD.id
+        self.kind == DeploymentKind::Systemd
     }
 
     /// The command that restarts a service with `run --user`, which only gets access to new secrets when it starts.
     pub(super) fn restart_for_secrets(&self) -> Option<&InitSystemCommand> {
-        self.start.last().filter(|_| [OPENRC.id, PROCD.id].contains(&self.id))
+        self.start.last().filter(|_| matches!(self.kind, DeploymentKind::Openrc | DeploymentKind::Procd))
     }
 }
 
@@ -176,15 +178,16 @@ impl InitSystemCommand {
 
     /// Runs the command to its end. The error is the reason for its failure.
     pub(super) fn run(&self) -> Result<(), String> {
-        let result = output(self.words).and_then(|output| {
-            if output.status.success() {
-                return Ok(());
+        match output(self.words) {
+            _ if self.may_fail => Ok(()),
+            Ok(output) if output.status.success() => Ok(()),
+            Ok(output) => {
+                let text = String::from_utf8_lossy(&output.stderr);
+                let last = text.lines().map(str::trim).rfind(|line| !line.is_empty());
+                Err(last.map_or_else(|| output.status.to_string(), str::to_owned))
             }
-            let text = String::from_utf8_lossy(&output.stderr).into_owned();
-            let last = text.lines().rfind(|line| !line.trim().is_empty()).map(|line| line.trim().to_owned());
-            Err(last.unwrap_or_else(|| output.status.to_string()))
-        });
-        if self.may_fail { Ok(()) } else { result }
+            Err(reason) => Err(reason),
+        }
     }
 }
 
@@ -202,15 +205,6 @@ fn output(words: &[&str]) -> Result<std::process::Output, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::generate::kind_names;
-
-    #[test]
-    fn every_init_system_has_a_definition_to_generate() {
-        for init_system in [SYSTEMD, OPENRC, PROCD, LAUNCHD] {
-            assert!(kind_names().contains(&init_system.id), "{}", init_system.id);
-        }
-    }
-
     #[test]
     fn reports_the_last_line_of_a_failed_command() {
         let failing = &["sh", "-c", "echo first >&2; echo 'the reason' >&2; exit 3"];

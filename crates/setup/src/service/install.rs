@@ -4,19 +4,19 @@ use super::configuration;
 use super::files::{CreatedFiles, InstalledFile};
 use super::init_system::{InitSystem, succeeds};
 use super::secrets::{self, ServiceState};
+use crate::edit::EditError;
 use crate::edit::draft::ConfigDraft;
-use crate::generate::{self, SERVICE_CONFIG};
+use crate::generate::{self, DeploymentKind, SERVICE_CONFIG};
 use crate::other_instances;
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::report_errors;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
 use dynflare_config::Diagnostic;
-use dynflare_report::human::error_text;
+use itertools::Itertools as _;
 use serde_json::json;
 use std::fmt::Write as _;
 use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 
 /// Additions to the systemd service. The user may have others in the same directory.
@@ -35,9 +35,6 @@ pub(super) const INSTALLED_PROGRAMS: [&str; 2] = ["/usr/bin/dynflare", "/usr/loc
 /// The first line of a definition, after the line that names its interpreter or format.
 pub(super) const NOTE: &str = "Created by `dynflare service install`, which replaces this file.";
 
-/// What failed, why, and a hint.
-type InstallError = (String, String, Option<&'static str>);
-
 /// What the installation does.
 struct InstallPlan {
     init_system: &'static InitSystem,
@@ -46,6 +43,8 @@ struct InstallPlan {
     /// The secrets that the init system passes to the service: their names and files.
     credentials: Vec<(String, PathBuf)>,
     notes: Vec<String>,
+    /// What earlier installations have created.
+    created: CreatedFiles,
 }
 
 /// Installs or upgrades the service. The error is the exit code after a reported failure.
@@ -56,25 +55,23 @@ pub(super) fn run(
     output: &Output,
 ) -> Result<(), Exit> {
     let _lock = secrets::lock();
-    draft
-        .iter()
-        .try_for_each(ConfigDraft::check_unchanged)
-        .map_err(|error| error.report("nothing was changed", output))?;
-    let (mut plan, mut created) = InstallPlan::load(init_system, draft.as_ref())
+    if let Some(draft) = &draft {
+        draft.check_unchanged().map_err(|error| error.report("nothing was changed", output))?;
+    }
+    let mut plan = InstallPlan::new(init_system, draft.as_ref())
         .map_err(|errors| report_errors(&errors, output.format))?;
     plan.notes.splice(..0, notes);
     let names =
         draft.map_or_else(other_instances::service_names, |draft| other_instances::names_in(&draft.file));
-    let others = other_instances::find(invocation.is_command, &names)
-        .into_iter()
-        .map(|other| format!("{}; {}", other.message(), other.hint()));
-    plan.notes.extend(others);
+    for other in other_instances::find(invocation.is_command, &names) {
+        plan.notes.push(format!("{}; {}", other.message(), other.hint()));
+    }
     if invocation.steps == StepMode::Show {
         let steps: Vec<String> = plan.steps().collect();
         report(&steps, &plan.notes, "nothing was changed", output);
         return Ok(());
     }
-    let mut done = plan.apply_or_restore(&mut created, output)?;
+    let mut done = plan.apply_or_restore(output)?;
     done.push("started the service, which also starts with the system".to_owned());
     report(&done, &plan.notes, "", output);
     Ok(())
@@ -83,18 +80,13 @@ pub(super) fn run(
 /// Restarts the service if it does not have the current secrets, and changes its definition if it needs others. An invalid
 /// configuration has no effect.
 pub(super) fn refresh(init_system: &'static InitSystem, output: &Output) {
-    let (plan, mut created) = match InstallPlan::load(init_system, None) {
-        Ok(plan) => plan,
-        Err(errors) => {
-            report_errors(&errors, output.format);
-            return;
-        }
-    };
+    let plan = InstallPlan::new(init_system, None).map_err(|errors| report_errors(&errors, output.format));
+    let Ok(mut plan) = plan else { return };
     let changed = secrets::changed(&plan.credentials);
     let reason = match ServiceState::current() {
         // The user has stopped it. The changes are applied when it starts.
         ServiceState::Stopped => {
-            let is_written = plan.files.iter().all(|file| created.install(file).is_ok());
+            let is_written = plan.files.iter().all(|file| plan.created.install(file).is_ok());
             if is_written && !plan.files.is_empty() {
                 init_system.forget.iter().for_each(|command| drop(command.run()));
             }
@@ -102,24 +94,14 @@ pub(super) fn refresh(init_system: &'static InitSystem, output: &Output) {
         }
         ServiceState::Failed => "the service had failed".to_owned(),
         ServiceState::Running if changed.is_empty() && plan.files.is_empty() => return,
-        ServiceState::Running => {
-            let paths: Vec<String> = changed.iter().map(|path| path.display().to_string()).collect();
-            if paths.is_empty() {
-                "its definition has changed".to_owned()
-            } else {
-                format!("{} changed", paths.join(", "))
-            }
-        }
+        ServiceState::Running if changed.is_empty() => "its definition has changed".to_owned(),
+        ServiceState::Running => format!("{} changed", changed.iter().map(|path| path.display()).join(", ")),
     };
     // Several changes in a row are no reason for systemd to give up (`StartLimitBurst=`).
     init_system.forget.iter().for_each(|command| drop(command.run()));
-    if plan.apply_or_restore(&mut created, output).is_ok() {
+    if plan.apply_or_restore(output).is_ok() {
         output.line(&format!("restarted the service, because {reason}"));
     }
-}
-
-fn list_error(error: &io::Error) -> Vec<Diagnostic> {
-    vec![Diagnostic::without_location(format!("cannot read the list of installed files: {error}"))]
 }
 
 /// Prints the steps and the notes.
@@ -153,21 +135,10 @@ fn undo_instructions(done: &[String]) -> String {
 }
 
 impl InstallPlan {
-    /// Creates the plan, and returns it with the list of the files that exist already.
-    fn load(
-        init_system: &'static InitSystem,
-        draft: Option<&ConfigDraft>,
-    ) -> Result<(Self, CreatedFiles), Vec<Diagnostic>> {
-        let created = CreatedFiles::load(init_system).map_err(|error| list_error(&error))?;
-        Ok((Self::new(init_system, &created, draft)?, created))
-    }
-
-    fn new(
-        init_system: &'static InitSystem,
-        created: &CreatedFiles,
-        draft: Option<&ConfigDraft>,
-    ) -> Result<Self, Vec<Diagnostic>> {
+    fn new(init_system: &'static InitSystem, draft: Option<&ConfigDraft>) -> Result<Self, Vec<Diagnostic>> {
         let error = |message: String| vec![Diagnostic::without_location(message)];
+        let created = CreatedFiles::load(init_system)
+            .map_err(|reason| error(format!("cannot read the list of installed files: {reason}")))?;
         let config = configuration::prepare(init_system, draft)?;
         let mut files = Vec::new();
         let running = std::env::current_exe()
@@ -207,7 +178,7 @@ impl InstallPlan {
             files.extend(secrets::units(program));
         }
         files.retain(|file| !file.is_up_to_date());
-        Ok(Self { init_system, files, credentials: config.credentials, notes })
+        Ok(Self { init_system, files, credentials: config.credentials, notes, created })
     }
 
     /// The steps, for `--dry-run`.
@@ -221,74 +192,54 @@ impl InstallPlan {
 
     /// Writes the files and starts the service, and returns the completed steps. If the service ran before and does not
     /// start any more, its files are restored. The error is the exit code after a reported failure.
-    fn apply_or_restore(&self, created: &mut CreatedFiles, output: &Output) -> Result<Vec<String>, Exit> {
-        let previous = PreviousService::remember(self);
+    fn apply_or_restore(&mut self, output: &Output) -> Result<Vec<String>, Exit> {
+        let previous =
+            self.files.iter().filter_map(|file| InstalledFile::read(&file.path).ok()).collect_vec();
+        let was_running = succeeds(self.init_system.is_running);
         let mut done = Vec::new();
-        let Err((head, cause, hint)) = self.apply(created, &mut done) else { return Ok(done) };
-        let end = if previous.restore(self.init_system) {
+        let Err(error) = self.apply(&mut done) else { return Ok(done) };
+        let is_restored = was_running
+            && previous.iter().all(|file| file.write().is_ok())
+            && self.init_system.start.iter().all(|command| command.run().is_ok());
+        let end = if is_restored {
             "the previous version of the service was restored, and is running again".to_owned()
         } else {
             undo_instructions(&done)
         };
-        Err(output.fail(&error_text(&head, &cause, hint, &end), Exit::Failed))
+        Err(error.report(&end, output))
     }
 
     /// Writes the files and starts the service. `done` lists the completed steps.
-    fn apply(&self, created: &mut CreatedFiles, done: &mut Vec<String>) -> Result<(), InstallError> {
+    fn apply(&mut self, done: &mut Vec<String>) -> Result<(), EditError> {
         for file in &self.files {
             let verb = if file.path.exists() { "replaced" } else { "created" };
-            let path = file.path.display();
-            let to_error = |error: io::Error| (format!("cannot write {path}"), error.to_string(), None);
-            created.install(file).map_err(to_error)?;
-            done.push(format!("{verb} {path}"));
+            let head = format!("cannot write {}", file.path.display());
+            self.created.install(file).map_err(|error| EditError::failed(&head, &error.to_string(), None))?;
+            done.push(format!("{verb} {}", file.path.display()));
         }
-        let head = "cannot start the service";
+        let failed = |cause: String, hint| EditError::failed("cannot start the service", &cause, hint);
         // The init system creates these.
         let later = self.init_system.state_dirs.iter().chain(&self.init_system.log_file).map(Path::new);
-        created.announce(later).map_err(|error| (head.to_owned(), error.to_string(), None))?;
+        self.created.announce(later).map_err(|error| failed(error.to_string(), None))?;
         self.init_system.start.iter().try_for_each(|command| {
             let hint = "`sudo dynflare service logs` may show the reason";
-            let to_error = |reason| (head.to_owned(), format!("`{}`: {reason}", command.text()), Some(hint));
-            command.run().map_err(to_error)
+            command.run().map_err(|reason| failed(format!("`{}`: {reason}", command.text()), Some(hint)))
         })
-    }
-}
-
-/// The running service before the installation: the files that are replaced.
-struct PreviousService {
-    is_running: bool,
-    files: Vec<InstalledFile>,
-}
-
-impl PreviousService {
-    fn remember(plan: &InstallPlan) -> Self {
-        let files = plan.files.iter().filter_map(|file| InstalledFile::read(&file.path).ok()).collect();
-        Self { is_running: succeeds(plan.init_system.is_running), files }
-    }
-
-    /// Restores the files and starts the service again. Returns `false` if it did not run, or cannot be started.
-    fn restore(&self, init_system: &InitSystem) -> bool {
-        self.is_running
-            && self.files.iter().all(|file| file.write().is_ok())
-            && init_system.start.iter().all(|command| command.run().is_ok())
     }
 }
 
 /// The definition of the service for the program at this path.
 fn definition(init_system: &InitSystem, program: &str, credentials: &[(String, PathBuf)]) -> String {
-    let text = generate::service_definition(init_system.id, program);
-    match init_system.id {
-        "systemd" => {
-            let text = generate::with_credential_lines(&text, credentials);
+    let (_, text) = init_system.kind.files_for(program).swap_remove(0);
+    match init_system.kind {
+        DeploymentKind::Systemd => {
+            let text = generate::with_credentials(&text, credentials);
             format!("# {NOTE}\n# To change the service, run: systemctl edit dynflare\n#\n{text}")
         }
         // The first line must stay the first one, and a comment of XML has no effect.
-        _ => text.replacen('\n', &comment(init_system.id), 1),
+        DeploymentKind::Launchd => text.replacen('\n', &format!("\n<!-- {NOTE} -->\n"), 1),
+        _ => text.replacen('\n', &format!("\n# {NOTE}\n"), 1),
     }
-}
-
-fn comment(id: &str) -> String {
-    if id == "launchd" { format!("\n<!-- {NOTE} -->\n") } else { format!("\n# {NOTE}\n") }
 }
 
 /// The lines that a systemd unit of a package or of the user lacks.

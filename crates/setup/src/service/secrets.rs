@@ -3,14 +3,15 @@
 //! systemd only passes secrets to a service when it starts, and only those that its unit names. A second unit therefore
 //! runs this command whenever a file next to the configuration has changed, and if the service asks it to save a change.
 
-use super::files::{CreatedFiles, InstalledFile};
+use super::files::InstalledFile;
 use super::init_system::{InitSystem, SYSTEMD};
-use super::install;
-use crate::edit::request;
+use super::{install, requested_edits};
 use crate::generate::{SERVICE_CONFIG, SERVICE_CONFIG_DIR, quote_for_unit};
+use crate::output_file::paths_in;
 use dynflare_command::exit::Exit;
 use dynflare_command::output::Output;
 use dynflare_config::{SECRETS_WATCHER, secret_file_names, service_credential};
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::ErrorKind;
 use std::os::unix::fs::MetadataExt as _;
@@ -47,9 +48,6 @@ pub(super) fn units(program: &str) -> [InstalledFile; 3] {
 /// How long to wait for the lock. Every user can lock a directory, but must not block the installation.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// How long the service may need to show the result of a change in the browser, before it is restarted.
-const RESPONSE_TIME: Duration = Duration::from_secs(1);
-
 /// Waits until no other process changes the service. The lock ends with the returned file.
 pub(super) fn lock() -> Option<File> {
     let directory = File::open(SERVICE_CONFIG_DIR).ok()?;
@@ -70,7 +68,7 @@ pub(super) fn refresh(init_system: &'static InitSystem, output: &Output) -> Exit
             output.line(&format!("the secrets were not checked: {reason}"));
             return Exit::Success;
         }
-        save_browser_changes(init_system, output);
+        requested_edits::answer(init_system, output);
         if let Some(problem) = missing_secret() {
             output.line(&format!("the service was not restarted: {problem}; save the secret in this file"));
             return Exit::Success;
@@ -82,20 +80,6 @@ pub(super) fn refresh(init_system: &'static InitSystem, output: &Output) -> Exit
         }
     }
     Exit::Success
-}
-
-/// Saves the changes that the service has requested.
-fn save_browser_changes(init_system: &InitSystem, output: &Output) {
-    match request::answer() {
-        Some(Ok(written)) => {
-            // Without the list, `service uninstall --purge` keeps the new files and names them.
-            CreatedFiles::load(init_system).and_then(|mut created| created.adopt(&written)).ok();
-            output.line("saved a change that was made in the browser");
-            sleep(RESPONSE_TIME);
-        }
-        Some(Err(error)) => output.error(&error.text()),
-        None => {}
-    }
 }
 
 /// Why the configuration cannot be applied as root without a command by the user.
@@ -113,9 +97,7 @@ fn reason_to_wait() -> Option<String> {
 
 /// A secret without which the service would not start again.
 fn missing_secret() -> Option<String> {
-    let drop_ins = fs::read_dir(install::DROP_IN_DIRECTORY).into_iter().flatten().flatten();
-    let units =
-        std::iter::once(PathBuf::from(SYSTEMD.definition.0)).chain(drop_ins.map(|entry| entry.path()));
+    let units = std::iter::once(SYSTEMD.definition.0.into()).chain(paths_in(install::DROP_IN_DIRECTORY));
     let units: String =
         units.filter_map(|path| fs::read_to_string(path).ok()).map(|text| text + "\n").collect();
     secret_file_names(Path::new(SERVICE_CONFIG)).iter().find_map(|name| {
@@ -150,25 +132,19 @@ fn credential_sources(units: &str, name: &str) -> Vec<Option<PathBuf>> {
 
 /// Why a file contains no secret.
 fn missing_content(path: &Path) -> Option<String> {
+    let is_blank = || fs::read(path).is_ok_and(|text| text.trim_ascii().is_empty());
     let problem = match fs::metadata(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => "does not exist",
-        Ok(metadata)
-            if metadata.is_file() && fs::read(path).is_ok_and(|text| text.trim_ascii().is_empty()) =>
-        {
-            "is empty"
-        }
+        Ok(metadata) if metadata.is_file() && is_blank() => "is empty",
         Ok(_) | Err(_) => return None,
     };
     Some(format!("{} {problem}", path.display()))
 }
 
 /// The files next to the configuration, with the times of their last changes.
-fn times() -> Vec<(PathBuf, Option<SystemTime>)> {
-    let entries = fs::read_dir(SERVICE_CONFIG_DIR).into_iter().flatten().flatten();
+fn times() -> BTreeMap<PathBuf, Option<SystemTime>> {
     let time = |path: &Path| path.symlink_metadata().and_then(|metadata| metadata.modified()).ok();
-    let mut times: Vec<_> = entries.map(|entry| (entry.path(), time(&entry.path()))).collect();
-    times.sort();
-    times
+    paths_in(SERVICE_CONFIG_DIR).map(|path| (path.clone(), time(&path))).collect()
 }
 
 /// The files whose content differs from what systemd has passed to the running service.

@@ -7,6 +7,7 @@ use super::install::INSTALLED_PROGRAMS;
 use super::secrets;
 use crate::generate::{SERVICE_CONFIG, SERVICE_CONFIG_DIR};
 use crate::other_instances;
+use crate::output_file::paths_in;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
@@ -14,8 +15,8 @@ use dynflare_command::state_dirs::SERVICE_FILE_LIST;
 use dynflare_config::Environment;
 use dynflare_report::human::error_text;
 use dynflare_report::words::join_and;
+use itertools::Itertools as _;
 use serde_json::json;
-use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Removes the service. With `purge`, also its configuration and its state.
@@ -96,13 +97,11 @@ fn kept(init_system: &InitSystem, created: &CreatedFiles) -> Vec<String> {
     let left = left.filter(|path| Path::new(path).symlink_metadata().is_ok());
     let (own, foreign): (Vec<&str>, Vec<&str>) = left.partition(|path| created.contains(Path::new(path)));
     // Secrets that the user has added.
-    let entries = fs::read_dir(SERVICE_CONFIG_DIR).into_iter().flatten().flatten().map(|entry| entry.path());
     let is_added = |path: &PathBuf| {
         let is_known = [SERVICE_CONFIG, SERVICE_FILE_LIST].iter().any(|known| path == Path::new(known));
         !is_known && !created.contains(path)
     };
-    let mut added: Vec<String> = entries.filter(is_added).map(|path| path.display().to_string()).collect();
-    added.sort();
+    let added = paths_in(SERVICE_CONFIG_DIR).filter(is_added).map(|path| path.display().to_string()).sorted();
     let foreign: Vec<String> = foreign.into_iter().map(str::to_owned).chain(added).collect();
     let mut notes = Vec::new();
     if !own.is_empty() {

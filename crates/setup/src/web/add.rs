@@ -34,11 +34,9 @@ pub(crate) async fn answer(
     };
     options.records =
         split_records(form.text("names").split_whitespace()).into_iter().map(with_proxy).collect();
-    options.types = ["A", "AAAA"]
-        .into_iter()
-        .find(|types| *types == form.text("types"))
-        .map(str::to_owned)
-        .or(options.types);
+    if let types @ ("A" | "AAAA") = form.text("types") {
+        options.types = Some(types.to_owned());
+    }
     if !page.is_submitted || options.records.is_empty() {
         return Err(names_page(page, None));
     }
@@ -173,7 +171,7 @@ pub(super) fn read_credentials(
     let mut values = BTreeMap::new();
     for field in asked_fields(info) {
         let mut value = page.form.text(&format!("{prefix}{}", field.key)).trim().to_owned();
-        let error = |cause: &str| EditError::usage(&format!("cannot use `{}`", field.key), cause, None);
+        let error = |cause: &str| EditError::in_argument(field.key, cause);
         if is_reference(&value) {
             return Err(error("enter the value itself, not a file or a program"));
         }
@@ -181,11 +179,8 @@ pub(super) fn read_credentials(
             return Err(error("it is empty"));
         }
         if !value.is_empty() && field.visibility == FieldVisibility::Secret {
-            let cleaned = secret_from_prompt_answer(
-                &Secret::new(value),
-                (field.key, "the form"),
-                &Environment::default(),
-            );
+            let (answer, origin) = (Secret::new(value), (field.key, "the form"));
+            let cleaned = secret_from_prompt_answer(&answer, origin, &Environment::default());
             let (secret, _) = cleaned.map_err(|invalid| error(&invalid.message))?;
             value = String::from(secret.expose());
         }

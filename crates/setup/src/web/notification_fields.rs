@@ -87,11 +87,8 @@ pub(crate) async fn add_target(edit: &mut PreparedEdit, page: &FormPage) -> Resu
     let table =
         table(kind, |key| page.form.text(&format!("{}.{key}", kind.name))).map_err(|cause| error(&cause))?;
     let name = tasks::add_notification(edit, kind.name, table)?;
-    tasks::test_notifications(
-        &edit.draft.settings(SecretsToRead::Notifications)?,
-        std::slice::from_ref(&name),
-    )
-    .await?;
+    let settings = edit.draft.settings(SecretsToRead::Notifications)?;
+    tasks::test_notifications(&settings, std::slice::from_ref(&name)).await?;
     edit.notes.push("a test message was sent; check that it has arrived".to_owned());
     Ok(name)
 }

@@ -1,10 +1,10 @@
 //! The password of the page.
 
+use super::sessions;
 use crate::edit::EditError;
 use dynflare_config::MIN_PASSWORD_LENGTH;
 use dynflare_net::secret::Secret;
 use dynflare_server::update::password::HashedPassword;
-use ring::digest::{SHA256, digest};
 
 /// The setting.
 pub(crate) const KEY: &str = "page_password";
@@ -35,10 +35,7 @@ pub(super) fn is_correct(configured: &Secret, password: &str) -> bool {
     match HashedPassword::parse(configured.expose()) {
         Ok(hash) => hash.verify(&Secret::new(password)).unwrap_or(false),
         // The time that this takes says nothing about the password itself.
-        Err(_) => {
-            digest(&SHA256, password.as_bytes()).as_ref()
-                == digest(&SHA256, configured.expose().as_bytes()).as_ref()
-        }
+        Err(_) => sessions::hash(&[password]) == sessions::hash(&[configured.expose()]),
     }
 }
 

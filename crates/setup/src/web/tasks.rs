@@ -20,6 +20,8 @@ use maud::{Markup, html};
 /// The paths of the pages.
 pub(super) const PATHS: [&str; 6] = ["/add", "/confirm", "/credentials", "/name", "/notifications", "/reach"];
 
+const NOT_CHANGED: &str = "The configuration was not changed";
+
 /// The configuration to change, and the change that waits for a confirmation.
 pub(super) struct TaskPages {
     environment: Environment,
@@ -35,9 +37,7 @@ impl TaskPages {
 
     pub(super) async fn answer(&mut self, page: &FormPage) -> ServerResponse {
         let result = Box::pin(self.try_answer(page)).await;
-        result.unwrap_or_else(|error| {
-            page.respond("The configuration was not changed", Some(&error.text()), &html! {})
-        })
+        result.unwrap_or_else(|error| page.respond(NOT_CHANGED, Some(&error.text()), &html! {}))
     }
 
     async fn try_answer(&mut self, page: &FormPage) -> Result<ServerResponse, EditError> {
@@ -45,11 +45,8 @@ impl TaskPages {
         draft.is_for_browser = true;
         if self.arguments.values().any(|(key, _)| key == "records") {
             let cause = "the names are arguments of `dynflare run`";
-            return Err(EditError::failed(
-                "cannot change the configuration",
-                cause,
-                Some("move them to the file"),
-            ));
+            let hint = Some("move them to the file");
+            return Err(EditError::failed("cannot change the configuration", cause, hint));
         }
         let (edit, form_again): (_, PageRenderer) = match (page.path.as_str(), page.is_submitted) {
             ("/add", _) => {
@@ -94,13 +91,9 @@ impl TaskPages {
 
     async fn confirm(&mut self, page: &FormPage) -> Result<ServerResponse, EditError> {
         let pending = self.pending.take_if(|(id, _)| page.is_submitted && id == page.form.text("id"));
-        let (_, mut edit) = pending.ok_or_else(|| {
-            EditError::failed(
-                "cannot make this change",
-                "it was already made, or another one followed it",
-                None,
-            )
-        })?;
+        let cause = "it was already made, or another one followed it";
+        let (_, mut edit) =
+            pending.ok_or_else(|| EditError::failed("cannot make this change", cause, None))?;
         if page.form.get("shorten_ttl").is_some() {
             edit.shorten_ttls()?;
         }
@@ -138,18 +131,11 @@ async fn finish(edit: &PreparedEdit, page: &FormPage) -> Result<ServerResponse, 
         (false, true) => request::send(edit).await,
         (false, false) => edit.draft.save().map(drop),
     };
-    Ok(match saved {
-        Ok(()) => page.respond(
-            &capitalize(&edit.summary.replace('`', "")),
-            None,
-            &layout::changes(&effect.lines, &edit.notes),
-        ),
-        Err(error) => page.respond(
-            "The configuration was not changed",
-            Some(&error.text()),
-            &layout::changes(&effect.lines, &[]),
-        ),
-    })
+    let (title, problem, notes) = match saved {
+        Ok(()) => (capitalize(&edit.summary.replace('`', "")), None, edit.notes.as_slice()),
+        Err(error) => (NOT_CHANGED.to_owned(), Some(error.text()), [].as_slice()),
+    };
+    Ok(page.respond(&title, problem.as_deref(), &layout::changes(&effect.lines, notes)))
 }
 
 /// The options of a name, and the buttons that pause and remove it.

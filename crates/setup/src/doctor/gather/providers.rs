@@ -1,7 +1,8 @@
 //! Checks of the providers: the records, read by a round that changes nothing, and the permissions of each
 //! credential.
 
-use crate::findings::{Finding, FindingLevel, FindingSubject, credential, record};
+use crate::findings::credential::{self, CredentialFacts, CredentialReport};
+use crate::findings::{Finding, FindingLevel, FindingSubject, record};
 use dynflare_config::round_setup::{self, RoundSetup};
 use dynflare_config::{AccountSettings, Settings};
 use dynflare_core::fault::FaultClass;
@@ -14,7 +15,6 @@ use dynflare_provider::{Adapter, CredentialPermissions, RequestBudgets};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
 use std::collections::{BTreeMap, BTreeSet};
-use std::future::Future;
 
 /// The result of a round that changes nothing.
 pub(super) fn plan_changes(
@@ -77,41 +77,38 @@ pub(super) fn check_credentials(
         let account_events = || events.iter().filter(|event| event.account == *account);
         let zones: BTreeSet<DomainName> = account_events().filter_map(|event| event.zone.clone()).collect();
         let report = match (permissions.get(account), record::credential_fault(events, account)) {
-            (Some(permissions), _) => credential::CredentialReport::Permissions(permissions),
-            (None, Some(fault)) => credential::CredentialReport::Refused(fault),
+            (Some(permissions), _) => CredentialReport::Permissions(permissions),
+            (None, Some(fault)) => CredentialReport::Refused(fault),
             (None, None) if matches!(adapters.get(account), Some(Adapter::Push(_))) => {
-                credential::CredentialReport::NotTried
+                CredentialReport::NotTried
             }
-            (None, None) if record::has_read_record(events, account) => {
-                credential::CredentialReport::Accepted
-            }
-            (None, None) => credential::CredentialReport::NoRequest,
+            (None, None) if record::has_read_record(events, account) => CredentialReport::Accepted,
+            (None, None) => CredentialReport::NoRequest,
         };
-        let facts =
-            credential::CredentialFacts { account, report, zones: &zones, now: dynflare_engine::now() };
-        let mut account_findings = credential::judge(&facts, cleaner);
-        if let Some(source) = settings.credential_sources.get(account) {
-            for finding in &mut account_findings {
-                add_credential_source(finding, source);
-            }
-        }
-        findings.extend(account_findings);
+        let facts = CredentialFacts { account, report, zones: &zones, now: dynflare_engine::now() };
+        let source = settings.credential_sources.get(account);
+        findings.extend(
+            credential::judge(&facts, cleaner).into_iter().map(|finding| with_source(finding, source)),
+        );
     }
     findings
 }
 
 /// Adds to the hint about an unusable credential where it is set, unless the hint already ends with it.
-fn add_credential_source(finding: &mut Finding, source: &str) {
+fn with_source(mut finding: Finding, source: Option<&String>) -> Finding {
     let is_unusable = finding.subject == FindingSubject::Credential && finding.level == FindingLevel::Error;
-    if let Some(hint) = finding.hint.as_mut().filter(|hint| is_unusable && !hint.ends_with(source)) {
+    if let (true, Some(hint), Some(source)) = (is_unusable, &mut finding.hint, source)
+        && !hint.ends_with(source)
+    {
         *hint = format!("{hint}; {source}");
     }
+    finding
 }
 
 /// The accounts whose signatures include the time (TSIG, RFC 8945 §5.2.3).
-pub(super) fn signed_accounts(settings: &Settings) -> Vec<String> {
+pub(super) fn signed_accounts(settings: &Settings) -> Vec<&str> {
     // Only the adapters of the other accounts know whether they sign messages.
     let is_signed =
         |account: &AccountSettings| account.name_server().is_some_and(|server| server.key.is_some());
-    settings.accounts.iter().filter(|(_, account)| is_signed(account)).map(|(name, _)| name.clone()).collect()
+    settings.accounts.iter().filter_map(|(name, account)| is_signed(account).then_some(&**name)).collect()
 }

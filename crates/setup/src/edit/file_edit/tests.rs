@@ -22,7 +22,7 @@ fn account(name: &str, provider: &str, values: &[(&str, &str)]) -> FileEdit {
 }
 
 fn notification(kind: &str, table: &str) -> FileEdit {
-    FileEdit::new_notification(&ConfigEditor::default(), kind, table.to_owned()).1
+    FileEdit::AddNotification { name: kind.to_owned(), kind: kind.to_owned(), table: table.to_owned() }
 }
 
 #[test]

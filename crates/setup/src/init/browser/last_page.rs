@@ -19,25 +19,17 @@ use maud::html;
 pub(super) const PATH: &str = "/save";
 
 /// The answers so far.
-pub(super) struct LastPage<'t> {
+pub(crate) struct LastPage<'t> {
     /// The names and their account, with what the first update will do.
-    prepared: Option<(PreparedEdit, Result<DnsEffect, EditError>)>,
+    pub(crate) prepared: Option<(PreparedEdit, Result<DnsEffect, EditError>)>,
     /// The answer of `--generate`.
-    start: Option<StartMethod>,
-    overwrites: bool,
-    starts_daemon: bool,
-    terminal: TerminalSession<'t>,
+    pub(crate) start: Option<StartMethod>,
+    pub(crate) overwrites: bool,
+    pub(crate) starts_daemon: bool,
+    pub(crate) terminal: &'t TerminalSession<'t>,
 }
 
-impl<'t> LastPage<'t> {
-    pub(super) fn new(
-        start: Option<StartMethod>,
-        (overwrites, starts_daemon): (bool, bool),
-        terminal: TerminalSession<'t>,
-    ) -> Self {
-        Self { prepared: None, start, overwrites, starts_daemon, terminal }
-    }
-
+impl LastPage<'_> {
     /// Asks the provider what would change.
     pub(super) async fn prepare(&mut self, edit: PreparedEdit) {
         let planned = self.terminal.plan(&edit).await;
@@ -50,20 +42,14 @@ impl<'t> LastPage<'t> {
         if !page.is_submitted {
             return (self.render(page, edit, planned, None), None);
         }
-        match self.save(edit.clone(), page).await {
-            Ok(result) => {
-                let service = result
-                    .service
-                    .as_ref()
-                    .map(|config| service::install_without_password(config, self.terminal.output));
-                let has_failed = matches!(service, Some(ServiceInstallation::Failed { .. }));
-                (
-                    render_result(page, &result, service),
-                    Some(if has_failed { Exit::Failed } else { Exit::Success }),
-                )
-            }
-            Err(error) => (self.render(page, edit, planned, Some(&error.text())), None),
-        }
+        let result = match self.save(edit.clone(), page).await {
+            Ok(result) => result,
+            Err(error) => return (self.render(page, edit, planned, Some(&error.text())), None),
+        };
+        let install = |config| service::install_without_password(config, self.terminal.output);
+        let service = result.service.as_ref().map(install);
+        let has_failed = matches!(service, Some(ServiceInstallation::Failed { .. }));
+        (render_result(page, &result, service), Some(if has_failed { Exit::Failed } else { Exit::Success }))
     }
 
     async fn save(&self, mut edit: PreparedEdit, page: &FormPage) -> Result<SetupResult, EditError> {
@@ -80,11 +66,8 @@ impl<'t> LastPage<'t> {
         let start = self.start.map_or_else(|| StartMethod::parse_answer(form.text("start")), Ok);
         let start =
             start.map_err(|reason| EditError::usage("cannot start Dynflare in this way", &reason, None))?;
-        finish::write(
-            &SetupChoices { edit, start, overwrites: self.overwrites },
-            self.starts_daemon,
-            &self.terminal,
-        )
+        let choices = SetupChoices { edit, start, overwrites: self.overwrites };
+        finish::write(&choices, self.starts_daemon, self.terminal)
     }
 
     fn render(
@@ -95,7 +78,7 @@ impl<'t> LastPage<'t> {
         problem: Option<&str>,
     ) -> ServerResponse {
         let offered = StartMethod::offered();
-        let selected = page.form.get("start").unwrap_or(offered[0].word());
+        let selected = page.form.get("start").map_or(offered[0].to_string(), str::to_owned);
         let hint = "with a password, you can see the status and change the names in a browser later";
         let fields = html! {
             h2 { "Changes to your records" }
@@ -116,7 +99,7 @@ impl<'t> LastPage<'t> {
                 fieldset {
                     legend { h2 { "Start Dynflare automatically" } }
                     @for method in offered {
-                        (choice("radio", ("start", method.word()), method.word() == selected, &capitalize(&method.description())))
+                        (choice("radio", ("start", &method.to_string()), method.to_string() == selected, &capitalize(&method.description())))
                     }
                 }
             }

@@ -15,8 +15,8 @@ use dynflare_net::http_server::{
 use dynflare_net::secret::Secret;
 use hyper::Method;
 use hyper::header::SET_COOKIE;
+use parking_lot::Mutex;
 use std::net::SocketAddr;
-use std::sync::{Mutex, PoisonError};
 use tokio::sync::{mpsc, oneshot};
 
 /// The number of wrong keys that ends the setup before the link is opened.
@@ -64,20 +64,15 @@ impl LinkService {
             let text = "Use the address in the link, or `localhost`. To use another name, set it in `DYNFLARE_LISTEN_NAMES`.";
             return Err(layout::message(421, "Unknown host name", text));
         }
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         let (is_submitted, form) = (request.method == Method::POST, FormData::of(request));
         if let Some(token) = state.sessions.form_token(request, &self.key, now()) {
+            let path = request.path.to_owned();
             return match (request.path, is_submitted) {
                 // This also removes the key from the address bar.
                 ("/", _) => Err(layout::redirect("add")),
                 (_, true) if !is_own_form(request, &form, &token) => Err(foreign_form()),
-                ("/add" | "/save", _) => Ok(FormPage {
-                    path: request.path.to_owned(),
-                    is_submitted,
-                    form,
-                    token,
-                    has_status: false,
-                }),
+                ("/add" | "/save", _) => Ok(FormPage { path, is_submitted, form, token, has_status: false }),
                 _ => Err(ServerResponse::text(404, "not found")),
             };
         }
