@@ -5,8 +5,9 @@ use dynflare_core::detour::{Detour, DetourDecision, PublishedMatch};
 use dynflare_core::fault::Fault;
 use dynflare_core::quorum::{AddressPart, Opinion, QuorumOutcome, Verdict};
 use dynflare_core::uplink::DetectionPath;
-use dynflare_source::{AnswerDetails, Detection, Source};
-use std::collections::BTreeMap;
+use dynflare_source::{AnswerDetails, Detection, Source, SourceAnswer};
+use itertools::Itertools;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -155,20 +156,16 @@ impl DetectionReport {
     /// Additional addresses of this machine: those that a quorum of the operators behind the agreed address
     /// also reported.
     pub fn additional_addresses(&self) -> Vec<IpAddr> {
-        let mut additional: Vec<(IpAddr, &str)> = Vec::new();
-        for ballot in self.verdict().agreeing() {
-            let source = self.source(ballot.source);
-            let addresses =
-                self.answer_details(source).into_iter().flat_map(|details| &details.additional_addresses);
-            additional.extend(addresses.map(|address| (*address, source.operator.as_str())));
+        let mut operators: BTreeMap<IpAddr, BTreeSet<&str>> = BTreeMap::new();
+        for source in self.verdict().agreeing().map(|ballot| self.source(ballot.source)) {
+            for address in
+                self.answer_details(source).iter().flat_map(|details| &details.additional_addresses)
+            {
+                operators.entry(*address).or_default().insert(&source.operator);
+            }
         }
-        additional.sort_unstable();
-        additional.dedup();
-        let agreed = self.verdict().outcome.agreed();
-        let confirmed =
-            additional.chunk_by(|a, b| a.0 == b.0).filter(|votes| votes.len() >= self.verdict().quorum);
-        let addresses = confirmed.filter_map(|votes| votes.first().map(|(address, _)| *address));
-        addresses.filter(|address| agreed != Some(Opinion::Address(*address))).collect()
+        operators.retain(|_, operators| operators.len() >= self.verdict().quorum);
+        operators.into_keys().filter(|address| self.address() != Some(*address)).collect()
     }
 
     /// The answers of sources without a vote, if there are no others: each answer with its sources.
@@ -196,28 +193,19 @@ impl DetectionReport {
 
     /// Each answer with its operators, the most frequent first.
     pub fn opinions(&self) -> Vec<(Opinion, Vec<&str>)> {
-        let mut opinions: Vec<Opinion> = self.verdict().ballots.iter().map(|ballot| ballot.opinion).collect();
-        opinions.sort_unstable();
-        opinions.dedup();
-        let operators_of = |opinion: Opinion| {
-            let ballots = self.verdict().ballots.iter().filter(move |ballot| ballot.opinion == opinion);
-            self.operators(ballots.map(|ballot| ballot.source))
-        };
-        let mut votes: Vec<_> =
-            opinions.into_iter().map(|opinion| (opinion, operators_of(opinion))).collect();
-        votes.sort_by_key(|(_, operators)| std::cmp::Reverse(operators.len()));
-        votes
+        let ballots = self.verdict().ballots.iter().map(|ballot| (ballot.opinion, ballot.source));
+        let votes = ballots.into_group_map().into_iter();
+        let votes = votes.map(|(opinion, sources)| (opinion, self.operators(sources.into_iter())));
+        votes.sorted_by_key(|(opinion, operators)| (std::cmp::Reverse(operators.len()), *opinion)).collect()
     }
 
     /// The sources that failed, with the reason. They are sorted, so that an outage has the same description for all
     /// records, which groups them.
     pub fn failures(&self) -> Vec<(&Source, &Fault)> {
         let answers = self.detection.answers.iter();
-        let mut failures: Vec<(&Source, &Fault)> = answers
-            .filter_map(|answer| Some((self.source(answer.source), &answer.result.as_ref().err()?.fault)))
-            .collect();
-        failures.sort_by(|(first, _), (second, _)| first.id.cmp(&second.id));
-        failures
+        let failures = answers
+            .filter_map(|answer| Some((self.source(answer.source), &answer.result.as_ref().err()?.fault)));
+        failures.sorted_by_key(|(source, _)| &source.id).collect()
     }
 
     /// The results of all sources that were asked.
@@ -227,33 +215,26 @@ impl DetectionReport {
                 Ok(opinion) => SourceOutcome::Answered(*opinion),
                 Err(failure) => SourceOutcome::Failed(&failure.fault),
             };
-            SourceReport {
-                source: self.source(answer.source),
-                outcome,
-                took_ms: Some(answer.duration.as_millis()),
-            }
+            (answer.source, outcome, Some(answer.duration.as_millis()))
         });
         let has_no_answer =
             |index: &&usize| self.detection.answers.iter().all(|answer| answer.source != **index);
         let dropped = self.verdict().dropped.iter().filter(has_no_answer);
-        let dropped = dropped.map(|index| SourceReport {
-            source: self.source(*index),
-            outcome: SourceOutcome::NotNeeded,
-            took_ms: None,
-        });
-        answered.chain(dropped).collect()
+        let all = answered.chain(dropped.map(|index| (*index, SourceOutcome::NotNeeded, None)));
+        all.map(|(index, outcome, took_ms)| SourceReport { source: self.source(index), outcome, took_ms })
+            .collect()
     }
 
     /// The additional information from a source, if it answered.
     pub fn answer_details(&self, source: &Source) -> Option<&AnswerDetails> {
-        let matching = |answer: &&dynflare_source::SourceAnswer| self.source(answer.source).id == source.id;
+        let matching = |answer: &&SourceAnswer| self.source(answer.source).id == source.id;
         self.detection.answers.iter().find(matching).map(|answer| &answer.details)
     }
 
     /// The messages of all sources, each with the name of its source, and about a replaced address.
     pub fn notes(&self) -> Vec<String> {
         let answers = self.detection.answers.iter();
-        let notes_of = |answer: &dynflare_source::SourceAnswer| {
+        let notes_of = |answer: &SourceAnswer| {
             let id = self.source(answer.source).id.clone();
             answer.details.notes.clone().into_iter().map(move |note| format!("{id}: {note}"))
         };
@@ -267,9 +248,6 @@ impl DetectionReport {
     }
 
     fn operators(&self, indexes: impl Iterator<Item = usize>) -> Vec<&str> {
-        let mut operators: Vec<&str> = indexes.map(|index| self.source(index).operator.as_str()).collect();
-        operators.sort_unstable();
-        operators.dedup();
-        operators
+        indexes.map(|index| self.source(index).operator.as_str()).sorted().dedup().collect()
     }
 }

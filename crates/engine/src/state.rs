@@ -9,8 +9,9 @@ use crate::state_file::{StateFile, StateFileWarning};
 use dynflare_core::fault::Fault;
 use dynflare_core::saved_state::SavedState;
 use dynflare_net::BoxFuture;
+use parking_lot::{Mutex, MutexGuard};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 /// How long a single run waits for its end before it saves the results that it has so far.
@@ -72,13 +73,13 @@ impl StateHandle {
     /// Continues with a copy of the state, which takes over the file. Rounds that are still running change neither.
     #[must_use]
     pub fn detach_rounds(&self) -> Self {
-        let file = lock(&self.shared.file).take();
+        let file = self.shared.file.lock().take();
         Self::new(self.lock().clone(), file)
     }
 
     /// Locks the state for reading or changing it. Unlock it before you call another method.
     pub fn lock(&self) -> MutexGuard<'_, SavedState> {
-        lock(&self.shared.current)
+        self.shared.current.lock()
     }
 
     /// Why no record may be written now. `None` if writing is permitted.
@@ -88,7 +89,7 @@ impl StateHandle {
 
     /// Adopts the changes that other processes have made in the file.
     pub fn refresh(&self) {
-        if let Some(file) = lock(&self.shared.file).as_mut() {
+        if let Some(file) = self.shared.file.lock().as_mut() {
             let mut state = self.lock();
             *state = file.refresh(std::mem::take(&mut *state));
         }
@@ -126,7 +127,7 @@ impl StateHandle {
         };
         let in_file = async {
             // If the lock is taken, another thread is writing the file.
-            if self.shared.file.try_lock().is_ok_and(|file| file.is_none()) {
+            if self.shared.file.try_lock().is_some_and(|file| file.is_none()) {
                 return;
             }
             // Writing can be slow on a small machine, and a panic must not prevent the update of a record.
@@ -145,34 +146,30 @@ impl StateHandle {
 
     /// Whether a later process would act or report differently with the file than with the current state.
     pub fn is_file_outdated(&self) -> bool {
-        lock(&self.shared.file).as_ref().is_some_and(|file| !file.decides_as(&self.lock()))
+        self.shared.file.lock().as_ref().is_some_and(|file| !file.decides_as(&self.lock()))
     }
 
     /// Writes the file at the end of a single run, and returns its last error. Delayed saves then write nothing.
     pub fn finish_run(&self, now: u64) -> Option<StateFileWarning> {
         self.write_file(|file, state| file.save_after_run(state, now));
-        *lock(&self.shared.file) = None;
+        *self.shared.file.lock() = None;
         self.take_warning()
     }
 
     /// The last error of the file since the previous call.
     pub fn take_warning(&self) -> Option<StateFileWarning> {
-        lock(&self.shared.warning).take()
+        self.shared.warning.lock().take()
     }
 
     fn write_file(&self, write: impl FnOnce(&mut StateFile, &SavedState) -> Option<StateFileWarning>) {
-        if let Some(file) = lock(&self.shared.file).as_mut() {
+        if let Some(file) = self.shared.file.lock().as_mut() {
             // The state is copied while the file is locked, so that an older state never replaces a newer one.
             let state = self.lock().clone();
             if let Some(warning) = write(file, &state) {
-                *lock(&self.shared.warning) = Some(warning);
+                *self.shared.warning.lock() = Some(warning);
             }
         }
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

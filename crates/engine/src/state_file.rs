@@ -218,7 +218,7 @@ impl StateFile {
                 Err(warning) => return first_warning(&mut self.has_failed, warning),
             };
             // Two cron jobs may run at the same time, so only the changes since the file was read are applied.
-            let merged = Self::merge(current, base, saved_state);
+            let merged = merge::merge(current, base, saved_state);
             (render(&merged), merged == *saved_state, warning)
         };
         let written = if bytes.len() as u64 > MAX_SIZE {
@@ -253,9 +253,9 @@ impl StateFile {
         }
         let Ok(Some(current)) = load(&self.path) else { return saved_state };
         let saved_state = match &self.base {
-            Some(base) => Self::merge(saved_state, base, &current),
+            Some(base) => merge::merge(saved_state, base, &current),
             // The file can be read for the first time. What this process knows is newer.
-            None => Self::merge(current.clone(), &SavedState::default(), &saved_state),
+            None => merge::merge(current.clone(), &SavedState::default(), &saved_state),
         };
         (self.base, self.base_hash) = (Some(current), None);
         saved_state
@@ -280,11 +280,10 @@ fn first_warning(has_failed: &mut bool, warning: StateFileWarning) -> Option<Sta
 
 /// Reads the state in `directory` for a command that changes nothing.
 pub fn load_read_only(directory: &Path) -> LoadedState {
-    let (saved_state, warning) = match load(&directory.join(FILE_NAME)) {
-        Ok(state) => (state.unwrap_or_default(), None),
-        Err(warning) => (SavedState::default(), Some(warning)),
-    };
-    LoadedState { file: None, saved_state, warning }
+    match load(&directory.join(FILE_NAME)) {
+        Ok(state) => LoadedState { saved_state: state.unwrap_or_default(), ..LoadedState::default() },
+        Err(warning) => LoadedState { warning: Some(warning), ..LoadedState::default() },
+    }
 }
 
 /// Reads and parses the file, to write it later. `None` if it is missing. An invalid file is renamed. If that fails, it
@@ -293,10 +292,12 @@ fn load_or_move_aside(
     path: &Path,
 ) -> Result<(Option<SavedState>, Option<StateFileWarning>), StateFileWarning> {
     match load(path) {
-        Err(StateFileWarning::Invalid { reason, .. }) => {
-            let warning = move_aside(path, reason);
-            let is_moved = matches!(warning, StateFileWarning::Renamed { .. });
-            if is_moved { Ok((None, Some(warning))) } else { Err(warning) }
+        Err(StateFileWarning::Invalid { path, reason }) => {
+            let aside = path.with_file_name("memory.json.bad");
+            match fs::rename(&path, &aside) {
+                Ok(()) => Ok((None, Some(StateFileWarning::Renamed { path, aside, reason }))),
+                Err(error) => Err(StateFileWarning::RenameFailed { path, reason, error }),
+            }
         }
         loaded => loaded.map(|state| (state, None)),
     }
@@ -338,14 +339,6 @@ fn hash(bytes: &[u8]) -> u64 {
 
 fn hash_file(path: &Path) -> Option<u64> {
     read(path).ok().map(|bytes| hash(&bytes))
-}
-
-fn move_aside(path: &Path, reason: StateFileParseError) -> StateFileWarning {
-    let (path, aside) = (path.to_owned(), path.with_file_name("memory.json.bad"));
-    match fs::rename(&path, &aside) {
-        Ok(()) => StateFileWarning::Renamed { path, aside, reason },
-        Err(error) => StateFileWarning::RenameFailed { path, reason, error },
-    }
 }
 
 /// The version alone, to distinguish a file of another version from a damaged one.

@@ -69,8 +69,7 @@ impl Confirmer {
         key: &RrSetKey,
         deadline: Instant,
     ) -> Option<DomainName> {
-        let finder = self.finder(zone.clone());
-        let ServerSearchOutcome::Found(servers) = timeout_at(deadline, finder.search()).await.ok()? else {
+        let ServerSearchOutcome::Found(servers) = timeout_at(deadline, self.search(zone)).await.ok()? else {
             return None;
         };
         let mut answers = self.query_all(servers, key);
@@ -87,11 +86,11 @@ impl Confirmer {
     /// The closest zone that contains the name, and its servers with their names. Records at write-only providers often
     /// have no configured zone.
     pub async fn find_zone(&self, name: DomainName) -> Option<(DomainName, Vec<(SocketAddr, String)>)> {
-        let mut finder = self.finder(name);
+        let mut zone = name;
         loop {
-            match finder.search().await {
-                ServerSearchOutcome::Found(servers) => return Some((finder.zone, servers)),
-                ServerSearchOutcome::NoServers(_) => finder.zone = finder.zone.parent()?,
+            match self.search(&zone).await {
+                ServerSearchOutcome::Found(servers) => return Some((zone, servers)),
+                ServerSearchOutcome::NoServers(_) => zone = zone.parent()?,
                 ServerSearchOutcome::Failed(_) => return None,
             }
         }

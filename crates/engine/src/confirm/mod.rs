@@ -25,13 +25,13 @@ pub use confirmation::Confirmation;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_net::Network;
-use servers::{RecentSearches, ServerSearchOutcome, ZoneServerFinder};
+use servers::{RecentSearches, ServerSearchOutcome};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tally::ServerConfirmations;
 use tokio::sync::Semaphore;
-use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
+use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout_at};
 
@@ -102,12 +102,7 @@ enum TaskMessage {
 impl Confirmer {
     /// Creates a confirmer. Opens no connection.
     pub fn new(network: Network, options: ConfirmationSettings) -> Self {
-        Self {
-            network,
-            options,
-            permits: Arc::new(Semaphore::new(MAX_PARALLEL)),
-            searches: RecentSearches::default(),
-        }
+        Self { network, options, permits: Arc::new(Semaphore::new(MAX_PARALLEL)), searches: Arc::default() }
     }
 
     /// A clone with another network and deadline.
@@ -116,16 +111,6 @@ impl Confirmer {
         let mut confirmer = Self { network, ..self.clone() };
         confirmer.options.deadline = deadline;
         confirmer
-    }
-
-    fn finder(&self, zone: DomainName) -> ZoneServerFinder {
-        ZoneServerFinder {
-            zone,
-            resolvers: self.options.resolvers.clone(),
-            port: self.options.port,
-            binding: self.network.socket_binding(),
-            recent: self.searches.clone(),
-        }
     }
 
     /// Asks until every server returns the new values, or until the deadline. Times in the result count from
@@ -142,7 +127,7 @@ impl Confirmer {
         let _permit = if let Ok(permit) = self.permits.try_acquire() {
             Ok(permit)
         } else {
-            progress(&ServerConfirmations::new(start).report_progress());
+            progress(&ServerConfirmations::new(start).progress());
             self.permits.acquire().await
         };
         // Thousands of confirmations may be waiting, so the larger part of their memory is only allocated now.
@@ -161,88 +146,71 @@ impl Confirmer {
         let deadline = (start + limit).max(Instant::now() + limit.min(MIN_TIME));
         let expected = match ExpectedValues::new(zone.clone(), key, &values, &removed) {
             Ok(expected) => Arc::new(expected),
-            Err(reason) => return confirmations.not_possible_result(reason),
+            Err(reason) => return confirmations.confirmation("not-possible", Some(reason)),
         };
         let (sender, mut messages) = unbounded_channel();
         let mut tasks = JoinSet::new();
         let binding = self.network.socket_binding();
-        let start_probe = |server: SocketAddr, extra: bool, index: usize| {
-            let probe = ConfirmationProbe { server, extra, binding, expected: Arc::clone(&expected) };
-            watch(probe, index, sender.clone())
+        let mut add_server = |confirmations: &mut ServerConfirmations, server, name: Option<String>| {
+            let probe =
+                ConfirmationProbe { server, extra: name.is_none(), binding, expected: Arc::clone(&expected) };
+            if let Some(index) = confirmations.add_server(server, name) {
+                tasks.spawn(watch(probe, index, sender.clone()));
+            }
         };
         for server in extra_servers {
-            if let Some(index) = confirmations.add_server(server, None) {
-                tasks.spawn(start_probe(server, true, index));
-            }
+            add_server(&mut confirmations, server, None);
         }
-        tasks.spawn(search(self.finder(zone), sender.clone()));
-        progress(&confirmations.report_progress());
+        let _search = JoinSet::from_iter([search(self.clone(), zone, sender.clone())]);
+        let mut reported = None;
         while !confirmations.is_complete() {
-            let Some(message) = next(&mut messages, deadline).await else { break };
-            match message {
-                TaskMessage::Answer(index, answer) => {
-                    confirmations.note_answer(index, answer, Instant::now());
-                }
-                TaskMessage::Servers(outcome) => {
-                    for (server, name) in confirmations.note_search(outcome) {
-                        if let Some(index) = confirmations.add_server(server, Some(name)) {
-                            tasks.spawn(start_probe(server, false, index));
+            let current = confirmations.progress();
+            if reported.as_ref() != Some(&current) {
+                progress(reported.insert(current));
+            }
+            match timeout_at(deadline, messages.recv()).await {
+                Ok(Some(TaskMessage::Answer(index, answer))) => confirmations.note_answer(index, answer),
+                Ok(Some(TaskMessage::Servers(outcome))) => {
+                    if let ServerSearchOutcome::Found(servers) = &outcome {
+                        for (server, name) in servers {
+                            add_server(&mut confirmations, *server, Some(name.clone()));
                         }
                     }
+                    confirmations.search = Some(outcome);
                 }
-            }
-            if confirmations.has_changed() && !confirmations.is_complete() {
-                progress(&confirmations.report_progress());
+                Ok(None) | Err(_) => break,
             }
         }
         confirmations.result()
     }
 }
 
-/// The next message, or `None` after the deadline.
-async fn next(messages: &mut UnboundedReceiver<TaskMessage>, deadline: Instant) -> Option<TaskMessage> {
-    timeout_at(deadline, messages.recv()).await.ok().flatten()
-}
-
 /// Asks one server until it returns the new values.
 async fn watch(probe: ConfirmationProbe, index: usize, messages: UnboundedSender<TaskMessage>) {
-    let mut pauses = Pauses::default();
-    loop {
+    for pause in pauses() {
         let answer = probe.ask().await;
         let is_confirmed = answer == ask::ConfirmationAnswer::Confirmed;
         // Sending fails if the confirmation has ended.
         if messages.send(TaskMessage::Answer(index, answer)).is_err() || is_confirmed {
             return;
         }
-        pauses.next().await;
+        sleep(pause).await;
     }
 }
 
 /// Searches for the servers of the zone until a search succeeds, or finds that there are none.
-async fn search(finder: ZoneServerFinder, messages: UnboundedSender<TaskMessage>) {
-    let mut pauses = Pauses::default();
-    loop {
-        let outcome = finder.search().await;
+async fn search(confirmer: Confirmer, zone: DomainName, messages: UnboundedSender<TaskMessage>) {
+    for pause in pauses() {
+        let outcome = confirmer.search(&zone).await;
         let is_final = !matches!(outcome, ServerSearchOutcome::Failed(_));
         if messages.send(TaskMessage::Servers(outcome)).is_err() || is_final {
             return;
         }
-        pauses.next().await;
+        sleep(pause).await;
     }
 }
 
 /// Pauses that double up to [`MAX_DELAY`].
-struct Pauses(Duration);
-
-impl Default for Pauses {
-    fn default() -> Self {
-        Self(FIRST_DELAY)
-    }
-}
-
-impl Pauses {
-    async fn next(&mut self) {
-        sleep(self.0).await;
-        self.0 = MAX_DELAY.min(self.0 * 2);
-    }
+fn pauses() -> impl Iterator<Item = Duration> {
+    std::iter::successors(Some(FIRST_DELAY), |pause| Some(MAX_DELAY.min(*pause * 2)))
 }

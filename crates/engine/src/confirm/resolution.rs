@@ -23,7 +23,7 @@ impl Confirmer {
     /// Asks the system's resolvers for the addresses of a name. The error is a clause.
     pub async fn resolve(&self, key: &RrSetKey) -> Result<ResolverAnswer, String> {
         let rtype = Rtype::from_int(key.rtype.code());
-        let message = self.finder(key.name.clone()).resolve(&encode_name(&key.name), rtype).await?;
+        let message = self.ask_resolvers(&encode_name(&key.name), rtype).await?;
         let name = message.canonical_name().and_then(|name| DomainName::parse(&name.to_string()).ok());
         // The TTL of an answer without addresses is that of the SOA record (RFC 2308 §5).
         let records = message.iter().flatten().map(|(record, _)| record);

@@ -1,20 +1,21 @@
 //! Finds the servers of a zone: asks the system's resolvers for its NS records and the addresses of the
 //! servers.
 
-use super::resolvers::Resolvers;
+use super::Confirmer;
 use domain::base::iana::{Class, Rcode};
 use domain::base::name::{FlattenInto, ToName};
 use domain::base::{Message, Rtype};
 use domain::rdata::{A, Aaaa, Ns};
 use dynflare_core::name::DomainName;
+use dynflare_net::ConnectionRoute;
 use dynflare_net::dns::exchange::{DnsTimeouts, ask};
 use dynflare_net::dns::{CaseMatching, DnsLookup, DnsQuery, EncodedName, PAYLOAD, Recursion, encode_name};
-use dynflare_net::{ConnectionRoute, SocketBinding};
+use itertools::Itertools;
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 /// Longer limits, because a resolver may have to ask many other servers first.
@@ -32,15 +33,6 @@ const REUSE_TIME: Duration = Duration::from_secs(10);
 /// The results of searches by zone, with their times.
 pub(super) type RecentSearches = Arc<Mutex<BTreeMap<DomainName, (Instant, ServerSearchOutcome)>>>;
 
-/// Finds the servers of one zone.
-pub(super) struct ZoneServerFinder {
-    pub(super) zone: DomainName,
-    pub(super) resolvers: Resolvers,
-    pub(super) port: u16,
-    pub(super) binding: SocketBinding,
-    pub(super) recent: RecentSearches,
-}
-
 /// The result of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ServerSearchOutcome {
@@ -52,48 +44,42 @@ pub(super) enum ServerSearchOutcome {
     Failed(String),
 }
 
-impl ZoneServerFinder {
-    /// Searches once, unless there is a recent result.
-    pub(super) async fn search(&self) -> ServerSearchOutcome {
+impl Confirmer {
+    /// Searches once for the servers of a zone, unless there is a recent result.
+    pub(super) async fn search(&self, zone: &DomainName) -> ServerSearchOutcome {
         let is_recent = |time: &Instant| time.elapsed() < REUSE_TIME;
-        if let Some((_, outcome)) =
-            self.recent.lock().await.get(&self.zone).filter(|(time, _)| is_recent(time))
-        {
+        if let Some((_, outcome)) = self.searches.lock().get(zone).filter(|(time, _)| is_recent(time)) {
             return outcome.clone();
         }
-        let outcome = self.ask_resolvers().await;
+        let outcome = self.find_servers(zone).await;
         if !matches!(outcome, ServerSearchOutcome::Failed(_)) {
-            let mut recent = self.recent.lock().await;
+            let mut recent = self.searches.lock();
             recent.retain(|_, (time, _)| is_recent(time));
-            recent.insert(self.zone.clone(), (Instant::now(), outcome.clone()));
+            recent.insert(zone.clone(), (Instant::now(), outcome.clone()));
         }
         outcome
     }
 
-    async fn ask_resolvers(&self) -> ServerSearchOutcome {
-        let zone = encode_name(&self.zone);
-        let message = match self.resolve(&zone, Rtype::NS).await {
-            Ok(message) => message,
+    async fn find_servers(&self, zone: &DomainName) -> ServerSearchOutcome {
+        let encoded = encode_name(zone);
+        let names = match self.ask_resolvers(&encoded, Rtype::NS).await {
+            Ok(message) => names(&message, &encoded),
             Err(reason) => return ServerSearchOutcome::Failed(reason),
         };
-        let names = names(&message, &zone);
         if names.is_empty() {
             return ServerSearchOutcome::NoServers(format!(
-                "the resolver returned no name servers for {}",
-                self.zone
+                "the resolver returned no name servers for {zone}"
             ));
         }
         let mut servers = Vec::new();
         let mut failure = None;
         for name in &names {
-            let (v4, v6) = tokio::join!(self.resolve(name, Rtype::A), self.resolve(name, Rtype::AAAA));
+            let (v4, v6) =
+                tokio::join!(self.ask_resolvers(name, Rtype::A), self.ask_resolvers(name, Rtype::AAAA));
+            let server = |address| (SocketAddr::new(address, self.options.port), name.to_string());
             for message in [v4, v6] {
                 match message {
-                    Ok(message) => servers.extend(
-                        addresses(&message)
-                            .into_iter()
-                            .map(|address| (SocketAddr::new(address, self.port), name.to_string())),
-                    ),
+                    Ok(message) => servers.extend(addresses(&message).into_iter().map(server)),
                     Err(reason) => failure = Some(reason),
                 }
             }
@@ -103,14 +89,18 @@ impl ZoneServerFinder {
             // With an incomplete list, a change would be confirmed before all servers have it.
             Some(reason) => ServerSearchOutcome::Failed(reason),
             None if servers.is_empty() => {
-                ServerSearchOutcome::NoServers(format!("the name servers of {} have no addresses", self.zone))
+                ServerSearchOutcome::NoServers(format!("the name servers of {zone} have no addresses"))
             }
             None => ServerSearchOutcome::Found(servers),
         }
     }
 
     /// Asks the resolvers in order until one answers.
-    pub(super) async fn resolve(&self, name: &EncodedName, rtype: Rtype) -> Result<Message<Vec<u8>>, String> {
+    pub(super) async fn ask_resolvers(
+        &self,
+        name: &EncodedName,
+        rtype: Rtype,
+    ) -> Result<Message<Vec<u8>>, String> {
         let lookup = DnsLookup {
             name,
             rtype,
@@ -120,9 +110,9 @@ impl ZoneServerFinder {
             case: CaseMatching::Any,
             payload: Some(PAYLOAD),
         };
-        let route = ConnectionRoute { binding: self.binding, ..ConnectionRoute::default() };
+        let route = ConnectionRoute { binding: self.network.socket_binding(), ..ConnectionRoute::default() };
         let mut failure = "no resolver is configured".to_owned();
-        for resolver in self.resolvers.addresses().await? {
+        for resolver in self.options.resolvers.addresses().await? {
             match ask(resolver, route, &DnsQuery::new(&lookup), TIMEOUTS).await {
                 Ok(message) => match message.header().rcode() {
                     Rcode::NOERROR | Rcode::NXDOMAIN => return Ok(message),
@@ -137,18 +127,10 @@ impl ZoneServerFinder {
 
 /// The names of the servers, without duplicates.
 fn names(message: &Message<Vec<u8>>, zone: &EncodedName) -> Vec<EncodedName> {
-    let mut names: Vec<EncodedName> = Vec::new();
-    for record in message.answer().into_iter().flatten().filter_map(Result::ok) {
-        if !record.owner().name_eq(zone) || record.class() != Class::IN {
-            continue;
-        }
-        let Ok(Some(record)) = record.into_record::<Ns<_>>() else { continue };
-        let name: EncodedName = record.data().nsdname().flatten_into();
-        if !names.contains(&name) {
-            names.push(name);
-        }
-    }
-    names
+    let records = message.answer().into_iter().flatten().filter_map(Result::ok);
+    let of_zone = records.filter(|record| record.owner().name_eq(zone) && record.class() == Class::IN);
+    let servers = of_zone.filter_map(|record| record.into_record::<Ns<_>>().ok()?);
+    servers.map(|record| record.data().nsdname().flatten_into()).unique().collect()
 }
 
 /// The addresses in an answer. Their owner names are not compared with the question, because the resolver is

@@ -10,9 +10,8 @@ use tokio::time::Instant;
 pub(super) struct ServerConfirmations {
     start: Instant,
     servers: Vec<CountedServer>,
-    search: Option<ServerSearchOutcome>,
-    /// The last reported state.
-    reported: Option<Confirmation>,
+    /// The result of the last search for the servers.
+    pub(super) search: Option<ServerSearchOutcome>,
 }
 
 struct CountedServer {
@@ -24,7 +23,7 @@ struct CountedServer {
 
 impl ServerConfirmations {
     pub(super) fn new(start: Instant) -> Self {
-        Self { start, servers: Vec::new(), search: None, reported: None }
+        Self { start, servers: Vec::new(), search: None }
     }
 
     /// Adds a server and returns its index, or `None` if it was added before.
@@ -37,20 +36,10 @@ impl ServerConfirmations {
         Some(self.servers.len() - 1)
     }
 
-    pub(super) fn note_answer(&mut self, index: usize, answer: ConfirmationAnswer, now: Instant) {
+    pub(super) fn note_answer(&mut self, index: usize, answer: ConfirmationAnswer) {
         let server = &mut self.servers[index];
-        server.confirmed_at = (answer == ConfirmationAnswer::Confirmed).then_some(now);
+        server.confirmed_at = (answer == ConfirmationAnswer::Confirmed).then(Instant::now);
         server.answer = Some(answer);
-    }
-
-    /// Notes the result of a search, and returns the servers that it has found.
-    pub(super) fn note_search(&mut self, search: ServerSearchOutcome) -> Vec<(SocketAddr, String)> {
-        let servers = match &search {
-            ServerSearchOutcome::Found(servers) => servers.clone(),
-            ServerSearchOutcome::NoServers(_) | ServerSearchOutcome::Failed(_) => Vec::new(),
-        };
-        self.search = Some(search);
-        servers
     }
 
     /// Whether the result is final before the deadline.
@@ -72,7 +61,7 @@ impl ServerConfirmations {
         self.servers.iter().filter(move |server| !any || is_relevant(server))
     }
 
-    fn confirmation(&self, state: &str, reason: Option<String>) -> Confirmation {
+    pub(super) fn confirmation(&self, state: &str, reason: Option<String>) -> Confirmation {
         let to_u32 = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
         let confirmed = self.relevant_servers().filter(|server| server.confirmed_at.is_some()).count();
         Confirmation {
@@ -85,15 +74,8 @@ impl ServerConfirmations {
     }
 
     /// The current state, for a report.
-    pub(super) fn report_progress(&mut self) -> Confirmation {
-        let confirmation = self.confirmation("waiting", self.failure_reason());
-        self.reported = Some(confirmation.clone());
-        confirmation
-    }
-
-    /// Whether the state has changed since the last report.
-    pub(super) fn has_changed(&self) -> bool {
-        self.reported.as_ref() != Some(&self.confirmation("waiting", self.failure_reason()))
+    pub(super) fn progress(&self) -> Confirmation {
+        self.confirmation("waiting", self.failure_reason())
     }
 
     /// The final state.
@@ -108,11 +90,6 @@ impl ServerConfirmations {
             self.relevant_servers().filter_map(|server| server.confirmed_at).max().unwrap_or(self.start);
         let duration = u64::try_from((last - self.start).as_millis()).unwrap_or(u64::MAX);
         Confirmation { took_ms: Some(duration), ..self.confirmation("confirmed", None) }
-    }
-
-    /// The state if a confirmation is not possible.
-    pub(super) fn not_possible_result(&self, reason: String) -> Confirmation {
-        self.confirmation("not-possible", Some(reason))
     }
 
     /// Why the change is not confirmed: the first server without the new values, and the number of others.

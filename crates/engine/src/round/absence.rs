@@ -1,37 +1,26 @@
 //! Handles records for an address family that this machine does not have: their outcome and the grace period.
 
-use super::RoundContext;
-use super::detections::RunningDetections;
+use super::{IndexedRecordEvents, RoundContext};
 use crate::detection::DetectionReport;
 use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
 use dynflare_core::address::Family;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
-use dynflare_core::record_policy::FamilyRequirement;
+use dynflare_core::record_policy::{FamilyRequirement, GraceState};
+use dynflare_provider::ProviderZone;
 use std::sync::Arc;
 
 impl RoundContext {
     /// Ends the grace period, because the record has an address or its state is unknown.
     pub(super) fn note_present(&self, index: usize) {
-        if self.round.mode.writes() {
-            let mut memory = self.state();
-            memory.end_absence(&self.round.records[index].account_rrset_key());
-        }
+        self.note(|state| state.end_absence(&self.round.records[index].account_rrset_key()));
     }
 
     /// Notes that there is certainly no address for a record.
     pub(super) fn note_absent(&self, index: usize) {
-        if self.round.mode.writes() {
-            let managed = &self.round.records[index];
-            let (record_key, grace) = (managed.account_rrset_key(), managed.policy.grace);
-            self.state().note_absence(&record_key, self.round.now, grace);
-        }
-    }
-
-    /// Notes that a record without an address has no managed values left.
-    pub(super) fn note_removed(&self, index: usize) {
-        if self.round.mode.writes() {
-            self.state().note_values_current(&self.round.records[index].account_rrset_key());
-        }
+        let managed = &self.round.records[index];
+        self.note(|state| {
+            state.note_absence(&managed.account_rrset_key(), self.round.now, managed.policy.grace);
+        });
     }
 
     /// Whether the sources of a record can detect addresses of this family.
@@ -66,18 +55,14 @@ impl RoundContext {
 
     /// Skips the records that only fail because their provider does, and that have neither a value nor an address. The
     /// other record of the name reports the failure.
-    pub(super) async fn skip_unneeded(
-        &self,
-        events: &mut [(usize, RecordEvent)],
-        detections: &RunningDetections,
-    ) {
+    pub(super) async fn skip_unneeded(&self, events: &mut IndexedRecordEvents) {
         for (index, event) in events {
             let managed = &self.round.records[*index];
             let is_optional = managed.family_requirement == FamilyRequirement::IfPresent
                 && matches!(event.outcome, RecordOutcome::Failed(_, ApplyProgress::Nothing))
                 && self.state().managed_values(&managed.account_rrset_key()).is_empty();
             let Some(family) = event.key.rtype.family().filter(|_| is_optional) else { continue };
-            let reports = detections.wait_for_all().await;
+            let reports = self.detections.wait_for_all().await;
             let (own, others): (Vec<_>, Vec<_>) =
                 self.related(*index, &reports).cloned().partition(|report| report.family() == family);
             if own.iter().all(|report| report.is_absent()) && others.iter().any(|report| !report.is_absent())
@@ -85,6 +70,30 @@ impl RoundContext {
                 (event.outcome, event.detections) = (RecordOutcome::Absent(family), own);
             }
         }
+    }
+
+    /// The event of a record without an address. `left_values` returns its remaining managed values.
+    pub(super) fn event_without_address(
+        &self,
+        (index, zone): (usize, Option<&ProviderZone>),
+        family: Family,
+        detections: Vec<Arc<DetectionReport>>,
+        left_values: impl FnOnce() -> Vec<String>,
+    ) -> RecordEvent {
+        self.note_present(index);
+        let managed = &self.round.records[index];
+        let outcome = match managed.family_requirement {
+            FamilyRequirement::IfPresent if is_absent(&detections, family) => match left_values() {
+                left_values if left_values.is_empty() => {
+                    self.note(|state| state.note_values_current(&managed.account_rrset_key()));
+                    RecordOutcome::Absent(family)
+                }
+                left_values => RecordOutcome::LeftOver(family, left_values, GraceState::NotYet),
+            },
+            FamilyRequirement::IfPresent if !self.can_detect(index, family) => RecordOutcome::Absent(family),
+            FamilyRequirement::IfPresent | FamilyRequirement::Required => RecordOutcome::NotAgreed(family),
+        };
+        RecordEvent { detections, ..self.event(index, zone, outcome) }
     }
 
     /// Whether only the other address record of the name has values.
@@ -132,4 +141,10 @@ impl RoundContext {
             _ => {}
         }
     }
+}
+
+/// Whether all detections show that this machine does not have this address family.
+pub(super) fn is_absent(reports: &[Arc<DetectionReport>], family: Family) -> bool {
+    let mut of_family = reports.iter().filter(|report| report.family() == family).peekable();
+    of_family.peek().is_some() && of_family.all(|report| report.is_absent())
 }

@@ -4,7 +4,6 @@ use crate::detection::DetectionReport;
 use dynflare_core::address::Family;
 use dynflare_core::breaker::{BreakerState, PATIENCE, SourceBreakers, SourceRequestOutcome};
 use dynflare_core::fault::Fault;
-use dynflare_source::SourceAnswer;
 
 /// A source whose circuit breaker has opened in this round.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,57 +24,34 @@ pub struct OpenBreaker {
 /// has answered, because otherwise this machine may be the cause.
 pub(super) fn note(breakers: &mut SourceBreakers, report: &DetectionReport, now: u64) -> Vec<OpenBreaker> {
     let mut opened = Vec::new();
+    let (family, agreed) = (report.family(), report.verdict().outcome.agreed());
     let any_answered = report.detection.answers.iter().any(|answer| answer.result.is_ok());
     for answer in &report.detection.answers {
-        if let Some(event) =
-            breaker_event(answer, report, any_answered.then_some(SourceRequestOutcome::Failed))
+        let outcome = match &answer.result {
+            Ok(opinion) if agreed.is_some_and(|agreed| agreed != *opinion) => SourceRequestOutcome::Dissented,
+            Ok(_) => SourceRequestOutcome::Answered,
+            Err(failure) => match failure.fault.retry_after {
+                Some(wait) => SourceRequestOutcome::AskedForRest(wait.as_secs()),
+                None if any_answered && !failure.no_route => SourceRequestOutcome::Failed,
+                None => continue,
+            },
+        };
+        let id = &report.source(answer.source).id;
+        breakers.note(id, family, outcome, now);
+        let breaker = breakers.of(id, family);
+        // An open breaker is only reported once: not again while it stays open, and not for both families.
+        let is_reported = |other: &Family| *other != family && breakers.of(id, *other).failures >= PATIENCE;
+        if let (BreakerState::Open(until), Err(failure)) = (breaker.state(now), &answer.result)
+            && breaker.failures == PATIENCE
+            && !Family::BOTH.iter().any(is_reported)
         {
-            let id = &report.source(answer.source).id;
-            breakers.note(id, report.family(), event, now);
-            opened.extend(newly_opened(breakers, id, answer, (report.family(), now)));
+            let (source, fault, pause_seconds) =
+                (id.clone(), failure.fault.clone(), until.saturating_sub(now));
+            opened.push(OpenBreaker { source, family, failures: breaker.failures, pause_seconds, fault });
         }
     }
     for index in report.verdict().dropped.iter().filter(|_| any_answered) {
-        breakers.note(&report.source(*index).id, report.family(), SourceRequestOutcome::Unheard, now);
+        breakers.note(&report.source(*index).id, family, SourceRequestOutcome::Unheard, now);
     }
     opened
-}
-
-/// Reports an open breaker only once: not again while it stays open, and not for both families.
-fn newly_opened(
-    breakers: &SourceBreakers,
-    id: &str,
-    answer: &SourceAnswer,
-    (family, now): (Family, u64),
-) -> Option<OpenBreaker> {
-    let breaker = breakers.of(id, family);
-    let BreakerState::Open(until) = breaker.state(now) else { return None };
-    let was_reported =
-        Family::BOTH.iter().any(|other| *other != family && breakers.of(id, *other).failures >= PATIENCE);
-    let fault = answer.result.as_ref().err()?.fault.clone();
-    (breaker.failures == PATIENCE && !was_reported).then(|| OpenBreaker {
-        source: id.to_owned(),
-        family,
-        failures: breaker.failures,
-        pause_seconds: until.saturating_sub(now),
-        fault,
-    })
-}
-
-fn breaker_event(
-    answer: &SourceAnswer,
-    report: &DetectionReport,
-    failed: Option<SourceRequestOutcome>,
-) -> Option<SourceRequestOutcome> {
-    match &answer.result {
-        Ok(opinion) if report.verdict().outcome.agreed().is_some_and(|agreed| agreed != *opinion) => {
-            Some(SourceRequestOutcome::Dissented)
-        }
-        Ok(_) => Some(SourceRequestOutcome::Answered),
-        Err(failure) => match failure.fault.retry_after {
-            Some(wait) => Some(SourceRequestOutcome::AskedForRest(wait.as_secs())),
-            None if failure.no_route => None,
-            None => failed,
-        },
-    }
 }

@@ -4,11 +4,13 @@
 use super::{DetectionHistory, Interrupt, ManagedRecord, ReviewSetup};
 use crate::detection::{DetectionKey, DetectionReport};
 use dynflare_core::address::{DetectedAddress, Family};
+use dynflare_core::desired::AgreedAddresses;
 use dynflare_core::quorum::{AddressPart, Opinion, QuorumOutcome, QuorumRules};
 pub use dynflare_core::uplink::DetectionPath;
 use dynflare_net::{BoxFuture, Network, SocketBinding};
 use dynflare_source::{AddressFilters, Detection, DetectionContext, Source};
-use std::collections::BTreeMap;
+use futures_util::stream::{FuturesUnordered, StreamExt};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -92,7 +94,16 @@ impl DetectionSetup {
         history: DetectionHistory,
     ) -> Vec<DetectionReport> {
         let named = records.iter().filter(|managed| managed.named_source().is_some());
-        let (running, tasks) = self.prepare(named, history, &Interrupt::default());
+        self.detect(named.collect(), history).await
+    }
+
+    /// Runs the detections of these records without a round.
+    pub(super) async fn detect(
+        &self,
+        records: Vec<&ManagedRecord>,
+        history: DetectionHistory,
+    ) -> Vec<DetectionReport> {
+        let (running, tasks) = self.prepare(records.into_iter(), history, &Interrupt::default());
         let _running: JoinSet<()> = tasks.into_iter().collect();
         running.wait_for_all().await.into_iter().map(Arc::unwrap_or_clone).collect()
     }
@@ -162,14 +173,12 @@ impl DetectionSetup {
     }
 }
 
-/// The running detections. Each clone can wait independently.
-#[derive(Clone)]
+/// The running detections.
 pub(super) struct RunningDetections {
     running: BTreeMap<DetectionKey, watch::Receiver<Option<Arc<DetectionReport>>>>,
 }
 
 /// The progress of a detection.
-#[derive(Clone)]
 pub(super) enum DetectionProgress {
     /// It is still running.
     Pending,
@@ -181,21 +190,17 @@ pub(super) enum DetectionProgress {
 
 impl RunningDetections {
     /// Waits until one of these detections has a result, and then briefly for the others.
-    pub(super) async fn next(&self, keys: &[DetectionKey]) {
-        let mut receivers = JoinSet::new();
-        for key in keys {
-            if let Some(mut receiver) = self.running.get(key).cloned() {
-                receivers.spawn(async move {
-                    // The channel closes if the detection panics. [`Self::progress`] then reports that.
-                    drop(receiver.wait_for(Option::is_some).await);
-                });
-            }
-        }
-        if receivers.join_next().await.is_some() {
+    pub(super) async fn next(&self, keys: &BTreeSet<DetectionKey>) {
+        let mut results: FuturesUnordered<_> = keys.iter().map(|key| self.wait_for(key)).collect();
+        if results.next().await.is_some() {
             // Slower detections are written later, separately.
-            let rest = async { while receivers.join_next().await.is_some() {} };
-            let _in_time = tokio::time::timeout(GROUPING_DELAY, rest).await;
+            let _in_time = tokio::time::timeout(GROUPING_DELAY, results.count()).await;
         }
+    }
+
+    /// The result of a detection. `None` if it has panicked or was interrupted, which closes its channel.
+    async fn wait_for(&self, key: &DetectionKey) -> Option<Arc<DetectionReport>> {
+        self.running.get(key)?.clone().wait_for(Option::is_some).await.ok()?.clone()
     }
 
     /// The progress of a detection.
@@ -212,11 +217,8 @@ impl RunningDetections {
     /// All results: those of the pool first, and IPv4 before IPv6.
     pub(super) async fn wait_for_all(&self) -> Vec<Arc<DetectionReport>> {
         let mut reports = Vec::new();
-        for receiver in self.running.values() {
-            let mut receiver = receiver.clone();
-            if let Ok(found) = receiver.wait_for(Option::is_some).await {
-                reports.extend(found.clone());
-            }
+        for key in self.running.keys() {
+            reports.extend(self.wait_for(key).await);
         }
         reports
     }
@@ -227,14 +229,12 @@ pub(super) fn detected_address(report: &DetectionReport) -> DetectedAddress {
     to_observation(report, report.verdict().outcome)
 }
 
-/// Converts the results for networks, with their prefix length.
-pub(super) fn detected_networks(report: &DetectionReport) -> Vec<(u8, DetectedAddress)> {
-    report
-        .verdict()
-        .networks
-        .iter()
-        .map(|(length, outcome)| (*length, to_observation(report, *outcome)))
-        .collect()
+/// Adds the results for networks.
+pub(super) fn with_networks(agreed: AgreedAddresses, report: &DetectionReport) -> AgreedAddresses {
+    let networks = report.verdict().networks.iter();
+    networks.fold(agreed, |agreed, (length, outcome)| {
+        agreed.with_network(*length, to_observation(report, *outcome))
+    })
 }
 
 fn to_observation(report: &DetectionReport, outcome: QuorumOutcome) -> DetectedAddress {

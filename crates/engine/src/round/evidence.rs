@@ -1,6 +1,6 @@
 //! Determines the known addresses for a record: the results of its detections, and which of its uplinks it follows.
 
-use super::detections::{DetectionProgress, RunningDetections, detected_address, detected_networks};
+use super::detections::{DetectionProgress, detected_address, with_networks};
 use super::{AddressInput, ManagedRecord, RoundContext};
 use crate::detection::DetectionReport;
 use dynflare_core::address::{DetectedAddress, Family};
@@ -22,7 +22,6 @@ pub(super) struct KnownAddresses {
 #[derive(Clone, Copy)]
 pub(super) struct UplinkSelector<'a> {
     pub(super) context: &'a RoundContext,
-    pub(super) detections: &'a RunningDetections,
     pub(super) managed: &'a ManagedRecord,
 }
 
@@ -52,14 +51,9 @@ impl UplinkSelector<'_> {
                 Some(found)
             }
         };
-        let with_networks = |agreed: AgreedAddresses, uplink: Option<&Arc<str>>| {
-            let networks = match self.progress(Family::V6, uplink) {
-                DetectionProgress::Finished(one) if families.contains(&Family::V6) => detected_networks(&one),
-                _ => Vec::new(),
-            };
-            networks
-                .into_iter()
-                .fold(agreed, |agreed, (length, network)| agreed.with_network(length, network))
+        let with_networks = |agreed, uplink: Option<&Arc<str>>| match self.progress(Family::V6, uplink) {
+            DetectionProgress::Finished(one) if families.contains(&Family::V6) => with_networks(agreed, &one),
+            _ => agreed,
         };
         let mut all_addresses = match &self.managed.uplink_selection {
             UplinkSelection::Default => {
@@ -118,20 +112,16 @@ impl UplinkSelector<'_> {
             return found;
         }
         let has_agreed = |name: &Arc<str>| self.state(family, name) == UplinkState::Agreed;
-        let seen = self
-            .context
-            .uplink_history
-            .observation(name, family)
-            .filter(|_| self.managed.uplink_selection.names().iter().any(has_agreed));
-        match seen {
+        let is_any_agreed = self.managed.uplink_selection.names().iter().any(has_agreed);
+        match self.context.uplink_history.observation(name, family) {
             // An agreement about the network is more recent than the previous address.
-            Some(seen) if !has_agreed(name) => DetectedAddress::Address(seen.address),
+            Some(seen) if is_any_agreed && !has_agreed(name) => DetectedAddress::Address(seen.address),
             Some(_) | None => found,
         }
     }
 
     fn progress(&self, family: Family, uplink: Option<&Arc<str>>) -> DetectionProgress {
-        self.detections.progress(&self.managed.detection_key(family, uplink))
+        self.context.detections.progress(&self.managed.detection_key(family, uplink))
     }
 
     /// The state of an uplink: whether all parts of the address that the record needs were agreed on.
@@ -164,23 +154,16 @@ impl UplinkSelector<'_> {
     /// The uplink that the record follows for this family.
     fn choice(&self, family: Family) -> UplinkChoice {
         let (uplinks, names) = (&self.managed.uplink_selection, self.managed.uplink_selection.names());
-        let candidates: Vec<UplinkCandidate> = names
-            .iter()
-            .map(|name| UplinkCandidate {
-                standing: self.state(family, name),
-                since: self.context.uplink_history.observation(name, family).and_then(|seen| seen.since),
-                hold_down: self
-                    .context
-                    .round
-                    .detection
-                    .uplinks
-                    .get(name)
-                    .map_or(0, |uplink| uplink.hold_down.as_secs()),
-            })
-            .collect();
-        let current = self.context.uplink_history.selected_uplink(&uplinks.key(), family);
+        let RoundContext { round, uplink_history, .. } = self.context;
+        let candidate = |name: &Arc<str>| UplinkCandidate {
+            standing: self.state(family, name),
+            since: uplink_history.observation(name, family).and_then(|seen| seen.since),
+            hold_down: round.detection.uplinks.get(name).map_or(0, |uplink| uplink.hold_down.as_secs()),
+        };
+        let candidates: Vec<UplinkCandidate> = names.iter().map(candidate).collect();
+        let current = uplink_history.selected_uplink(&uplinks.key(), family);
         let current = current.and_then(|current| names.iter().position(|name| **name == *current));
-        choose(&candidates, current, self.context.round.now)
+        choose(&candidates, current, round.now)
     }
 
     /// Saves which uplinks the record follows. Called after all of its detections.

@@ -8,12 +8,12 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::ObservedRecords;
 use dynflare_core::record::{Record, RrSet, RrSetKey};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 
 /// The existing records of the zone with the requested names and types.
 pub(super) enum ExistingRecords {
     /// By name, because each decision only depends on the records with one name.
-    Records(Result<BTreeMap<DomainName, Vec<Record>>, Fault>),
+    Records(Result<HashMap<DomainName, Vec<Record>>, Fault>),
     RrSets(BTreeMap<RrSetKey, Result<RrSet, Fault>>),
     /// The provider does not return records, so only the saved state is available.
     Unavailable,
@@ -23,12 +23,10 @@ impl ExistingRecords {
     /// The existing records with this name and type. `None` if the provider does not return records.
     pub(super) fn observed(&self, key: &RrSetKey) -> Option<Result<ObservedRecords<'_>, Fault>> {
         Some(match self {
-            Self::Records(records) => match records {
-                Ok(records) => {
-                    Ok(ObservedRecords::Records(records.get(&key.name).map_or(&[], Vec::as_slice)))
-                }
-                Err(fault) => Err(fault.clone()),
-            },
+            Self::Records(Ok(records)) => {
+                Ok(ObservedRecords::Records(records.get(&key.name).map_or(&[], Vec::as_slice)))
+            }
+            Self::Records(Err(fault)) => Err(fault.clone()),
             Self::RrSets(sets) => match sets.get(key) {
                 Some(set) => set.as_ref().map(ObservedRecords::RrSet).map_err(Fault::clone),
                 None => Err(Fault::new(FaultClass::Unexpected, "the record was not read")),

@@ -1,7 +1,7 @@
 //! Detects which addresses a name should have, without asking its provider.
 
-use super::detections::{detected_address, detected_networks};
-use super::{AddressInput, DetectionHistory, DetectionSetup, Interrupt, ManagedRecord};
+use super::detections::{detected_address, with_networks};
+use super::{AddressInput, DetectionHistory, DetectionSetup, ManagedRecord};
 use crate::detection::DetectionReport;
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::desired::{AgreedAddresses, DesiredRrSetOutcome, OwnerMark, RecordTemplate};
@@ -9,8 +9,6 @@ use dynflare_core::record::RrSetKey;
 use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::uplink::UplinkSelection;
 use std::net::IpAddr;
-use std::sync::Arc;
-use tokio::task::JoinSet;
 
 /// The addresses that a name should have.
 #[derive(Clone, Debug, Default)]
@@ -32,9 +30,7 @@ impl DetectionSetup {
         let Some(managed) = managed.or_else(|| with_public_address(key)) else {
             return ExpectedAddresses::default();
         };
-        let (running, tasks) = self.prepare([&managed].into_iter(), history, &Interrupt::default());
-        let _running: JoinSet<()> = tasks.into_iter().collect();
-        let reports: Vec<_> = running.wait_for_all().await.into_iter().map(Arc::unwrap_or_clone).collect();
+        let reports = self.detect(vec![&managed], history).await;
         let mut known: Vec<AgreedAddresses> = reports.iter().flat_map(agreed_addresses).collect();
         if known.is_empty() {
             // A record with a fixed address needs no detection.
@@ -52,11 +48,11 @@ impl DetectionSetup {
 
 /// The result of a detection, once for each address. It stands for both families, because the record only reads one.
 fn agreed_addresses(report: &DetectionReport) -> Vec<AgreedAddresses> {
-    let address = if report.is_absent() { DetectedAddress::NoAddress } else { detected_address(report) };
-    let mut agreed = AgreedAddresses::new(address.clone(), address);
-    for (length, network) in detected_networks(report).into_iter().filter(|_| !report.is_absent()) {
-        agreed = agreed.with_network(length, network);
-    }
+    let agreed = if report.is_absent() {
+        AgreedAddresses::new(DetectedAddress::NoAddress, DetectedAddress::NoAddress)
+    } else {
+        with_networks(AgreedAddresses::new(detected_address(report), detected_address(report)), report)
+    };
     let additional =
         report.additional_addresses().into_iter().map(|address| agreed.for_additional_address(address));
     additional.chain([agreed.clone()]).collect()

@@ -13,7 +13,7 @@ mod evidence;
 mod existing_records;
 mod expected_addresses;
 mod interrupt;
-mod isolated_tasks;
+mod isolation;
 mod managed_record;
 mod named_source;
 mod new_names;
@@ -46,14 +46,16 @@ use dynflare_provider::{Adapter, ProviderZone};
 use evidence::UplinkSelector;
 pub use expected_addresses::ExpectedAddresses;
 pub use interrupt::Interrupt;
-use isolated_tasks::IsolatedTasks;
+use isolation::isolate;
 pub use managed_record::{AddressInput, ManagedRecord};
+use parking_lot::MutexGuard;
 pub use results::LateResultSender;
-use results::{RecordGroupTasks, RecordResults};
+use results::RecordResults;
 pub use review::{DetectionHistory, LocalNetworkReader, ReviewSetup};
 use std::collections::BTreeMap;
-use std::sync::{Arc, MutexGuard};
-use zone_lookup::ZonePermits;
+use std::sync::Arc;
+use tokio::sync::Semaphore;
+use tokio::task::JoinSet;
 
 /// What a round does with the required changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -110,15 +112,19 @@ pub struct RoundOutcome {
     pub open_breakers: Vec<OpenBreaker>,
 }
 
+/// Events by the index of their record.
+type IndexedRecordEvents = BTreeMap<usize, RecordEvent>;
+
 /// The shared data of a running round.
 struct RoundContext {
     round: Round,
+    detections: RunningDetections,
     /// The results of earlier rounds for each uplink.
     uplink_history: UplinkHistory,
     /// The index of the first record with each account and name.
     first_records: BTreeMap<(String, DomainName), usize>,
     /// Limits how many zones of an account are updated at the same time.
-    zone_permits: ZonePermits,
+    zone_permits: BTreeMap<String, Semaphore>,
     /// How many searches for the correct zone of a record had no result.
     failed_zone_searches: tokio::sync::Mutex<usize>,
 }
@@ -127,6 +133,13 @@ impl RoundContext {
     /// Locks the state.
     fn state(&self) -> MutexGuard<'_, SavedState> {
         self.round.state.lock()
+    }
+
+    /// Changes the state, unless the round only shows its changes.
+    fn note(&self, change: impl FnOnce(&mut SavedState)) {
+        if self.round.mode.writes() {
+            change(&mut self.state());
+        }
     }
 
     /// Whether the provider need not be asked about a record unless its desired values change.
@@ -142,16 +155,12 @@ impl RoundContext {
     }
 
     /// Saves what the detections showed about uplinks and sources.
-    fn note_detections(
-        &self,
-        running: &RunningDetections,
-        detections: &[Arc<DetectionReport>],
-    ) -> Vec<OpenBreaker> {
+    fn note_detections(&self, detections: &[Arc<DetectionReport>]) -> Vec<OpenBreaker> {
         self.note_outages(detections);
         let mut opened = Vec::new();
         let mut state = self.state();
         for managed in &self.round.records {
-            UplinkSelector { context: self, detections: running, managed }.remember(&mut state);
+            UplinkSelector { context: self, managed }.remember(&mut state);
         }
         for report in detections {
             opened.extend(breakers::note(&mut state.tracks, report, self.round.now));
@@ -169,17 +178,15 @@ impl RoundContext {
         opened
     }
 
-    fn event(&self, index: usize, zone: Option<&ProviderZone>, outcome: RecordOutcome) -> RecordEvent {
+    fn event(&self, index: usize, zone: Option<&ProviderZone>, mut outcome: RecordOutcome) -> RecordEvent {
         let managed = &self.round.records[index];
-        let explain = |fault| {
-            let source = self.round.credential_sources.get(&managed.account);
-            with_credential_source(fault, source.map(String::as_str))
-        };
-        let outcome = match outcome {
-            RecordOutcome::Failed(fault, progress) => RecordOutcome::Failed(explain(fault), progress),
-            RecordOutcome::Unconfirmed(fault) => RecordOutcome::Unconfirmed(explain(fault)),
-            other => other,
-        };
+        // The hint for rejected credentials says where they are set.
+        if let RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) = &mut outcome
+            && fault.class == FaultClass::Denied
+            && let Some(source) = self.round.credential_sources.get(&managed.account)
+        {
+            fault.hint = Some(format!("{}; {source}", fault.hint.as_deref().unwrap_or(fault.class.remedy())));
+        }
         RecordEvent {
             zone: zone.map(|zone| zone.name.clone()).or_else(|| managed.zone.clone()),
             record_text: managed.text.clone(),
@@ -188,29 +195,44 @@ impl RoundContext {
         }
     }
 
-    fn failed_event(&self, index: usize, fault: Fault) -> (usize, RecordEvent) {
-        (index, self.event(index, None, RecordOutcome::Failed(fault, ApplyProgress::Nothing)))
+    /// The same outcome for several records.
+    fn events(&self, indices: &[usize], outcome: &RecordOutcome) -> IndexedRecordEvents {
+        indices.iter().map(|index| (*index, self.event(*index, None, outcome.clone()))).collect()
     }
 
-    /// The outcome of records whose task panicked. It is unknown what was already written.
-    fn aborted_events(&self, indices: &[usize], fault: &Fault) -> zone::IndexedRecordEvents {
-        let outcome = || match self.round.mode {
-            RoundMode::Apply => RecordOutcome::Unconfirmed(fault.clone()),
-            RoundMode::Plan => RecordOutcome::Failed(fault.clone(), ApplyProgress::Nothing),
+    /// The outcome of records whose update was interrupted. It is unknown what was already written.
+    fn aborted_events(&self, indices: &[usize], fault: Fault) -> IndexedRecordEvents {
+        let outcome = match self.round.mode {
+            RoundMode::Apply => RecordOutcome::Unconfirmed(fault),
+            RoundMode::Plan => RecordOutcome::Failed(fault, ApplyProgress::Nothing),
         };
-        indices.iter().map(|index| (*index, self.event(*index, None, outcome()))).collect()
+        self.events(indices, &outcome)
     }
-}
 
-/// Adds to the hint of rejected credentials where they are set. `source` is a sentence of the configuration.
-pub fn with_credential_source(fault: Fault, source: Option<&str>) -> Fault {
-    let Some(source) = source.filter(|_| fault.class == FaultClass::Denied) else { return fault };
-    let hint = format!("{}; {source}", fault.hint.as_deref().unwrap_or(fault.class.remedy()));
-    fault.with_hint(hint)
+    /// The groups with the indexes of their records, in the order in which they are updated.
+    fn groups(&self) -> Vec<(RecordGroup, Vec<usize>)> {
+        let records = &self.round.records;
+        let mut groups: BTreeMap<RecordGroup, Vec<usize>> = BTreeMap::new();
+        for (index, managed) in records.iter().enumerate() {
+            let (mut zone, mut zone_id) = (managed.zone.clone(), managed.zone_id.clone());
+            let mut account = managed.adapter_key();
+            if let Some(Adapter::Push(push)) = self.round.accounts.get(&account) {
+                // One call can contain names of several zones.
+                (zone, zone_id) = (None, None);
+                if push.limits().per_call != PushFamilyScope::OneFamily {
+                    // Both address families of a name need the same adapter, even if they use different
+                    // uplinks.
+                    account = records[self.first_records[&managed.account_and_name()]].adapter_key();
+                }
+            }
+            groups.entry(RecordGroup { account, zone, zone_id }).or_default().push(index);
+        }
+        self.oldest_first(groups)
+    }
 }
 
 /// Records that are processed together: those of one zone, or of an account whose zones must be looked up.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct RecordGroup {
     /// The key of the adapter.
     account: String,
@@ -237,68 +259,47 @@ impl Round {
     }
 
     /// Starts the detections, and a task for each group of records.
-    fn start(self) -> (Arc<RoundContext>, RecordGroupTasks, RunningDetections) {
-        let handle = self.state.clone();
-        let mut state = handle.lock();
-        if self.mode.writes() {
-            state.zones.prune(self.now);
-        }
+    fn start(self) -> (Arc<RoundContext>, JoinSet<IndexedRecordEvents>) {
         let mut first_records = BTreeMap::new();
         for (index, managed) in self.records.iter().enumerate() {
             first_records.entry(managed.account_and_name()).or_insert(index);
         }
-        let mut groups: BTreeMap<RecordGroup, Vec<usize>> = BTreeMap::new();
-        for (index, managed) in self.records.iter().enumerate() {
-            let (mut zone, mut zone_id) = (managed.zone.clone(), managed.zone_id.clone());
-            let mut account = managed.adapter_key();
-            if let Some(Adapter::Push(push)) = self.accounts.get(&account) {
-                // One call can contain names of several zones.
-                (zone, zone_id) = (None, None);
-                if push.limits().per_call != PushFamilyScope::OneFamily {
-                    // Both address families of a name need the same adapter, even if they use different
-                    // uplinks.
-                    account = self.records[first_records[&managed.account_and_name()]].adapter_key();
-                }
-            }
-            groups.entry(RecordGroup { account, zone, zone_id }).or_default().push(index);
-        }
-        let mut groups: Vec<(RecordGroup, Vec<usize>)> = groups.into_iter().collect();
-        groups.sort_by_cached_key(|(_, indices)| zone_lookup::oldest_write(&self.records, indices, &state));
-        let zone_permits = zone_lookup::zone_permits(&self.accounts);
-        let history = DetectionHistory::new(&self.records, &state);
+        let history = DetectionHistory::new(&self.records, &self.state.lock());
+        let uplink_history = self.state.lock().uplinks.clone();
         let (detections, detection_tasks) =
             self.detection.prepare(self.records.iter(), history, &self.interrupt);
-        let earlier = state.uplinks.clone();
-        drop(state);
         let context = Arc::new(RoundContext {
+            zone_permits: zone_lookup::zone_permits(&self.accounts),
             round: self,
-            uplink_history: earlier,
+            detections,
+            uplink_history,
             first_records,
-            zone_permits,
             failed_zone_searches: tokio::sync::Mutex::default(),
         });
+        context.note(|state| state.zones.prune(context.round.now));
+        let groups = context.groups();
         context.announce_zone_lookups(&groups);
-
-        let tasks = IsolatedTasks::start(groups.into_iter().map(|(group, indices)| {
-            let task = zone::update_group(Arc::clone(&context), group, indices.clone(), detections.clone());
-            (indices, task)
-        }));
+        let mut tasks = JoinSet::new();
+        for (group, indices) in groups {
+            let context = Arc::clone(&context);
+            tasks.spawn(async move {
+                let events = isolate(context.update_group(&group, &indices)).await;
+                events.unwrap_or_else(|fault| context.aborted_events(&indices, fault))
+            });
+        }
         // The providers come first, because updating a record needs more round trips than detecting the address.
         for task in detection_tasks {
             tokio::spawn(task);
         }
-        (context, tasks, detections)
+        (context, tasks)
     }
 
     /// Runs the round.
     pub async fn run(self) -> RoundOutcome {
-        let (context, tasks, running) = self.start();
-        let detections = running.wait_for_all().await;
-        let open_breakers = if context.round.mode.writes() {
-            context.note_detections(&running, &detections)
-        } else {
-            Vec::new()
-        };
+        let (context, tasks) = self.start();
+        let detections = context.detections.wait_for_all().await;
+        let open_breakers =
+            if context.round.mode.writes() { context.note_detections(&detections) } else { Vec::new() };
         let open = (0..context.round.records.len()).collect();
         let results = RecordResults { context, tasks, detections: detections.clone(), open };
         RoundOutcome { records: results.collect().await, detections, open_breakers }

@@ -4,8 +4,8 @@
 //! the zone delegates the name, its name servers never return the record. They are only asked for a short time, and
 //! those that this machine reaches may not be the public ones, so this is just a note.
 
-use super::dns_check::{LIMIT, MAX_LOOKUPS};
-use super::isolated_tasks;
+use super::dns_check::{LIMIT, answers, run_lookups};
+use super::isolation::run_all;
 use super::reconcile::ZoneReconciler;
 use dynflare_core::decision::UpdateDecision;
 use dynflare_core::name::DomainName;
@@ -13,9 +13,7 @@ use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RrSetReplacement
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_provider::Adapter;
 use std::collections::BTreeMap;
-use std::sync::Arc;
-use tokio::sync::Semaphore;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::Instant;
 
 /// What prevents new names from having records, or makes these ineffective.
 #[derive(Default)]
@@ -49,45 +47,25 @@ fn new_key(decision: &UpdateDecision) -> Option<&RrSetKey> {
     is_new.then_some(&expect.key)
 }
 
-/// The names that get their first record by these decisions, each with one of its types. One query for each name is
-/// sufficient.
-pub(super) fn new_names<'d>(
-    decisions: impl Iterator<Item = &'d UpdateDecision>,
-) -> BTreeMap<DomainName, RrSetKey> {
-    decisions.filter_map(new_key).map(|key| (key.name.clone(), key.clone())).collect()
-}
-
 impl ZoneReconciler<'_> {
-    /// Examines names that get their first record.
-    pub(super) async fn examine(&self, names: BTreeMap<DomainName, RrSetKey>) -> NewNames {
-        let (Adapter::RrSets(adapter), Some(zone)) = (self.context.adapter(self.adapter), self.zone) else {
+    /// Examines the names that get their first record by these decisions.
+    pub(super) async fn examine(&self, decisions: Vec<&UpdateDecision>) -> NewNames {
+        let (Adapter::RrSets(adapter), Some(zone)) = (self.adapter, self.zone) else {
             return NewNames::default();
         };
-        if names.is_empty() {
-            return NewNames::default();
-        }
+        // One query for each name is sufficient.
+        let names: BTreeMap<&DomainName, &RrSetKey> =
+            decisions.into_iter().filter_map(new_key).map(|key| (&key.name, key)).collect();
         let name_servers = self.context.round.name_servers.as_ref().filter(|_| adapter.has_public_zones());
-        let (permits, deadline) = (Arc::new(Semaphore::new(MAX_LOOKUPS)), Instant::now() + LIMIT);
+        let deadline = Instant::now() + LIMIT;
         let (mut aliases, mut delegations) = (Vec::new(), Vec::new());
         for (name, key) in names {
-            if let Some(name_servers) = name_servers.filter(|_| name != zone.name) {
-                let (name_servers, permits) = (name_servers.clone(), Arc::clone(&permits));
-                let zone = zone.name.clone();
-                let lookup = async move {
-                    let _permit = timeout_at(deadline, permits.acquire()).await.ok()?;
-                    name_servers.find_delegation(&zone, &key, deadline).await
-                };
-                delegations.push((name.clone(), lookup));
+            if let Some(name_servers) = name_servers.filter(|_| *name != zone.name) {
+                delegations.push((name.clone(), name_servers.find_delegation(&zone.name, key, deadline)));
             }
-            let (adapter, zone, asked) = (Arc::clone(adapter), zone.clone(), name.clone());
-            aliases.push((name, async move { adapter.find_alias(&zone, &asked).await }));
+            aliases.push((name.clone(), async move { adapter.find_alias(zone, name).await }));
         }
-        let (aliases, delegations) =
-            tokio::join!(isolated_tasks::run_all(aliases), isolated_tasks::run_all(delegations));
-        NewNames { aliases: answers(aliases), delegations: answers(delegations) }
+        let (aliases, delegations) = tokio::join!(run_all(aliases), run_lookups(delegations, deadline));
+        NewNames { aliases: answers(aliases), delegations }
     }
-}
-
-fn answers<T, F>(results: Vec<(DomainName, Result<Option<T>, F>)>) -> BTreeMap<DomainName, T> {
-    results.into_iter().filter_map(|(name, result)| Some((name, result.ok()??))).collect()
 }

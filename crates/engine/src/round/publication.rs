@@ -3,7 +3,7 @@
 //! Their APIs show a change before that, and do not show whether it is published. So the saved state treats a write as
 //! unfinished until the zone is published, and a later round repeats the publication if it failed or was interrupted.
 
-use super::isolated_tasks;
+use super::isolation::isolate;
 use super::reconcile::{MAX_ATTEMPTS, ZoneReconciler};
 use super::write_permit::while_permitted;
 use dynflare_core::decision::KeptRecords;
@@ -17,9 +17,7 @@ use std::sync::Arc;
 impl ZoneReconciler<'_> {
     /// The adapter and the zone, if changes must be published.
     pub(super) fn publisher(&self) -> Option<(&Arc<dyn RrSetAdapter>, &ProviderZone)> {
-        let (Adapter::RrSets(adapter), Some(zone)) = (self.context.adapter(self.adapter), self.zone) else {
-            return None;
-        };
+        let (Adapter::RrSets(adapter), Some(zone)) = (self.adapter, self.zone) else { return None };
         adapter.needs_publication(zone).then_some((adapter, zone))
     }
 
@@ -45,19 +43,17 @@ impl ZoneReconciler<'_> {
     /// repeated, which does no harm.
     pub(super) async fn publish(&self) -> Result<(), Fault> {
         let Some((adapter, zone)) = self.publisher() else { return Ok(()) };
-        let (adapter, zone) = (Arc::clone(adapter), zone.clone());
         let work = async move {
             for _ in 1..MAX_ATTEMPTS {
-                match adapter.publish(&zone).await {
+                match adapter.publish(zone).await {
                     Err(fault) if fault.class.policy().relist => {}
                     result => return result,
                 }
             }
-            adapter.publish(&zone).await
+            adapter.publish(zone).await
         };
-        let work = while_permitted(self.context.round.state.clone(), work);
-        let result = isolated_tasks::run_one(work).await.and_then(identity).and_then(identity);
-        result.map_err(|fault| Fault {
+        let result = isolate(while_permitted(&self.context.round.state, work)).await;
+        result.and_then(identity).and_then(identity).map_err(|fault| Fault {
             what: format!("the record is saved, but publishing the zone failed: {}", fault.what),
             ..fault
         })

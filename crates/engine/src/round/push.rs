@@ -6,12 +6,10 @@
 
 mod suspensions;
 
+use super::IndexedRecordEvents;
 use super::existing_records::ExistingRecords;
-use super::isolated_tasks;
 use super::reconcile::{RecordTarget, ZoneReconciler};
-use super::write_permit::while_permitted;
-use super::zone::IndexedRecordEvents;
-use crate::event::{ApplyProgress, KnowledgeOrigin, RecordEvent, RecordOutcome};
+use crate::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
 use dynflare_core::address::Family;
 use dynflare_core::decision::UpdateDecision;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -24,7 +22,6 @@ use dynflare_provider::push::{
     PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError,
 };
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::time::Duration;
 
 /// A record whose update is being sent.
@@ -39,8 +36,9 @@ struct PendingPush {
 }
 
 impl ZoneReconciler<'_> {
-    fn push(&self) -> &Arc<dyn PushAdapter> {
-        self.context.push_adapter(self.adapter).expect("invariant: the provider does not return records")
+    fn push(&self) -> &dyn PushAdapter {
+        let Adapter::Push(adapter) = self.adapter else { unreachable!("the provider returns no records") };
+        &**adapter
     }
 
     /// Updates records whose values are known.
@@ -52,30 +50,30 @@ impl ZoneReconciler<'_> {
         self.lift_suspensions();
         let mut events = IndexedRecordEvents::new();
         let mut pushes: Vec<PendingPush> = Vec::new();
-        let decided: Vec<(RecordTarget, UpdateDecision)> = targets
-            .into_iter()
-            .map(|target| {
-                let decision = self.decide(&ExistingRecords::Unavailable, &target, None);
-                (target, decision.expect("invariant: nothing is read from these providers"))
-            })
-            .collect();
-        // A record that a safety check blocks keeps its previous value, which is included in the call for the
-        // other family.
-        let (blocked, others): (Vec<_>, Vec<_>) =
-            decided.iter().partition(|(_, decision)| matches!(decision, UpdateDecision::Block(_)));
-        let blocked: BTreeSet<RrSetKey> =
-            blocked.into_iter().map(|(target, _)| target.desired.key.clone()).collect();
-        let is_there = |key: &&RrSetKey| self.state().published(&self.account_rrset_key(key)).is_some();
-        // A record that is deleted later is not included either.
-        let others =
-            others.into_iter().filter(|(_, decision)| !matches!(decision, UpdateDecision::DeleteLater(_)));
-        let others = others.map(|(target, _)| &target.desired.key);
-        let together: BTreeSet<RrSetKey> = others.chain(blocked.iter().filter(is_there)).cloned().collect();
+        // The records that are included in the call for their name.
+        let (mut together, mut blocked) = (BTreeSet::new(), BTreeSet::new());
+        let mut decided = Vec::new();
+        for target in targets {
+            let decision = self.decide(&ExistingRecords::Unavailable, &target, None);
+            let decision = decision.expect("invariant: nothing is read from these providers");
+            let key = &target.desired.key;
+            let is_included = match decision {
+                // A record that a safety check blocks keeps its previous value, if it has one.
+                UpdateDecision::Block(_) => {
+                    blocked.insert(key.clone());
+                    self.state().published(&self.account_rrset_key(key)).is_some()
+                }
+                UpdateDecision::DeleteLater(_) => false,
+                UpdateDecision::Keep(_) | UpdateDecision::Change(_) | UpdateDecision::Refuse(_) => true,
+            };
+            together.extend(is_included.then(|| key.clone()));
+            decided.push((target, decision));
+        }
         for (target, decision) in decided {
             let index = target.index;
             match self.prepare_push(target, decision, (&together, undecided)) {
                 Ok(push) => pushes.push(push),
-                Err(event) => events.push((index, *event)),
+                Err(event) => drop(events.insert(index, *event)),
             }
         }
         if pushes.is_empty() {
@@ -90,7 +88,7 @@ impl ZoneReconciler<'_> {
         self.context.round.state.save().await;
         let results = self.send(&pushes, &blocked).await;
         for (push, result) in pushes.into_iter().zip(results) {
-            events.push((push.index, self.pushed(push, result)));
+            events.insert(push.index, self.pushed(push, result));
         }
         self.context.round.state.save_results().await;
         events
@@ -104,42 +102,32 @@ impl ZoneReconciler<'_> {
         (together, undecided): (&BTreeSet<RrSetKey>, &BTreeSet<RrSetKey>),
     ) -> Result<PendingPush, Box<RecordEvent>> {
         let index = target.index;
-        let to_event = |outcome| Box::new(self.event(index, outcome));
         let UpdateDecision::Change(mut planned) = decision else {
-            let mut event = self.event_without_write(target, decision);
-            if matches!(event.outcome, RecordOutcome::Unchanged(_)) {
-                event.knowledge_origin = KnowledgeOrigin::EarlierRound;
-            }
-            return Err(Box::new(event));
+            let event = self.event_without_write(target, decision);
+            let is_unchanged = matches!(event.outcome, RecordOutcome::Unchanged(_));
+            return Err(Box::new(if is_unchanged { from_saved_state(event) } else { event }));
         };
         let Steps::Push(step) = planned.steps.clone() else { unreachable!("planned as a push") };
-        let failed = |fault| to_event(RecordOutcome::Failed(fault, ApplyProgress::Nothing));
         if let Some(fault) = self.suspension_fault(&step.key.name) {
-            let mut event = failed(fault);
-            event.knowledge_origin = KnowledgeOrigin::EarlierRound;
-            return Err(event);
+            return Err(Box::new(from_saved_state(self.failed_event(index, fault))));
         }
         if let Some((family, other)) =
             self.replaces_unknown_values(&step).filter(|(_, key)| !together.contains(key))
         {
             if undecided.contains(&other) {
-                return Err(to_event(RecordOutcome::NotAgreed(family)));
+                return Err(Box::new(self.event(index, RecordOutcome::NotAgreed(family))));
             }
             planned.notes.push(PlanNote::Replaces(family));
         }
         if !self.context.round.mode.writes() {
-            let mut event = to_event(RecordOutcome::Pending(planned.steps, planned.effect));
-            event.notes = planned.notes;
-            return Err(event);
+            return Err(Box::new(self.event_without_write(target, UpdateDecision::Change(planned))));
         }
         match self.cooldown_fault(&step.key) {
             Some(_) if step.reason.can_wait() => {
-                let mut event = to_event(RecordOutcome::Unchanged(step.values));
-                event.knowledge_origin = KnowledgeOrigin::EarlierRound;
-                event.notes = planned.notes;
-                Err(event)
+                let event = from_saved_state(self.event(index, RecordOutcome::Unchanged(step.values)));
+                Err(Box::new(RecordEvent { notes: planned.notes, ..event }))
             }
-            Some(fault) => Err(failed(fault)),
+            Some(fault) => Err(Box::new(self.failed_event(index, fault))),
             None => Ok(PendingPush { index, planned, step, previous: None, refused_since: None }),
         }
     }
@@ -180,32 +168,25 @@ impl ZoneReconciler<'_> {
             };
             known.map(<[String]>::to_vec)
         };
-        let steps: Vec<PushUpdate> = pushes
-            .iter()
-            .map(|push| PushUpdate {
-                zone: self.context.round.records[push.index].zone.clone(),
-                key: push.step.key.clone(),
-                values: push.step.values.clone(),
-                other_family_values: other_family(&push.step.key)
-                    .and_then(|(_, key)| other_values(&key))
-                    .unwrap_or_default(),
-            })
-            .collect();
-        let adapter = Arc::clone(self.push());
-        let work = async move { adapter.push(&steps).await };
-        let work = while_permitted(self.context.round.state.clone(), work);
-        let all = |error: PushUpdateError| pushes.iter().map(|_| Err(error.clone())).collect();
-        let results = match isolated_tasks::run_one(work).await {
-            Ok(Ok(results)) => results,
-            Ok(Err(fault)) if fault.class == FaultClass::Unconfirmed => {
-                all(PushUpdateError::retryable(fault))
+        let update = |PendingPush { index, step, .. }: &PendingPush| PushUpdate {
+            zone: self.context.round.records[*index].zone.clone(),
+            key: step.key.clone(),
+            values: step.values.clone(),
+            other_family_values: other_family(&step.key)
+                .and_then(|(_, key)| other_values(&key))
+                .unwrap_or_default(),
+        };
+        let updates: Vec<PushUpdate> = pushes.iter().map(update).collect();
+        let (mut results, rest) = match self.write(async { self.push().push(&updates).await }).await {
+            Ok(results) => (results, PushUpdateError::unconfirmed("the result of this change is unknown")),
+            Err(fault) if fault.class == FaultClass::Unconfirmed => {
+                (Vec::new(), PushUpdateError::retryable(fault))
             }
             // The permission had ended before the first request.
-            Ok(Err(fault)) => all(PushUpdateError::unsent(fault)),
-            Err(fault) => all(PushUpdateError::retryable(Fault { class: FaultClass::Unconfirmed, ..fault })),
+            Err(fault) => (Vec::new(), PushUpdateError::unsent(fault)),
         };
-        let rest = || Err(PushUpdateError::unconfirmed("the result of this change is unknown"));
-        results.into_iter().chain(std::iter::repeat_with(rest)).take(pushes.len()).collect()
+        results.resize(pushes.len(), Err(rest));
+        results
     }
 
     /// Processes the response to an update.
@@ -214,24 +195,21 @@ impl ZoneReconciler<'_> {
         let (record_key, now) = (self.account_rrset_key(&step.key), self.context.round.now);
         let salt = self.context.round.detection.seed;
         let seal = SettingsFingerprint { salt, mark: self.settings_digest(salt, None) };
-        let mut event = match result {
-            Ok(PushOutcome::Unchanged) if !step.is_refresh() => {
+        let event = match result {
+            Ok(outcome) => {
+                let is_changed = outcome == PushOutcome::Updated || step.is_refresh();
                 let mut state = self.state();
                 state.note_accepted_push(&record_key, &step.values, now, seal);
                 state.note_push_reason(&record_key, &step.reason, now);
-                // The provider has accepted the same update from a run that was interrupted.
-                if earlier.is_some_and(|earlier| earlier.outcome == PushCertainty::No) {
+                // The provider may have accepted the same update from a run that was interrupted.
+                if is_changed || earlier.is_some_and(|earlier| earlier.outcome == PushCertainty::No) {
                     state.note_change(&record_key, &planned.effect, now);
                 }
-                drop(state);
-                self.event(index, RecordOutcome::Unchanged(step.values))
-            }
-            Ok(PushOutcome::Updated | PushOutcome::Unchanged) => {
-                let mut state = self.state();
-                state.note_accepted_push(&record_key, &step.values, now, seal);
-                state.note_push_reason(&record_key, &step.reason, now);
-                state.note_change(&record_key, &planned.effect, now);
-                self.event(index, RecordOutcome::Changed(planned.steps, planned.effect))
+                if is_changed {
+                    self.event(index, RecordOutcome::Changed(planned.steps, planned.effect))
+                } else {
+                    self.event(index, RecordOutcome::Unchanged(step.values))
+                }
             }
             Err(error) => {
                 let open = error.may_have_been_taken();
@@ -242,16 +220,13 @@ impl ZoneReconciler<'_> {
                 }
                 let fault = self.note_refusal(index, &step.key.name, error, refused_since);
                 if open {
-                    let mut event = self.event(index, RecordOutcome::Unconfirmed(fault));
-                    event.knowledge_origin = KnowledgeOrigin::EarlierRound;
-                    event
+                    from_saved_state(self.event(index, RecordOutcome::Unconfirmed(fault)))
                 } else {
-                    self.event(index, RecordOutcome::Failed(fault, ApplyProgress::Nothing))
+                    self.failed_event(index, fault)
                 }
             }
         };
-        event.notes = planned.notes;
-        event
+        RecordEvent { notes: planned.notes, ..event }
     }
 
     /// A fingerprint of the account's settings. For a single name, it includes the zone of the record.
@@ -285,6 +260,11 @@ impl ZoneReconciler<'_> {
     }
 }
 
+/// Marks an event as not based on an answer of the provider.
+fn from_saved_state(event: RecordEvent) -> RecordEvent {
+    RecordEvent { knowledge_origin: KnowledgeOrigin::EarlierRound, ..event }
+}
+
 /// The same name in the other address family.
 fn other_family(key: &RrSetKey) -> Option<(Family, RrSetKey)> {
     let other = match key.rtype.family()? {
@@ -295,16 +275,9 @@ fn other_family(key: &RrSetKey) -> Option<(Family, RrSetKey)> {
 }
 
 impl super::RoundContext {
-    /// The adapter of an account, if its provider does not return records.
-    pub(super) fn push_adapter(&self, key: &str) -> Option<&Arc<dyn PushAdapter>> {
-        match self.adapter(key) {
-            Adapter::Push(push) => Some(push),
-            Adapter::Records(_) | Adapter::RrSets(_) => None,
-        }
-    }
-
+    /// The limits of an account, if its provider does not return records.
     pub(super) fn push_limits(&self, key: &str) -> Option<PushLimits> {
-        self.push_adapter(key).map(|push| push.limits())
+        if let Adapter::Push(adapter) = self.adapter(key) { Some(adapter.limits()) } else { None }
     }
 
     /// Whether unchanged values must be written again, as configured by the user or required by the provider.

@@ -5,38 +5,35 @@
 //! more, and after that in a later round. A change only counts as made when the zone is published.
 
 use super::existing_records::ExistingRecords;
-use super::isolated_tasks;
-use super::new_names::new_names;
+use super::isolation::{isolate, read_all, run_all};
 use super::write_permit::while_permitted;
-use super::zone::IndexedRecordEvents;
-use super::{AddressInput, Round, RoundContext, named_source};
+use super::{AddressInput, IndexedRecordEvents, Round, RoundContext, named_source};
 use crate::event::{ApplyProgress, RecordEvent, RecordOutcome, changed_attributes};
 use dynflare_core::address::Family;
 use dynflare_core::decision::{self, DecisionInput, RemovalCause, UpdateDecision};
 use dynflare_core::desired::{DesiredRrSet, DriftPolicy, TakeoverPolicy};
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::name::DomainName;
-use dynflare_core::plan::{KnownValues, ObservedRecords, PlannedChange, RecordChange, RrSetReplacement};
+use dynflare_core::plan::{KnownValues, ObservedRecords, PlannedChange, RrSetReplacement, Steps};
 use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSet, RrSetKey};
 use dynflare_core::record_policy::{CleanupPolicy, GraceState, RecordPolicy};
 use dynflare_core::safety::{self, SafetyLimits};
 use dynflare_core::saved_state::{PastChange, SavedState};
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_provider::{Adapter, ProviderZone, RecordFilter, RrSetAdapter};
+use itertools::Itertools;
+use parking_lot::MutexGuard;
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::identity;
-use std::sync::{Arc, MutexGuard};
 
 /// The maximum number of attempts per round for a record with unclear results.
 pub(super) const MAX_ATTEMPTS: usize = 2;
 
 /// The zone and its context.
 pub(super) struct ZoneReconciler<'a> {
-    pub(super) context: &'a Arc<RoundContext>,
+    pub(super) context: &'a RoundContext,
     /// The account name in the saved state.
     pub(super) account: &'a str,
-    /// The key of its adapter.
-    pub(super) adapter: &'a str,
+    pub(super) adapter: &'a Adapter,
     /// `None` if the provider only knows names, not zones.
     pub(super) zone: Option<&'a ProviderZone>,
     /// What the name servers return for records of a write-only provider, as far as they were asked.
@@ -98,6 +95,11 @@ impl ZoneReconciler<'_> {
         self.context.event(index, self.zone, outcome)
     }
 
+    /// The event of a record whose update has failed without changing anything.
+    pub(super) fn failed_event(&self, index: usize, fault: Fault) -> RecordEvent {
+        self.event(index, RecordOutcome::Failed(fault, ApplyProgress::Nothing))
+    }
+
     /// Lists the existing records with these names and types.
     pub(super) async fn list(&self, indices: &[usize]) -> ExistingRecords {
         let keys = |index: &usize| {
@@ -130,33 +132,28 @@ impl ZoneReconciler<'_> {
     }
 
     pub(super) async fn read(&self, keys: Vec<RrSetKey>) -> ExistingRecords {
-        match self.context.adapter(self.adapter) {
+        match self.adapter {
             Adapter::Records(adapter) => {
-                let (adapter, zone) = (Arc::clone(adapter), self.required_zone());
-                let work = async move { adapter.list_records(&zone, RecordFilter::Keys(&keys)).await };
-                let listed = isolated_tasks::run_one(work).await.and_then(identity);
-                ExistingRecords::Records(listed.map(|records| {
-                    let mut by_name: BTreeMap<DomainName, Vec<Record>> = BTreeMap::new();
-                    for record in records {
-                        by_name.entry(record.key.name.clone()).or_default().push(record);
-                    }
-                    by_name
-                }))
+                let listed =
+                    isolate(adapter.list_records(self.required_zone(), RecordFilter::Keys(&keys))).await;
+                let by_name = |records: Vec<Record>| {
+                    records.into_iter().into_group_map_by(|record| record.key.name.clone())
+                };
+                ExistingRecords::Records(listed.and_then(identity).map(by_name))
             }
             Adapter::RrSets(adapter) => {
-                let pieces = keys.into_iter().map(|key| {
-                    let (adapter, zone) = (Arc::clone(adapter), self.required_zone());
-                    let requested = key.clone();
-                    (key, async move { adapter.get(&zone, &requested).await })
-                });
-                ExistingRecords::RrSets(isolated_tasks::read_all(pieces).await.into_iter().collect())
+                let read = |key: RrSetKey| {
+                    (key.clone(), async move { adapter.get(self.required_zone(), &key).await })
+                };
+                let sets = read_all(keys.into_iter().map(read).collect()).await;
+                ExistingRecords::RrSets(sets.into_iter().collect())
             }
             Adapter::Push(_) => ExistingRecords::Unavailable,
         }
     }
 
-    fn required_zone(&self) -> ProviderZone {
-        self.zone.expect("invariant: these providers require a zone").clone()
+    fn required_zone(&self) -> &ProviderZone {
+        self.zone.expect("invariant: these providers require a zone")
     }
 
     /// Updates records whose values are known. The values of the `undecided` ones are currently unknown.
@@ -204,8 +201,8 @@ impl ZoneReconciler<'_> {
         let mut decided: Vec<_> = todo.into_iter().map(decide).collect();
         let decisions = decided.iter_mut().map(|(pending, decision)| (&pending.target, decision)).collect();
         self.check_services(listing, decisions).await;
-        let new_names = new_names(decided.iter().filter_map(|(_, decision)| decision.as_ref().ok()));
-        let new_names = self.examine(new_names).await;
+        let decisions = decided.iter().filter_map(|(_, decision)| decision.as_ref().ok());
+        let new_names = self.examine(decisions.collect()).await;
         for (pending, decision) in decided {
             match decision.map(|decision| new_names.reconsider(decision)) {
                 Ok(UpdateDecision::Change(change)) if self.context.round.mode.writes() => {
@@ -245,7 +242,7 @@ impl ZoneReconciler<'_> {
                     } else {
                         ApplyProgress::Nothing
                     };
-                    results.events.push((index, self.event(index, RecordOutcome::Failed(fault, progress))));
+                    results.events.insert(index, self.event(index, RecordOutcome::Failed(fault, progress)));
                 }
             }
         }
@@ -262,7 +259,6 @@ impl ZoneReconciler<'_> {
             return results.open;
         }
         let publication = self.publish().await;
-        events.reserve(results.written.len());
         for (target, change) in results.written {
             let event = match &publication {
                 Ok(()) => self.changed_event(&target, change),
@@ -272,7 +268,7 @@ impl ZoneReconciler<'_> {
                     self.event(target.index, RecordOutcome::Failed(fault.clone(), ApplyProgress::Partial))
                 }
             };
-            events.push((target.index, event));
+            events.insert(target.index, event);
         }
         self.context.round.state.save_results().await;
         results.open
@@ -320,7 +316,7 @@ impl ZoneReconciler<'_> {
                 ) => {
                     results
                         .events
-                        .push((index, self.event(index, RecordOutcome::Unconfirmed(fault.clone()))));
+                        .insert(index, self.event(index, RecordOutcome::Unconfirmed(fault.clone())));
                 }
                 (decision, _) => self.note_read(pending, decision, &mut results),
             }
@@ -354,9 +350,9 @@ impl ZoneReconciler<'_> {
             },
             (Ok(decision), _) => self.event_without_write(target, decision),
             (Err(_), Some((_, fault))) => self.event(index, RecordOutcome::Unconfirmed(fault)),
-            (Err(fault), None) => self.event(index, RecordOutcome::Failed(fault, ApplyProgress::Nothing)),
+            (Err(fault), None) => self.failed_event(index, fault),
         };
-        results.events.push((index, event));
+        results.events.insert(index, event);
     }
 
     /// The event of a record that is not written now.
@@ -489,78 +485,56 @@ impl ZoneReconciler<'_> {
         }
     }
 
-    async fn apply(&self, planned: &[PlannedRecord]) -> Vec<ApplyOutcome> {
-        match self.context.adapter(self.adapter) {
-            Adapter::Records(adapter) => {
-                let changes: Vec<&[RecordChange]> =
-                    planned.iter().map(|planned| planned.change.steps.changes()).collect();
-                let flat = changes.concat();
-                if flat.is_empty() {
-                    return Vec::new();
-                }
-                let (adapter, zone) = (Arc::clone(adapter), self.required_zone());
-                let work = async move { adapter.apply(&zone, &flat).await };
-                let work = while_permitted(self.context.round.state.clone(), work);
-                let (reported, rest) = match isolated_tasks::run_one(work).await {
-                    Ok(Ok(reported)) => (reported, missing_result()),
-                    Ok(Err(fault)) => (Vec::new(), fault),
-                    Err(fault) => (Vec::new(), unconfirmed(fault)),
-                };
-                let mut results = reported.into_iter().chain(std::iter::repeat_with(|| Err(rest.clone())));
-                changes.iter().map(|changes| ApplyOutcome::of(results.by_ref().take(changes.len()))).collect()
-            }
-            Adapter::RrSets(adapter) => {
-                if let Some(results) = self.apply_together(adapter, planned).await {
-                    return results;
-                }
-                let pieces = planned.iter().enumerate().map(|(position, planned)| {
-                    let step: Option<RrSetReplacement> = planned.change.steps.replace().cloned();
-                    let (adapter, zone) = (Arc::clone(adapter), self.required_zone());
-                    let work = async move {
-                        match &step {
-                            Some(step) => adapter.replace(&zone, step).await,
-                            None => Ok(()),
-                        }
-                    };
-                    (position, while_permitted(self.context.round.state.clone(), work))
-                });
-                let mut results = isolated_tasks::run_all(pieces).await;
-                results.sort_by_key(|(position, _)| *position);
-                let result = |result: Result<Result<_, Fault>, Fault>| {
-                    result.map_err(unconfirmed).and_then(identity).and_then(identity)
-                };
-                results.into_iter().map(|(_, one)| ApplyOutcome::of(std::iter::once(result(one)))).collect()
-            }
-            Adapter::Push(_) => unreachable!("pushed, not applied"),
-        }
+    /// Sends a write as long as it is permitted. After a panic, its result is unknown and the records must be listed
+    /// again.
+    pub(super) async fn write<T>(&self, request: impl Future<Output = T>) -> Result<T, Fault> {
+        let result = isolate(while_permitted(&self.context.round.state, request)).await;
+        result.map_err(|fault| Fault { class: FaultClass::Unconfirmed, ..fault })?
     }
 
-    /// Applies all changes in one call, if the provider supports that.
-    async fn apply_together(
-        &self,
-        adapter: &Arc<dyn RrSetAdapter>,
-        planned: &[PlannedRecord],
-    ) -> Option<Vec<ApplyOutcome>> {
-        let steps: Vec<RrSetReplacement> =
-            planned.iter().filter_map(|planned| planned.change.steps.replace().cloned()).collect();
-        if steps.is_empty() {
-            return None;
+    async fn apply(&self, planned: &[PlannedRecord]) -> Vec<ApplyOutcome> {
+        if planned.is_empty() {
+            return Vec::new();
         }
-        let (adapter, zone) = (Arc::clone(adapter), self.required_zone());
-        let work = async move {
-            match adapter.replace_all(&zone, &steps) {
-                Some(reported) => Some(reported.await),
-                None => None,
+        let steps: Vec<&Steps> = planned.iter().map(|planned| &planned.change.steps).collect();
+        let reported = match self.adapter {
+            Adapter::Records(adapter) => {
+                let changes: Vec<_> = steps.iter().flat_map(|steps| steps.changes()).cloned().collect();
+                self.write(adapter.apply(self.required_zone(), &changes)).await
             }
+            Adapter::RrSets(adapter) => {
+                let replacements: Vec<_> =
+                    steps.iter().filter_map(|steps| steps.replace()).cloned().collect();
+                self.replace(&**adapter, &replacements).await
+            }
+            Adapter::Push(_) => unreachable!("pushed, not applied"),
         };
-        let work = while_permitted(self.context.round.state.clone(), work);
-        let (reported, rest) = match isolated_tasks::run_one(work).await {
-            Ok(Ok(reported)) => (reported?, missing_result()),
-            Ok(Err(fault)) => (Vec::new(), fault),
-            Err(fault) => (Vec::new(), unconfirmed(fault)),
+        // The adapter's response may not mention every change.
+        let unknown = Fault::new(FaultClass::Unconfirmed, "the result of this change is unknown");
+        let (reported, rest) = match reported {
+            Ok(reported) => (reported, unknown),
+            Err(fault) => (Vec::new(), fault),
         };
-        let results = reported.into_iter().chain(std::iter::repeat_with(|| Err(rest.clone())));
-        Some(results.take(planned.len()).map(|result| ApplyOutcome::of(std::iter::once(result))).collect())
+        let mut results = reported.into_iter().chain(std::iter::repeat(Err(rest)));
+        // A whole set is one change.
+        let count = |steps: &Steps| if let Steps::Records(changes) = steps { changes.len() } else { 1 };
+        steps.iter().map(|steps| ApplyOutcome::of(results.by_ref().take(count(steps)))).collect()
+    }
+
+    /// Replaces whole sets, in one call if the provider supports that. Returns the results in the same order.
+    async fn replace(
+        &self,
+        adapter: &dyn RrSetAdapter,
+        steps: &[RrSetReplacement],
+    ) -> Result<Vec<Result<(), Fault>>, Fault> {
+        let zone = self.required_zone();
+        if let Some(results) = self.write(async { Some(adapter.replace_all(zone, steps)?.await) }).await? {
+            return Ok(results);
+        }
+        let replace = |step| async move { self.write(adapter.replace(zone, step)).await? };
+        let mut results = run_all(steps.iter().map(replace).enumerate().collect()).await;
+        results.sort_by_key(|(position, _)| *position);
+        Ok(results.into_iter().map(|(_, result)| result?).collect())
     }
 
     /// The event of a record whose changes were made.
@@ -575,8 +549,9 @@ impl ZoneReconciler<'_> {
 
     /// Saves the options of a record that has values, so that later changes of them are applied.
     fn note_options(&self, RecordTarget { index, desired, .. }: &RecordTarget) {
-        if self.context.round.mode.writes() && !desired.values.is_empty() && !self.is_requested(*index) {
-            self.state().note_options(&self.account_rrset_key(&desired.key), &desired.attributes);
+        if !desired.values.is_empty() && !self.is_requested(*index) {
+            let record_key = self.account_rrset_key(&desired.key);
+            self.context.note(|state| state.note_options(&record_key, &desired.attributes));
         }
     }
 
@@ -590,9 +565,8 @@ impl ZoneReconciler<'_> {
                 && state.managed_values(&record_key) == known.managed
         };
         if !is_saved {
-            if self.context.round.mode.writes() {
-                self.state().note_found_change(&record_key, &known.managed, self.context.round.now);
-            }
+            self.context
+                .note(|state| state.note_found_change(&record_key, &known.managed, self.context.round.now));
             self.note_known(key, known);
         }
     }
@@ -600,10 +574,8 @@ impl ZoneReconciler<'_> {
     /// Saves the managed values.
     fn note_known(&self, key: &RrSetKey, known: &KnownValues) {
         let record_key = self.account_rrset_key(key);
-        let mut state = self.state();
-        let nothing = known.managed.is_empty() && state.managed_values(&record_key).is_empty();
-        if !nothing && self.context.round.mode.writes() {
-            state.note_known(&record_key, known, self.context.round.now);
+        if !known.managed.is_empty() || !self.state().managed_values(&record_key).is_empty() {
+            self.context.note(|state| state.note_known(&record_key, known, self.context.round.now));
         }
     }
 }
@@ -627,14 +599,4 @@ impl ApplyOutcome {
             None => Self::Done,
         }
     }
-}
-
-/// After a panic during a write, its result is unknown and the records must be listed again.
-fn unconfirmed(fault: Fault) -> Fault {
-    Fault { class: FaultClass::Unconfirmed, ..fault }
-}
-
-/// The fault for a change that the adapter's response does not mention.
-fn missing_result() -> Fault {
-    Fault::new(FaultClass::Unconfirmed, "the result of this change is unknown")
 }

@@ -1,9 +1,7 @@
 //! Delivers the outcomes of the records as their groups finish. If the caller can receive late results, the round does
 //! not wait for slow providers.
 
-use super::RoundContext;
-use super::isolated_tasks::IsolatedTasks;
-use super::zone::IndexedRecordEvents;
+use super::{IndexedRecordEvents, RoundContext};
 use crate::detection::DetectionReport;
 use crate::event::RecordEvent;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -11,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
+use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout, timeout_at};
 
 /// How long to wait for providers after all detections have finished.
@@ -23,13 +22,10 @@ const MAX_WAIT: Duration = Duration::from_secs(900);
 /// cancels them.
 pub type LateResultSender = mpsc::UnboundedSender<Vec<RecordEvent>>;
 
-/// The running record groups of a round with their record indexes.
-pub(super) type RecordGroupTasks = IsolatedTasks<Vec<usize>, IndexedRecordEvents>;
-
 /// The outcomes of a round whose detections have finished. Dropping it cancels the remaining work.
 pub(super) struct RecordResults {
     pub(super) context: Arc<RoundContext>,
-    pub(super) tasks: RecordGroupTasks,
+    pub(super) tasks: JoinSet<IndexedRecordEvents>,
     pub(super) detections: Vec<Arc<DetectionReport>>,
     /// The records without an outcome.
     pub(super) open: BTreeSet<usize>,
@@ -38,8 +34,7 @@ pub(super) struct RecordResults {
 impl RecordResults {
     /// The outcomes of the next group. `None` after the last one. The future can be dropped without losing any.
     async fn next(&mut self) -> Option<IndexedRecordEvents> {
-        let (indices, events) = self.tasks.next().await?;
-        let mut events = events.unwrap_or_else(|fault| self.context.aborted_events(&indices, &fault));
+        let mut events = self.tasks.join_next().await?.expect("invariant: the tasks catch their panics");
         for (index, event) in &mut events {
             self.open.remove(index);
             self.context.check_absence(*index, event, &self.detections);
@@ -70,7 +65,7 @@ impl RecordResults {
         let end = Instant::now() + MAX_WAIT;
         let send = |events: IndexedRecordEvents| {
             // The receiver may have been dropped.
-            let _gone = sender.send(events.into_iter().map(|(_, event)| event).collect());
+            let _gone = sender.send(events.into_values().collect());
         };
         let all = async {
             while let Ok(Some(events)) = timeout_at(end, self.next()).await {
@@ -84,7 +79,7 @@ impl RecordResults {
         }
         if !self.open.is_empty() {
             let fault = Fault::new(FaultClass::Unconfirmed, "the provider did not respond");
-            send(self.context.aborted_events(&Vec::from_iter(self.open), &fault));
+            send(self.context.aborted_events(&Vec::from_iter(self.open), fault));
         }
     }
 }

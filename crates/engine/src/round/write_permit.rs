@@ -11,7 +11,7 @@ use std::task::Poll;
 
 /// Continues a write only while the store of the state permits it.
 pub(super) async fn while_permitted<T>(
-    state: StateHandle,
+    state: &StateHandle,
     write: impl Future<Output = T>,
 ) -> Result<T, Fault> {
     if let Some(fault) = state.write_refusal() {
@@ -61,7 +61,7 @@ mod tests {
                 yield_now().await;
             }
         };
-        let result = while_permitted(state, write).await.map_err(|fault| fault.class);
+        let result = while_permitted(&state, write).await.map_err(|fault| fault.class);
         (count.load(Ordering::SeqCst), result)
     }
 

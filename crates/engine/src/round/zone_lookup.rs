@@ -1,15 +1,15 @@
 //! Where to find the zones of records, and in which order they are updated. Accounts can have a thousand zones, which
 //! is more than the API's request limits allow in one run.
 
-use super::zone::IndexedRecordEvents;
-use super::{ManagedRecord, RecordGroup, RoundContext};
+use super::isolation::read_all;
+use super::{IndexedRecordEvents, ManagedRecord, RecordGroup, RoundContext};
 use crate::event::RecordOutcome;
-use dynflare_core::fault::FaultClass;
+use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::known_zones::{KnownZone, ZoneQuery};
-use dynflare_core::saved_state::SavedState;
+use dynflare_core::name::DomainName;
 use dynflare_provider::{Adapter, ProviderZone};
 use std::collections::BTreeMap;
-use tokio::sync::{Semaphore, SemaphorePermit};
+use tokio::sync::Semaphore;
 
 /// How many zones of an account are updated at the same time. If the requests are used up, the first zones are then
 /// finished, instead of all being read and none written.
@@ -28,17 +28,12 @@ pub(super) enum ZoneOrigin {
     Earlier,
 }
 
+/// A zone with the origin of its identifier.
+pub(super) type LocatedZone = (ProviderZone, ZoneOrigin);
+
 /// The permits for each account.
-pub(super) type ZonePermits = BTreeMap<String, Semaphore>;
-
-pub(super) fn zone_permits(accounts: &BTreeMap<String, Adapter>) -> ZonePermits {
+pub(super) fn zone_permits(accounts: &BTreeMap<String, Adapter>) -> BTreeMap<String, Semaphore> {
     accounts.keys().map(|key| (key.clone(), Semaphore::new(MAX_PARALLEL_ZONES))).collect()
-}
-
-/// When the first of these records was written last. The others are more likely to be up to date, so they can wait.
-pub(super) fn oldest_write(records: &[ManagedRecord], indices: &[usize], state: &SavedState) -> Option<u64> {
-    let written = |index: &usize| state.last_written(&records[*index].account_rrset_key());
-    indices.iter().map(written).min().flatten()
 }
 
 fn query(record: &ManagedRecord) -> ZoneQuery {
@@ -61,17 +56,58 @@ impl RoundContext {
         }
     }
 
-    /// Waits until another zone of the account may be updated.
-    pub(super) async fn zone_permit(&self, adapter: &str) -> Option<SemaphorePermit<'_>> {
-        self.zone_permits.get(adapter)?.acquire().await.ok()
+    /// Sorts groups of records by their oldest write. The others are more likely to be up to date, so they can wait.
+    pub(super) fn oldest_first<K>(&self, groups: BTreeMap<K, Vec<usize>>) -> Vec<(K, Vec<usize>)> {
+        let state = self.state();
+        let written = |index: &usize| state.last_written(&self.round.records[*index].account_rrset_key());
+        let mut groups = Vec::from_iter(groups);
+        groups.sort_by_cached_key(|(_, indices)| indices.iter().map(written).min().flatten());
+        groups
     }
 
-    pub(super) fn oldest_write(&self, indices: &[usize]) -> Option<u64> {
-        oldest_write(&self.round.records, indices, &self.state())
+    /// Looks up the zones of a group: once if the zone is configured, otherwise for each name.
+    pub(super) async fn locate(
+        &self,
+        group: &RecordGroup,
+        indices: &[usize],
+        origin: ZoneOrigin,
+    ) -> Vec<(Vec<usize>, Result<LocatedZone, Fault>)> {
+        let mut names: BTreeMap<Option<&DomainName>, Vec<usize>> = BTreeMap::new();
+        for index in indices {
+            let name = &self.round.records[*index].template.key().name;
+            names.entry(group.zone.is_none().then_some(name)).or_default().push(*index);
+        }
+        let lookup = |indices: Vec<usize>| (indices.clone(), self.find_zone(group, indices[0], origin));
+        read_all(names.into_values().map(lookup).collect()).await
+    }
+
+    /// Looks up the zone of a record, and notes it for later runs. A saved zone needs no request.
+    async fn find_zone(
+        &self,
+        group: &RecordGroup,
+        index: usize,
+        origin: ZoneOrigin,
+    ) -> Result<LocatedZone, Fault> {
+        if let Some(zone) = self.saved_zone(index).filter(|_| origin == ZoneOrigin::Earlier) {
+            return Ok((zone, ZoneOrigin::Earlier));
+        }
+        let managed = &self.round.records[index];
+        let (configured, name) = (group.zone.as_ref(), &managed.template.key().name);
+        let zone = match self.adapter(&group.account) {
+            Adapter::Records(records) => {
+                let zone = records.find_zone(configured, name).await?;
+                let known = KnownZone { zone: zone.name.clone(), id: zone.id.clone(), found: self.round.now };
+                self.note(|state| state.zones.note(query(managed), known));
+                zone
+            }
+            Adapter::RrSets(rrsets) => rrsets.find_zone(configured, name).await?,
+            Adapter::Push(_) => unreachable!("invariant: push providers have no zones"),
+        };
+        Ok((zone, ZoneOrigin::Current))
     }
 
     /// The zone of a record, if an earlier run has found it.
-    pub(super) fn saved_zone(&self, index: usize) -> Option<ProviderZone> {
+    fn saved_zone(&self, index: usize) -> Option<ProviderZone> {
         let state = self.state();
         let KnownZone { zone, id, .. } =
             state.zones.find(&query(&self.round.records[index]), self.round.now)?;
@@ -80,7 +116,7 @@ impl RoundContext {
 
     /// Explains failures of records whose configured zone does not exist, if their names are in another zone.
     pub(super) async fn explain_wrong_zone(&self, group: &RecordGroup, events: &mut IndexedRecordEvents) {
-        let failed = events.iter_mut().filter_map(|(_, event)| match &mut event.outcome {
+        let failed = events.values_mut().filter_map(|event| match &mut event.outcome {
             RecordOutcome::Failed(fault, _) if fault.class == FaultClass::NoSuchZone => {
                 Some((fault, &event.account, &event.key))
             }
@@ -101,14 +137,5 @@ impl RoundContext {
         for (fault, _, _) in failed.into_iter().filter(|(_, _, key)| key.name.is_within(&zone)) {
             *fault = explanation.clone();
         }
-    }
-
-    /// Notes the zone of a record for later runs.
-    pub(super) fn note_zone(&self, index: usize, zone: &ProviderZone) {
-        if !self.round.mode.writes() {
-            return;
-        }
-        let known = KnownZone { zone: zone.name.clone(), id: zone.id.clone(), found: self.round.now };
-        self.state().zones.note(query(&self.round.records[index]), known);
     }
 }

@@ -104,9 +104,6 @@ impl ZoneReconciler<'_> {
 
     /// Removes the suspensions of this account whose settings or record have changed.
     pub(super) fn lift_suspensions(&self) {
-        if !self.context.round.mode.writes() {
-            return;
-        }
         let at = |name: &DomainName| {
             self.context.first_records.get(&(self.account.to_owned(), name.clone())).copied()
         };
@@ -122,7 +119,7 @@ impl ZoneReconciler<'_> {
                 }),
             }
         };
-        self.state().stops.retain(applies);
+        self.context.note(|state| state.stops.retain(applies));
     }
 
     /// The intervals at which a refused update is tried again. `None` if it waits for the user.

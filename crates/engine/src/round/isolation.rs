@@ -1,76 +1,37 @@
-//! Runs work in separate tasks, so that a panic only affects one piece. The tasks end when their results are
-//! no longer awaited, because a cancelled round must not overwrite the changes of a later one.
+//! Runs pieces of work so that a panic only affects one of them. They run in the task of their caller, and end when
+//! their results are no longer awaited: a cancelled round must not overwrite the changes of a later one.
 
 use dynflare_core::fault::{Fault, FaultClass};
-use std::collections::HashMap;
+use futures_util::stream::{FuturesUnordered, StreamExt};
+use std::any::Any;
 use std::convert::identity;
-use std::future::Future;
-use tokio::task::{Id, JoinError, JoinSet};
+use std::future::poll_fn;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::task::Poll;
 
 /// How many pieces of a list run at the same time. Each needs memory and sockets, and a zone can have thousands of names.
 const MAX_PARALLEL: usize = 32;
 
 /// Runs one piece of work. A panic becomes a fault.
-pub(super) async fn run_one<T: Send + 'static>(
-    work: impl Future<Output = T> + Send + 'static,
-) -> Result<T, Fault> {
-    let mut task = JoinSet::new();
-    task.spawn(work);
-    task.join_next().await.expect("invariant: a task was spawned").map_err(panic_fault)
-}
-
-/// Pieces of work that run in parallel, each with a key.
-pub(super) struct IsolatedTasks<K, T> {
-    tasks: JoinSet<T>,
-    keys: HashMap<Id, K>,
-}
-
-impl<K, T: Send + 'static> IsolatedTasks<K, T> {
-    /// Starts all pieces.
-    pub(super) fn start<W>(pieces: impl IntoIterator<Item = (K, W)>) -> Self
-    where
-        W: Future<Output = T> + Send + 'static,
-    {
-        let mut started = Self { tasks: JoinSet::new(), keys: HashMap::new() };
-        started.add(pieces);
-        started
-    }
-
-    fn add<W>(&mut self, pieces: impl IntoIterator<Item = (K, W)>)
-    where
-        W: Future<Output = T> + Send + 'static,
-    {
-        self.keys.extend(pieces.into_iter().map(|(key, task)| (self.tasks.spawn(task).id(), key)));
-    }
-
-    /// The next finished piece. `None` after the last one. The future can be dropped without losing a result.
-    pub(super) async fn next(&mut self) -> Option<(K, Result<T, Fault>)> {
-        let (id, result) = match self.tasks.join_next_with_id().await? {
-            Ok((id, value)) => (id, Ok(value)),
-            Err(error) => (error.id(), Err(panic_fault(error))),
-        };
-        let key = self.keys.remove(&id).expect("invariant: each task has a key and finishes once");
-        Some((key, result))
-    }
+pub(super) fn isolate<T>(work: impl Future<Output = T>) -> impl Future<Output = Result<T, Fault>> {
+    let mut work = Box::pin(work);
+    poll_fn(move |context| match catch_unwind(AssertUnwindSafe(|| work.as_mut().poll(context))) {
+        Ok(progress) => progress.map(Ok),
+        Err(panic) => Poll::Ready(Err(panic_fault(&*panic))),
+    })
 }
 
 /// Runs all pieces, [`MAX_PARALLEL`] at a time. Returns the results with their keys, in the order of completion.
-pub(super) async fn run_all<K, T, W>(pieces: impl IntoIterator<Item = (K, W)>) -> Vec<(K, Result<T, Fault>)>
-where
-    T: Send + 'static,
-    W: Future<Output = T> + Send + 'static,
-{
-    run_until_outage(pieces.into_iter().collect(), |_| None).await
+pub(super) async fn run_all<K, T>(pieces: Vec<(K, impl Future<Output = T>)>) -> Vec<(K, Result<T, Fault>)> {
+    run_until_outage(pieces, |_| None).await
 }
 
 /// Like [`run_all`], for pieces that read from one provider. If it has stopped answering, the remaining pieces fail at
 /// once, because waiting for all their timeouts could take hours.
-pub(super) async fn read_all<K, T, W>(pieces: impl IntoIterator<Item = (K, W)>) -> Vec<(K, Result<T, Fault>)>
-where
-    T: Send + 'static,
-    W: Future<Output = Result<T, Fault>> + Send + 'static,
-{
-    let results = run_until_outage(pieces.into_iter().collect(), unanswered).await;
+pub(super) async fn read_all<K, T>(
+    pieces: Vec<(K, impl Future<Output = Result<T, Fault>>)>,
+) -> Vec<(K, Result<T, Fault>)> {
+    let results = run_until_outage(pieces, unanswered).await;
     results.into_iter().map(|(key, result)| (key, result.and_then(identity))).collect()
 }
 
@@ -80,40 +41,33 @@ fn unanswered<T>(result: &Result<T, Fault>) -> Option<&Fault> {
 }
 
 /// Starts no more pieces after `outage` has found a fault in [`MAX_PARALLEL`] consecutive results.
-async fn run_until_outage<K, T, W>(
+async fn run_until_outage<K, T, W: Future<Output = T>>(
     pieces: Vec<(K, W)>,
     outage: fn(&T) -> Option<&Fault>,
-) -> Vec<(K, Result<T, Fault>)>
-where
-    T: Send + 'static,
-    W: Future<Output = T> + Send + 'static,
-{
+) -> Vec<(K, Result<T, Fault>)> {
+    let start = |(key, work): (K, W)| async move { (key, isolate(work).await) };
     let mut results = Vec::with_capacity(pieces.len());
     let mut waiting = pieces.into_iter();
-    let mut tasks = IsolatedTasks::start(waiting.by_ref().take(MAX_PARALLEL));
+    let mut running: FuturesUnordered<_> = waiting.by_ref().take(MAX_PARALLEL).map(start).collect();
     let mut failures = 0;
-    while let Some((key, result)) = tasks.next().await {
+    while let Some((key, result)) = running.next().await {
         let fault = result.as_ref().ok().and_then(outage);
         failures = if fault.is_some() { failures + 1 } else { 0 };
         if let Some(fault) = fault.filter(|_| failures == MAX_PARALLEL) {
             results.extend(waiting.by_ref().map(|(key, _)| (key, Err(fault.clone()))));
         }
-        tasks.add(waiting.next());
+        running.extend(waiting.next().map(start));
         results.push((key, result));
     }
     results
 }
 
 /// Converts a panic to a fault.
-fn panic_fault(error: JoinError) -> Fault {
+fn panic_fault(panic: &(dyn Any + Send)) -> Fault {
+    let message = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
     let fault = Fault::new(FaultClass::Unexpected, "an internal error interrupted the work on this record")
         .with_hint("check the record with `dynflare plan`, and please report this as a bug");
-    let Ok(panic) = error.try_into_panic() else { return fault };
-    let message = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
-    match message.or_else(|| panic.downcast_ref::<String>().cloned()) {
-        Some(message) => fault.with_reply(message),
-        None => fault,
-    }
+    Fault { said: message.or_else(|| panic.downcast_ref::<String>().cloned()), ..fault }
 }
 
 #[cfg(test)]
@@ -134,7 +88,8 @@ mod tests {
                 running.fetch_sub(1, Ordering::SeqCst)
             })
         });
-        let counts: Vec<usize> = run_all(pieces).await.into_iter().flat_map(|(_, count)| count).collect();
+        let counts: Vec<usize> =
+            run_all(pieces.collect()).await.into_iter().flat_map(|(_, count)| count).collect();
         assert_eq!((counts.len(), counts.iter().max()), (1_000, Some(&MAX_PARALLEL)));
     }
 
@@ -148,7 +103,7 @@ mod tests {
                 Err::<(), _>(fault)
             })
         });
-        let results = read_all(pieces).await;
+        let results = read_all(pieces.collect()).await;
         assert_eq!(results.iter().filter(|(_, result)| result.as_ref() == Err(&fault)).count(), 1_000);
         started.load(Ordering::SeqCst)
     }
