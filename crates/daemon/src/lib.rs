@@ -1,7 +1,7 @@
 //! The daemon of `dynflare run`.
 //!
 //! `dynflare_core::scheduler` decides what happens next. [`run`](run()) is the loop that executes it, [`trigger`]
-//! watches for changes, and [`service`] notifies the service manager. `status_tracker` creates the status report for
+//! watches for changes, and [`service`] notifies the service manager. `recorder` creates the status report for
 //! the control socket, the status pages and `dynflare status`. The caller provides the [`DaemonDependencies`]. A single
 //! run is not a daemon, but [`evaluate_single_run`] evaluates it in the same way.
 //!
@@ -13,16 +13,14 @@ mod confirmation;
 mod dependencies;
 pub mod discovery;
 mod kubernetes;
-mod last_attempts;
 mod lease;
 pub mod page;
+mod record_tracker;
 mod recorder;
 mod run;
 pub mod service;
-mod shared_state;
 mod single_run;
 pub mod status_server;
-mod status_tracker;
 mod translate;
 pub mod trigger;
 
@@ -33,7 +31,6 @@ use dynflare_config::Settings;
 use dynflare_report::status::DaemonStatus;
 pub use lease::Replica;
 pub use single_run::{SingleRunOutcome, evaluate_single_run};
-use std::future::Future;
 use std::sync::Arc;
 use tokio::sync::watch;
 

@@ -1,20 +1,30 @@
-//! Turns the result for a record into its status, and into events for the history and the notifications. The daemon and
+//! Turns the results of rounds into the status, and into events for the history and the notifications. The daemon and
 //! single runs both use this, so they report the same.
-//!
-//! A check does not always learn everything: the provider may fail, or need not be asked. What is not learned stays as
-//! it was, so that a warning neither disappears too early nor is reported again.
 
-use super::status_tracker::StatusTracker;
-use dynflare_core::saved_state::{RecordDetails, RecordWarning, SavedState};
-use dynflare_report::cause::explain;
+use super::clock::DaemonClock;
+use super::record_tracker::{NEW, RecordTracker, paused_status};
+use super::translate;
+use super::trigger::TriggerKind;
+use dynflare_config::Settings;
+use dynflare_config::calendar::Schedule;
+use dynflare_config::round_setup::RoundSetup;
+use dynflare_core::incident::Incidents;
+use dynflare_core::record::AccountRrSetKey;
+use dynflare_core::saved_state::SavedState;
+use dynflare_core::scheduler::{
+    CurrentTime, DetectionPath, IncidentNotification, Scheduler, SchedulerAction,
+};
+use dynflare_engine::round::ManagedRecord;
 use dynflare_report::clean::Cleaner;
-use dynflare_report::event::{OutcomeSeverity, RecordEvent, RecordOutcome};
+use dynflare_report::detection::{DetectionReport, SourceOutcome};
+use dynflare_report::event::{RecordEvent, RecordOutcome};
 use dynflare_report::history;
-use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
-use dynflare_report::warning::warnings;
-
-/// How many seconds must be between two notifications that a change waits. An address can alternate for hours.
-const DELAY_NOTIFICATION_INTERVAL: u64 = 60 * 60;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::status::{
+    AddressStatus, Confirmation, DaemonStatus, NextRound, RecordStatus, TriggerStatus,
+};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// What a result adds to the earlier ones.
 pub(super) struct RecordNews {
@@ -26,68 +36,191 @@ pub(super) struct RecordNews {
     pub(super) warnings: Vec<HistoryEvent>,
 }
 
-/// Notes the result for the record with this index in the status and in the state.
-pub(super) fn record(
-    tracker: &mut StatusTracker,
-    state: &mut SavedState,
-    index: usize,
-    event: &RecordEvent,
-    now: u64,
-    cleaner: &Cleaner,
-) -> RecordNews {
-    let is_new = tracker.note(index, event, now, cleaner);
-    let changes = history::unreported_changes(event, state, now, cleaner);
-    let warnings = note_details(event, state, now, cleaner);
-    tracker.note_details(index, state);
-    RecordNews { is_new, changes, warnings }
+/// What the rounds of this process have shown.
+#[derive(Debug)]
+pub(super) struct Recorder {
+    /// Counts the failures of each record, and decides when they are reported.
+    pub(super) scheduler: Scheduler,
+    /// The records, in the order of the settings and of the scheduler.
+    pub(super) records: Vec<RecordTracker>,
+    /// The position of each record in `records`.
+    pub(super) positions: BTreeMap<AccountRrSetKey, usize>,
+    paused: Vec<RecordStatus>,
+    addresses: BTreeMap<DetectionPath, AddressStatus>,
+    pub(super) triggers: BTreeMap<TriggerKind, TriggerStatus>,
+    /// The parts of the status that do not follow from the other fields.
+    pub(super) daemon: DaemonStatus,
 }
 
-/// Saves what the status shows about a record in addition to its outcome. Returns the new warnings.
-fn note_details(
-    event: &RecordEvent,
-    state: &mut SavedState,
-    now: u64,
-    cleaner: &Cleaner,
-) -> Vec<HistoryEvent> {
-    let details = state.details_mut(&event.account_rrset_key());
-    details.proxied = event.is_proxied().unwrap_or(details.proxied);
-    details.source.clone_from(&event.named_source);
-    details.skipped = matches!(event.outcome, RecordOutcome::Absent(_));
-    let explanation = explain(event, cleaner);
-    details.hint = explanation.as_ref().and_then(|explanation| explanation.hint.clone());
-    details.values = match (event.outcome.severity(), &event.existing) {
-        (OutcomeSeverity::UpToDate | OutcomeSeverity::Updated, _) => None,
-        (_, Some(existing)) => Some(existing.values.iter().map(|value| cleaner.clean(value)).collect()),
-        (_, None) => details.values.take(),
-    };
-    let mut news = note_warnings(event, details, cleaner);
-    let must_wait = matches!(&event.outcome, RecordOutcome::Guarded(refusal) if refusal.wait().is_some());
-    if must_wait && details.delay_notified.is_none_or(|at| at.abs_diff(now) >= DELAY_NOTIFICATION_INTERVAL) {
-        details.delay_notified = Some(now);
-        news.extend(explanation.map(|why| RecordWarning { cause: why.cause, hint: why.hint, differs: true }));
+impl Recorder {
+    /// Continues the incidents in the state of earlier runs.
+    pub(super) fn new(
+        settings: &Settings,
+        setup: &RoundSetup,
+        state: &SavedState,
+        now: CurrentTime,
+        seed: u64,
+    ) -> Self {
+        let scheduler = Scheduler::new(translate::scheduler_settings(settings, setup), now, seed);
+        let (version, pid) = (env!("CARGO_PKG_VERSION").to_owned(), std::process::id());
+        let mut recorder = Self {
+            scheduler: scheduler.with_incidents(&state.troubles, now),
+            records: Vec::new(),
+            positions: BTreeMap::new(),
+            paused: Vec::new(),
+            addresses: BTreeMap::new(),
+            triggers: BTreeMap::new(),
+            daemon: DaemonStatus { version, pid, started: now.wall, ..DaemonStatus::default() },
+        };
+        recorder.configure(settings, setup, state, now.wall);
+        recorder
     }
-    let to_event = |RecordWarning { cause, hint, .. }| HistoryEvent {
-        at: now,
-        record: Some(RecordIdentity::of(event)),
-        details: HistoryEventDetails::Warning { cause, hint },
-        ballots: Vec::new(),
-    };
-    news.into_iter().map(to_event).collect()
-}
 
-/// Replaces the warnings about which the check has learned something. Returns the new ones.
-fn note_warnings(event: &RecordEvent, details: &mut RecordDetails, cleaner: &Cleaner) -> Vec<RecordWarning> {
-    let knows_differences = match event.outcome {
-        RecordOutcome::Unchanged(_) => event.existing.is_some(),
-        RecordOutcome::Changed(..) | RecordOutcome::Absent(_) => true,
-        _ => return Vec::new(),
-    };
-    let mut current = warnings(event, cleaner);
-    let is_new = |warning: &&RecordWarning| details.warnings.iter().all(|known| known.cause != warning.cause);
-    let new = current.iter().filter(is_new).cloned().collect();
-    if !knows_differences && !current.iter().any(|warning| warning.differs) {
-        current.splice(..0, details.warnings.iter().filter(|warning| warning.differs).cloned());
+    /// Applies new settings, and keeps the status of the records that remain. The caller informs the scheduler.
+    pub(super) fn configure(
+        &mut self,
+        settings: &Settings,
+        setup: &RoundSetup,
+        state: &SavedState,
+        now: u64,
+    ) {
+        self.daemon.interval = match settings.schedule.value {
+            Schedule::Every(interval) => Some(interval.as_secs()),
+            Schedule::Times(_) | Schedule::EventsOnly => None,
+        };
+        self.paused = settings.paused.iter().map(|record| paused_status(record, state, now)).collect();
+        let mut old: Vec<Option<RecordTracker>> = self.records.drain(..).map(Some).collect();
+        for record in &settings.records {
+            let previous =
+                self.positions.get(&record.account_rrset_key()).and_then(|index| old[*index].take());
+            self.records.push(RecordTracker::new(record, previous, now));
+        }
+        self.positions = setup.records.iter().map(ManagedRecord::account_rrset_key).zip(0..).collect();
+        let paths: BTreeSet<_> = setup.records.iter().flat_map(ManagedRecord::pool_paths).collect();
+        self.addresses.retain(|path, _| paths.contains(path));
     }
-    details.warnings = current;
-    new
+
+    /// Whether every record has been processed at least once. Otherwise, a provider has not responded yet,
+    /// which is not a failure.
+    pub(super) fn is_complete(&self) -> bool {
+        self.records.iter().all(|record| record.status.state != NEW)
+    }
+
+    /// Notes the result for the record with this index in the status and in the state.
+    pub(super) fn note_result(
+        &mut self,
+        index: usize,
+        event: &RecordEvent,
+        state: &mut SavedState,
+        now: u64,
+        cleaner: &Cleaner,
+    ) -> RecordNews {
+        let counters = &mut self.daemon.counters;
+        counters.changes += u64::from(matches!(event.outcome, RecordOutcome::Changed(..)));
+        if let Some(fault) = event.outcome.fault() {
+            *counters.failures.entry(fault.class.as_str().to_owned()).or_default() += 1;
+        }
+        RecordNews {
+            is_new: self.records[index].note_outcome(event, now, cleaner),
+            changes: history::unreported_changes(event, state, now, cleaner),
+            warnings: self.records[index].note_details(event, state, now, cleaner),
+        }
+    }
+
+    /// The events for the incidents that start or end according to these actions of the scheduler.
+    pub(super) fn incident_events(&self, actions: &[SchedulerAction], at: u64) -> Vec<HistoryEvent> {
+        let event = |action: &SchedulerAction| {
+            let SchedulerAction::Tell(notification) = action else { return None };
+            Some(match *notification {
+                IncidentNotification::Failing { record, times, since } => self.records[record]
+                    .incident_event(at, |cause| HistoryEventDetails::Failing { times, since, cause }),
+                IncidentNotification::Refused { record } => {
+                    self.records[record].incident_event(at, |cause| HistoryEventDetails::Refused { cause })
+                }
+                IncidentNotification::Recovered { record, since } => {
+                    self.records[record].recovery_event(at, since)
+                }
+                IncidentNotification::ConfigWrong(ref cause) => {
+                    HistoryEvent::new(at, None, HistoryEventDetails::Config { cause: cause.clone() })
+                }
+                IncidentNotification::ConfigRight => {
+                    HistoryEvent::new(at, None, HistoryEventDetails::ConfigRight)
+                }
+            })
+        };
+        actions.iter().filter_map(event).collect()
+    }
+
+    /// Updates the saved incidents, so that a later process knows which records have failed.
+    pub(super) fn update_saved_incidents(&self, incidents: &mut Incidents, now: u64) {
+        incidents.prune(now);
+        for (record_key, index) in &self.positions {
+            let cause = self.records[*index].status.cause.as_deref().unwrap_or_default();
+            match self.scheduler.incident(*index) {
+                Some(incident) => incidents.note(record_key, incident, cause, now),
+                None if self.scheduler.is_up_to_date(*index) == Some(true) => incidents.end(record_key),
+                // The record has not been checked yet.
+                None => {}
+            }
+        }
+    }
+
+    /// Marks the last round as failed. A round only counts as failed once, also if late responses are errors, too.
+    pub(super) fn note_round_failure(&mut self) {
+        if let Some(round) = self.daemon.round.as_mut().filter(|round| round.fine) {
+            round.fine = false;
+            self.daemon.counters.rounds_failed += 1;
+        }
+    }
+
+    /// Stores the confirmation of a record by the authoritative name servers.
+    pub(super) fn note_confirmation(&mut self, record_key: &AccountRrSetKey, confirmation: Confirmation) {
+        if let Some(index) = self.positions.get(record_key) {
+            self.records[*index].status.confirmation = Some(confirmation);
+        }
+    }
+
+    /// Stores the result of a detection.
+    pub(super) fn note_detection(&mut self, report: &DetectionReport, now: u64, cleaner: &Cleaner) {
+        let agreed = report.verdict().outcome.agreed();
+        for source in report.source_outcomes() {
+            let counts = self.daemon.counters.sources.entry(cleaner.excerpt(&source.source.id));
+            let [answers, failures, dissents] = counts.or_default();
+            match source.outcome {
+                SourceOutcome::Answered(opinion) => {
+                    *answers += 1;
+                    *dissents += u64::from(agreed.is_some_and(|agreed| agreed != opinion));
+                }
+                SourceOutcome::Failed(_) => *failures += 1,
+                SourceOutcome::NotNeeded => {}
+            }
+        }
+        // The records show the addresses of named sources, which need not be public.
+        if report.named_source.is_none() {
+            self.addresses.entry(report.path()).or_default().note_detection(report, now, cleaner);
+        }
+    }
+
+    /// Creates the status report.
+    pub(super) fn status(&self, now: CurrentTime) -> Arc<DaemonStatus> {
+        let (scheduler, to_wall_clock) = (&self.scheduler, |moment| DaemonClock::wall_of(now, moment));
+        let record = |(index, record): (usize, &RecordTracker)| RecordStatus {
+            failures: scheduler.failures(index),
+            next_try: scheduler.next_try(index).map(to_wall_clock),
+            unanswered: record.status.unanswered.filter(|_| scheduler.is_awaiting_answer(index)),
+            ..record.status.clone().with_details(&record.details)
+        };
+        let next = scheduler.next_round();
+        Arc::new(DaemonStatus {
+            at: now.wall,
+            in_round: scheduler.current_round_cause().is_some(),
+            fine: scheduler.last_healthy(),
+            healthy_until: scheduler.healthy_until(),
+            next: next.map(|(at, cause)| NextRound { at: to_wall_clock(at), cause: cause.as_str().into() }),
+            addresses: self.addresses.values().cloned().collect(),
+            records: self.records.iter().enumerate().map(record).chain(self.paused.clone()).collect(),
+            triggers: self.triggers.values().cloned().collect(),
+            ..self.daemon.clone()
+        })
+    }
 }

@@ -13,11 +13,8 @@ use super::actions::ConfigLoadResult;
 use super::clock::DaemonClock;
 use super::confirmation::{ConfirmationResults, Confirmations};
 use super::dependencies::{DaemonDependencies, RoundEvent};
-use super::last_attempts::LastAttempts;
-use super::lease::Replica;
-use super::recorder::{self, RecordNews};
-use super::shared_state::SharedState;
-use super::status_tracker::StatusTracker;
+use super::lease::{LeaseStateWriter, Replica};
+use super::recorder::{RecordNews, Recorder};
 use super::translate;
 use super::trigger::{self, Sentinel};
 use dynflare_config::Settings;
@@ -29,14 +26,17 @@ use dynflare_core::scheduler::{
 };
 use dynflare_engine::confirm::Confirmer;
 use dynflare_engine::round::{Interrupt, LateResultSender, ManagedRecord, RoundOutcome};
-use dynflare_engine::state_file::StateFileWarning;
+use dynflare_engine::state::StateHandle;
 use dynflare_provider::RequestBudgets;
+use dynflare_report::breakers::describe_open_breaker;
 use dynflare_report::clean::Cleaner;
-use dynflare_report::event::{LogEvent, RecordEvent, RecordOutcome};
+use dynflare_report::event::{LogEvent, RecordEvent};
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::status::{DaemonStatus, RoundStatus};
 use dynflare_report::words::pluralize;
-use services::{ServiceProblems, ServiceReports};
+use futures_util::future::OptionFuture;
+use services::ServiceReports;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::slice;
 use std::sync::Arc;
@@ -59,21 +59,9 @@ struct RoundTask {
 enum BackgroundOutcome {
     Loaded(Box<ConfigLoadResult>),
     SentinelAnswered(DetectionPath, Option<IpAddr>),
-    Withdrawn(Option<Box<RoundOutcome>>),
+    Withdrawn(Vec<RecordEvent>),
     /// The loop does not have to react.
     None,
-}
-
-/// What ended the wait of the loop.
-enum WakeUp {
-    Event(DaemonEvent),
-    RoundEnded(Box<Result<RoundOutcome, JoinError>>),
-    LateResults(Vec<RecordEvent>),
-    Background(BackgroundOutcome),
-    Confirmed(ConfirmationResults),
-    ReplicaChanged,
-    WatchersChanged,
-    Watchdog,
 }
 
 /// Why the configuration is loaded again.
@@ -87,29 +75,29 @@ struct ReloadState {
 
 /// The state of the daemon.
 pub(super) struct Daemon {
-    pub(super) dependencies: DaemonDependencies,
-    pub(super) settings: Settings,
-    pub(super) cleaner: Cleaner,
+    dependencies: DaemonDependencies,
+    settings: Settings,
+    cleaner: Cleaner,
     setup: RoundSetup,
     sentinel: Arc<Sentinel>,
     budgets: RequestBudgets,
-    scheduler: Scheduler,
     clock: DaemonClock,
-    tracker: StatusTracker,
-    state: SharedState,
-    last_attempts: LastAttempts,
+    recorder: Recorder,
+    state: StateHandle,
+    /// Stores the state for other replicas during the current term.
+    lease: Option<LeaseStateWriter>,
     lift_suspensions: bool,
     reload: ReloadState,
     service_reports: ServiceReports,
     /// The problems with services that have been reported.
-    service_problems: ServiceProblems,
+    service_problems: BTreeSet<String>,
+    /// The problems with their options that have been reported.
+    option_problems: BTreeSet<String>,
     running: Option<RoundTask>,
     /// Whether a new status must be sent to the receiver of round events.
     round_report_due: bool,
     /// Outcomes of records that are logged once the time of the next attempt is known.
     unreported: Vec<(usize, LogEvent)>,
-    /// The changes of the current round that are not in the history yet.
-    unpublished: Vec<HistoryEvent>,
     /// Receives the outcomes of slow providers after the round has ended.
     late_sender: LateResultSender,
     late_results: mpsc::UnboundedReceiver<Vec<RecordEvent>>,
@@ -128,21 +116,15 @@ impl Daemon {
         mut settings: Settings,
         dependencies: DaemonDependencies,
     ) -> (Self, watch::Receiver<Arc<DaemonStatus>>) {
-        let state = SharedState::new(dependencies.state.clone());
-        services::restore(&mut settings, &mut state.get());
+        let state = dependencies.state.clone();
+        services::restore(&mut settings, &mut state.lock());
         let budgets = RequestBudgets::new();
         let setup = RoundSetup::new(&settings, &budgets);
         let sentinel = Arc::new(sentinel(&settings, &setup));
         let clock = DaemonClock::start(dependencies.wall_clock);
-        let now = clock.now();
-        let scheduler =
-            Scheduler::new(translate::scheduler_settings(&settings, &setup), now, dependencies.seed)
-                .with_incidents(&state.get().troubles, now);
-        let mut tracker = StatusTracker::new(now.wall);
-        tracker.configure(&settings, &setup.records, &state.get(), now.wall);
+        let recorder = Recorder::new(&settings, &setup, &state.lock(), clock.now(), dependencies.seed);
         let (late_sender, late_results) = mpsc::unbounded_channel();
-        let status = tracker.status(&scheduler, now);
-        let (snapshot, receiver) = watch::channel(status);
+        let (snapshot, receiver) = watch::channel(recorder.status(clock.now()));
         let confirmer = Confirmer::new(setup.network().clone(), dependencies.confirmation_settings.clone());
         let daemon = Self {
             dependencies,
@@ -151,19 +133,18 @@ impl Daemon {
             setup,
             sentinel,
             budgets,
-            scheduler,
             clock,
-            tracker,
+            recorder,
             state,
-            last_attempts: LastAttempts::default(),
+            lease: None,
             lift_suspensions: false,
             reload: ReloadState::default(),
             service_reports: ServiceReports::default(),
-            service_problems: ServiceProblems::default(),
+            service_problems: BTreeSet::new(),
+            option_problems: BTreeSet::new(),
             running: None,
             round_report_due: false,
             unreported: Vec::new(),
-            unpublished: Vec::new(),
             late_sender,
             late_results,
             withdrawing: Vec::new(),
@@ -184,25 +165,23 @@ impl Daemon {
             let reported = matches!(event, DaemonEvent::RoundEnded(_) | DaemonEvent::Answered(_));
             // The user may have fixed a problem and reported that to a single run of another process.
             let is_check = matches!(event, DaemonEvent::Tick | DaemonEvent::Noticed(RoundTrigger::Kick));
-            if is_check && self.scheduler.has_suspended_record() {
+            if is_check && self.recorder.scheduler.has_suspended_record() {
                 self.refresh_state();
             }
             let now = self.clock.now();
-            let actions = self.scheduler.handle_event(now, event);
-            if reported || actions.iter().any(|action| matches!(action, SchedulerAction::Tell(_))) {
-                self.tracker.update_saved_incidents(
-                    &self.scheduler,
-                    &mut self.state.get().troubles,
-                    now.wall,
-                );
-                self.warn(self.state.save_if_changed());
+            let actions = self.recorder.scheduler.handle_event(now, event);
+            let incidents = self.recorder.incident_events(&actions, now.wall);
+            if reported || !incidents.is_empty() {
+                self.recorder.update_saved_incidents(&mut self.state.lock().troubles, now.wall);
+                self.save_state_if_changed();
             }
             self.report_records();
-            self.notify_incidents(&actions);
+            self.notify_incidents(&incidents);
             for action in actions {
                 if action == SchedulerAction::End {
                     let has_open_writes = self.report_unfinished();
-                    self.warn(self.state.save());
+                    self.save_with_lease();
+                    self.write_state_file();
                     self.leave(has_open_writes).await;
                     self.setup.close().await;
                     return;
@@ -210,7 +189,7 @@ impl Daemon {
                 self.perform(action);
             }
             self.publish_status();
-            if std::mem::take(&mut self.round_report_due) && self.tracker.is_complete() {
+            if std::mem::take(&mut self.round_report_due) && self.recorder.is_complete() {
                 let status = self.snapshot.borrow().clone();
                 self.notify_round(&RoundEvent::Ended(status));
             }
@@ -221,59 +200,51 @@ impl Daemon {
     /// Waits for the next event.
     async fn next(&mut self) -> DaemonEvent {
         loop {
-            let due = self.scheduler.next_wake_up().map(|due| self.clock.instant_of(due));
-            let wake_up = tokio::select! {
+            let due =
+                self.recorder.scheduler.next_wake_up().map(|due| sleep_until(self.clock.instant_of(due)));
+            let round = self.running.as_mut().map(|running| &mut running.task);
+            let replica = self.dependencies.replica.as_mut().map(Replica::changed);
+            let event = tokio::select! {
                 biased;
-                () = self.dependencies.service.wait_for_watchdog() => WakeUp::Watchdog,
-                trigger = self.dependencies.triggers.recv() => WakeUp::Event(self.triggered(trigger.as_ref())),
-                Some(ended) = self.background.join_next() => {
-                    // A task that has panicked has no result.
-                    WakeUp::Background(ended.unwrap_or(BackgroundOutcome::None))
+                () = self.dependencies.service.wait_for_watchdog() => {
+                    self.dependencies.service.alive();
+                    None
                 }
-                results = self.confirmations.next_results(self.setup.records.len()) => WakeUp::Confirmed(results),
+                trigger = self.dependencies.triggers.recv() => Some(self.triggered(trigger.as_ref())),
+                // A task that has panicked has no result.
+                Some(ended) = self.background.join_next() => ended.ok().and_then(|ended| self.task_ended(ended)),
+                results = self.confirmations.next_results(self.setup.records.len()) => {
+                    self.note_confirmations(results);
+                    None
+                }
                 // A late outcome of a round must be processed after the end of the round.
-                result = round_result(&mut self.running) => WakeUp::RoundEnded(Box::new(result)),
-                Some(events) = self.late_results.recv() => WakeUp::LateResults(events),
-                () = watch_results_changed(&mut self.dependencies.watcher_states) => WakeUp::WatchersChanged,
-                () = replica_changed(&mut self.dependencies.replica) => WakeUp::ReplicaChanged,
-                () = wait_until(due) => WakeUp::Event(DaemonEvent::Tick),
-            };
-            match wake_up {
-                WakeUp::Event(event) => return event,
-                WakeUp::RoundEnded(result) => return DaemonEvent::RoundEnded(self.round_ended(*result)),
-                WakeUp::LateResults(events) => return self.note_late_results(events),
-                WakeUp::Background(BackgroundOutcome::Loaded(config))
-                    if self.scheduler.is_loading_config() =>
-                {
-                    return self.apply_loaded_config(*config);
-                }
-                // If a configuration is no longer expected, the daemon is already stopping.
-                WakeUp::Background(BackgroundOutcome::Loaded(_) | BackgroundOutcome::None) => {}
-                WakeUp::Background(BackgroundOutcome::SentinelAnswered(path, address)) => {
-                    return DaemonEvent::Sighted(path, address);
-                }
-                WakeUp::Background(BackgroundOutcome::Withdrawn(outcome)) => {
-                    self.finish_withdrawal(outcome);
-                    return DaemonEvent::Withdrawn;
-                }
-                WakeUp::Confirmed(results) => {
-                    for (record_key, confirmation) in results {
-                        self.tracker.note_confirmation(&record_key, confirmation);
-                    }
-                    self.publish_status();
-                }
-                WakeUp::ReplicaChanged => {
-                    if let Some(event) = self.note_replica_change() {
-                        return event;
-                    }
-                    self.publish_status();
-                }
-                WakeUp::Watchdog => self.dependencies.service.alive(),
-                WakeUp::WatchersChanged => {
+                Some(result) = OptionFuture::from(round) => Some(DaemonEvent::RoundEnded(self.round_ended(result))),
+                Some(events) = self.late_results.recv() => Some(self.note_late_results(events)),
+                Ok(()) = self.dependencies.watcher_states.changed() => {
                     self.note_watcher_states();
-                    self.publish_status();
+                    None
                 }
+                Some(Ok(())) = OptionFuture::from(replica) => self.note_replica_change(),
+                Some(()) = OptionFuture::from(due) => Some(DaemonEvent::Tick),
+            };
+            if let Some(event) = event {
+                return event;
             }
+        }
+    }
+
+    fn task_ended(&mut self, outcome: BackgroundOutcome) -> Option<DaemonEvent> {
+        match outcome {
+            // If a configuration is no longer expected, the daemon is already stopping.
+            BackgroundOutcome::Loaded(config) => {
+                self.recorder.scheduler.is_loading_config().then(|| self.apply_loaded_config(*config))
+            }
+            BackgroundOutcome::SentinelAnswered(path, address) => Some(DaemonEvent::Sighted(path, address)),
+            BackgroundOutcome::Withdrawn(events) => {
+                self.finish_withdrawal(events);
+                Some(DaemonEvent::Withdrawn)
+            }
+            BackgroundOutcome::None => None,
         }
     }
 
@@ -292,8 +263,8 @@ impl Daemon {
 
     /// Adopts the state and incidents that other processes have saved.
     fn refresh_state(&mut self) {
-        self.state.handle.refresh();
-        self.scheduler.sync_incidents(&self.state.get().troubles, self.clock.now());
+        self.state.refresh();
+        self.recorder.scheduler.sync_incidents(&self.state.lock().troubles, self.clock.now());
     }
 
     fn start(&mut self, records: Vec<(usize, ReadPolicy)>, cause: RoundCause) {
@@ -302,19 +273,18 @@ impl Daemon {
         let managed = records.iter().map(|(record, policy)| {
             let mut managed = self.setup.records[*record].clone();
             // Another process may have found in the meantime that the record is not up to date.
-            let is_known = *policy == ReadPolicy::IfChanged && self.scheduler.incident(*record).is_none();
-            let values = self.tracker.up_to_date_values(*record);
-            let values = values.or_else(|| self.last_attempts.values_without_address(&managed));
-            managed.up_to_date_rrset = values.filter(|_| is_known);
+            let is_known =
+                *policy == ReadPolicy::IfChanged && self.recorder.scheduler.incident(*record).is_none();
+            managed.up_to_date_rrset =
+                self.recorder.records[*record].known_values(&managed).filter(|_| is_known);
             managed
         });
         let managed = managed.collect();
         if std::mem::take(&mut self.lift_suspensions) {
-            self.state.get().lift_suspensions();
+            self.state.lock().lift_suspensions();
         }
         self.adopt_writer_state();
-        let mut round =
-            self.setup.round(&self.settings, managed, self.state.handle.clone(), self.round_mode());
+        let mut round = self.setup.round(&self.settings, managed, self.state.clone(), self.round_mode());
         self.notify_round(&RoundEvent::Began);
         let interrupt = round.interrupt.clone();
         round.late_results = Some(self.late_sender.clone());
@@ -331,94 +301,94 @@ impl Daemon {
         let Ok(round) = result else { return RoundReport::default() };
         let mut report = RoundReport::default();
         for detection in &round.detections {
-            self.tracker.note_detection(detection, now, &self.cleaner);
+            self.recorder.note_detection(detection, now, &self.cleaner);
             report.agreed.extend(translate::agreed_opinion(detection));
         }
         for breaker in &round.open_breakers {
-            let text = dynflare_report::breakers::describe_open_breaker(breaker, &self.cleaner);
-            self.report(&LogEvent::Notice(text));
+            self.log_notice(describe_open_breaker(breaker, &self.cleaner));
         }
-        let mut events = round.records.into_iter().peekable();
+        let was_interrupted = running.interrupt.is_set();
+        let mut endings = self.note_results(round.records, |_, _| was_interrupted);
         for record in running.records {
-            let event = events.next_if(|event| self.tracker.is_event_of_record(record, event));
-            let note = |event| self.note_record(record, event, running.interrupt.is_set());
-            let outcome = event.map_or(AttemptOutcome::Unanswered, note);
-            if outcome == AttemptOutcome::Unanswered {
-                self.tracker.note_awaiting_provider(record, now);
-            }
-            // Another round or the shutdown follows immediately.
-            self.round_report_due &= !(running.interrupt.is_set() && outcome == AttemptOutcome::NotAgreed);
-            report.endings.push((record, outcome));
+            endings.entry(record).or_insert_with(|| {
+                self.recorder.records[record].status.unanswered = Some(now);
+                AttemptOutcome::Unanswered
+            });
         }
-        self.forget_deleted_services(&report);
-        self.publish_changes();
-        if !self.round_report_due {
+        report.endings = endings.clone().into_iter().collect();
+        self.forget_deleted_services(&endings);
+        if was_interrupted && endings.values().any(|outcome| *outcome == AttemptOutcome::NotAgreed) {
+            // Another round or the shutdown follows immediately.
+            self.round_report_due = false;
             return report;
         }
-        let is_success =
-            |outcome: AttemptOutcome| outcome.is_up_to_date() || outcome == AttemptOutcome::Unanswered;
-        let succeeded = report.endings.iter().all(|(_, outcome)| is_success(*outcome));
         let took_ms = u64::try_from(running.started.elapsed().as_millis()).unwrap_or(u64::MAX);
-        let cause = running.cause.as_str().to_owned();
-        self.tracker.counters.rounds += 1;
-        self.tracker.counters.add_round(took_ms);
-        self.tracker.counters.rounds_failed += u64::from(!succeeded);
-        self.tracker.round = Some(RoundStatus { at: now, took_ms, cause, fine: succeeded });
+        let (status, cause) = (&mut self.recorder.daemon, running.cause.as_str().to_owned());
+        status.counters.rounds += 1;
+        status.counters.add_round(took_ms);
+        status.round = Some(RoundStatus { at: now, took_ms, cause, fine: true });
+        if endings.values().any(|outcome| !outcome.is_up_to_date() && *outcome != AttemptOutcome::Unanswered)
+        {
+            self.recorder.note_round_failure();
+        }
         report
-    }
-
-    /// Stores the outcome of a record, and reports changes. If the address detection was interrupted, a
-    /// record without an agreed address does not count as failed.
-    fn note_record(&mut self, record: usize, mut event: RecordEvent, stopped_asking: bool) -> AttemptOutcome {
-        self.check_writer(&mut event);
-        event.service = self.settings.records.get(record).and_then(|record| record.service.clone());
-        let outcome = self.last_attempts.note(&event);
-        if stopped_asking && outcome == AttemptOutcome::NotAgreed {
-            return outcome;
-        }
-        let now = self.clock.now().wall;
-        let RecordNews { is_new, changes, warnings } =
-            recorder::record(&mut self.tracker, &mut self.state.get(), record, &event, now, &self.cleaner);
-        if !changes.is_empty() && matches!(event.outcome, RecordOutcome::Changed(..)) {
-            self.confirm(&event);
-        }
-        self.unpublished.extend(changes.into_iter().chain(warnings.iter().cloned()));
-        // The replica that makes a pending change logs it.
-        if outcome != AttemptOutcome::LeftToWriter {
-            let event = Box::new(event);
-            self.unreported.push((
-                record,
-                if is_new { LogEvent::Record(event) } else { LogEvent::RepeatedProblem(event) },
-            ));
-        }
-        // Otherwise, the error already says the same.
-        if outcome.is_up_to_date() {
-            let log_event = |warning| (record, LogEvent::Incident(Box::new(warning)));
-            self.unreported.extend(warnings.into_iter().map(log_event));
-        }
-        outcome
     }
 
     /// Stores the outcomes of slow providers.
     fn note_late_results(&mut self, events: Vec<RecordEvent>) -> DaemonEvent {
         self.round_report_due = true;
-        let mut outcomes = Vec::new();
-        for event in events {
-            // The record may have been removed from the configuration.
-            if let Some(record) = self.tracker.record_of_event(&event) {
-                // If a later round has skipped the record, "not agreed" is outdated, and another round
-                // follows.
-                let was_skipped = self.scheduler.has_been_skipped(record);
-                let outcome = self.note_record(record, event, was_skipped);
-                let is_old = was_skipped && outcome == AttemptOutcome::NotAgreed;
-                if !outcome.is_up_to_date() && !is_old {
-                    self.tracker.note_round_failure();
-                }
-                outcomes.push((record, outcome));
+        // If a later round has skipped a record, "not agreed" is outdated, and another round follows.
+        let endings = self.note_results(events, Scheduler::has_been_skipped);
+        for (record, outcome) in &endings {
+            let is_old =
+                *outcome == AttemptOutcome::NotAgreed && self.recorder.scheduler.has_been_skipped(*record);
+            if !outcome.is_up_to_date() && !is_old {
+                self.recorder.note_round_failure();
             }
         }
-        self.publish_changes();
-        DaemonEvent::Answered(outcomes)
+        DaemonEvent::Answered(endings.into_iter().collect())
+    }
+
+    /// Stores the outcomes of records, whether they are late or not, and reports changes. If the address detection of a
+    /// record `was_interrupted`, a missing agreement does not count as a failure.
+    fn note_results(
+        &mut self,
+        events: Vec<RecordEvent>,
+        was_interrupted: impl Fn(&Scheduler, usize) -> bool,
+    ) -> BTreeMap<usize, AttemptOutcome> {
+        let (now, mut endings, mut news) = (self.clock.now().wall, BTreeMap::new(), Vec::new());
+        for mut event in events {
+            // The record may have been removed from the configuration.
+            let Some(&record) = self.recorder.positions.get(&event.account_rrset_key()) else { continue };
+            self.check_writer(&mut event);
+            event.service.clone_from(&self.settings.records[record].service);
+            let outcome = self.recorder.records[record].note_attempt(&event);
+            endings.insert(record, outcome);
+            if outcome == AttemptOutcome::NotAgreed && was_interrupted(&self.recorder.scheduler, record) {
+                continue;
+            }
+            let RecordNews { is_new, changes, warnings } =
+                self.recorder.note_result(record, &event, &mut self.state.lock(), now, &self.cleaner);
+            if !changes.is_empty()
+                && let Some(result) = self.confirmations.start(&self.settings, self.setup.network(), &event)
+            {
+                self.recorder.note_confirmation(&event.account_rrset_key(), result);
+            }
+            news.extend(changes.into_iter().chain(warnings.iter().cloned()));
+            // The replica that makes a pending change logs it.
+            if outcome != AttemptOutcome::LeftToWriter {
+                let log_event = if is_new { LogEvent::Record } else { LogEvent::RepeatedProblem };
+                self.unreported.push((record, log_event(Box::new(event))));
+            }
+            // Otherwise, the error already says the same.
+            if outcome.is_up_to_date() {
+                let log_event = |warning| (record, LogEvent::Incident(Box::new(warning)));
+                self.unreported.extend(warnings.into_iter().map(log_event));
+            }
+        }
+        // Together, so that the history is only written once.
+        self.publish_events(&news);
+        endings
     }
 
     fn ask_sentinel(&mut self, path: DetectionPath) {
@@ -426,10 +396,11 @@ impl Daemon {
         self.background.spawn(async move { BackgroundOutcome::SentinelAnswered(path, answer.await) });
     }
 
-    fn confirm(&mut self, event: &RecordEvent) {
-        if let Some(confirmation) = self.confirmations.start(&self.settings, self.setup.network(), event) {
-            self.tracker.note_confirmation(&event.account_rrset_key(), confirmation);
+    fn note_confirmations(&mut self, results: ConfirmationResults) {
+        for (record_key, confirmation) in results {
+            self.recorder.note_confirmation(&record_key, confirmation);
         }
+        self.publish_status();
     }
 
     /// Forwards the start or the end of a round, unless another replica does.
@@ -440,20 +411,14 @@ impl Daemon {
     }
 
     /// Logs the notifications of the scheduler and forwards them together, because they may have the same cause.
-    fn notify_incidents(&mut self, actions: &[SchedulerAction]) {
-        let now = self.clock.now().wall;
-        let event = |action: &SchedulerAction| match action {
-            SchedulerAction::Tell(notification) => Some(self.tracker.create_history_event(notification, now)),
-            _ => None,
-        };
-        let events: Vec<HistoryEvent> = actions.iter().filter_map(event).collect();
+    fn notify_incidents(&mut self, events: &[HistoryEvent]) {
         if events.is_empty() {
             return;
         }
         let log_events: Vec<LogEvent> =
             events.iter().map(|event| LogEvent::Incident(Box::new(event.clone()))).collect();
         (self.dependencies.log_events)(&log_events, &self.cleaner);
-        self.publish_events(&events);
+        self.publish_events(events);
     }
 
     fn report(&self, event: &LogEvent) {
@@ -465,7 +430,7 @@ impl Daemon {
         let mut log_events = Vec::new();
         for (record, mut log_event) in std::mem::take(&mut self.unreported) {
             if let LogEvent::Record(event) | LogEvent::RepeatedProblem(event) = &mut log_event {
-                let next = self.scheduler.next_try(record);
+                let next = self.recorder.scheduler.next_try(record);
                 event.next_try = next.map(|moment| now.at.until(moment).as_secs().max(1));
             }
             log_events.push(log_event);
@@ -473,14 +438,8 @@ impl Daemon {
         (self.dependencies.log_events)(&log_events, &self.cleaner);
     }
 
-    fn report_record(&self, event: RecordEvent) {
-        self.report(&LogEvent::Record(Box::new(event)));
-    }
-
-    /// Publishes the changes of a round together, so that the history waits for the disk only once.
-    fn publish_changes(&mut self) {
-        let changes = std::mem::take(&mut self.unpublished);
-        self.publish_events(&changes);
+    fn log_notice(&self, text: String) {
+        self.report(&LogEvent::Notice(text));
     }
 
     fn publish_events(&mut self, events: &[HistoryEvent]) {
@@ -489,51 +448,31 @@ impl Daemon {
         }
     }
 
-    fn warn(&self, warning: Option<StateFileWarning>) {
-        if let Some(warning) = warning {
-            self.report(&LogEvent::Notice(warning.to_string()));
+    /// Saves the state. The file is only written if its content would lead a later process to different decisions.
+    fn save_state_if_changed(&self) {
+        self.save_with_lease();
+        if self.state.is_file_outdated() {
+            self.write_state_file();
+        }
+    }
+
+    fn write_state_file(&self) {
+        if let Some(warning) = self.state.save_file() {
+            self.log_notice(warning.to_string());
         }
     }
 
     /// Publishes the current status.
     fn publish_status(&mut self) {
-        self.tracker.counters.notifications = (self.dependencies.delivery_counts)();
-        self.tracker.counters.requests = self.budgets.request_counts();
-        self.report_lease_warning();
-        self.tracker.lease = self.dependencies.replica.as_ref().map(Replica::status);
-        let status = self.tracker.status(&self.scheduler, self.clock.now());
+        self.recorder.daemon.counters.notifications = (self.dependencies.delivery_counts)();
+        self.recorder.daemon.counters.requests = self.budgets.request_counts();
+        if let Some(warning) = self.lease.as_ref().and_then(LeaseStateWriter::take_warning) {
+            self.log_notice(warning);
+        }
+        self.recorder.daemon.lease = self.dependencies.replica.as_ref().map(Replica::status);
+        let status = self.recorder.status(self.clock.now());
         self.dependencies.service.update(&status);
         self.snapshot.send_replace(status);
-    }
-}
-
-/// Waits for the end of the running round. Never completes if there is none.
-async fn round_result(running: &mut Option<RoundTask>) -> Result<RoundOutcome, JoinError> {
-    match running {
-        Some(running) => (&mut running.task).await,
-        None => std::future::pending().await,
-    }
-}
-
-/// Waits until the status of a trigger changes. Never completes after the triggers have ended.
-async fn watch_results_changed(results: &mut watch::Receiver<super::trigger::WatcherStates>) {
-    if results.changed().await.is_err() {
-        std::future::pending::<()>().await;
-    }
-}
-
-/// Waits until another replica becomes the writer, or this one.
-async fn replica_changed(replica: &mut Option<Replica>) {
-    match replica {
-        Some(replica) => replica.changed().await,
-        None => std::future::pending().await,
-    }
-}
-
-async fn wait_until(due: Option<Instant>) {
-    match due {
-        Some(due) => sleep_until(due).await,
-        None => std::future::pending().await,
     }
 }
 

@@ -7,6 +7,7 @@
 use dynflare_config::Environment;
 use dynflare_report::status::{DaemonStatus, RecordCondition};
 use dynflare_report::words::pluralize;
+use itertools::Itertools;
 use std::future::pending;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
@@ -148,10 +149,8 @@ pub fn status_line(status: &DaemonStatus) -> String {
         parts.push("the first check is running".to_owned());
     } else {
         let up_to_date = status.count_names(&[RecordCondition::UpToDate]);
-        parts.push(format!(
-            "{up_to_date} of {} up to date",
-            pluralize(status.name_conditions().len(), "name")
-        ));
+        let names = pluralize(status.name_conditions().len(), "name");
+        parts.push(format!("{up_to_date} of {names} up to date"));
     }
     if let Some(error) = &status.config_mistake {
         parts.push(format!("the new configuration is invalid: {error}"));
@@ -160,11 +159,8 @@ pub fn status_line(status: &DaemonStatus) -> String {
     if let Some((record, cause)) = problems.min_by_key(|(record, _)| record.condition()) {
         parts.push(format!("{}: {cause}", record.record.name_and_type()));
     }
-    let addresses: Vec<String> =
-        status.addresses.iter().filter_map(|one| one.address).map(|address| address.to_string()).collect();
-    if !addresses.is_empty() {
-        parts.push(addresses.join(", "));
-    }
+    let addresses = status.addresses.iter().filter_map(|one| one.address).join(", ");
+    parts.extend(Some(addresses).filter(|addresses| !addresses.is_empty()));
     // A newline would start another variable of the protocol.
     parts.join("; ").chars().map(|c| if c.is_control() { ' ' } else { c }).take(STATUS_LENGTH).collect()
 }

@@ -1,14 +1,12 @@
 //! Evaluates a single run, for example from a crontab, like the first round of a daemon: which notifications
 //! to send, and what the next run must know.
 
-use super::recorder;
-use super::status_tracker::StatusTracker;
-use super::translate;
+use super::recorder::Recorder;
 use dynflare_config::Settings;
 use dynflare_config::round_setup::RoundSetup;
 use dynflare_core::pacing::MonotonicTime;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::scheduler::{CurrentTime, DaemonEvent, RoundReport, Scheduler, SchedulerAction};
+use dynflare_core::scheduler::{CurrentTime, DaemonEvent, RoundReport};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::RecordEvent;
 use dynflare_report::history_event::HistoryEvent;
@@ -33,24 +31,18 @@ pub fn evaluate_single_run(
     cleaner: &Cleaner,
 ) -> SingleRunOutcome {
     let now = CurrentTime { at: MonotonicTime::START, wall: now };
-    let scheduler =
-        Scheduler::new(translate::scheduler_settings(settings, setup), now, dynflare_engine::seed());
-    let mut scheduler = scheduler.with_incidents(&state.troubles, now).for_single_run();
+    let mut recorder = Recorder::new(settings, setup, state, now, dynflare_engine::seed());
+    recorder.scheduler = recorder.scheduler.for_single_run();
     // The scheduler first requests a round for all records, which is the run that has just ended.
-    scheduler.handle_event(now, DaemonEvent::Tick);
-    let (mut tracker, mut report, mut events) =
-        (StatusTracker::new(now.wall), RoundReport::default(), Vec::new());
-    tracker.configure(settings, &setup.records, state, now.wall);
+    recorder.scheduler.handle_event(now, DaemonEvent::Tick);
+    let (mut report, mut events) = (RoundReport::default(), Vec::new());
     for (record, event) in records.iter().enumerate() {
-        report.endings.push((record, translate::attempt_outcome(event)));
-        let news = recorder::record(&mut tracker, state, record, event, now.wall, cleaner);
+        report.endings.push((record, recorder.records[record].note_attempt(event)));
+        let news = recorder.note_result(record, event, state, now.wall, cleaner);
         events.extend(news.changes.into_iter().chain(news.warnings));
     }
-    for action in scheduler.handle_event(now, DaemonEvent::RoundEnded(report)) {
-        if let SchedulerAction::Tell(notification) = action {
-            events.push(tracker.create_history_event(&notification, now.wall));
-        }
-    }
-    tracker.update_saved_incidents(&scheduler, &mut state.troubles, now.wall);
-    SingleRunOutcome { events, status: tracker.status(&scheduler, now) }
+    let actions = recorder.scheduler.handle_event(now, DaemonEvent::RoundEnded(report));
+    events.extend(recorder.incident_events(&actions, now.wall));
+    recorder.update_saved_incidents(&mut state.troubles, now.wall);
+    SingleRunOutcome { events, status: recorder.status(now) }
 }

@@ -19,21 +19,15 @@ pub(super) fn scheduler_settings(settings: &Settings, setup: &RoundSetup) -> Sch
         lines: managed.pool_paths().collect(),
         together: setup.sets_whole_names(managed),
     };
-    SchedulerSettings {
-        records: setup.records.iter().map(scheduled_record).collect(),
-        timing: timing(settings, &setup.records),
-    }
-}
-
-fn timing(settings: &Settings, records: &[ManagedRecord]) -> SchedulerTiming {
-    let deletes_on_stop = records.iter().any(|managed| managed.policy.on_stop == CleanupPolicy::Delete);
-    SchedulerTiming {
+    let deletes_on_stop = setup.records.iter().any(|managed| managed.policy.on_stop == CleanupPolicy::Delete);
+    let timing = SchedulerTiming {
         regular: settings.schedule.value.to_regular_schedule(),
         audit: settings.general.audit_interval.value,
         sentinel: settings.general.sentinel.value,
         failing_after: settings.general.failing_after.value,
         on_stop: if deletes_on_stop { CleanupPolicy::Delete } else { CleanupPolicy::Keep },
-    }
+    };
+    SchedulerSettings { records: setup.records.iter().map(scheduled_record).collect(), timing }
 }
 
 /// Converts the outcome of a record.

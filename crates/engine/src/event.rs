@@ -176,6 +176,11 @@ impl RecordOutcome {
         }
     }
 
+    /// The error of the provider, if the update has failed or is unconfirmed.
+    pub fn fault(&self) -> Option<&Fault> {
+        if let Self::Failed(fault, _) | Self::Unconfirmed(fault) = self { Some(fault) } else { None }
+    }
+
     /// The effect on the exit code.
     pub fn severity(&self) -> OutcomeSeverity {
         match self {

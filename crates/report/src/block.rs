@@ -12,6 +12,11 @@ pub enum Block {
 }
 
 impl Block {
+    /// A table, unless it has no rows.
+    pub(crate) fn table(headings: Vec<&'static str>, rows: Vec<Vec<String>>) -> Option<Self> {
+        (!rows.is_empty()).then_some(Self::Table(headings, rows))
+    }
+
     /// The block as text without colours. The cells of a table are separated by ` | `.
     pub fn plain(&self) -> String {
         let row = |row: &Vec<String>| row.join(" | ");

@@ -6,6 +6,7 @@ use super::words::{fault_cause, format_wait, pluralize};
 use dynflare_core::address::Family;
 use dynflare_core::breaker::{BreakerState, PATIENCE, SourceBreaker};
 pub use dynflare_engine::round::OpenBreaker;
+use itertools::Itertools;
 use serde_json::{Value, json};
 
 /// Formats when something last happened: `37 s ago`, `5 days ago`, `never`.
@@ -15,16 +16,12 @@ pub fn ago(at: Option<u64>, now: u64) -> String {
 
 /// Formats the state of a source: `active`, `paused for 12 min: 3 failures in a row`.
 pub fn describe_breaker(breaker: &SourceBreaker, now: u64) -> String {
-    match (breaker.state(now), reason(breaker)) {
-        (BreakerState::Open(until), Some(reason)) => {
-            format!("paused for {}: {reason}", format_wait(until.saturating_sub(now)))
-        }
-        (BreakerState::Open(until), None) => format!("paused for {}", format_wait(until.saturating_sub(now))),
-        (BreakerState::OnTrial, Some(reason)) => format!("on trial after a pause: {reason}"),
-        (BreakerState::OnTrial, None) => "on trial after a pause".to_owned(),
-        (BreakerState::Closed, Some(reason)) => format!("active, {reason}"),
-        (BreakerState::Closed, None) => "active".to_owned(),
-    }
+    let (state, separator) = match breaker.state(now) {
+        BreakerState::Open(until) => (format!("paused for {}", format_wait(until.saturating_sub(now))), ": "),
+        BreakerState::OnTrial => ("on trial after a pause".to_owned(), ": "),
+        BreakerState::Closed => ("active".to_owned(), ", "),
+    };
+    [state].into_iter().chain(reason(breaker)).join(separator)
 }
 
 /// The warning about a source whose breaker has opened. It is only logged once.
@@ -40,14 +37,11 @@ pub fn describe_open_breaker(breaker: &OpenBreaker, cleaner: &Cleaner) -> String
 
 /// The reason for avoiding the source.
 fn reason(breaker: &SourceBreaker) -> Option<String> {
-    let failures = || format!("{} in a row", pluralize(breaker.failures as usize, "failure"));
     match breaker.failures {
         0 => None,
         // With so few failures, only a request by the source itself can have opened the breaker.
-        1.. if breaker.until.is_some() && breaker.failures < PATIENCE => {
-            Some("requested by the service (Retry-After)".to_owned())
-        }
-        1.. => Some(failures()),
+        1..PATIENCE if breaker.until.is_some() => Some("requested by the service (Retry-After)".to_owned()),
+        failures => Some(format!("{} in a row", pluralize(failures as usize, "failure"))),
     }
 }
 

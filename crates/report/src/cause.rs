@@ -10,9 +10,10 @@ use super::words::{
 use dynflare_core::address::Family;
 use dynflare_core::detour::{Detour, DetourDecision};
 use dynflare_core::plan::PlanNote;
-use dynflare_core::quorum::{AddressRefusal, Opinion, QuorumOutcome};
+use dynflare_core::quorum::{AddressRefusal, QuorumOutcome};
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::safety::SafetyRefusal;
+use itertools::Itertools;
 
 /// The reason, with a suggestion.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -23,14 +24,19 @@ pub struct Explanation {
     pub hint: Option<String>,
 }
 
+impl Explanation {
+    fn new(cause: String, hint: impl Into<String>) -> Self {
+        Self { cause, hint: Some(hint.into()) }
+    }
+}
+
 /// Explains why a record is not up to date, for the status report and notifications. `None` if it is.
 pub fn explain(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explanation> {
-    let explanation = explain_outcome(event, cleaner)?;
-    let cause = match &event.outcome {
-        RecordOutcome::Unconfirmed(_) => format!("could not confirm the update: {}", explanation.cause),
-        _ => explanation.cause,
-    };
-    Some(Explanation { cause, ..explanation })
+    let mut explanation = explain_outcome(event, cleaner)?;
+    if let RecordOutcome::Unconfirmed(_) = event.outcome {
+        explanation.cause = format!("could not confirm the update: {}", explanation.cause);
+    }
+    Some(explanation)
 }
 
 /// The same explanation for a message that already says what could not be done.
@@ -44,10 +50,9 @@ pub fn explain_outcome(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explana
         RecordOutcome::LeftOver(family, values, _) => left_over_reason(event, *family, values, cleaner),
         RecordOutcome::Pending(..) => Explanation { cause: "a change is pending".to_owned(), hint: None },
         RecordOutcome::NotAgreed(family) => not_agreed_reason(event, *family, cleaner),
-        RecordOutcome::Refused(refusal) => Explanation {
-            cause: refusal_cause(refusal, cleaner),
-            hint: Some(refusal_hint(refusal, event.desired.as_ref())),
-        },
+        RecordOutcome::Refused(refusal) => {
+            Explanation::new(refusal_cause(refusal, cleaner), refusal_hint(refusal, event.desired.as_ref()))
+        }
         RecordOutcome::Guarded(refusal) => guard_cause(refusal),
         RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) => {
             // Without a hint from the provider, an error that does not go away still needs one.
@@ -90,7 +95,7 @@ pub fn guard_cause(refusal: &SafetyRefusal) -> Explanation {
             ),
         ),
     };
-    Explanation { cause, hint: Some(hint) }
+    Explanation::new(cause, hint)
 }
 
 /// Explains which values were kept although the record was to be deleted, with one sentence for each.
@@ -132,7 +137,7 @@ pub fn left_over_reason(
 ) -> Explanation {
     let hint = format!("if {family} does not come back, delete the record at the provider");
     let cause = format!("{} is outdated: {}", values(left_over, cleaner), absence_reason(record, family));
-    Explanation { cause, hint: Some(hint) }
+    Explanation::new(cause, hint)
 }
 
 /// Explains why a record has no agreed address, with a suggestion.
@@ -144,7 +149,7 @@ fn not_agreed_reason(record: &RecordEvent, family: Family, cleaner: &Cleaner) ->
         let cause = format!(
             "an update at this provider replaces both addresses of the name, and the {family} address is unknown"
         );
-        return Explanation { cause, hint: Some(hint) };
+        return Explanation::new(cause, hint);
     }
     let of_family = || record.detections.iter().filter(|detection| detection.family() == family);
     if let Some(held) = of_family().find(|detection| detection.is_held()) {
@@ -159,7 +164,7 @@ fn not_agreed_reason(record: &RecordEvent, family: Family, cleaner: &Cleaner) ->
     let hint = of_family().find_map(|detection| detection_hint(detection));
     let hint =
         hint.unwrap_or_else(|| "run `dynflare detect -v` to see the answer of each service".to_owned());
-    Explanation { cause, hint: Some(hint) }
+    Explanation::new(cause, hint)
 }
 
 /// Why the result is not published although the sources may agree. `None` unless it [is held](DetectionReport::is_held).
@@ -167,45 +172,35 @@ pub fn hold_reason(report: &DetectionReport) -> Option<Explanation> {
     let detour = &report.detour.as_ref().filter(|_| report.is_held())?.detour;
     let (family, remedy) = (report.family(), detour_remedy(detour));
     if let (Detour::Vpn(interface), false) = (detour, report.has_result()) {
-        return Some(Explanation {
-            cause: format!(
-                "{family} is missing, probably because the VPN on the interface `{interface}` blocks it"
-            ),
-            hint: Some(format!(
-                "turn off the VPN; if {family} should count as missing, set `allow_vpn = true`"
-            )),
-        });
+        return Some(Explanation::new(
+            format!("{family} is missing, probably because the VPN on the interface `{interface}` blocks it"),
+            format!("turn off the VPN; if {family} should count as missing, set `allow_vpn = true`"),
+        ));
     }
     let subject = report
         .address()
         .map_or_else(|| format!("the {family} network"), |address| format!("the address {address}"));
-    Some(Explanation {
-        cause: detour_cause(&subject, detour),
-        hint: Some(format!("{remedy}; to publish this address, set `allow_vpn = true`")),
-    })
+    let hint = format!("{remedy}; to publish this address, set `allow_vpn = true`");
+    Some(Explanation::new(detour_cause(&subject, detour), hint))
 }
 
 /// Why the user may not want the result that is published. The text stays the same as long as the reason does, and
 /// is not cleaned.
 pub fn address_warning(report: &DetectionReport) -> Option<Explanation> {
-    let subject = report.uplink.as_deref().or(report.named_source.as_deref()).map_or_else(
-        || format!("the {} address", report.family()),
-        |origin| format!("the {} address of {origin}", report.family()),
-    );
-    let (cause, hint) = match (&report.detour, report.temporary) {
-            (Some(finding), _) if finding.decision == DetourDecision::Warn => (
-                detour_cause(&subject, &finding.detour),
-                format!("if you want to publish it, set `allow_vpn = true`; otherwise, {}", detour_remedy(&finding.detour)),
-            ),
-            (_, Some(TemporaryAddress::WithoutPermanent)) if !report.is_held() => (
-                format!("{subject} is temporary, because the interface has no permanent one in the same prefix"),
-                "let the system create a permanent address, too (RFC 7217); to keep publishing temporary ones, set \
-                 `temporary_ipv6 = true`"
-                    .to_owned(),
-            ),
-            _ => return None,
-        };
-    Some(Explanation { cause, hint: Some(hint) })
+    let origin = report.uplink.as_deref().or(report.named_source.as_deref());
+    let origin = origin.map(|origin| format!(" of {origin}")).unwrap_or_default();
+    let subject = format!("the {} address{origin}", report.family());
+    if let Some(finding) = report.detour.as_ref().filter(|finding| finding.decision == DetourDecision::Warn) {
+        let remedy = detour_remedy(&finding.detour);
+        let hint = format!("if you want to publish it, set `allow_vpn = true`; otherwise, {remedy}");
+        return Some(Explanation::new(detour_cause(&subject, &finding.detour), hint));
+    }
+    let cause =
+        format!("{subject} is temporary, because the interface has no permanent one in the same prefix");
+    let hint = "let the system create a permanent address, too (RFC 7217); to keep publishing temporary ones, set \
+                `temporary_ipv6 = true`";
+    (report.temporary == Some(TemporaryAddress::WithoutPermanent) && !report.is_held())
+        .then(|| Explanation::new(cause, hint))
 }
 
 fn detour_cause(subject: &str, detour: &Detour) -> String {
@@ -231,7 +226,9 @@ pub fn detection_hint(detection: &DetectionReport) -> Option<String> {
     if let Some(reason) = hold_reason(detection) {
         return reason.hint;
     }
-    failure_hint(detection).map(str::to_owned).or_else(|| blocked_services_hint(detection))
+    // The hint of the first failed service only counts if no service has answered.
+    let hint = detection.failures().first().and_then(|(_, fault)| fault.hint.clone());
+    hint.filter(|_| detection.is_silent()).or_else(|| blocked_services_hint(detection))
 }
 
 /// Suggests what to do if too few services answered, and none contradicted: the network may block the others.
@@ -260,13 +257,6 @@ fn blocked_services_hint(detection: &DetectionReport) -> Option<String> {
     Some(format!("your network may block {names}: allow them, or {setting}"))
 }
 
-/// The hint of the first failed service, if no service answered.
-fn failure_hint(detection: &DetectionReport) -> Option<&str> {
-    let failures = detection.failures();
-    let (_, fault) = failures.first().filter(|_| detection.is_silent())?;
-    fault.hint.as_deref()
-}
-
 /// Explains why a detection has no result, with its uplink.
 fn disagreement(detection: &DetectionReport, cleaner: &Cleaner) -> String {
     let prefix = detection.uplink.as_ref().map(|uplink| format!("{uplink}: ")).unwrap_or_default();
@@ -283,45 +273,28 @@ pub fn why_not_agreed(detection: &DetectionReport, cleaner: &Cleaner) -> String 
     }
     let verdict = detection.verdict();
     let family = detection.family();
-    let list = |opinions: Vec<(Opinion, Vec<&str>)>| {
-        let answers =
-            opinions.into_iter().map(|(opinion, names)| format!("{opinion} from {}", join_and(&names)));
-        answers.collect::<Vec<_>>().join(", ")
-    };
-    let required = match detection.failures().len() {
-        0 => format!("{} must agree", verdict.quorum),
-        failed => format!("{} must agree, {failed} failed", verdict.quorum),
-    };
-    match verdict.outcome {
-        QuorumOutcome::Agreed(_) => no_address(detection.named_source.as_deref(), family),
-        QuorumOutcome::Split => {
-            format!(
-                "the services disagree about the {family} address: {} ({required})",
-                list(detection.opinions())
-            )
+    let (voters, witnesses, failures) =
+        (detection.opinions(), detection.non_voting_answers(), detection.failures());
+    let (problem, opinions) = match verdict.outcome {
+        QuorumOutcome::Agreed(_) => return no_address(detection.named_source.as_deref(), family),
+        QuorumOutcome::Split => (format!("the services disagree about the {family} address"), voters),
+        QuorumOutcome::TooFew if verdict.ballots.len() >= verdict.quorum => {
+            (format!("all services that reported the {family} address belong together"), voters)
         }
-        QuorumOutcome::TooFew if verdict.ballots.len() >= verdict.quorum => format!(
-            "all services that reported the {family} address belong together: {} ({required})",
-            list(detection.opinions())
-        ),
-        QuorumOutcome::TooFew => {
-            format!(
-                "too few services reported the {family} address: {} ({required})",
-                list(detection.opinions())
-            )
+        QuorumOutcome::TooFew => (format!("too few services reported the {family} address"), voters),
+        QuorumOutcome::Unknown if !witnesses.is_empty() => {
+            (format!("only sources without a vote reported the {family} address"), witnesses)
         }
-        QuorumOutcome::Unknown => match (detection.non_voting_answers(), detection.failures().as_slice()) {
-            (witnesses, _) if !witnesses.is_empty() => format!(
-                "only sources without a vote reported the {family} address: {} ({required})",
-                list(witnesses)
-            ),
-            (_, [(source, fault), ..]) => format!(
-                "no service reported an {family} address; {} failed ({}: {})",
-                pluralize(detection.failures().len(), "service"),
-                source.id,
-                fault_cause(fault, cleaner)
-            ),
-            (_, []) => format!("no service reported an {family} address"),
-        },
-    }
+        QuorumOutcome::Unknown => {
+            let failed = failures.first().map(|(source, fault)| {
+                let count = pluralize(failures.len(), "service");
+                format!("; {count} failed ({}: {})", source.id, fault_cause(fault, cleaner))
+            });
+            return format!("no service reported an {family} address{}", failed.unwrap_or_default());
+        }
+    };
+    let answers =
+        opinions.iter().map(|(opinion, names)| format!("{opinion} from {}", join_and(names))).join(", ");
+    let failed = if failures.is_empty() { String::new() } else { format!(", {} failed", failures.len()) };
+    format!("{problem}: {answers} ({} must agree{failed})", verdict.quorum)
 }

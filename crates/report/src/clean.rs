@@ -2,6 +2,7 @@
 //! known secrets.
 
 use dynflare_net::secret::Secret;
+use itertools::Itertools;
 
 /// The maximum number of characters of an external text.
 pub const MAX_EXCERPT: usize = 200;
@@ -43,13 +44,8 @@ impl Cleaner {
     /// contain external text.
     pub fn clean(&self, text: &str) -> String {
         let masked = self.mask_secrets(text);
-        let mut words =
-            masked.split(|c: char| c.is_control() || c.is_whitespace()).filter(|word| !word.is_empty());
-        let mut line = words.next().unwrap_or_default().to_owned();
-        for word in words {
-            line.push(' ');
-            line.push_str(word);
-        }
+        let words = masked.split(|c: char| c.is_control() || c.is_whitespace());
+        let mut line = words.filter(|word| !word.is_empty()).join(" ");
         let is_printable = |c: char| !matches!(c, '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
         line.retain(is_printable);
         line

@@ -1,14 +1,14 @@
 //! The results of the address detection as text.
 
 use super::block::Block;
-use super::cause::{Explanation, detection_hint, why_not_agreed};
+use super::cause::{Explanation, address_warning, detection_hint, hold_reason, why_not_agreed};
 use super::clean::Cleaner;
 use super::detection::{DetectionReport, SourceOutcome, SourceReport};
+use super::problem::hint_line;
 use super::style::Style;
 use super::words::fault_cause;
-use crate::cause::address_warning;
-use crate::cause::hold_reason;
 use dynflare_core::quorum::{Opinion, QuorumOutcome};
+use itertools::Itertools;
 
 /// The result for one address family: `IPv4: 203.0.113.7 (5 of 7 services agree)`, or why there is none. A reason
 /// against publishing it follows.
@@ -19,7 +19,7 @@ pub fn detection_text(report: &DetectionReport, cleaner: &Cleaner) -> String {
         (None, Some(warning)) => ("warning", warning),
         (None, None) => return result,
     };
-    let hint = hint.map(|hint| format!("\n  hint: {}", cleaner.clean(&hint))).unwrap_or_default();
+    let hint = hint_line(hint.map(|hint| cleaner.clean(&hint)));
     format!("{result}\n  {}: {}{hint}", Style::Warning.paint(heading), cleaner.clean(&cause))
 }
 
@@ -41,9 +41,9 @@ fn result_text(report: &DetectionReport, cleaner: &Cleaner) -> String {
         return format!("{label}: {address}");
     }
     let unknown = Style::Bad.paint("unknown");
-    let hint = detection_hint(report).map(|hint| format!("\n  hint: {}", cleaner.clean(&hint)));
+    let hint = hint_line(detection_hint(report).map(|hint| cleaner.clean(&hint)));
     let cause = cleaner.clean(&why_not_agreed(report, cleaner));
-    format!("{label}: {unknown}\n  cause: {cause}{}", hint.unwrap_or_default())
+    format!("{label}: {unknown}\n  cause: {cause}{hint}")
 }
 
 /// The detected address: `203.0.113.7 (5 of 7 services agree)`. `None` if there is none or it is unknown.
@@ -51,8 +51,7 @@ pub fn address_text(report: &DetectionReport) -> Option<String> {
     match (report.verdict().outcome, report.agreed_networks().first()) {
         (QuorumOutcome::Agreed(Opinion::Address(address)), _) => {
             let additional =
-                report.additional_addresses().into_iter().map(|address| format!(" and {address}"));
-            let additional = additional.collect::<Vec<_>>().concat();
+                report.additional_addresses().iter().map(|other| format!(" and {other}")).join("");
             // The label contains a named source.
             let agreement = report.named_source.is_none().then(|| format!(" ({})", agreement(report)));
             Some(format!("{}{additional}{}", Style::Strong.paint(address), agreement.unwrap_or_default()))
@@ -96,19 +95,16 @@ pub(crate) fn answer_text(outcome: &SourceOutcome<'_>, cleaner: &Cleaner) -> Str
 
 /// The answers of all services, and the notes about them.
 pub fn answer_blocks(reports: &[&DetectionReport], cleaner: &Cleaner) -> Vec<Block> {
-    let row = |label: &str, SourceReport { source, outcome, took_ms }: SourceReport<'_>| {
-        let reply = answer_text(&outcome, cleaner);
-        let duration = took_ms.map(|duration| format!("{duration} ms")).unwrap_or_default();
-        vec![label.to_owned(), source.id.clone(), source.operator.clone(), duration, reply]
-    };
-    let rows_of = |report: &&DetectionReport| {
-        let label = report.label();
-        report.source_outcomes().into_iter().map(|reply| row(&label, reply)).collect::<Vec<_>>()
-    };
-    let rows: Vec<Vec<String>> = reports.iter().flat_map(rows_of).collect();
+    let mut rows = Vec::new();
+    for report in reports {
+        for SourceReport { source, outcome, took_ms } in report.source_outcomes() {
+            let duration = took_ms.map(|duration| format!("{duration} ms")).unwrap_or_default();
+            let answer = answer_text(&outcome, cleaner);
+            rows.push(vec![report.label(), source.id.clone(), source.operator.clone(), duration, answer]);
+        }
+    }
     let notes = reports.iter().flat_map(|report| report.notes());
-    let notes: Vec<String> = notes.map(|note| format!("note: {}", cleaner.excerpt(&note))).collect();
-    let table = Block::Table(vec!["family", "service", "operator", "time", "answer"], rows.clone());
-    let table = Some(table).filter(|_| !rows.is_empty());
-    table.into_iter().chain((!notes.is_empty()).then(|| Block::Text(notes.join("\n")))).collect()
+    let notes = notes.map(|note| format!("note: {}", cleaner.excerpt(&note))).join("\n");
+    let table = Block::table(vec!["family", "service", "operator", "time", "answer"], rows);
+    table.into_iter().chain((!notes.is_empty()).then_some(Block::Text(notes))).collect()
 }

@@ -17,3 +17,10 @@ pub enum LogEvent {
     /// The start or end of an incident.
     Incident(Box<HistoryEvent>),
 }
+
+impl LogEvent {
+    /// The outcome of a record, whether it is repeated or not.
+    pub(crate) fn record(&self) -> Option<&RecordEvent> {
+        if let Self::Record(record) | Self::RepeatedProblem(record) = self { Some(record) } else { None }
+    }
+}

@@ -1,7 +1,7 @@
 //! Groups the events of a check for the log: records with the same problem share a text.
 
 use super::clean::Cleaner;
-use super::event::{LogEvent, RecordEvent};
+use super::event::LogEvent;
 use super::history_event::{HistoryEventDetails, RecordIdentity};
 use super::human::{DetailLevel, StandardStream, render};
 use super::problem::{ListLength, RecordProblem, list_records};
@@ -52,40 +52,25 @@ pub fn render_group(
     if events.len() == 1 {
         return Some((stream, text));
     }
-    let records: Vec<RecordIdentity> = events.iter().filter_map(|event| record(event)).collect();
-    let text = match first {
-        LogEvent::Record(event) | LogEvent::RepeatedProblem(event) => {
-            RecordProblem::of(event, cleaner)?.text(&records, ListLength::Complete)
-        }
-        LogEvent::Incident(event) => {
-            let records: Vec<&RecordIdentity> = records.iter().collect();
-            format!("{}: {}", list_records(&records, ListLength::Complete), event.details.sentence(event.at))
-        }
-        LogEvent::Notice(_) | LogEvent::Lifecycle(_) => text,
+    let text = if let LogEvent::Incident(event) = first {
+        let records = events.iter().filter_map(|event| match event {
+            LogEvent::Incident(event) => event.record.as_ref(),
+            _ => None,
+        });
+        let records = list_records(&records.collect::<Vec<_>>(), ListLength::Complete);
+        format!("{records}: {}", event.details.sentence(event.at))
+    } else {
+        let records: Vec<_> =
+            events.iter().filter_map(|event| event.record()).map(RecordIdentity::of).collect();
+        RecordProblem::of(first.record()?, cleaner)?.text(&records, ListLength::Complete)
     };
     Some((stream, cleaner.mask_secrets(&text)))
-}
-
-fn record(event: &LogEvent) -> Option<RecordIdentity> {
-    match event {
-        LogEvent::Record(event) | LogEvent::RepeatedProblem(event) => Some(RecordIdentity::of(event)),
-        LogEvent::Incident(event) => event.record.clone(),
-        LogEvent::Notice(_) | LogEvent::Lifecycle(_) => None,
-    }
-}
-
-/// The outcomes of records in a group.
-pub fn record_events<'e>(events: &[&'e LogEvent]) -> impl Iterator<Item = &'e RecordEvent> {
-    events.iter().filter_map(|event| match event {
-        LogEvent::Record(record) | LogEvent::RepeatedProblem(record) => Some(&**record),
-        LogEvent::Incident(_) | LogEvent::Notice(_) | LogEvent::Lifecycle(_) => None,
-    })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::event::{ApplyProgress, RecordOutcome};
+    use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
     use crate::history_event::HistoryEvent;
     use dynflare_core::fault::{Fault, FaultClass};
     use dynflare_core::name::DomainName;

@@ -39,6 +39,11 @@ pub struct HistoryEvent {
 }
 
 impl HistoryEvent {
+    /// An event without answers of sources. `at` is in seconds since 1970-01-01 UTC.
+    pub fn new(at: u64, record: impl Into<Option<RecordIdentity>>, details: HistoryEventDetails) -> Self {
+        Self { at, record: record.into(), details, ballots: Vec::new() }
+    }
+
     /// Creates the event for a changed record, with the answers of the sources. `None` for any other outcome.
     /// `at` is in seconds since 1970-01-01 UTC.
     pub fn of_change(event: &RecordEvent, at: u64, cleaner: &Cleaner) -> Option<Self> {
@@ -48,15 +53,10 @@ impl HistoryEvent {
             return None;
         }
         let clean = |values: &[String]| values.iter().map(|value| cleaner.clean(value)).collect();
-        Some(Self {
-            at,
-            record: Some(RecordIdentity::of(event)),
-            details: HistoryEventDetails::Changed {
-                from: steps.knows_previous().then(|| clean(&effect.removed)),
-                to: clean(&effect.added),
-            },
-            ballots: StoredBallot::for_event(event, cleaner),
-        })
+        let from = steps.knows_previous().then(|| clean(&effect.removed));
+        let details = HistoryEventDetails::Changed { from, to: clean(&effect.added) };
+        let ballots = StoredBallot::for_event(event, cleaner);
+        Some(Self { at, record: Some(RecordIdentity::of(event)), details, ballots })
     }
 
     /// Creates the event for a record whose options were changed. `None` for any other outcome.
@@ -65,7 +65,7 @@ impl HistoryEvent {
         let change = words::attribute_change(&changed_attributes(steps)?, cleaner);
         let to = event.desired.iter().flat_map(|desired| &desired.values).map(|value| cleaner.clean(value));
         let details = HistoryEventDetails::Options { change, to: to.collect() };
-        Some(Self { at, record: Some(RecordIdentity::of(event)), details, ballots: Vec::new() })
+        Some(Self::new(at, RecordIdentity::of(event), details))
     }
 
     /// The event in one line, without its time.
@@ -92,11 +92,7 @@ pub struct RecordIdentity {
 impl RecordIdentity {
     /// The record of an event.
     pub fn of(event: &RecordEvent) -> Self {
-        Self {
-            account: event.account.clone(),
-            name: event.key.name.as_str().to_owned(),
-            rtype: event.key.rtype.as_str().to_owned(),
-        }
+        Self::from(&event.account_rrset_key())
     }
 
     /// The record without its account: `home.example.org A`.
@@ -188,11 +184,8 @@ impl HistoryEventDetails {
             Self::Warning { cause, .. } => format!("warning: {cause}"),
             Self::Failing { times: 1, cause, .. } => format!("failed: {cause}"),
             Self::Failing { times, since, cause } => {
-                format!(
-                    "failing for {} ({} in a row): {cause}",
-                    duration(since),
-                    words::pluralize(*times as usize, "time")
-                )
+                let times = words::pluralize(*times as usize, "time");
+                format!("failing for {} ({times} in a row): {cause}", duration(since))
             }
             Self::Refused { cause } => format!("not updated: {cause}"),
             Self::Recovered { since } => format!("up to date again after {}", duration(since)),
@@ -227,7 +220,8 @@ impl HistoryEventDetails {
 }
 
 /// The kinds of events for which notifications can be configured.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
 pub enum HistoryEventKind {
     /// A record was changed.
     Changed,
@@ -247,13 +241,7 @@ impl HistoryEventKind {
 
     /// The name in the configuration.
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Changed => "changed",
-            Self::Failing => "failing",
-            Self::Recovered => "recovered",
-            Self::Refused => "refused",
-            Self::Config => "config",
-        }
+        self.into()
     }
 }
 
@@ -289,10 +277,6 @@ impl StoredBallot {
 
     /// The answers of all sources that answered or failed.
     pub fn from_detection(report: &DetectionReport, cleaner: &Cleaner) -> Vec<Self> {
-        let family = match report.family() {
-            Family::V4 => 4,
-            Family::V6 => 6,
-        };
         let answer = |outcome: &SourceOutcome<'_>| match outcome {
             SourceOutcome::Answered(Opinion::Address(address)) => Some(address.to_string()),
             SourceOutcome::Answered(Opinion::NoAddress) => Some("none".to_owned()),
@@ -303,13 +287,18 @@ impl StoredBallot {
             Some(Self {
                 source: cleaner.excerpt(&source.id),
                 operator: cleaner.excerpt(&source.operator),
-                family,
+                family: family_number(report.family()),
                 said: answer(&outcome)?,
                 took_ms: took_ms.and_then(|duration| u64::try_from(duration).ok()),
             })
         };
         report.source_outcomes().into_iter().filter_map(ballot).collect()
     }
+}
+
+/// The number of an address family: 4 or 6.
+pub(crate) fn family_number(family: Family) -> u8 {
+    if family == Family::V4 { 4 } else { 6 }
 }
 
 /// Removes the failures beyond the limit.

@@ -6,16 +6,15 @@ use super::clean::Cleaner;
 use super::detection::{DetectionReport, SourceReport};
 use super::detection_text::answer_text;
 use super::event::{LogEvent, RecordEvent, RecordOutcome};
-use super::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
+use super::history_event::{HistoryEventDetails, RecordIdentity};
 use super::outcome_text::outcome_text;
-use super::problem::{ListLength, RecordProblem};
+use super::problem::{ListLength, RecordProblem, hint_line};
 use super::warning::{is_difference, warning_text};
 use super::words::{fault_cause, format_wait, join_and, note};
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::PlanNote;
 use dynflare_core::quorum::Opinion;
 use dynflare_core::record_policy::GraceState;
-use std::slice;
 
 pub use super::problem::error_text;
 
@@ -41,79 +40,58 @@ pub enum StandardStream {
     Err,
 }
 
-/// A text, and how it is shown.
-struct Line {
-    stream: StandardStream,
-    /// The lowest detail level at which it is shown.
-    min_detail: DetailLevel,
-    text: String,
-}
-
-impl Line {
-    /// An error, which is always shown.
-    fn error(text: String) -> Self {
-        Self { stream: StandardStream::Err, min_detail: DetailLevel::Quiet, text }
-    }
-
-    fn output(min_detail: DetailLevel, text: String) -> Self {
-        Self { stream: StandardStream::Out, min_detail, text }
-    }
-}
-
 /// Formats an event as one or more lines, without the last line break. `None` if the event is not shown.
 pub fn render(event: &LogEvent, detail: DetailLevel, cleaner: &Cleaner) -> Option<(StandardStream, String)> {
-    let line = match event {
-        LogEvent::Notice(text) | LogEvent::Lifecycle(text) => Line {
-            stream: StandardStream::Err,
-            min_detail: DetailLevel::Changes,
-            text: format!("note: {}", cleaner.mask_secrets(text)),
-        },
-        LogEvent::Record(record) => record_line(record, detail, cleaner),
+    // With the lowest detail level at which the text is shown.
+    let (stream, min_detail, text) = match event {
+        LogEvent::Notice(text) | LogEvent::Lifecycle(text) => {
+            (StandardStream::Err, DetailLevel::Changes, format!("note: {}", cleaner.mask_secrets(text)))
+        }
+        LogEvent::Record(record) => {
+            let (stream, text) = record_text(record, detail, cleaner);
+            (stream, min_detail(&record.outcome), text)
+        }
         LogEvent::RepeatedProblem(record) => {
-            Line { min_detail: DetailLevel::Verbose, ..record_line(record, detail, cleaner) }
+            let (stream, text) = record_text(record, detail, cleaner);
+            (stream, DetailLevel::Verbose, text)
         }
-        LogEvent::Incident(event) => event_line(event),
-    };
-    (detail >= line.min_detail).then(|| (line.stream, cleaner.mask_secrets(&line.text)))
-}
-
-/// Formats an incident. Its start is a problem, its end is not.
-fn event_line(event: &HistoryEvent) -> Line {
-    match &event.details {
-        HistoryEventDetails::Changed { .. }
-        | HistoryEventDetails::Options { .. }
-        | HistoryEventDetails::Recovered { .. }
-        | HistoryEventDetails::ConfigRight => Line::output(DetailLevel::Changes, event.sentence()),
-        HistoryEventDetails::Warning { cause, hint } => {
-            let record = event.record.as_ref().map(ToString::to_string).unwrap_or_default();
-            Line {
-                min_detail: DetailLevel::Changes,
-                ..Line::error(warning_text(&record, cause, hint.as_deref()))
+        // The start of an incident is a problem, its end is not.
+        LogEvent::Incident(event) => match &event.details {
+            HistoryEventDetails::Changed { .. }
+            | HistoryEventDetails::Options { .. }
+            | HistoryEventDetails::Recovered { .. }
+            | HistoryEventDetails::ConfigRight => {
+                (StandardStream::Out, DetailLevel::Changes, event.sentence())
             }
-        }
-        // The error of the record was logged just before.
-        HistoryEventDetails::Failing { times: 1, .. } | HistoryEventDetails::Refused { .. } => {
-            Line { min_detail: DetailLevel::Verbose, ..Line::error(event.sentence()) }
-        }
-        HistoryEventDetails::Failing { .. } | HistoryEventDetails::Config { .. } => {
-            Line::error(event.sentence())
-        }
-    }
+            HistoryEventDetails::Warning { cause, hint } => {
+                let record = event.record.as_ref().map(ToString::to_string).unwrap_or_default();
+                (StandardStream::Err, DetailLevel::Changes, warning_text(&record, cause, hint.as_deref()))
+            }
+            // The error of the record was logged just before.
+            HistoryEventDetails::Failing { times: 1, .. } | HistoryEventDetails::Refused { .. } => {
+                (StandardStream::Err, DetailLevel::Verbose, event.sentence())
+            }
+            HistoryEventDetails::Failing { .. } | HistoryEventDetails::Config { .. } => {
+                (StandardStream::Err, DetailLevel::Quiet, event.sentence())
+            }
+        },
+    };
+    (detail >= min_detail).then(|| (stream, cleaner.mask_secrets(&text)))
 }
 
-fn record_line(record: &RecordEvent, detail: DetailLevel, cleaner: &Cleaner) -> Line {
+fn record_text(record: &RecordEvent, detail: DetailLevel, cleaner: &Cleaner) -> (StandardStream, String) {
     let subject = RecordIdentity::of(record);
     if let Some(problem) = RecordProblem::of(record, cleaner) {
-        return Line::error(problem.text(slice::from_ref(&subject), ListLength::Short));
+        return (StandardStream::Err, problem.text(&[subject], ListLength::Short));
     }
     let mut text = format!("{subject}: {}", outcome_text(record, cleaner).unwrap_or_default());
     if matches!(record.outcome, RecordOutcome::Changed(..) | RecordOutcome::Pending(..)) {
         text.push_str(&agreement(record));
     }
     let hint = explain_outcome(record, cleaner).and_then(|explanation| explanation.hint);
-    text.extend(hint.map(|hint| format!("\n  hint: {hint}")));
+    text.push_str(&hint_line(hint));
     text.extend(details(record, detail, cleaner).iter().map(|line| format!("\n  {line}")));
-    Line::output(min_detail(&record.outcome), text)
+    (StandardStream::Out, text)
 }
 
 /// The lowest detail level at which an outcome is shown.

@@ -6,7 +6,6 @@
 //! use.
 
 use super::event::{LogEvent, OutcomeSeverity, RecordEvent};
-use super::event_group::record_events;
 use super::human::StandardStream;
 
 /// The socket of the journal.
@@ -32,7 +31,8 @@ pub fn encode_systemd_entry(events: &[&LogEvent], stream: StandardStream, text: 
     let mut fields = vec![("SYSLOG_IDENTIFIER", "dynflare".to_owned())];
     let priority = match (events.first(), stream) {
         (Some(LogEvent::Record(record) | LogEvent::RepeatedProblem(record)), _) => {
-            fields.extend(record_events(events).take(MAX_RECORDS).flat_map(record_fields));
+            let records = events.iter().filter_map(|event| event.record());
+            fields.extend(records.take(MAX_RECORDS).flat_map(record_fields));
             match record.outcome.severity() {
                 OutcomeSeverity::UpToDate => Priority::Info,
                 OutcomeSeverity::Updated | OutcomeSeverity::Pending => Priority::Notice,

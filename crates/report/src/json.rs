@@ -9,7 +9,6 @@ use super::nat::NatReport;
 use super::status::PAUSED;
 use super::warning::warnings;
 use super::words;
-use crate::cause::hold_reason;
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::RecordChange;
 use serde_json::{Value, json};
@@ -22,15 +21,10 @@ pub fn event(event: &LogEvent, at: u64, cleaner: &Cleaner) -> Value {
         }
         LogEvent::Record(event) | LogEvent::RepeatedProblem(event) => {
             let mut object = record(event, cleaner);
-            let detections: Vec<Value> =
-                event.detections.iter().map(|report| detection(report, cleaner)).collect();
-            object["detections"] = json!(detections);
+            object["detections"] = event.detections.iter().map(|report| detection(report, cleaner)).collect();
             ("record", object)
         }
-        LogEvent::Incident(event) => (
-            "news",
-            serde_json::to_value(event).expect("invariant: strings and numbers can always be serialized"),
-        ),
+        LogEvent::Incident(event) => ("news", json!(event)),
     };
     object["at"] = json!(at);
     object["event"] = json!(kind);
@@ -41,13 +35,12 @@ pub fn event(event: &LogEvent, at: u64, cleaner: &Cleaner) -> Value {
 pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
     let mut object = json!({
         "account": event.account,
-        "name": event.key.name.as_str(),
-        "type": event.key.rtype.as_str(),
-        "zone": event.zone.as_ref().map(dynflare_core::name::DomainName::as_str),
+        "name": event.key.name,
+        "type": event.key.rtype,
+        "zone": event.zone,
         "outcome": event.outcome.as_str(),
+        "notes": event.notes.iter().filter_map(|note| words::note(note, cleaner)).collect::<Value>(),
     });
-    let notes: Vec<String> = event.notes.iter().filter_map(|note| words::note(note, cleaner)).collect();
-    object["notes"] = json!(notes);
     let warnings = warnings(event, cleaner);
     if !warnings.is_empty() {
         object["warnings"] = json!(warnings);
@@ -106,32 +99,25 @@ pub fn paused_record(RecordIdentity { account, name, rtype }: &RecordIdentity) -
 /// Formats a detection with the answers of the sources.
 pub fn detection(detection: &DetectionReport, cleaner: &Cleaner) -> Value {
     let verdict = detection.verdict();
-    let replies: Vec<Value> = detection
-        .source_outcomes()
-        .into_iter()
-        .map(|SourceReport { source, outcome, took_ms }| {
-            let mut object = json!({ "source": source.id, "operator": source.operator });
-            if let Some(duration) = took_ms {
-                object["milliseconds"] = json!(u64::try_from(duration).unwrap_or(u64::MAX));
-            }
-            match outcome {
-                SourceOutcome::Answered(opinion) => object["answer"] = json!(opinion.to_string()),
-                SourceOutcome::Failed(failure) => object["fault"] = fault(failure, cleaner),
-                SourceOutcome::NotNeeded => object["dropped"] = json!(true),
-            }
-            if let Some(details) = detection.answer_details(source) {
-                if let Some(network) = details.network {
-                    object["network"] = json!(network.to_string());
-                }
-                if !details.notes.is_empty() {
-                    object["notes"] = json!(details.notes);
-                }
-            }
-            object
-        })
-        .collect();
-    let networks: Vec<String> =
-        detection.agreed_networks().into_iter().map(|(network, _)| network.to_string()).collect();
+    let reply = |SourceReport { source, outcome, took_ms }| {
+        let mut object = json!({ "source": source.id, "operator": source.operator });
+        if let Some(duration) = took_ms {
+            object["milliseconds"] = json!(u64::try_from(duration).unwrap_or(u64::MAX));
+        }
+        match outcome {
+            SourceOutcome::Answered(opinion) => object["answer"] = json!(opinion.to_string()),
+            SourceOutcome::Failed(failure) => object["fault"] = fault(failure, cleaner),
+            SourceOutcome::NotNeeded => object["dropped"] = json!(true),
+        }
+        let details = detection.answer_details(source);
+        if let Some(network) = details.and_then(|details| details.network) {
+            object["network"] = json!(network.to_string());
+        }
+        if let Some(details) = details.filter(|details| !details.notes.is_empty()) {
+            object["notes"] = json!(details.notes);
+        }
+        object
+    };
     json!({
         "family": detection.family().as_str(),
         "uplink": detection.uplink.as_deref(),
@@ -139,11 +125,11 @@ pub fn detection(detection: &DetectionReport, cleaner: &Cleaner) -> Value {
         "outcome": verdict.outcome.as_str(),
         "address": verdict.outcome.agreed().map(|opinion| opinion.to_string()),
         "beside": detection.additional_addresses().iter().map(ToString::to_string).collect::<Vec<_>>(),
-        "networks": networks,
-        "held": hold_reason(detection).map(|reason| cleaner.clean(&reason.cause)),
+        "networks": detection.agreed_networks().iter().map(|(network, _)| network.to_string()).collect::<Value>(),
+        "held": cause::hold_reason(detection).map(|reason| cleaner.clean(&reason.cause)),
         "quorum": verdict.quorum,
         "panel": verdict.panel,
-        "asked": replies,
+        "asked": detection.source_outcomes().into_iter().map(reply).collect::<Value>(),
     })
 }
 

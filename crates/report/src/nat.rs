@@ -22,7 +22,8 @@ pub struct NatObservation {
 }
 
 /// How this machine is connected for one address family.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Reachability {
     /// This machine has the public address.
     Public,
@@ -33,12 +34,14 @@ pub enum Reachability {
     /// The router is behind another one.
     DoubleNat,
     /// The Internet provider shares one address among several customers.
+    #[strum(serialize = "carrier-grade-nat")]
     CarrierGrade,
     /// The router reports that it has no public address, but not why.
     NoPublicAddress,
     /// The traffic leaves through another connection, such as a VPN or proxy.
     VpnOrProxy,
     /// The interface has an address of this family, but no external service can be reached.
+    #[strum(serialize = "unseen")]
     Unknown,
     /// This machine does not have this family.
     None,
@@ -105,9 +108,7 @@ impl NatObservation {
     }
 
     fn reachability(&self) -> Reachability {
-        let has_scope = |scope: AddressScope| {
-            self.local_addresses.iter().any(|(address, _)| address_scope(*address) == scope)
-        };
+        let has_scope = |scope| self.local_address(scope).is_some();
         let router = self.router.map(address_scope);
         // An address from the provider's shared range is sufficient proof, even without an external answer.
         if router == Some(AddressScope::Carrier)
@@ -116,10 +117,9 @@ impl NatObservation {
             return Reachability::CarrierGrade;
         }
         let Some(public) = self.public else {
-            let any = self
-                .local_addresses
-                .iter()
-                .any(|(address, _)| address_scope(*address) != AddressScope::NotRoutable);
+            let any = [AddressScope::Private, AddressScope::Carrier, AddressScope::Global]
+                .into_iter()
+                .any(has_scope);
             return if any { Reachability::Unknown } else { Reachability::None };
         };
         if self.has_address(public) {
@@ -130,24 +130,25 @@ impl NatObservation {
             Some(AddressScope::Private) => Reachability::DoubleNat,
             Some(AddressScope::Global) if self.router == Some(public) => Reachability::BehindNat,
             Some(AddressScope::Global) => Reachability::VpnOrProxy,
-            Some(AddressScope::Carrier | AddressScope::NotRoutable) | None
-                if has_scope(AddressScope::Global) =>
-            {
-                Reachability::VpnOrProxy
-            }
+            _ if has_scope(AddressScope::Global) => Reachability::VpnOrProxy,
             Some(AddressScope::Carrier | AddressScope::NotRoutable) | None => Reachability::Translated,
         }
+    }
+
+    /// The first address of the interface with this scope.
+    fn local_address(&self, scope: AddressScope) -> Option<IpAddr> {
+        self.local_addresses
+            .iter()
+            .map(|(address, _)| *address)
+            .find(|address| address_scope(*address) == scope)
     }
 
     /// Whether the interface has this address, or recently had it: a temporary address in the same IPv6
     /// network.
     fn has_address(&self, public: IpAddr) -> bool {
-        let is_same = |(address, length): &(IpAddr, u8)| match public {
-            IpAddr::V4(_) => *address == public,
-            IpAddr::V6(_) => {
-                Prefix::covering(*address, (*length).max(64)).is_ok_and(|net| net.contains(public))
-                    || *address == public
-            }
+        let is_same = |(address, length): &(IpAddr, u8)| {
+            let network = Prefix::covering(*address, (*length).max(64));
+            *address == public || (public.is_ipv6() && network.is_ok_and(|network| network.contains(public)))
         };
         self.local_addresses.iter().any(is_same)
     }
@@ -156,17 +157,7 @@ impl NatObservation {
 impl Reachability {
     /// The identifier for machine-readable output.
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Public => "public",
-            Self::BehindNat => "behind-nat",
-            Self::Translated => "translated",
-            Self::DoubleNat => "double-nat",
-            Self::CarrierGrade => "carrier-grade-nat",
-            Self::NoPublicAddress => "no-public-address",
-            Self::VpnOrProxy => "vpn-or-proxy",
-            Self::Unknown => "unseen",
-            Self::None => "none",
-        }
+        self.into()
     }
 
     /// Whether this machine can be reached at its public address, possibly after forwarding ports. `None` if
@@ -221,16 +212,11 @@ impl NatReport {
 
     /// The result in one line, without the address family.
     pub fn description(&self) -> String {
-        let NatObservation { family, router, local_addresses, public } = &self.observation;
+        let NatObservation { family, router, public, .. } = &self.observation;
         let describe = |address: Option<IpAddr>| {
             address.map_or_else(|| "an unknown address".to_owned(), |address| address.to_string())
         };
-        let local_address = |scope: AddressScope| {
-            local_addresses
-                .iter()
-                .map(|(address, _)| *address)
-                .find(|address| address_scope(*address) == scope)
-        };
+        let own_address = |scope| router.or_else(|| self.observation.local_address(scope));
         match self.reachability {
             Reachability::Public => "direct, this machine has the public address itself".to_owned(),
             Reachability::BehindNat => {
@@ -244,7 +230,7 @@ impl NatReport {
             Reachability::CarrierGrade => format!(
                 "carrier-grade NAT: this machine cannot be reached from outside over {family}, because the Internet \
                  provider assigned the shared address {}",
-                describe(router.or_else(|| local_address(AddressScope::Carrier)))
+                describe(own_address(AddressScope::Carrier))
             ),
             Reachability::NoPublicAddress => {
                 format!(
@@ -252,9 +238,7 @@ impl NatReport {
                 )
             }
             Reachability::VpnOrProxy => {
-                let own = router
-                    .or_else(|| local_address(AddressScope::Global))
-                    .filter(|own| Some(*own) != *public);
+                let own = own_address(AddressScope::Global).filter(|own| Some(*own) != *public);
                 let own = own.map(|own| format!(", but the connection has {own}")).unwrap_or_default();
                 format!("through a VPN or proxy: external services see {}{own}", describe(*public))
             }
@@ -272,15 +256,13 @@ impl fmt::Display for NatReport {
 
 /// How this machine is connected, one line for each family that it has.
 pub fn lines(reports: &[NatReport]) -> Vec<String> {
-    let has_address = |family: Family| {
-        reports
-            .iter()
-            .any(|report| report.observation.family == family && report.reachability != Reachability::None)
+    let has_ipv6 = |report: &NatReport| {
+        report.observation.family == Family::V6 && report.reachability != Reachability::None
     };
     let line = |report: &NatReport| {
         let family = report.observation.family;
         match (report.reachability, report.advice()) {
-            (Reachability::None, _) if family == Family::V4 && has_address(Family::V6) => {
+            (Reachability::None, _) if family == Family::V4 && reports.iter().any(has_ipv6) => {
                 Some("this machine only has IPv6, so publish AAAA records".to_owned())
             }
             (Reachability::None | Reachability::Unknown, _) => None,

@@ -6,8 +6,10 @@ use super::event::{RecordEvent, RecordOutcome, Steps, changed_attributes};
 use super::warning::has_difference;
 use super::words::{attribute_change, change, format_wait, values};
 use dynflare_core::plan::{PlanEffect, PushReason, PushStep, RecordChange};
+use dynflare_core::record::RecordAttributes;
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::service_names::ServiceNeed;
+use itertools::Itertools;
 
 /// Describes the outcome of a record. `None` for errors.
 pub fn outcome_text(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
@@ -58,14 +60,7 @@ fn effect_text(steps: &Steps, effect: &PlanEffect, cleaner: &Cleaner) -> String 
         ([], added) => format!("created {}", values(added, cleaner)),
         (removed, []) => format!("deleted {}", values(removed, cleaner)),
         (removed, added) => {
-            let options =
-                changed_attributes(steps).map(|changed| format!(", {}", attribute_change(&changed, cleaner)));
-            format!(
-                "{} -> {}{}",
-                values(removed, cleaner),
-                values(added, cleaner),
-                options.unwrap_or_default()
-            )
+            with_options(arrow(removed, added, cleaner), changed_attributes(steps).as_ref(), cleaner)
         }
     }
 }
@@ -83,7 +78,7 @@ pub fn step_lines(steps: &Steps, cleaner: &Cleaner) -> Vec<String> {
             }
             (_, current) if step.is_refresh() => renew(current),
             ([], current) => format!("set to {}", values(current, cleaner)),
-            (before, current) => format!("{} -> {}", values(before, cleaner), values(current, cleaner)),
+            (before, current) => arrow(before, current, cleaner),
         }],
         Steps::RrSet(step) => {
             // 1 is an inherited TTL.
@@ -111,25 +106,26 @@ fn difference(before: &[String], after: &[String], cleaner: &Cleaner) -> String 
     match (without(before, after).as_slice(), without(after, before).as_slice()) {
         ([], added) => format!("add {}", values(added, cleaner)),
         (removed, []) => format!("delete {}", values(removed, cleaner)),
-        (removed, added) => format!("{} -> {}", values(removed, cleaner), values(added, cleaner)),
+        (removed, added) => arrow(removed, added, cleaner),
     }
 }
 
 /// Describes a change of one record, with an arrow between two values.
 fn record_change(step: &RecordChange, cleaner: &Cleaner) -> String {
-    match step {
-        RecordChange::Update { record, content: Some(content), attributes } => {
-            let arrow = format!("{} -> {}", cleaner.clean(&record.content), cleaner.clean(content));
-            if attributes.is_empty() {
-                arrow
-            } else {
-                format!("{arrow}, {}", attribute_change(attributes, cleaner))
-            }
-        }
-        RecordChange::Update { .. } | RecordChange::Create { .. } | RecordChange::Delete { .. } => {
-            change(step, cleaner)
-        }
-    }
+    let RecordChange::Update { record, content: Some(content), attributes } = step else {
+        return change(step, cleaner);
+    };
+    let text = format!("{} -> {}", cleaner.clean(&record.content), cleaner.clean(content));
+    with_options(text, Some(attributes).filter(|attributes| !attributes.is_empty()), cleaner)
+}
+
+fn arrow(before: &[String], after: &[String], cleaner: &Cleaner) -> String {
+    format!("{} -> {}", values(before, cleaner), values(after, cleaner))
+}
+
+/// Adds the options that change together with the values.
+fn with_options(text: String, options: Option<&RecordAttributes>, cleaner: &Cleaner) -> String {
+    [text].into_iter().chain(options.map(|options| attribute_change(options, cleaner))).join(", ")
 }
 
 #[cfg(test)]

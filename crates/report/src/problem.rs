@@ -5,7 +5,7 @@ use super::clean::Cleaner;
 use super::event::{ApplyProgress, KnowledgeOrigin, RecordEvent, RecordOutcome};
 use super::history_event::RecordIdentity;
 use super::words::{format_wait, join_and, join_some, pluralize};
-use std::collections::BTreeSet;
+use std::fmt::Display;
 
 /// Why a record was not updated.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,24 +34,20 @@ enum RecordState {
 impl RecordProblem {
     /// The problem of a record. `None` if the outcome is not an error.
     pub fn of(event: &RecordEvent, cleaner: &Cleaner) -> Option<Self> {
-        let (action, state, fault) = match &event.outcome {
-            RecordOutcome::NotAgreed(_) => ("cannot update", RecordState::Unchanged, None),
+        let (action, state) = match &event.outcome {
+            RecordOutcome::NotAgreed(_) | RecordOutcome::Failed(_, ApplyProgress::Nothing) => {
+                ("cannot update", RecordState::Unchanged)
+            }
             RecordOutcome::Refused(_) | RecordOutcome::Guarded(_) => {
-                ("will not update", RecordState::Unchanged, None)
+                ("will not update", RecordState::Unchanged)
             }
-            RecordOutcome::Failed(fault, ApplyProgress::Nothing) => {
-                ("cannot update", RecordState::Unchanged, Some(fault))
+            RecordOutcome::Failed(_, ApplyProgress::Partial) => {
+                ("cannot finish the update of", RecordState::PartlyUpdated)
             }
-            RecordOutcome::Failed(fault, ApplyProgress::Partial) => {
-                ("cannot finish the update of", RecordState::PartlyUpdated, Some(fault))
-            }
-            RecordOutcome::Unconfirmed(fault) => {
-                let state = match event.knowledge_origin {
-                    KnowledgeOrigin::Provider => RecordState::Unknown,
-                    KnowledgeOrigin::EarlierRound => RecordState::SentAgain,
-                };
-                ("could not confirm the update of", state, Some(fault))
-            }
+            RecordOutcome::Unconfirmed(_) => match event.knowledge_origin {
+                KnowledgeOrigin::Provider => ("could not confirm the update of", RecordState::Unknown),
+                KnowledgeOrigin::EarlierRound => ("could not confirm the update of", RecordState::SentAgain),
+            },
             RecordOutcome::Unchanged(_)
             | RecordOutcome::Changed(..)
             | RecordOutcome::Pending(..)
@@ -59,13 +55,10 @@ impl RecordProblem {
             | RecordOutcome::LeftOver(..)
             | RecordOutcome::Grace(..) => return None,
         };
-        let next_attempt = match (event.next_try, fault.and_then(|fault| fault.retry_after)) {
-            (Some(seconds), _) => Some(format!("next attempt in {}", format_wait(seconds))),
-            (None, Some(wait)) => {
-                Some(format!("next attempt in {} at the earliest", format_wait(wait.as_secs())))
-            }
-            (None, None) => None,
-        };
+        let wait = event.outcome.fault().and_then(|fault| fault.retry_after);
+        let earliest = wait.map(|wait| format!("{} at the earliest", format_wait(wait.as_secs())));
+        let next_attempt =
+            event.next_try.map(format_wait).or(earliest).map(|time| format!("next attempt in {time}"));
         Some(Self { action, explanation: explain_outcome(event, cleaner)?, state, next_attempt })
     }
 
@@ -86,16 +79,13 @@ impl RecordProblem {
 
 /// Formats an error: message, cause, hint and the state of the record.
 pub fn error_text(head: &str, cause: &str, hint: Option<&str>, end: &str) -> String {
-    let mut text = format!("error: {head}\n  cause: {cause}");
-    if let Some(hint) = hint {
-        text.push_str("\n  hint: ");
-        text.push_str(hint);
-    }
-    if !end.is_empty() {
-        text.push('\n');
-        text.push_str(end);
-    }
-    text
+    let end = if end.is_empty() { String::new() } else { format!("\n{end}") };
+    format!("error: {head}\n  cause: {cause}{}{end}", hint_line(hint))
+}
+
+/// The line with a hint below a message, including its line break. Empty without a hint.
+pub(crate) fn hint_line(hint: Option<impl Display>) -> String {
+    hint.map(|hint| format!("\n  hint: {hint}")).unwrap_or_default()
 }
 
 /// How many names a list contains.
@@ -109,7 +99,7 @@ pub enum ListLength {
 
 impl ListLength {
     /// Joins names: `a, b and c`, or `a, b, c and 9 more`.
-    pub fn join(self, names: &[String]) -> String {
+    pub fn join(self, names: &[impl Display]) -> String {
         match self {
             Self::Short => join_some(names),
             Self::Complete => join_and(names),
@@ -124,23 +114,19 @@ pub fn list_records(records: &[&RecordIdentity], length: ListLength) -> String {
             let names: Vec<String> = records.iter().map(|record| record.name_and_type()).collect();
             format!("{} at {}", length.join(&names), first.account)
         }
-        _ => length.join(&records.iter().map(ToString::to_string).collect::<Vec<_>>()),
+        _ => length.join(records),
     }
 }
 
 /// Names records with their accounts: `home.example.org A at cloudflare`, or `12 records at cloudflare: …`.
 pub fn describe_records(records: &[RecordIdentity], length: ListLength) -> String {
-    let accounts: BTreeSet<&str> = records.iter().map(|record| record.account.as_str()).collect();
     let count = pluralize(records.len(), "record");
-    let list = |names: Vec<String>| length.join(&names);
-    match (records, accounts.first()) {
-        ([record], _) => record.to_string(),
-        (_, Some(account)) if accounts.len() == 1 => {
-            format!(
-                "{count} at {account}: {}",
-                list(records.iter().map(RecordIdentity::name_and_type).collect())
-            )
+    match records {
+        [record] => record.to_string(),
+        [first, others @ ..] if others.iter().all(|record| record.account == first.account) => {
+            let names: Vec<String> = records.iter().map(RecordIdentity::name_and_type).collect();
+            format!("{count} at {}: {}", first.account, length.join(&names))
         }
-        _ => format!("{count}: {}", list(records.iter().map(ToString::to_string).collect())),
+        _ => format!("{count}: {}", length.join(records)),
     }
 }

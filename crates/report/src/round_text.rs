@@ -15,6 +15,7 @@ use super::warning::{has_difference, is_difference, warning_text, warnings};
 use super::words::{group, note, pluralize};
 use dynflare_core::plan::PlanNote;
 use dynflare_core::record_policy::GraceState;
+use itertools::Itertools;
 use std::sync::Arc;
 
 #[cfg(test)]
@@ -62,14 +63,16 @@ pub fn plan_blocks(
     cleaner: &Cleaner,
 ) -> Vec<Block> {
     let mut blocks = preview_blocks(report, detail, cleaner);
-    if detail > DetailLevel::Quiet && pending_changes(report) > 0 {
+    if detail > DetailLevel::Quiet && report.count(OutcomeKind::Pending) > 0 {
         blocks.push(Block::Text(format!("to apply them, {next_step}")));
     }
     blocks
 }
 
-fn pending_changes(report: &RoundResults<'_>) -> usize {
-    report.records.iter().filter(|record| OutcomeKind::of(record) == OutcomeKind::Pending).count()
+impl RoundResults<'_> {
+    fn count(&self, kind: OutcomeKind) -> usize {
+        self.records.iter().filter(|record| OutcomeKind::of(record) == kind).count()
+    }
 }
 
 /// The number of changes, the changes, errors and notes.
@@ -78,12 +81,10 @@ pub fn preview_blocks(report: &RoundResults<'_>, detail: DetailLevel, cleaner: &
     if detail == DetailLevel::Quiet {
         return writer.errors();
     }
-    let changes = pending_changes(report);
-    let has_errors = report.records.iter().any(|record| OutcomeKind::of(record) == OutcomeKind::Failed);
-    let pending = match changes {
-        0 if has_errors => None,
+    let pending = match report.count(OutcomeKind::Pending) {
+        0 if report.count(OutcomeKind::Failed) > 0 => None,
         0 => Some("no changes pending".to_owned()),
-        _ => Some(format!("{} pending", pluralize(changes, "change"))),
+        changes => Some(format!("{} pending", pluralize(changes, "change"))),
     };
     let headline = pending.map(|text| Style::Strong.paint(text)).into_iter().chain(writer.counts());
     let mut blocks = vec![Block::Text(headline.collect::<Vec<_>>().join(" · "))];
@@ -128,18 +129,6 @@ impl OutcomeKind {
             | RecordOutcome::Unconfirmed(_) => Self::Failed,
         }
     }
-
-    fn text(self) -> String {
-        match self {
-            Self::Updated => Style::Good.paint("updated"),
-            Self::Pending => "to be changed".to_owned(),
-            Self::UpToDate => Style::Good.paint("up to date"),
-            Self::Different => Style::Warning.paint("not up to date"),
-            Self::Skipped => "skipped".to_owned(),
-            Self::Outdated => Style::Warning.paint("outdated"),
-            Self::Failed => Style::Bad.paint("failed"),
-        }
-    }
 }
 
 struct RoundWriter<'a> {
@@ -153,8 +142,7 @@ struct RoundWriter<'a> {
 
 impl<'a> RoundWriter<'a> {
     fn new(report: &'a RoundResults<'a>, detail: DetailLevel, cleaner: &'a Cleaner) -> Self {
-        let has_several_accounts =
-            report.records.windows(2).any(|records| records[0].account != records[1].account);
+        let has_several_accounts = !report.records.iter().map(|record| &record.account).all_equal();
         Self { report, detail, cleaner, is_plan: false, has_several_accounts }
     }
 
@@ -178,23 +166,17 @@ impl<'a> RoundWriter<'a> {
         Block::Text(format!("{}: {text}", self.names(records)))
     }
 
+    /// The records with these kinds of outcomes, each with its description.
+    fn outcomes(&self, kinds: [OutcomeKind; 2]) -> impl Iterator<Item = (String, RecordIdentity)> {
+        let records =
+            self.report.records.iter().filter(move |record| kinds.contains(&OutcomeKind::of(record)));
+        records.filter_map(|record| Some((outcome_text(record, self.cleaner)?, RecordIdentity::of(record))))
+    }
+
     /// One line for each change, and for each record that is up to date again.
     fn changes(&self) -> Vec<Block> {
-        let line = |record: &RecordEvent| {
-            let text = outcome_text(record, self.cleaner)?;
-            let text = match OutcomeKind::of(record) {
-                OutcomeKind::Updated | OutcomeKind::Pending => Style::Good.paint(text),
-                OutcomeKind::Outdated
-                | OutcomeKind::UpToDate
-                | OutcomeKind::Different
-                | OutcomeKind::Skipped
-                | OutcomeKind::Failed => {
-                    return None;
-                }
-            };
-            Some(self.line(&[RecordIdentity::of(record)], &text))
-        };
-        let changes = self.report.records.iter().filter_map(line);
+        let changes = self.outcomes([OutcomeKind::Updated, OutcomeKind::Pending]);
+        let changes = changes.map(|(text, record)| self.line(&[record], &Style::Good.paint(text)));
         let recovered = self.report.recovered.iter();
         let recovered = group(
             recovered.filter_map(|event| Some((event.details.sentence(event.at), event.record.clone()?))),
@@ -205,12 +187,7 @@ impl<'a> RoundWriter<'a> {
 
     /// The records that are up to date or were skipped. Those with the same outcome share a line.
     fn other_records(&self) -> Vec<Block> {
-        let is_other = |record: &&RecordEvent| {
-            matches!(OutcomeKind::of(record), OutcomeKind::UpToDate | OutcomeKind::Skipped)
-        };
-        let outcomes = self.report.records.iter().filter(is_other);
-        let outcomes = outcomes
-            .filter_map(|record| Some((outcome_text(record, self.cleaner)?, RecordIdentity::of(record))));
+        let outcomes = self.outcomes([OutcomeKind::UpToDate, OutcomeKind::Skipped]);
         group(outcomes).into_iter().map(|(text, records)| self.line(&records, &text)).collect()
     }
 
@@ -293,13 +270,17 @@ impl<'a> RoundWriter<'a> {
 
     /// How many records have which outcome, without pending changes: `1 record updated, 3 up to date`.
     fn counts(&self) -> Option<String> {
-        use OutcomeKind::{Different, Failed, Outdated, Skipped, UpToDate, Updated};
-        let count =
-            |kind| self.report.records.iter().filter(|record| OutcomeKind::of(record) == kind).count();
-        let outcomes = [Updated, Failed, Different, UpToDate, Outdated, Skipped];
-        let outcomes = outcomes.map(|kind| (count(kind), kind.text())).into_iter();
+        let outcomes = [
+            (self.report.count(OutcomeKind::Updated), Style::Good.paint("updated")),
+            (self.report.count(OutcomeKind::Failed), Style::Bad.paint("failed")),
+            (self.report.count(OutcomeKind::Different), Style::Warning.paint("not up to date")),
+            (self.report.count(OutcomeKind::UpToDate), Style::Good.paint("up to date")),
+            (self.report.count(OutcomeKind::Outdated), Style::Warning.paint("outdated")),
+            (self.report.count(OutcomeKind::Skipped), "skipped".to_owned()),
+            (self.report.paused.len(), "paused".to_owned()),
+        ];
         let mut counts = Vec::new();
-        for (count, text) in outcomes.chain([(self.report.paused.len(), "paused".to_owned())]) {
+        for (count, text) in outcomes {
             if count > 0 {
                 let number = if counts.is_empty() { pluralize(count, "record") } else { count.to_string() };
                 counts.push(format!("{number} {text}"));

@@ -3,7 +3,9 @@
 //! The daemon creates one after each iteration of its loop, for the control socket, the status pages and
 //! `dynflare status`. All times are in seconds since 1970-01-01 UTC.
 
-use super::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
+use super::clean::Cleaner;
+use super::detection::DetectionReport;
+use super::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity, StoredBallot, family_number};
 use super::style::Style;
 use super::{time_format, words};
 use dynflare_core::saved_state::{RecordDetails, RecordWarning};
@@ -120,10 +122,8 @@ impl DaemonStatus {
     /// the end of a sentence.
     pub fn health(&self, now: u64) -> Result<(), String> {
         if self.is_stuck(now) {
-            return Err(format!(
-                "the daemon does not respond, its last activity was {}",
-                time_format::format_ago(self.at, now)
-            ));
+            let last = time_format::format_ago(self.at, now);
+            return Err(format!("the daemon does not respond, its last activity was {last}"));
         }
         if now <= self.healthy_until {
             return Ok(());
@@ -157,10 +157,16 @@ impl DaemonStatus {
         let is_active = |record: &&RecordStatus| record.condition() != RecordCondition::Skipped;
         let names: BTreeSet<&String> =
             self.records.iter().filter(is_active).map(|record| &record.record.name).collect();
-        self.records
-            .iter()
-            .filter(|record| is_active(record) || !names.contains(&record.record.name))
-            .collect()
+        let is_shown = |record: &&RecordStatus| is_active(record) || !names.contains(&record.record.name);
+        self.records.iter().filter(is_shown).collect()
+    }
+
+    /// Whether the connection should have this address: a source has answered, or a record fails without it.
+    pub fn expects(&self, address: &AddressStatus) -> bool {
+        let other_type = if address.family == 6 { "A" } else { "AAAA" };
+        let mut records = self.records.iter().filter(|record| record.source.is_none());
+        address.ballots.iter().any(StoredBallot::is_opinion)
+            || records.any(|record| record.state == "not-agreed" && record.record.rtype != other_type)
     }
 
     /// Whether the loop of the daemon has stopped, because a round has not started or ended in time.
@@ -172,6 +178,16 @@ impl DaemonStatus {
             (None, false) => None,
         };
         deadline.is_some_and(|deadline| now > deadline)
+    }
+
+    /// When the next check starts, as a clause with this subject: `next check in 5 minutes`.
+    pub fn next_check(&self, subject: &str, now: u64) -> String {
+        let time = match &self.next {
+            _ if self.in_round => None,
+            Some(next) => time_format::format_until(next.at, now),
+            None => Some("when the network changes".to_owned()),
+        };
+        time.map_or_else(|| "checking now".to_owned(), |time| format!("{subject} {time}"))
     }
 
     /// When all records were last up to date, as a clause.
@@ -186,15 +202,11 @@ impl DaemonStatus {
 
     /// The health in one line, which starts with `healthy:` or `not healthy:`.
     pub fn health_text(&self, now: u64) -> String {
+        let (healthy, uptime) = (Style::Good.paint("healthy:"), now.saturating_sub(self.started));
         match self.health(now) {
+            Ok(()) if self.fine.is_some() => format!("{healthy} {}", self.last_success(now)),
             Ok(()) => {
-                let text = if self.fine.is_some() {
-                    self.last_success(now)
-                } else {
-                    let uptime = words::format_duration(now.saturating_sub(self.started));
-                    format!("starting, no successful check yet (up {uptime})")
-                };
-                format!("{} {text}", Style::Good.paint("healthy:"))
+                format!("{healthy} starting, no successful check yet (up {})", words::format_duration(uptime))
             }
             Err(reason) => format!("{} {reason}", Style::Bad.paint("not healthy:")),
         }
@@ -245,22 +257,45 @@ pub struct AddressStatus {
     #[serde(default)]
     pub quorum: u32,
     /// The answers in the last detection.
-    pub ballots: Vec<super::history_event::StoredBallot>,
-    /// The last detections, the oldest first. [`AddressStatus::add_detection`] limits their number.
+    pub ballots: Vec<StoredBallot>,
+    /// The last detections, the oldest first. [`AddressStatus::note_detection`] limits their number.
     #[serde(default)]
     pub recent: Vec<DetectionSummary>,
 }
 
 impl AddressStatus {
     /// The maximum number of stored detections.
-    pub const RECENT: usize = 120;
+    const RECENT: usize = 120;
 
-    /// Adds a finished detection.
-    pub fn add_detection(&mut self, detection: DetectionSummary) {
-        if self.recent.len() >= Self::RECENT {
-            self.recent.drain(..=self.recent.len() - Self::RECENT);
+    /// Stores the result of a detection that has ended at `now`.
+    pub fn note_detection(&mut self, report: &DetectionReport, now: u64, cleaner: &Cleaner) {
+        let (verdict, to_u32) = (report.verdict(), |count| u32::try_from(count).unwrap_or(u32::MAX));
+        let agreed = verdict.outcome.agreed().is_some();
+        self.family = family_number(report.family());
+        self.uplink = report.uplink.as_deref().map(str::to_owned);
+        let name = match report.address() {
+            _ if report.is_held() => "detour",
+            None if agreed => "none",
+            Some(_) | None => verdict.outcome.as_str(),
+        };
+        name.clone_into(&mut self.verdict);
+        self.ballots = StoredBallot::from_detection(report, cleaner);
+        (self.panel, self.quorum) = (to_u32(verdict.panel), to_u32(verdict.quorum));
+        let took_ms = u64::try_from(report.detection.duration.as_millis()).unwrap_or(u64::MAX);
+        self.recent.push(DetectionSummary { at: now, took_ms, agreed });
+        self.recent.drain(..self.recent.len().saturating_sub(Self::RECENT));
+        if agreed && !report.is_held() {
+            if self.address != report.address() || self.agreed_at.is_none() {
+                (self.address, self.since) = (report.address(), Some(now));
+            }
+            self.agreed_at = Some(now);
         }
-        self.recent.push(detection);
+    }
+
+    /// `IPv4`, or `IPv4 over fibre` if there are several uplinks.
+    pub fn label(&self) -> String {
+        let uplink = self.uplink.as_ref().map(|uplink| format!(" over {}", Cleaner::default().clean(uplink)));
+        format!("IPv{}{}", self.family, uplink.unwrap_or_default())
     }
 }
 

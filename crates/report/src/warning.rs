@@ -1,11 +1,11 @@
 //! Warnings about records whose update did not fail. Every command, the status page, the history and the notifications
 //! show them in these words.
 
-use super::cause::Explanation;
+use super::cause::{Explanation, address_warning};
 use super::clean::Cleaner;
 use super::event::{RecordEvent, RecordOutcome};
+use super::problem::hint_line;
 use super::words::{join_and, options_cause, values};
-use crate::cause::address_warning;
 use dynflare_core::plan::PlanNote;
 use dynflare_core::record::RecordAttributes;
 use dynflare_core::record_notation::split_options;
@@ -56,8 +56,7 @@ pub fn is_difference(event: &RecordEvent, note: &PlanNote) -> bool {
 
 /// A warning as a message about these records.
 pub fn warning_text(records: &str, cause: &str, hint: Option<&str>) -> String {
-    let hint = hint.map(|hint| format!("\n  hint: {hint}")).unwrap_or_default();
-    format!("warning: {records}: {cause}{hint}")
+    format!("warning: {records}: {cause}{}", hint_line(hint))
 }
 
 fn difference(event: &RecordEvent, note: &PlanNote, cleaner: &Cleaner) -> Option<RecordWarning> {
@@ -74,11 +73,8 @@ fn difference(event: &RecordEvent, note: &PlanNote, cleaner: &Cleaner) -> Option
                 "repeated updates had no effect: if another client updates this name, stop it and run `dynflare \
                  update --retry-stopped`; if the name belongs to a proxy, set `confirm = false`"
             };
-            let cause = format!(
-                "the name servers return {}, but the last update was {sent}",
-                values(in_dns, cleaner)
-            );
-            (cause, hint.to_owned())
+            let found = values(in_dns, cleaner);
+            (format!("the name servers return {found}, but the last update was {sent}"), hint.to_owned())
         }
         PlanNote::NotCreated(value) => (
             format!(

@@ -7,6 +7,7 @@ use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RecordChange, Un
 pub use dynflare_core::quantity::{format_duration, format_wait, pluralize};
 use dynflare_core::record::RecordAttributes;
 use dynflare_net::suggest;
+use itertools::Itertools;
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
@@ -24,8 +25,7 @@ pub fn join_some<T: Display>(items: &[T]) -> String {
     match items.split_at_checked(MAX_LISTED) {
         // A single further item takes no more room than its number.
         Some((first, others)) if others.len() > 1 => {
-            let first: Vec<String> = first.iter().map(ToString::to_string).collect();
-            format!("{} and {} more", first.join(", "), others.len())
+            format!("{} and {} more", first.iter().join(", "), others.len())
         }
         Some(_) | None => join_and(items),
     }
@@ -37,9 +37,8 @@ pub fn group<K: Ord, V>(items: impl IntoIterator<Item = (K, V)>) -> Vec<(K, Vec<
     for (position, (key, value)) in items.into_iter().enumerate() {
         groups.entry(key).or_insert_with(|| (position, Vec::new())).1.push(value);
     }
-    let mut groups: Vec<(K, (usize, Vec<V>))> = groups.into_iter().collect();
-    groups.sort_by_key(|(_, (position, _))| *position);
-    groups.into_iter().map(|(key, (_, values))| (key, values)).collect()
+    let groups = groups.into_iter().sorted_by_key(|(_, (position, _))| *position);
+    groups.map(|(key, (_, values))| (key, values)).collect()
 }
 
 /// Describes a fault. The text of the other side is quoted.
@@ -47,30 +46,18 @@ pub fn fault_cause(fault: &Fault, cleaner: &Cleaner) -> String {
     let cause = cleaner.clean(&fault.what);
     let status = fault.status.as_ref().map(|status| cleaner.clean(status));
     let response = fault.said.as_ref().map(|response| format!("\"{}\"", cleaner.excerpt(response)));
-    match (status, response) {
-        (Some(status), Some(response)) => format!("{cause} ({status} {response})"),
-        (Some(status), None) => format!("{cause} ({status})"),
-        (None, Some(response)) => format!("{cause} ({response})"),
-        (None, None) => cause,
-    }
+    let details: Vec<String> = status.into_iter().chain(response).collect();
+    if details.is_empty() { cause } else { format!("{cause} ({})", details.join(" ")) }
 }
 
 /// Describes a change of one record.
 pub fn change(change: &RecordChange, cleaner: &Cleaner) -> String {
     match change {
         RecordChange::Update { record, content, attributes } => {
-            let mut parts = Vec::new();
-            if let Some(content) = content {
-                parts.push(format!(
-                    "update {} to {}",
-                    cleaner.clean(&record.content),
-                    cleaner.clean(content)
-                ));
-            }
-            if !attributes.is_empty() {
-                parts.push(attribute_change(attributes, cleaner));
-            }
-            parts.join(" and ")
+            let old = cleaner.clean(&record.content);
+            let value = content.as_ref().map(|new| format!("update {old} to {}", cleaner.clean(new)));
+            let options = (!attributes.is_empty()).then(|| attribute_change(attributes, cleaner));
+            value.into_iter().chain(options).join(" and ")
         }
         RecordChange::Create { content, attributes, .. } => {
             format!("create {} with {}", cleaner.clean(content), attribute_list(attributes, cleaner))
@@ -92,22 +79,13 @@ pub(super) fn attribute_change(attributes: &RecordAttributes, cleaner: &Cleaner)
 
 fn attribute_list(attributes: &RecordAttributes, cleaner: &Cleaner) -> String {
     let RecordAttributes { ttl, proxied, comment, tags } = attributes;
-    let mut parts = Vec::new();
-    match ttl {
-        Some(1) => parts.push("TTL automatic".to_owned()),
-        Some(ttl) => parts.push(format!("TTL {ttl} s")),
-        None => {}
-    }
-    if let Some(proxied) = proxied {
-        parts.push(if *proxied { "proxy on" } else { "proxy off" }.to_owned());
-    }
-    if let Some(comment) = comment {
-        parts.push(format!("comment \"{}\"", cleaner.excerpt(comment)));
-    }
-    if let Some(tags) = tags {
-        parts.push(format!("tags {}", cleaner.excerpt(&tags.join(" "))));
-    }
-    join_and(&parts)
+    let parts = [
+        ttl.map(|ttl| if ttl == 1 { "TTL automatic".to_owned() } else { format!("TTL {ttl} s") }),
+        proxied.map(|proxied| if proxied { "proxy on" } else { "proxy off" }.to_owned()),
+        comment.as_ref().map(|comment| format!("comment \"{}\"", cleaner.excerpt(comment))),
+        tags.as_ref().map(|tags| format!("tags {}", cleaner.excerpt(&tags.join(" ")))),
+    ];
+    join_and(&parts.into_iter().flatten().collect::<Vec<_>>())
 }
 
 /// Describes a remark from planning. `None` if nothing is unusual.
@@ -126,14 +104,13 @@ pub fn note(note: &PlanNote, cleaner: &Cleaner) -> Option<String> {
              the provider if you do not need it",
             content(observed)
         )),
-        PlanNote::Left(observed, UnmanagedReason::OtherOwner) => Some(format!(
-            "the existing record {} is kept, because it belongs to another owner",
-            content(observed)
-        )),
-        PlanNote::Left(observed, UnmanagedReason::Unmarked) => Some(format!(
-            "the existing record {} is kept, because Dynflare does not manage it",
-            content(observed)
-        )),
+        PlanNote::Left(observed, reason) => {
+            let reason = match reason {
+                UnmanagedReason::OtherOwner => "it belongs to another owner",
+                UnmanagedReason::Unmarked => "Dynflare does not manage it",
+            };
+            Some(format!("the existing record {} is kept, because {reason}", content(observed)))
+        }
         PlanNote::Replaces(family) => Some(format!(
             "each update replaces all addresses of the name, so an {family} address from another client is deleted"
         )),
@@ -167,10 +144,8 @@ pub(super) fn options_cause(
         configured.push(format!("`ttl={ttl}`"));
     }
     if let Some(comment) = &wanted.comment {
-        found.push(format!(
-            "the comment is \"{}\"",
-            cleaner.excerpt(there.comment.as_deref().unwrap_or_default())
-        ));
+        let current = there.comment.as_deref().unwrap_or_default();
+        found.push(format!("the comment is \"{}\"", cleaner.excerpt(current)));
         configured.push(format!("`comment={}`", cleaner.excerpt(comment)));
     }
     if let Some(tags) = &wanted.tags {
@@ -183,23 +158,18 @@ pub(super) fn options_cause(
 
 /// Explains why the existing records do not allow an update.
 pub fn refusal_cause(refusal: &PlanRefusal, cleaner: &Cleaner) -> String {
+    let content = |observed: &ObservedValue| cleaner.excerpt(&observed.content);
+    let list = |observed: &[ObservedValue]| join_and(&observed.iter().map(content).collect::<Vec<_>>());
     match refusal {
         PlanRefusal::NoneOurs(observed) => {
-            let values: Vec<String> = observed.iter().map(|value| cleaner.excerpt(&value.content)).collect();
-            format!("it is unclear which of the existing records to update: {}", join_and(&values))
+            format!("it is unclear which of the existing records to update: {}", list(observed))
         }
         PlanRefusal::NotManaged(observed) => {
-            let values: Vec<String> = observed.iter().map(|value| cleaner.excerpt(&value.content)).collect();
-            format!("the record exists, and Dynflare did not create it: {}", join_and(&values))
+            format!("the record exists, and Dynflare did not create it: {}", list(observed))
         }
-        PlanRefusal::Cname(observed) => {
-            format!("the name is an alias (CNAME) of {}", cleaner.excerpt(&observed.content))
-        }
+        PlanRefusal::Cname(observed) => format!("the name is an alias (CNAME) of {}", content(observed)),
         PlanRefusal::OnlyOne(observed) => {
-            format!(
-                "{} exists, and a second such record would make both invalid",
-                cleaner.excerpt(&observed.content)
-            )
+            format!("{} exists, and a second such record would make both invalid", content(observed))
         }
     }
 }

@@ -2,8 +2,8 @@
 //! the same configuration as JSON.
 
 use super::{PlatformApi, Service, ServiceGroup, ServiceListing, ServicePlatform};
+use async_trait::async_trait;
 use dynflare_core::service_names::PlatformProcess;
-use dynflare_net::BoxFuture;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -16,29 +16,25 @@ const MAX_DEPTH: usize = 128;
 /// The connection to the API.
 pub(super) struct Caddy(pub(super) PlatformApi);
 
+#[async_trait]
 impl ServicePlatform for Caddy {
-    fn list(&mut self) -> BoxFuture<'_, Result<ServiceListing, String>> {
-        Box::pin(async move {
-            // Read first, so that no site of an earlier process counts as loaded by this one.
-            let metrics = self.0.get("/metrics").await?.body;
-            let metrics = String::from_utf8_lossy(&metrics);
-            let start = metrics.lines().find_map(|line| line.strip_prefix(START_METRIC)).map(str::to_owned);
-            let config: Value = self.0.read("/config/").await?;
-            let mut hosts = BTreeSet::new();
-            let servers = config["apps"]["http"]["servers"].as_object();
-            for server in servers.into_iter().flat_map(|servers| servers.values()) {
-                add_hosts(&server["routes"], 0, &mut hosts);
-            }
-            let process = PlatformProcess { may_have_restarted: start.is_none() && hosts.is_empty(), start };
-            let names: Vec<String> = hosts.into_iter().map(str::to_owned).collect();
-            let service = (!names.is_empty()).then(|| Service {
-                title: "Caddy".to_owned(),
-                names,
-                ..Service::default()
-            });
-            let group = service.map(|service| ServiceGroup { part: String::new(), services: vec![service] });
-            Ok(ServiceListing::complete(group.into_iter().collect(), process))
-        })
+    async fn list(&mut self) -> Result<ServiceListing, String> {
+        // Read first, so that no site of an earlier process counts as loaded by this one.
+        let metrics = self.0.get("/metrics").await?.body;
+        let metrics = String::from_utf8_lossy(&metrics);
+        let start = metrics.lines().find_map(|line| line.strip_prefix(START_METRIC)).map(str::to_owned);
+        let config: Value = self.0.read("/config/").await?;
+        let mut hosts = BTreeSet::new();
+        let servers = config["apps"]["http"]["servers"].as_object();
+        for server in servers.into_iter().flat_map(|servers| servers.values()) {
+            add_hosts(&server["routes"], 0, &mut hosts);
+        }
+        let process = PlatformProcess { may_have_restarted: start.is_none() && hosts.is_empty(), start };
+        let names: Vec<String> = hosts.into_iter().map(str::to_owned).collect();
+        let service =
+            (!names.is_empty()).then(|| Service { title: "Caddy".to_owned(), names, ..Service::default() });
+        let group = service.map(|service| ServiceGroup { part: String::new(), services: vec![service] });
+        Ok(ServiceListing::complete(group.into_iter().collect(), process))
     }
 }
 

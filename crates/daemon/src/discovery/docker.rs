@@ -8,8 +8,8 @@
 mod events;
 
 use super::{POLL_INTERVAL, PlatformApi, Service, ServiceGroup, ServiceListing, ServicePlatform, labels};
+use async_trait::async_trait;
 use dynflare_core::service_names::PlatformProcess;
-use dynflare_net::BoxFuture;
 use dynflare_net::streamed_response::ServerAddress;
 use events::{ContainerEvents, EventNotice};
 use serde::Deserialize;
@@ -68,37 +68,33 @@ impl Docker {
     }
 }
 
+#[async_trait]
 impl ServicePlatform for Docker {
-    fn list(&mut self) -> BoxFuture<'_, Result<ServiceListing, String>> {
-        Box::pin(async move {
-            let prefix = self.prefix().await?;
-            if self.events.is_none() && self.has_events {
-                // Before the list, so that no later change is missed.
-                self.events = Some(ContainerEvents::subscribe(&self.api, &prefix));
-            }
-            let containers: Vec<Container> =
-                self.api.read(&format!("{prefix}/containers/json?all=true")).await?;
-            let services =
-                containers.iter().filter(|container| container.is_running()).filter_map(Container::service);
-            let group = ServiceGroup { part: String::new(), services: services.collect() };
-            let groups = if containers.is_empty() { Vec::new() } else { vec![group] };
-            let may_have_restarted = std::mem::take(&mut self.was_interrupted);
-            Ok(ServiceListing::complete(groups, PlatformProcess { start: self.start(), may_have_restarted }))
-        })
+    async fn list(&mut self) -> Result<ServiceListing, String> {
+        let prefix = self.prefix().await?;
+        if self.events.is_none() && self.has_events {
+            // Before the list, so that no later change is missed.
+            self.events = Some(ContainerEvents::subscribe(&self.api, &prefix));
+        }
+        let containers: Vec<Container> = self.api.read(&format!("{prefix}/containers/json?all=true")).await?;
+        let services =
+            containers.iter().filter(|container| container.is_running()).filter_map(Container::service);
+        let group = ServiceGroup { part: String::new(), services: services.collect() };
+        let groups = if containers.is_empty() { Vec::new() } else { vec![group] };
+        let may_have_restarted = std::mem::take(&mut self.was_interrupted);
+        Ok(ServiceListing::complete(groups, PlatformProcess { start: self.start(), may_have_restarted }))
     }
 
-    fn changed(&mut self) -> BoxFuture<'_, ()> {
-        Box::pin(async move {
-            let Some(events) = &mut self.events else { return sleep(POLL_INTERVAL).await };
-            match events.next().await {
-                EventNotice::Changed => {}
-                EventNotice::Ended => {
-                    (self.events, self.was_interrupted) = (None, true);
-                    sleep(RECONNECT).await;
-                }
-                EventNotice::Refused => (self.events, self.has_events) = (None, false),
+    async fn changed(&mut self) {
+        let Some(events) = &mut self.events else { return sleep(POLL_INTERVAL).await };
+        match events.next().await {
+            EventNotice::Changed => {}
+            EventNotice::Ended => {
+                (self.events, self.was_interrupted) = (None, true);
+                sleep(RECONNECT).await;
             }
-        })
+            EventNotice::Refused => (self.events, self.has_events) = (None, false),
+        }
     }
 }
 

@@ -10,11 +10,13 @@ mod objects;
 
 use super::{Service, ServiceGroup, ServiceListing, ServicePlatform};
 use crate::kubernetes::{ApiError, ApiServer};
+use async_trait::async_trait;
 use dynflare_config::ClusterSettings;
-use dynflare_net::{BoxFuture, Network};
+use dynflare_net::Network;
 use objects::{ClusterObject, GATEWAYS, KINDS, ObjectKind};
 use serde_json::Value;
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -47,8 +49,6 @@ type ClusterObjects = BTreeMap<String, ClusterObject>;
 /// What is known about the objects of one kind.
 #[derive(Debug)]
 enum KindState {
-    /// They have not been read yet.
-    New,
     /// They have been read.
     Known(ClusterObjects),
     /// The cluster does not have this kind.
@@ -57,38 +57,30 @@ enum KindState {
     Unreadable(String),
 }
 
+/// The state of each kind, by the name of its list. A kind is missing until it has been read.
+type KindStates = BTreeMap<&'static str, KindState>;
+
 /// The watched kinds.
 pub(super) struct Kubernetes {
-    kinds: Vec<(&'static ObjectKind, watch::Receiver<KindState>)>,
-    gateways: watch::Receiver<KindState>,
-    /// Changes with the state of any kind.
-    changes: watch::Receiver<()>,
+    states: watch::Receiver<KindStates>,
     _tasks: JoinSet<()>,
 }
 
 impl Kubernetes {
     pub(super) fn new(network: &Network, cluster: &Result<ClusterSettings, String>) -> Result<Self, String> {
-        let server = Arc::new(ApiServer::new(&cluster.clone()?, network)?);
-        let ((changed, changes), mut tasks) = (watch::channel(()), JoinSet::new());
-        let mut follow = |kind| {
-            let (state, receiver) = watch::channel(KindState::New);
-            tasks.spawn(
-                KindFollower { server: Arc::clone(&server), kind, state, changed: changed.clone() }.run(),
-            );
-            receiver
-        };
-        let kinds = KINDS.iter().map(|kind| (kind, follow(kind))).collect();
-        Ok(Self { kinds, gateways: follow(&GATEWAYS), changes, _tasks: tasks })
+        let server = Arc::new(ApiServer::new(&cluster.clone()?, network, TIMEOUT)?);
+        let (sender, states) = watch::channel(KindStates::new());
+        let follow = |kind| KindFollower { server: Arc::clone(&server), kind, states: sender.clone() }.run();
+        Ok(Self { states, _tasks: KINDS.iter().chain([&GATEWAYS]).map(follow).collect() })
     }
 
     /// The groups of all kinds that are known. `None` if a kind was not read yet.
-    fn groups(&self) -> Option<Result<Vec<ServiceGroup>, String>> {
+    fn groups(&mut self) -> Option<Result<Vec<ServiceGroup>, String>> {
         let (mut groups, mut problems) = (Vec::new(), Vec::new());
-        let gateways = self.gateways.borrow();
-        for (kind, state) in &self.kinds {
-            let (part, state) = (kind.plural, state.borrow());
-            let (objects, gateways) = match (&*state, &*gateways) {
-                (KindState::New, _) | (_, KindState::New) => return None,
+        let states = self.states.borrow_and_update();
+        for kind in KINDS {
+            let part = kind.plural;
+            let (objects, gateways) = match (states.get(part)?, states.get(GATEWAYS.plural)?) {
                 (KindState::Missing, _) => continue,
                 (KindState::Unreadable(reason), _) => {
                     problems.push(format!("cannot read {part}: {reason}"));
@@ -116,25 +108,21 @@ impl Kubernetes {
     }
 }
 
+#[async_trait]
 impl ServicePlatform for Kubernetes {
-    fn list(&mut self) -> BoxFuture<'_, Result<ServiceListing, String>> {
-        Box::pin(async move {
-            loop {
-                self.changes.mark_unchanged();
-                if let Some(groups) = self.groups() {
-                    return Ok(ServiceListing { groups: groups?, ..ServiceListing::default() });
-                }
-                self.changed().await;
+    async fn list(&mut self) -> Result<ServiceListing, String> {
+        loop {
+            if let Some(groups) = self.groups() {
+                return Ok(ServiceListing { groups: groups?, ..ServiceListing::default() });
             }
-        })
+            self.changed().await;
+        }
     }
 
-    fn changed(&mut self) -> BoxFuture<'_, ()> {
-        Box::pin(async move {
-            if self.changes.changed().await.is_err() {
-                std::future::pending::<()>().await;
-            }
-        })
+    async fn changed(&mut self) {
+        if self.states.changed().await.is_err() {
+            std::future::pending::<()>().await;
+        }
     }
 }
 
@@ -142,8 +130,7 @@ impl ServicePlatform for Kubernetes {
 struct KindFollower {
     server: Arc<ApiServer>,
     kind: &'static ObjectKind,
-    state: watch::Sender<KindState>,
-    changed: watch::Sender<()>,
+    states: watch::Sender<KindStates>,
 }
 
 impl KindFollower {
@@ -152,7 +139,7 @@ impl KindFollower {
         let mut path = paths.next().unwrap_or_default();
         loop {
             let began = Instant::now();
-            let error = self.follow(path).await;
+            let Err(error) = self.follow(path).await;
             let wait = match error.status() {
                 // The changes after the last version are no longer available.
                 Some(410) => SHORTEST_INTERVAL,
@@ -174,46 +161,30 @@ impl KindFollower {
     }
 
     fn publish(&self, state: KindState) {
-        self.state.send_replace(state);
-        self.changed.send_replace(());
+        self.states.send_modify(|states| drop(states.insert(self.kind.plural, state)));
     }
 
     /// Replaces an object. `None` if it was deleted, or does not matter any more.
     fn note_object(&self, key: String, object: Option<ClusterObject>) {
-        let is_changed = self.state.send_if_modified(|state| {
-            let KindState::Known(objects) = state else { return false };
+        self.states.send_if_modified(|states| {
+            let Some(KindState::Known(objects)) = states.get_mut(self.kind.plural) else { return false };
             match object {
                 None => objects.remove(&key).is_some(),
                 Some(object) => objects.insert(key, object.clone()) != Some(object),
             }
         });
-        if is_changed {
-            self.changed.send_replace(());
-        }
     }
 
     /// Reads the list and follows its changes, until the server no longer has them or an error occurs.
-    async fn follow(&self, path: &str) -> ApiError {
-        match self.list(path).await {
-            Ok((objects, version)) => {
-                self.publish(KindState::Known(objects));
-                self.follow_changes(path, version).await
-            }
-            Err(error) => error,
-        }
-    }
-
-    /// Follows the changes after this version.
-    async fn follow_changes(&self, path: &str, mut version: String) -> ApiError {
+    async fn follow(&self, path: &str) -> Result<Infallible, ApiError> {
+        let (objects, mut version) = self.list(path).await?;
+        self.publish(KindState::Known(objects));
         loop {
             let began = Instant::now();
             let query = format!(
                 "{path}?watch=true&allowWatchBookmarks=true&timeoutSeconds={STREAM_SECONDS}&resourceVersion={version}"
             );
-            let mut changes = match self.server.watch(&query, TIMEOUT).await {
-                Ok(changes) => changes,
-                Err(error) => return error,
-            };
+            let mut changes = self.server.watch(&query).await?;
             let stream = async {
                 while let Some(change) = changes.next().await? {
                     let object = &change["object"];
@@ -235,7 +206,7 @@ impl KindFollower {
             if let Ok(Err(error)) = timeout(STREAM_TIMEOUT, stream).await
                 && !matches!(error, ApiError::Net(_))
             {
-                return error;
+                return Err(error);
             }
             sleep_until(began + SHORTEST_INTERVAL).await;
         }
@@ -245,11 +216,9 @@ impl KindFollower {
     async fn list(&self, path: &str) -> Result<(ClusterObjects, String), ApiError> {
         let (mut objects, mut next) = (BTreeMap::new(), String::new());
         loop {
-            let page = self.server.get(&format!("{path}?limit={PAGE_SIZE}{next}"), TIMEOUT).await?;
-            let items = page["items"].as_array();
-            let items = items.ok_or_else(|| {
-                ApiError::Response(format!("the list of {} has no items", self.kind.plural))
-            })?;
+            let page = self.server.get(&format!("{path}?limit={PAGE_SIZE}{next}")).await?;
+            let missing = || ApiError::Response(format!("the list of {} has no items", self.kind.plural));
+            let items = page["items"].as_array().ok_or_else(missing)?;
             objects.extend(items.iter().filter_map(|item| Some((objects::key(item), self.kind.read(item)?))));
             match page["metadata"]["continue"].as_str().filter(|token| !token.is_empty()) {
                 Some(token) => next = format!("&continue={}", dynflare_net::encoding::percent(token)),

@@ -18,6 +18,7 @@ mod single_run;
 mod traefik;
 
 use api::PlatformApi;
+use async_trait::async_trait;
 use dynflare_config::{DiscoverySettings, PlatformSettings, Settings};
 use dynflare_core::desired::TakeoverPolicy;
 use dynflare_core::name::DomainName;
@@ -26,7 +27,7 @@ use dynflare_core::saved_state::SavedState;
 use dynflare_core::service_names::{
     PlatformAnswer, PlatformProcess, RequestedName, ServiceNameList, ServiceNeed,
 };
-use dynflare_net::{BoxFuture, Network};
+use dynflare_net::Network;
 use dynflare_report::clean::Cleaner;
 pub use single_run::{find_services, forget_deleted_names};
 use std::collections::{BTreeMap, BTreeSet};
@@ -111,13 +112,14 @@ impl ServiceListing {
 }
 
 /// The connection to a platform. It is dropped after an error, and opened again later.
+#[async_trait]
 pub trait ServicePlatform: Send {
     /// Returns all services.
-    fn list(&mut self) -> BoxFuture<'_, Result<ServiceListing, String>>;
+    async fn list(&mut self) -> Result<ServiceListing, String>;
 
     /// Waits until the services may differ from the last list. The caller sets a time limit.
-    fn changed(&mut self) -> BoxFuture<'_, ()> {
-        Box::pin(tokio::time::sleep(POLL_INTERVAL))
+    async fn changed(&mut self) {
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -196,11 +198,8 @@ fn requested_names(
         for text in &service.names {
             let problem = match (allowed_name(settings, text), &service.obstacle) {
                 (Ok(name), None) => {
-                    names.push(RequestedName {
-                        name,
-                        service: title.clone(),
-                        options: service.options.clone(),
-                    });
+                    let (service, options) = (title.clone(), service.options.clone());
+                    names.push(RequestedName { name, service, options });
                     continue;
                 }
                 (Ok(name), Some(ServiceObstacle::Inactive(reason))) => {

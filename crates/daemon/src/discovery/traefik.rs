@@ -6,8 +6,8 @@
 mod rule;
 
 use super::{PlatformApi, Service, ServiceGroup, ServiceListing, ServiceObstacle, ServicePlatform};
+use async_trait::async_trait;
 use dynflare_core::service_names::PlatformProcess;
-use dynflare_net::BoxFuture;
 use serde::Deserialize;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -29,26 +29,25 @@ struct Router {
 /// The connection to the API.
 pub(super) struct Traefik(pub(super) PlatformApi);
 
+#[async_trait]
 impl ServicePlatform for Traefik {
-    fn list(&mut self) -> BoxFuture<'_, Result<ServiceListing, String>> {
-        Box::pin(async move {
-            // Read first, so that no router of an earlier process counts as loaded by this one.
-            let version: Value = self.0.read("/api/version").await?;
-            let start = version["startDate"].as_str().map(str::to_owned);
-            let mut routers = Vec::new();
-            for kind in ["http", "tcp"] {
-                let of_kind: Vec<Router> =
-                    self.0.read(&format!("/api/{kind}/routers?per_page={MAX_ROUTERS}")).await?;
-                if of_kind.len() >= MAX_ROUTERS {
-                    return Err(format!(
-                        "{} has {MAX_ROUTERS} routers or more, which is not supported",
-                        self.0.server
-                    ));
-                }
-                routers.extend(of_kind);
+    async fn list(&mut self) -> Result<ServiceListing, String> {
+        // Read first, so that no router of an earlier process counts as loaded by this one.
+        let version: Value = self.0.read("/api/version").await?;
+        let start = version["startDate"].as_str().map(str::to_owned);
+        let mut routers = Vec::new();
+        for kind in ["http", "tcp"] {
+            let of_kind: Vec<Router> =
+                self.0.read(&format!("/api/{kind}/routers?per_page={MAX_ROUTERS}")).await?;
+            if of_kind.len() >= MAX_ROUTERS {
+                return Err(format!(
+                    "{} has {MAX_ROUTERS} routers or more, which is not supported",
+                    self.0.server
+                ));
             }
-            Ok(ServiceListing::complete(group(routers), PlatformProcess { start, may_have_restarted: false }))
-        })
+            routers.extend(of_kind);
+        }
+        Ok(ServiceListing::complete(group(routers), PlatformProcess { start, may_have_restarted: false }))
     }
 }
 

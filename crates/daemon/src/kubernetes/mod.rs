@@ -24,6 +24,8 @@ pub(crate) struct ApiServer {
     network: Network,
     client: Client,
     token_file: PathBuf,
+    /// The time limit of a request.
+    timeout: Duration,
 }
 
 /// Why a request to the API server failed.
@@ -51,6 +53,9 @@ pub(crate) enum ApiError {
     /// The response is not what the API describes.
     #[error("unexpected response from the API server: {0}")]
     Response(String),
+    /// The response is not JSON.
+    #[error("unexpected response from the API server: {0}")]
+    Syntax(#[from] serde_json::Error),
 }
 
 impl ApiError {
@@ -65,7 +70,7 @@ impl ApiError {
     pub(crate) fn status(&self) -> Option<u16> {
         match self {
             Self::Refused { status, .. } => Some(*status),
-            Self::Net(_) | Self::Token { .. } | Self::Response(_) => None,
+            Self::Net(_) | Self::Token { .. } | Self::Response(_) | Self::Syntax(_) => None,
         }
     }
 }
@@ -83,45 +88,38 @@ impl ChangeStream {
             }
             line => line?,
         };
-        let change = line.map(|line| serde_json::from_slice(&line)).transpose();
-        change.map_err(|error| ApiError::Response(error.to_string()))
+        Ok(line.map(|line| serde_json::from_slice(&line)).transpose()?)
     }
 }
 
 impl ApiServer {
     /// Prepares requests without connecting.
-    pub(crate) fn new(settings: &ClusterSettings, network: &Network) -> Result<Self, String> {
+    pub(crate) fn new(
+        settings: &ClusterSettings,
+        network: &Network,
+        timeout: Duration,
+    ) -> Result<Self, String> {
         let base: BaseUrl =
             settings.server.parse().map_err(|error| format!("{}: {error}", settings.server))?;
         let network = network.with_ca_file(settings.ca_file.clone());
         let client = Client::new(&network, base, ConnectionRoute::default());
-        Ok(Self { network, client, token_file: settings.token_file.clone() })
+        Ok(Self { network, client, token_file: settings.token_file.clone(), timeout })
     }
 
     /// Reads an object or a list.
-    pub(crate) async fn get(&self, path: &str, timeout: Duration) -> Result<Value, ApiError> {
-        self.send(Method::GET, path, None, timeout).await
+    pub(crate) async fn get(&self, path: &str) -> Result<Value, ApiError> {
+        self.send(Method::GET, path, None).await
     }
 
     /// Creates an object in this list.
-    pub(crate) async fn create(
-        &self,
-        path: &str,
-        object: &Value,
-        timeout: Duration,
-    ) -> Result<Value, ApiError> {
-        self.send(Method::POST, path, Some(("application/json", object)), timeout).await
+    pub(crate) async fn create(&self, path: &str, object: &Value) -> Result<Value, ApiError> {
+        self.send(Method::POST, path, Some(("application/json", object))).await
     }
 
     /// Changes some fields of an object (JSON Merge Patch, RFC 7396). If they contain `metadata.resourceVersion`, the
     /// server refuses the change of any other version with the status 409.
-    pub(crate) async fn change(
-        &self,
-        path: &str,
-        fields: &Value,
-        timeout: Duration,
-    ) -> Result<Value, ApiError> {
-        self.send(Method::PATCH, path, Some(("application/merge-patch+json", fields)), timeout).await
+    pub(crate) async fn change(&self, path: &str, fields: &Value) -> Result<Value, ApiError> {
+        self.send(Method::PATCH, path, Some(("application/merge-patch+json", fields))).await
     }
 
     async fn send(
@@ -129,7 +127,6 @@ impl ApiServer {
         method: Method,
         path: &str,
         body: Option<(&'static str, &Value)>,
-        timeout: Duration,
     ) -> Result<Value, ApiError> {
         let mut headers = vec![
             (header::ACCEPT, header::HeaderValue::from_static("application/json")),
@@ -137,33 +134,28 @@ impl ApiServer {
         ];
         headers.extend(body.map(|(kind, _)| (header::CONTENT_TYPE, header::HeaderValue::from_static(kind))));
         let body = body.map(|(_, value)| value.to_string().into_bytes());
-        let request =
-            HttpRequest { method, path: path.to_owned(), headers, body, timeout, limit: MAX_RESPONSE };
+        let (path, timeout) = (path.to_owned(), self.timeout);
+        let request = HttpRequest { method, path, headers, body, timeout, limit: MAX_RESPONSE };
         let response = self.client.send(request).await?;
-        let json: Result<Value, _> = serde_json::from_slice(&response.body);
         if !(200..300).contains(&response.status) {
             return Err(ApiError::refused(response.status, &response.body));
         }
-        json.map_err(|error| ApiError::Response(error.to_string()))
+        Ok(serde_json::from_slice(&response.body)?)
     }
 
     /// Follows the changes of a list. `path` contains the version of the list after which they begin.
-    pub(crate) async fn watch(&self, path: &str, timeout: Duration) -> Result<ChangeStream, ApiError> {
+    pub(crate) async fn watch(&self, path: &str) -> Result<ChangeStream, ApiError> {
         let server = ServerAddress::Url(self.client.base().clone());
         let headers = [(header::AUTHORIZATION, self.authorization()?)];
         let request = streamed_response::get(&self.network, &server, path, &headers);
-        let Ok(response) = tokio::time::timeout(timeout, request).await else {
-            let phase = RequestPhase::Exchange;
-            return Err(
-                NetError::TimedOut { to: self.client.base().authority(), phase, after: timeout }.into()
-            );
-        };
-        let response = response?;
+        let (phase, after) = (RequestPhase::Exchange, self.timeout);
+        let timed_out = |_| NetError::TimedOut { to: self.client.base().authority(), phase, after };
+        let response = tokio::time::timeout(self.timeout, request).await.map_err(timed_out)??;
         let status = response.status;
         if status == 200 {
             return Ok(ChangeStream(response));
         }
-        let body = tokio::time::timeout(timeout, response.read_all(MAX_CHANGE)).await;
+        let body = tokio::time::timeout(self.timeout, response.read_all(MAX_CHANGE)).await;
         let body = body.ok().and_then(Result::ok).unwrap_or_default();
         Err(ApiError::refused(status, &body))
     }

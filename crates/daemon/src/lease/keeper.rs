@@ -1,14 +1,15 @@
 //! The task that reads, takes over and renews the lease.
 
 use super::object::{LeaseObject, LeaseStore};
-use super::{LeaseUpdate, SharedTenure, Tenure, now};
+use super::{LeaseUpdate, Replica, SharedTenure, Tenure, now};
 use crate::kubernetes::ApiError;
 use dynflare_core::lease::{LeaseElection, LeaseRole, LeaseStep, RENEW_INTERVAL, RETRY_INTERVAL};
 use dynflare_core::pacing::MonotonicTime;
 use dynflare_report::status::LeaseStatus;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot, watch};
+use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
 /// The time between attempts if the server refuses them, for example because a permission is missing. It is longer, because
@@ -33,31 +34,21 @@ pub(super) struct LeaseKeeper {
     unsaved: Option<String>,
     waiting: Vec<oneshot::Sender<()>>,
     /// The state at the beginning of the term.
-    inherited: Option<Arc<str>>,
+    inherited: Option<String>,
     tenure: SharedTenure,
     requests: mpsc::UnboundedReceiver<LeaseRequest>,
     updates: watch::Sender<LeaseUpdate>,
     /// The state of the writer, as last read.
-    writer_state: watch::Sender<Option<Arc<str>>>,
+    writer_state: watch::Sender<Option<String>>,
 }
 
 impl LeaseKeeper {
-    /// Creates the task for the lease `name`. `identity` is the name of this replica in it.
-    pub(super) fn new(
-        store: LeaseStore,
-        (name, identity): (&str, String),
-        tenure: SharedTenure,
-        requests: mpsc::UnboundedReceiver<LeaseRequest>,
-        writer_state: watch::Sender<Option<Arc<str>>>,
-    ) -> (Self, watch::Receiver<LeaseUpdate>) {
-        let status = LeaseStatus {
-            name: name.to_owned(),
-            replica: replica_name(&identity),
-            since: dynflare_engine::now(),
-            ..LeaseStatus::default()
-        };
-        let update = LeaseUpdate { role: LeaseRole::Unknown, status, term: 0, inherited: None };
-        let (updates, receiver) = watch::channel(update);
+    /// Starts the task. `identity` is the name of this replica in the lease.
+    pub(super) fn start(store: LeaseStore, identity: String) -> Replica {
+        let (name, replica, since) = (store.name.clone(), replica_name(&identity), dynflare_engine::now());
+        let status = LeaseStatus { name, replica, since, ..LeaseStatus::default() };
+        let current = LeaseUpdate { role: LeaseRole::Unknown, status, term: 0, inherited: None };
+        let (sender, requests) = mpsc::unbounded_channel();
         let keeper = Self {
             store,
             election: LeaseElection::new(identity),
@@ -65,16 +56,24 @@ impl LeaseKeeper {
             unsaved: None,
             waiting: Vec::new(),
             inherited: None,
-            tenure,
+            tenure: SharedTenure::default(),
             requests,
-            updates,
-            writer_state,
+            updates: watch::Sender::new(current.clone()),
+            writer_state: watch::Sender::new(None),
         };
-        (keeper, receiver)
+        Replica {
+            requests: sender,
+            updates: keeper.updates.subscribe(),
+            current,
+            adopted_term: 0,
+            writer_state: keeper.writer_state.subscribe(),
+            tenure: Arc::clone(&keeper.tenure),
+            _keeper: JoinSet::from_iter([keeper.run()]),
+        }
     }
 
     /// Runs until this replica ends.
-    pub(super) async fn run(mut self) {
+    async fn run(mut self) {
         let mut due = Instant::now();
         loop {
             let request = tokio::select! {
@@ -142,13 +141,7 @@ impl LeaseKeeper {
         }
         if let Some(object) = &object {
             self.object = Some(object.clone());
-            self.writer_state.send_if_modified(|known| {
-                let is_new = known.as_deref() != object.state.as_deref();
-                if is_new {
-                    *known = object.state.as_deref().map(Arc::from);
-                }
-                is_new
-            });
+            self.writer_state.send_replace(object.state.clone());
         }
         let identity = self.election.identity().to_owned();
         let began = now();
@@ -172,11 +165,9 @@ impl LeaseKeeper {
 
     /// Renews the lease of this replica.
     async fn renew(&mut self) -> Result<(), ApiError> {
-        let Some(version) = self.object.as_ref().map(|object| object.lease.version.clone()) else {
-            return Ok(());
-        };
+        let Some(object) = &self.object else { return Ok(()) };
         let began = now();
-        let object = self.store.renew(&version, self.unsaved.as_deref()).await?;
+        let object = self.store.renew(object, self.unsaved.as_deref()).await?;
         self.unsaved = None;
         self.note_written(object, began);
         Ok(())
@@ -186,26 +177,23 @@ impl LeaseKeeper {
         let term = self.election.term();
         self.election.note_written(object.lease.clone(), began);
         if self.election.term() != term {
-            self.inherited = object.state.as_deref().map(Arc::from);
+            self.inherited.clone_from(&object.state);
         }
         self.object = Some(object);
         self.note_tenure();
     }
 
     fn note_tenure(&self) {
-        let tenure = Tenure { term: self.election.term(), until: self.election.write_until() };
-        *self.tenure.lock().unwrap_or_else(PoisonError::into_inner) = tenure;
+        *self.tenure.lock() = Tenure { term: self.election.term(), until: self.election.write_until() };
     }
 
     async fn release(&mut self) {
         let is_valid = self.election.role(now()) == LeaseRole::Writer;
         self.election.note_release();
         self.note_tenure();
-        if let Some(version) =
-            self.object.as_ref().map(|object| object.lease.version.clone()).filter(|_| is_valid)
-        {
+        if let Some(object) = self.object.as_ref().filter(|_| is_valid) {
             // If this fails, the lease expires.
-            let _released = self.store.release(&version, self.unsaved.as_deref()).await;
+            let _released = self.store.release(object, self.unsaved.as_deref()).await;
         }
     }
 

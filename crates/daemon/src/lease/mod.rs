@@ -27,8 +27,9 @@ use dynflare_net::Network;
 use dynflare_report::status::LeaseStatus;
 use keeper::{LeaseKeeper, LeaseRequest};
 use object::LeaseStore;
+use parking_lot::Mutex;
 pub(super) use shared::LeaseStateWriter;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
@@ -66,7 +67,7 @@ struct LeasePermit {
 impl LeasePermit {
     /// Why nothing may be written now. `None` if writing is permitted.
     fn refusal(&self) -> Option<Fault> {
-        let tenure = *self.tenure.lock().unwrap_or_else(PoisonError::into_inner);
+        let tenure = *self.tenure.lock();
         let is_valid = tenure.term == self.term && tenure.until.is_some_and(|until| now() < until);
         (!is_valid).then(|| lease_fault("it has expired"))
     }
@@ -87,7 +88,7 @@ struct LeaseUpdate {
     status: LeaseStatus,
     term: u64,
     /// The state of the previous writer at the beginning of the term, as stored.
-    inherited: Option<Arc<str>>,
+    inherited: Option<String>,
 }
 
 /// This process as one of several replicas.
@@ -99,7 +100,7 @@ pub struct Replica {
     /// The last term for which the loop has adopted the state of the previous writer.
     adopted_term: u64,
     /// The state of the writer, as stored.
-    writer_state: watch::Receiver<Option<Arc<str>>>,
+    writer_state: watch::Receiver<Option<String>>,
     tenure: SharedTenure,
     _keeper: JoinSet<()>,
 }
@@ -118,33 +119,20 @@ impl Replica {
     /// Starts to compete for the lease `name`. Waits shortly for the first answer, so that the first round of a single
     /// replica already writes.
     pub async fn start(name: &str, cluster: &ClusterSettings, network: &Network) -> Result<Self, String> {
-        let server = ApiServer::new(cluster, network)?;
+        let server = ApiServer::new(cluster, network, object::TIMEOUT)?;
+        let store = LeaseStore::new(server, &cluster.namespace, name);
         let random = getrandom::u32().unwrap_or_else(|_| std::process::id());
-        let (requests, receiver) = mpsc::unbounded_channel();
-        let tenure = SharedTenure::default();
-        let (state_sender, writer_state) = watch::channel(None);
-        let (keeper, mut updates) = LeaseKeeper::new(
-            LeaseStore::new(server, &cluster.namespace, name),
-            (name, format!("{}_{random:08x}", cluster.pod)),
-            Arc::clone(&tenure),
-            receiver,
-            state_sender,
-        );
-        let current = updates.borrow().clone();
-        let mut task = JoinSet::new();
-        task.spawn(keeper.run());
-        if let Ok(Ok(())) = timeout(START_TIMEOUT, updates.changed()).await {
+        let mut replica = LeaseKeeper::start(store, format!("{}_{random:08x}", cluster.pod));
+        if let Ok(Ok(())) = timeout(START_TIMEOUT, replica.changed()).await {
             // The loop processes it like any later update.
-            updates.mark_changed();
+            replica.updates.mark_changed();
         }
-        Ok(Self { requests, updates, current, adopted_term: 0, writer_state, tenure, _keeper: task })
+        Ok(replica)
     }
 
-    /// Waits for the next change.
-    pub(super) async fn changed(&mut self) {
-        if self.updates.changed().await.is_err() {
-            std::future::pending::<()>().await;
-        }
+    /// Waits for the next change. Fails if the keeper has ended.
+    pub(super) async fn changed(&mut self) -> Result<(), watch::error::RecvError> {
+        self.updates.changed().await
     }
 
     /// Adopts the latest update. Returns what the loop must do.
@@ -259,7 +247,7 @@ mod tests {
         let tenure = SharedTenure::default();
         let permit = LeasePermit { tenure: Arc::clone(&tenure), term: 1 };
         let is_valid = |term, until| {
-            *tenure.lock().expect("no other thread") = Tenure { term, until };
+            *tenure.lock() = Tenure { term, until };
             permit.refusal().is_none()
         };
         let (past, future) = (now(), now() + Duration::from_secs(60));

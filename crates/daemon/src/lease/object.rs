@@ -11,7 +11,7 @@ use std::time::Duration;
 const STATE: &str = "dynflare/state";
 
 /// The time limit of a request. A renewal can be repeated several times before the lease expires.
-const TIMEOUT: Duration = Duration::from_secs(3);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A lease with the state that belongs to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub(super) struct LeaseStore {
     server: ApiServer,
     /// The path of all leases in the namespace.
     list: String,
-    name: String,
+    pub(super) name: String,
     /// The last time that was written. Each renewal needs another one, or the server does not count it as a change.
     renewed: Timestamp,
 }
@@ -40,7 +40,7 @@ impl LeaseStore {
 
     /// Reads the lease. `None` if there is none.
     pub(super) async fn read(&self) -> Result<Option<LeaseObject>, ApiError> {
-        match self.server.get(&self.path(), TIMEOUT).await {
+        match self.server.get(&self.path()).await {
             Ok(object) => parse(&object).map(Some),
             Err(error) if error.status() == Some(404) => Ok(None),
             Err(error) => Err(error),
@@ -53,20 +53,13 @@ impl LeaseStore {
         holder: &str,
         state: Option<&str>,
     ) -> Result<LeaseObject, ApiError> {
-        let time = self.next_time();
         let object = json!({
             "apiVersion": "coordination.k8s.io/v1",
             "kind": "Lease",
             "metadata": { "name": self.name, "annotations": state.map(|state| json!({ STATE: state })) },
-            "spec": {
-                "holderIdentity": holder,
-                "leaseDurationSeconds": LEASE_DURATION.as_secs(),
-                "acquireTime": time,
-                "renewTime": time,
-                "leaseTransitions": 0,
-            },
+            "spec": self.acquired_spec(holder, 0),
         });
-        parse(&self.server.create(&self.list, &object, TIMEOUT).await?)
+        parse(&self.server.create(&self.list, &object).await?)
     }
 
     /// Takes over a lease that has expired.
@@ -75,47 +68,54 @@ impl LeaseStore {
         object: &LeaseObject,
         holder: &str,
     ) -> Result<LeaseObject, ApiError> {
-        let time = self.next_time();
-        let spec = json!({
-            "holderIdentity": holder,
-            "leaseDurationSeconds": LEASE_DURATION.as_secs(),
-            "acquireTime": time,
-            "renewTime": time,
-            "leaseTransitions": object.transitions + 1,
-        });
-        self.change(&object.lease.version, json!({ "spec": spec })).await
+        let spec = self.acquired_spec(holder, object.transitions + 1);
+        self.change(object, spec, None).await
     }
 
     /// Renews the lease of this replica, and replaces the state if there is a new one.
     pub(super) async fn renew(
         &mut self,
-        version: &str,
+        object: &LeaseObject,
         state: Option<&str>,
     ) -> Result<LeaseObject, ApiError> {
-        let mut fields = json!({ "spec": { "renewTime": self.next_time() } });
-        if state.is_some() {
-            fields["metadata"]["annotations"] = annotations(state);
-        }
-        self.change(version, fields).await
+        let spec = json!({ "renewTime": self.next_time() });
+        self.change(object, spec, state).await
     }
 
     /// Gives up the lease, so that another replica can take it over at once.
     pub(super) async fn release(
         &mut self,
-        version: &str,
+        object: &LeaseObject,
         state: Option<&str>,
-    ) -> Result<LeaseObject, ApiError> {
-        let mut fields = json!({ "spec": { "holderIdentity": null, "renewTime": self.next_time() } });
-        if state.is_some() {
-            fields["metadata"]["annotations"] = annotations(state);
-        }
-        self.change(version, fields).await
+    ) -> Result<(), ApiError> {
+        let spec = json!({ "holderIdentity": null, "renewTime": self.next_time() });
+        self.change(object, spec, state).await.map(drop)
     }
 
-    /// Changes the lease if it still has this version.
-    async fn change(&self, version: &str, mut fields: Value) -> Result<LeaseObject, ApiError> {
-        fields["metadata"]["resourceVersion"] = version.into();
-        parse(&self.server.change(&self.path(), &fields, TIMEOUT).await?)
+    /// The fields of a lease that a replica acquires now.
+    fn acquired_spec(&mut self, holder: &str, transitions: i64) -> Value {
+        let time = self.next_time();
+        json!({
+            "holderIdentity": holder,
+            "leaseDurationSeconds": LEASE_DURATION.as_secs(),
+            "acquireTime": time,
+            "renewTime": time,
+            "leaseTransitions": transitions,
+        })
+    }
+
+    /// Changes the lease if it still has the version of `object`. An empty state deletes the annotation.
+    async fn change(
+        &self,
+        object: &LeaseObject,
+        spec: Value,
+        state: Option<&str>,
+    ) -> Result<LeaseObject, ApiError> {
+        let mut fields = json!({ "metadata": { "resourceVersion": object.lease.version }, "spec": spec });
+        if let Some(state) = state {
+            fields["metadata"]["annotations"] = json!({ STATE: (!state.is_empty()).then_some(state) });
+        }
+        parse(&self.server.change(&self.path(), &fields).await?)
     }
 
     fn path(&self) -> String {
@@ -129,11 +129,6 @@ impl LeaseStore {
         self.renewed = if is_same { now.checked_add(1.microsecond()).unwrap_or(now) } else { now };
         self.renewed.strftime("%Y-%m-%dT%H:%M:%S.%6fZ").to_string()
     }
-}
-
-/// The annotation for a state. An empty one deletes the annotation.
-fn annotations(state: Option<&str>) -> Value {
-    json!({ STATE: state.filter(|state| !state.is_empty()) })
 }
 
 fn parse(object: &Value) -> Result<LeaseObject, ApiError> {

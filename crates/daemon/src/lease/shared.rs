@@ -7,7 +7,8 @@ use dynflare_core::quantity::format_size;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::state::StateStore;
 use dynflare_net::BoxFuture;
-use std::sync::{Arc, Mutex, PoisonError};
+use parking_lot::Mutex;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 
@@ -61,14 +62,14 @@ impl LeaseStateWriter {
 
     /// The state of the previous writer, if there is one.
     pub(crate) fn inherited(&self) -> Option<SavedState> {
-        self.stored.lock().unwrap_or_else(PoisonError::into_inner).state.clone()
+        self.stored.lock().state.clone()
     }
 
     /// Stores the shared part of a state, unless it is already stored. The receiver completes when the API server has
     /// accepted it, or has failed to.
     pub(crate) fn start_saving(&self, saved_state: &SavedState) -> Option<oneshot::Receiver<()>> {
         let shared = saved_state.shared_part();
-        let mut stored = self.stored.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut stored = self.stored.lock();
         if stored.is_newer || stored.state.as_ref() == Some(&shared) {
             return None;
         }
@@ -95,7 +96,7 @@ impl LeaseStateWriter {
 
     /// The last problem, if it was not reported yet.
     pub(crate) fn take_warning(&self) -> Option<String> {
-        self.stored.lock().unwrap_or_else(PoisonError::into_inner).warning.take()
+        self.stored.lock().warning.take()
     }
 }
 

@@ -1,6 +1,6 @@
 //! The last changes and incidents. Events of several records with the same cause are one entry.
 
-use super::{PageContent, capitalize, prose, text, time, value};
+use super::{PageContent, capitalize, prose, table, text, time, value};
 use dynflare_core::quantity::{format_rounded_duration, pluralize};
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, HistoryEventKind, RecordIdentity};
 use maud::{Markup, html};
@@ -119,25 +119,18 @@ fn is_same_kind(one: &HistoryEventDetails, other: &HistoryEventDetails) -> bool 
 }
 
 fn render_table(page: PageContent<'_>, entries: &[Entry<'_>]) -> Markup {
-    html! {
-        table role="table" aria-labelledby="incidents-title" {
-            thead role="rowgroup" {
-                tr role="row" {
-                    th.time role="columnheader" scope="col" { "Time" }
-                    th role="columnheader" scope="col" { "Change" }
-                    th.names role="columnheader" scope="col" { "Records" }
-                }
-            }
-            tbody role="rowgroup" {
-                @for entry in entries.iter().take(MAX_ENTRIES) {
-                    tr role="row" {
-                        td.time role="cell" { (time(page, entry.event.at)) }
-                        td.event role="cell" { (render_event(entry)) }
-                        td.names role="cell" { (format_records(entry)) }
-                    }
-                }
+    let columns = [(Some("time"), "Time"), (None, "Change"), (Some("names"), "Records")];
+    let rows = html! {
+        @for entry in entries.iter().take(MAX_ENTRIES) {
+            tr role="row" {
+                td.time role="cell" { (time(page, entry.event.at)) }
+                td.event role="cell" { (render_event(entry)) }
+                td.names role="cell" { (format_records(entry)) }
             }
         }
+    };
+    html! {
+        (table("incidents-title", &columns, &rows))
         @if entries.len() > MAX_ENTRIES { p.quiet { (prose("Older entries: `dynflare history`")) } }
     }
 }

@@ -2,8 +2,7 @@
 
 use super::detection::{format_millis, render_detection};
 use super::{PageContent, ago, capitalize, changes, count, text};
-use dynflare_report::status::confirmation_text;
-use dynflare_report::status::{Confirmation, RecordStatus, TriggerStatus};
+use dynflare_report::status::{TriggerStatus, confirmation_text};
 use maud::{Markup, html};
 
 /// The complete section.
@@ -23,60 +22,50 @@ pub(super) fn render_details(page: PageContent<'_>) -> Markup {
     }
 }
 
-/// How often each service has answered.
-fn render_services(page: PageContent<'_>) -> Markup {
-    let sources = &page.status.counters.sources;
+/// A list of terms with their descriptions, or nothing if it is empty.
+fn render_list(
+    id: &str,
+    title: &str,
+    note: Option<&str>,
+    rows: impl Iterator<Item = (String, Markup)>,
+) -> Markup {
+    let mut rows = rows.peekable();
     html! {
-        @if !sources.is_empty() {
-            details #services {
-                summary { "Reliability of the services" span.quiet { "since Dynflare started" } }
-                dl.rows {
-                    @for (source, [answers, failures, dissents]) in sources {
-                        div {
-                            dt { (text(source)) }
-                            dd {
-                                (count(*answers, "answer"))
-                                @if *failures > 0 { ", " (count(*failures, "failure")) }
-                                @if *dissents > 0 { ", " (dissents) " different from the others" }
-                            }
-                        }
-                    }
-                }
+        @if rows.peek().is_some() {
+            details id=(id) {
+                summary { (title) @if let Some(note) = note { span.quiet { (note) } } }
+                dl.rows { @for (term, description) in rows { div { dt { (text(&term)) } dd { (description) } } } }
             }
         }
     }
+}
+
+/// How often each service has answered.
+fn render_services(page: PageContent<'_>) -> Markup {
+    let rows = page.status.counters.sources.iter().map(|(source, [answers, failures, dissents])| {
+        let counts = html! {
+            (count(*answers, "answer"))
+            @if *failures > 0 { ", " (count(*failures, "failure")) }
+            @if *dissents > 0 { ", " (dissents) " different from the others" }
+        };
+        (source.clone(), counts)
+    });
+    render_list("services", "Reliability of the services", Some("since Dynflare started"), rows)
 }
 
 /// Whether the name servers return the current values.
 fn render_confirmations(page: PageContent<'_>) -> Markup {
-    let confirmation =
-        |record: &RecordStatus| Some((record.record.to_string(), record.confirmation.clone()?));
-    let confirmations: Vec<(String, Confirmation)> =
-        page.status.records.iter().filter_map(confirmation).collect();
-    html! {
-        @if !confirmations.is_empty() {
-            details #name-servers {
-                summary { "Name servers" }
-                dl.rows {
-                    @for (record, confirmation) in confirmations {
-                        div { dt { (text(&record)) } dd { (capitalize(&text(&confirmation_text(&confirmation)))) } }
-                    }
-                }
-            }
-        }
-    }
+    let rows = page.status.records.iter().filter_map(|record| {
+        let result = confirmation_text(record.confirmation.as_ref()?);
+        Some((record.record.to_string(), html! { (capitalize(&text(&result))) }))
+    });
+    render_list("name-servers", "Name servers", None, rows)
 }
 
 fn render_triggers(page: PageContent<'_>) -> Markup {
-    let triggers = &page.status.triggers;
-    html! {
-        @if !triggers.is_empty() {
-            details #triggers {
-                summary { "Triggers" span.quiet { "start a check between the regular ones" } }
-                dl.rows { @for trigger in triggers { div { dt { (text(&trigger.name)) } dd { (render_trigger(page, trigger)) } } } }
-            }
-        }
-    }
+    let rows =
+        page.status.triggers.iter().map(|trigger| (trigger.name.clone(), render_trigger(page, trigger)));
+    render_list("triggers", "Triggers", Some("start a check between the regular ones"), rows)
 }
 
 fn render_trigger(page: PageContent<'_>, trigger: &TriggerStatus) -> Markup {
@@ -102,15 +91,8 @@ fn render_counters(page: PageContent<'_>) -> Markup {
     let requests =
         counters.requests.iter().map(|(account, count)| (format!("Requests to {account}"), *count));
     let failures = counters.failures.iter().map(|(class, count)| (format!("Errors: {class}"), *count));
-    html! {
-        details #counters {
-            summary { "Counters" span.quiet { "since Dynflare started" } }
-            dl.rows {
-                @for (label, count) in rows.chain(requests).chain(failures) { div { dt { (text(&label)) } dd { (count) } } }
-                @if let Some(round) = &page.status.round {
-                    div { dt { "Duration of the last check" } dd { (format_millis(round.took_ms)) } }
-                }
-            }
-        }
-    }
+    let rows = rows.chain(requests).chain(failures).map(|(label, count)| (label, html! { (count) }));
+    let duration = page.status.round.as_ref().map(|round| html! { (format_millis(round.took_ms)) });
+    let rows = rows.chain(duration.map(|duration| ("Duration of the last check".to_owned(), duration)));
+    render_list("counters", "Counters", Some("since Dynflare started"), rows)
 }

@@ -1,7 +1,7 @@
 //! How the last detection of each address went: the answers of the services, and the durations.
 
-use super::overview::{family_and_uplink, missing_address};
-use super::{PageContent, text, value};
+use super::overview::missing_address;
+use super::{PageContent, table, text, value};
 use dynflare_core::quantity::pluralize;
 use dynflare_report::history_event::StoredBallot;
 use dynflare_report::status::{AddressStatus, DaemonStatus, DetectionSummary};
@@ -11,14 +11,9 @@ use std::collections::BTreeSet;
 /// Whether the connection does not have this address family. Either a source has reported that, or no service
 /// could be reached and no record fails because of it.
 pub(super) fn is_missing(status: &DaemonStatus, address: &AddressStatus) -> bool {
-    let other_type = if address.family == 6 { "A" } else { "AAAA" };
-    let is_needed = || {
-        let mut records = status.records.iter().filter(|record| record.source.is_none());
-        records.any(|record| record.state == "not-agreed" && record.record.rtype != other_type)
-    };
     match address.verdict.as_str() {
         "none" => true,
-        "unknown" => !address.ballots.iter().any(StoredBallot::is_opinion) && !is_needed(),
+        "unknown" => !status.expects(address),
         _ => false,
     }
 }
@@ -30,19 +25,14 @@ pub(super) fn render_detection(page: PageContent<'_>, address: &AddressStatus, i
     }
     let id = format!("detection-{index}");
     let title = format!("{id}-title");
+    let columns = [(Some("service"), "Service"), (None, "Answer"), (Some("number"), "Duration")];
+    let mut ballots: Vec<&StoredBallot> = address.ballots.iter().collect();
+    ballots.sort_by_key(|ballot| (!ballot.is_opinion(), ballot.took_ms));
+    let rows = html! { @for ballot in ballots { (render_answer(ballot)) } };
     html! {
         details id=(id) {
-            summary id=(title) { "Services for " (family_and_uplink(address)) span.quiet { (summarize_answers(address)) } }
-            table role="table" aria-labelledby=(title) {
-                thead role="rowgroup" {
-                    tr role="row" {
-                        th.service role="columnheader" scope="col" { "Service" }
-                        th role="columnheader" scope="col" { "Answer" }
-                        th.number role="columnheader" scope="col" { "Duration" }
-                    }
-                }
-                tbody role="rowgroup" { @for ballot in sorted_by_duration(&address.ballots) { (render_answer(ballot)) } }
-            }
+            summary id=(title) { "Services for " (address.label()) span.quiet { (summarize_answers(address)) } }
+            (table(&title, &columns, &rows))
             @if address.panel > 0 {
                 p.quiet { "An address is accepted if " (address.quorum) " of " (address.panel) " services agree." }
             }
@@ -76,12 +66,6 @@ fn summarize_answers(status: &AddressStatus) -> String {
         parts.push(format!("{failed} failed"));
     }
     parts.join(", ")
-}
-
-fn sorted_by_duration(ballots: &[StoredBallot]) -> Vec<&StoredBallot> {
-    let mut sorted: Vec<&StoredBallot> = ballots.iter().collect();
-    sorted.sort_by_key(|ballot| (!ballot.is_opinion(), ballot.took_ms));
-    sorted
 }
 
 fn render_answer(ballot: &StoredBallot) -> Markup {

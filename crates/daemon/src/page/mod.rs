@@ -26,6 +26,7 @@ use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::shell::adapt_commands;
 use dynflare_report::status::DaemonStatus;
 pub use dynflare_report::time_format::TimeFormatter;
+use dynflare_report::time_format::format_ago;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use overview::OverallStatus;
 use ring::digest;
@@ -126,6 +127,20 @@ fn render_footer(page: PageContent<'_>) -> Markup {
     }
 }
 
+/// A table with the title of this ID. Each column has a heading, and may have a class.
+fn table(title: &str, columns: &[(Option<&str>, &str)], rows: &Markup) -> Markup {
+    html! {
+        table role="table" aria-labelledby=(title) {
+            thead role="rowgroup" {
+                tr role="row" {
+                    @for (class, heading) in columns { th class=[class] role="columnheader" scope="col" { (heading) } }
+                }
+            }
+            tbody role="rowgroup" { (rows) }
+        }
+    }
+}
+
 /// A point in time, in the local time zone.
 fn time(page: PageContent<'_>, at: u64) -> Markup {
     html! { time datetime=(TimeFormatter::format_rfc3339(at)) title=(page.clock.format(at)) { (page.clock.format_minute(at)) } }
@@ -133,10 +148,7 @@ fn time(page: PageContent<'_>, at: u64) -> Markup {
 
 /// The time since an event. A tooltip shows the point in time.
 fn ago(page: PageContent<'_>, at: u64) -> Markup {
-    let elapsed = match page.now.saturating_sub(at) {
-        0 => "just now".to_owned(),
-        elapsed => format!("{} ago", format_rounded_duration(elapsed)),
-    };
+    let elapsed = format_ago(at, page.now);
     html! { time datetime=(TimeFormatter::format_rfc3339(at)) title=(page.clock.format(at)) { (elapsed) } }
 }
 

@@ -6,7 +6,6 @@ use super::{PageContent, ago, capitalize, detection, records, text, value};
 use dynflare_core::quantity::pluralize;
 use dynflare_report::history_event::HistoryEventDetails;
 use dynflare_report::status::{AddressStatus, DaemonStatus, RecordCondition};
-use dynflare_report::time_format::format_until;
 use maud::{Markup, html};
 
 /// The state of the page, for the title.
@@ -108,7 +107,7 @@ fn render_start(status: &DaemonStatus) -> Markup {
 fn render_address(status: &AddressStatus, has_label: bool) -> Markup {
     html! {
         div.ipv4[status.family == 4] {
-            dt.unseen[!has_label] { (family_and_uplink(status)) }
+            dt.unseen[!has_label] { (status.label()) }
             dd {
                 @match status.address {
                     Some(address) => (value(&address.to_string())),
@@ -118,12 +117,6 @@ fn render_address(status: &AddressStatus, has_label: bool) -> Markup {
             }
         }
     }
-}
-
-/// `IPv4`, or `IPv4 over fibre` if there are several uplinks.
-pub(super) fn family_and_uplink(status: &AddressStatus) -> String {
-    let uplink = status.uplink.as_ref().map(|uplink| format!(" over {}", text(uplink)));
-    format!("IPv{}{}", status.family, uplink.unwrap_or_default())
 }
 
 /// The line for an address family that the connection does not have.
@@ -188,12 +181,7 @@ fn last_change(page: PageContent<'_>) -> Option<u64> {
 /// The last and the next check.
 fn render_checks(page: PageContent<'_>) -> Markup {
     let status = page.status;
-    let next = match &status.next {
-        _ if status.in_round => "checking now".to_owned(),
-        Some(next) => format_until(next.at, page.now)
-            .map_or_else(|| "checking now".to_owned(), |time| format!("next {time}")),
-        None => "next when the network changes".to_owned(),
-    };
+    let next = status.next_check("next", page.now);
     html! {
         @match &status.round { Some(round) => { "Last check " (ago(page, round.at)) ", " (next) }, None => (capitalize(&next)) }
     }

@@ -2,9 +2,9 @@
 
 use dynflare_report::history;
 use dynflare_report::history_event::HistoryEvent;
+use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::path::Path;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// The maximum number of events. The page lists fewer of them, but its picture covers some years of a typical
 /// connection.
@@ -17,7 +17,7 @@ pub struct RecentEvents(Mutex<VecDeque<HistoryEvent>>);
 impl RecentEvents {
     /// Adds an event without its votes.
     pub fn add(&self, event: &HistoryEvent) {
-        let mut events = self.lock();
+        let mut events = self.0.lock();
         events.push_back(HistoryEvent { ballots: Vec::new(), ..event.clone() });
         drop_oldest(&mut events);
     }
@@ -26,13 +26,12 @@ impl RecentEvents {
     /// cannot be read is ignored, and `dynflare history` reports why.
     pub fn load_history(&self, folder: &Path) {
         let Ok(history) = history::read(folder) else { return };
-        let mut events = self.lock();
+        let mut events = self.0.lock();
         let recent = std::mem::take(&mut *events);
         let mut merged: VecDeque<HistoryEvent> =
             history.events.into_iter().map(|event| HistoryEvent { ballots: Vec::new(), ..event }).collect();
         // Newer events may already be in the files.
-        let excess = merged.len().saturating_sub(MAX_EVENTS);
-        merged.drain(..excess);
+        drop_oldest(&mut merged);
         merged.extend(recent.into_iter().filter(|event| !merged.contains(event)).collect::<Vec<_>>());
         drop_oldest(&mut merged);
         *events = merged;
@@ -40,12 +39,7 @@ impl RecentEvents {
 
     /// All events, oldest first.
     pub fn to_vec(&self) -> Vec<HistoryEvent> {
-        self.lock().iter().cloned().collect()
-    }
-
-    fn lock(&self) -> MutexGuard<'_, VecDeque<HistoryEvent>> {
-        // The events are consistent even after a panic.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().iter().cloned().collect()
     }
 }
 

@@ -1,7 +1,7 @@
 //! The table of records.
 
 use super::icon::StatusIcon;
-use super::{PageContent, ago, capitalize, text, value};
+use super::{PageContent, ago, capitalize, table, text, value};
 use dynflare_net::encoding::percent;
 use dynflare_report::status::confirmation_text;
 use dynflare_report::status::{RecordCondition, RecordStatus};
@@ -18,27 +18,17 @@ pub(super) fn render_records(page: PageContent<'_>, has_links: bool) -> Markup {
     // The account is only useful if there are several.
     let account = active.first().map(|first| &first.record.account);
     let has_one_account = active.iter().all(|record| Some(&record.record.account) == account);
+    let mut columns = vec![(Some("name"), "Name"), (Some("type"), "Type"), (None, "Value")];
+    columns.extend((!has_one_account).then_some((Some("account"), "Provider")));
+    columns.extend([(Some("status"), "Status"), (Some("changed"), "Last change")]);
+    let rows = html! { @for record in &active { (render_row(page, record, !has_one_account, has_links)) } };
     html! {
         section #records aria-labelledby="records-title" {
             h2 #records-title {
                 "Records"
                 @if let (true, Some(account)) = (has_one_account, account) { " " small { "at " (text(account)) } }
             }
-            @if !active.is_empty() {
-                table role="table" aria-labelledby="records-title" {
-                    thead role="rowgroup" {
-                        tr role="row" {
-                            th.name role="columnheader" scope="col" { "Name" }
-                            th.type role="columnheader" scope="col" { "Type" }
-                            th role="columnheader" scope="col" { "Value" }
-                            @if !has_one_account { th.account role="columnheader" scope="col" { "Provider" } }
-                            th.status role="columnheader" scope="col" { "Status" }
-                            th.changed role="columnheader" scope="col" { "Last change" }
-                        }
-                    }
-                    tbody role="rowgroup" { @for record in active { (render_row(page, record, !has_one_account, has_links)) } }
-                }
-            }
+            @if !active.is_empty() { (table("records-title", &columns, &rows)) }
             @if page.status.records.is_empty() { p.quiet { "There are no names yet." } }
             @if !skipped.is_empty() {
                 p.quiet { "Skipped (no address): " (shorten_list(&skipped.into_iter().map(format_name).collect::<Vec<_>>())) }

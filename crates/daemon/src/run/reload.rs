@@ -31,26 +31,26 @@ impl Daemon {
         let was_requested = std::mem::take(&mut self.reload.is_requested);
         match result {
             Err(ConfigLoadError { reason, hint }) => {
-                self.tracker.config_hint = hint;
-                let previous = self.tracker.config_mistake.replace(reason.clone());
+                self.recorder.daemon.config_hint = hint;
+                let previous = self.recorder.daemon.config_mistake.replace(reason.clone());
                 // The scheduler reports a new error, so only a repeated one is logged here.
                 if was_requested && previous.as_ref() == Some(&reason) {
-                    self.report(&LogEvent::Notice(format!("the configuration is still invalid: {reason}")));
+                    self.log_notice(format!("the configuration is still invalid: {reason}"));
                 }
                 DaemonEvent::Loaded(Err(reason))
             }
             Ok((mut settings, notices)) => {
-                self.tracker.config_mistake = None;
+                (self.recorder.daemon.config_mistake, self.recorder.daemon.config_hint) = (None, None);
                 self.cleaner = Cleaner::new(settings.secrets());
                 (self.dependencies.reconfigure)(&settings);
                 for notice in notices {
-                    self.report(&LogEvent::Notice(notice));
+                    self.log_notice(notice);
                 }
                 self.check_lease_setting(&settings);
                 self.repeat_service_reports(&settings);
                 self.add_services(&mut settings);
                 if let Some(notice) = removed_records_notice(&self.settings, &settings) {
-                    self.report(&LogEvent::Notice(notice));
+                    self.log_notice(notice);
                 }
                 self.replace_settings(RoundSetup::new(&settings, &self.budgets), settings);
                 self.sentinel = Arc::new(sentinel(&self.settings, &self.setup));
@@ -68,8 +68,7 @@ impl Daemon {
             BackgroundOutcome::None
         });
         self.settings = settings;
-        self.tracker.configure(&self.settings, &self.setup.records, &self.state.get(), self.clock.now().wall);
-        self.last_attempts.retain(&self.setup.records);
+        self.recorder.configure(&self.settings, &self.setup, &self.state.lock(), self.clock.now().wall);
     }
 }
 

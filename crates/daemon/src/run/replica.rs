@@ -1,11 +1,13 @@
 //! The loop as one of several replicas: which rounds may write, and what happens when another replica takes over.
 
 use super::Daemon;
-use crate::Replica;
+use super::services::grace_period;
+use crate::lease::{LeaseStateWriter, Replica};
 use dynflare_config::Settings;
 use dynflare_core::scheduler::{DaemonEvent, RoundTrigger};
 use dynflare_engine::round::RoundMode;
 use dynflare_report::event::{ApplyProgress, LogEvent, RecordEvent, RecordOutcome};
+use std::sync::Arc;
 
 impl Daemon {
     /// Whether another replica writes the records and sends the notifications.
@@ -22,7 +24,7 @@ impl Daemon {
     /// While another replica writes, its state shows what it has sent to providers that do not return their records.
     pub(super) fn adopt_writer_state(&self) {
         if let Some(mut shared) = self.dependencies.replica.as_ref().and_then(Replica::writer_state) {
-            let mut state = self.state.get();
+            let mut state = self.state.lock();
             // This replica observes the services itself.
             shared.services = std::mem::take(&mut state.services);
             state.adopt_shared_part(shared);
@@ -31,31 +33,50 @@ impl Daemon {
 
     /// Reacts to a change of the lease.
     pub(super) fn note_replica_change(&mut self) -> Option<DaemonEvent> {
-        let change = self.dependencies.replica.as_mut()?.adopt_update()?;
-        self.report(&LogEvent::Lifecycle(change.text));
-        if let Some(lease) = change.new_term {
-            let grace = self.settings.discovery.as_ref().map_or(0, |discovery| discovery.grace);
-            self.state.begin_term(lease, grace);
-            let settings = self.settings.clone();
-            self.repeat_service_reports(&settings);
-            let now = self.clock.now();
-            self.scheduler.take_over(&self.state.get().troubles, now);
-            // Another replica may have changed the records.
-            self.tracker.forget_up_to_date_values();
-            if self.settings.discovery.is_some() {
-                self.scheduler.note_services_changed(now);
+        if let Some(change) = self.dependencies.replica.as_mut()?.adopt_update() {
+            self.report(&LogEvent::Lifecycle(change.text));
+            if let Some(lease) = change.new_term {
+                self.begin_term(lease);
+            }
+            if change.needs_round {
+                return Some(DaemonEvent::Noticed(RoundTrigger::WriterChanged));
             }
         }
-        change.needs_round.then_some(DaemonEvent::Noticed(RoundTrigger::WriterChanged))
+        self.publish_status();
+        None
+    }
+
+    /// Continues with the state of the previous writer. Rounds of an earlier term no longer change the state.
+    fn begin_term(&mut self, lease: LeaseStateWriter) {
+        self.state = self.state.detach_rounds().with_store(Arc::new(lease.clone()));
+        if let Some(mut inherited) = lease.inherited() {
+            // This replica has observed the services differently, or not yet.
+            inherited.services.note_interruption(grace_period(&self.settings));
+            self.state.lock().adopt_shared_part(inherited);
+        }
+        self.lease = Some(lease);
+        // If there was none, the other replicas need the state of this one.
+        self.save_with_lease();
+        self.repeat_service_reports(&self.settings.clone());
+        let now = self.clock.now();
+        self.recorder.scheduler.take_over(&self.state.lock().troubles, now);
+        // Another replica may have changed the records.
+        self.recorder.records.iter_mut().for_each(|record| record.up_to_date_values = None);
+        if self.settings.discovery.is_some() {
+            self.recorder.scheduler.note_services_changed(now);
+        }
+    }
+
+    /// Starts to store the current state for other replicas.
+    pub(super) fn save_with_lease(&self) {
+        let _later = self.lease.as_ref().and_then(|lease| lease.start_saving(&self.state.lock()));
     }
 
     /// Reports that another lease in a new configuration has no effect yet.
     pub(super) fn check_lease_setting(&self, settings: &Settings) {
         let current = self.dependencies.replica.as_ref().map(|replica| replica.status().name);
         if settings.general.lease.value != current {
-            self.report(&LogEvent::Notice(
-                "restart the daemon to apply the changed setting `lease`".to_owned(),
-            ));
+            self.log_notice("restart the daemon to apply the changed setting `lease`".to_owned());
         }
     }
 
@@ -65,13 +86,6 @@ impl Daemon {
         let unknown = replica.filter(|replica| !replica.is_writer() && !replica.is_standby());
         if let (RecordOutcome::Pending(..), Some(replica)) = (&event.outcome, unknown) {
             event.outcome = RecordOutcome::Failed(replica.unknown_writer_fault(), ApplyProgress::Nothing);
-        }
-    }
-
-    /// Logs problems with the state that replicas share.
-    pub(super) fn report_lease_warning(&self) {
-        if let Some(warning) = self.state.take_lease_warning() {
-            self.report(&LogEvent::Notice(warning));
         }
     }
 

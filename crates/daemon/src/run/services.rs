@@ -8,27 +8,24 @@ use dynflare_config::round_setup::RoundSetup;
 use dynflare_config::{PlatformSettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::scheduler::{AttemptOutcome, RoundReport};
+use dynflare_core::scheduler::AttemptOutcome;
 use dynflare_core::service_names::ServiceRequest;
-use dynflare_report::event::LogEvent;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// The problems that have been reported.
-#[derive(Debug, Default)]
-pub(super) struct ServiceProblems {
-    of_services: BTreeSet<String>,
-    of_options: BTreeSet<String>,
-}
-
 /// The last answer of each platform, with its time in seconds since 1970-01-01 UTC.
 pub(super) type ServiceReports = BTreeMap<TriggerKind, (u64, Arc<ServiceReport>)>;
+
+/// The grace period of services in seconds.
+pub(super) fn grace_period(settings: &Settings) -> u64 {
+    settings.discovery.as_ref().map_or(0, |discovery| discovery.grace)
+}
 
 /// Adds the records of the services that an earlier process has noted. Their addresses stay up to date until the platforms
 /// answer.
 pub(super) fn restore(settings: &mut Settings, state: &mut SavedState) {
     settings.retain_service_names(&mut state.services);
-    let grace = settings.discovery.as_ref().map_or(0, |discovery| discovery.grace);
+    let grace = grace_period(settings);
     // Services may have started since then.
     state.services.note_interruption(grace);
     // The first report of the platform repeats the problems.
@@ -52,72 +49,53 @@ impl Daemon {
     /// Notes the services of a platform. Returns whether they request other names or options.
     pub(super) fn note_services(&mut self, report: &Arc<ServiceReport>) -> bool {
         let now = self.clock.now();
-        let (before, confirmed) = (self.service_requests(), self.confirmed_failures());
+        let (before, confirmed) = (self.service_requests(&self.settings), self.confirmed_failures());
         self.service_reports.insert(report.kind, (now.wall, Arc::clone(report)));
-        let problems = note_reports(&mut self.service_reports, &self.settings, &mut self.state.get());
-        self.report_service_problems(&problems, |known| &mut known.of_services);
-        let has_changed = before != self.service_requests();
+        let problems = note_reports(&mut self.service_reports, &self.settings, &mut self.state.lock());
+        self.log_new_problems(&problems, &self.service_problems);
+        self.service_problems = problems;
+        let has_changed = before != self.service_requests(&self.settings);
         // A record may have failed because its service was not known to run.
         if has_changed || self.confirmed_failures() > confirmed {
-            self.scheduler.note_services_changed(now);
+            self.recorder.scheduler.note_services_changed(now);
         }
-        self.warn(self.state.save_if_changed());
+        self.save_state_if_changed();
         has_changed
     }
 
     /// Notes the last answers of the platforms again, because the configuration or the saved state has changed.
     pub(super) fn repeat_service_reports(&mut self, settings: &Settings) {
-        let problems = note_reports(&mut self.service_reports, settings, &mut self.state.get());
-        self.report_service_problems(&problems, |known| &mut known.of_services);
+        let problems = note_reports(&mut self.service_reports, settings, &mut self.state.lock());
+        self.log_new_problems(&problems, &self.service_problems);
+        self.service_problems = problems;
     }
 
     /// The number of failing records whose service is known to run.
     fn confirmed_failures(&self) -> usize {
-        let state = self.state.get();
+        let state = self.state.lock();
         let records = self.settings.records.iter().enumerate();
-        let failing = records.filter(|(index, _)| self.scheduler.failures(*index) > 0);
+        let failing = records.filter(|(index, _)| self.recorder.scheduler.failures(*index) > 0);
         failing.filter(|(_, record)| state.services.is_confirmed(&record.key().name)).count()
     }
 
-    /// Reports that a platform does not answer, once, and that it answers again.
-    pub(super) fn report_platform_state(&self, name: &str, previous: Option<&str>, reason: Option<&String>) {
-        let text = match (previous, reason) {
-            (None, Some(reason)) => {
-                format!("cannot ask {name} for services, so their records are kept: {reason}")
-            }
-            (Some(_), None) => format!("{name} answers again"),
-            (None, None) | (Some(_), Some(_)) => return,
-        };
-        self.report(&LogEvent::Notice(text));
+    fn service_requests(&self, settings: &Settings) -> BTreeMap<DomainName, ServiceRequest> {
+        let Some(discovery) = &settings.discovery else { return BTreeMap::new() };
+        self.state.lock().services.requests(discovery.grace)
     }
 
-    fn service_requests(&self) -> BTreeMap<DomainName, ServiceRequest> {
-        let Some(discovery) = &self.settings.discovery else { return BTreeMap::new() };
-        self.state.get().services.requests(discovery.grace)
-    }
-
-    /// Replaces the known problems of one kind, and reports the new ones.
-    fn report_service_problems(
-        &mut self,
-        problems: &BTreeSet<String>,
-        kind: fn(&mut ServiceProblems) -> &mut BTreeSet<String>,
-    ) {
-        let known = std::mem::replace(kind(&mut self.service_problems), problems.clone());
-        for problem in problems.difference(&known) {
-            self.report(&LogEvent::Notice(self.cleaner.clean(problem)));
+    /// Logs the problems that are not known yet.
+    fn log_new_problems(&self, problems: &BTreeSet<String>, known: &BTreeSet<String>) {
+        for problem in problems.difference(known) {
+            self.log_notice(self.cleaner.clean(problem));
         }
     }
 
     /// Adds the records of the services to the configuration.
     pub(super) fn add_services(&mut self, settings: &mut Settings) {
-        let requests = {
-            let services = &mut self.state.get().services;
-            settings.retain_service_names(services);
-            let grace = settings.discovery.as_ref().map(|discovery| discovery.grace);
-            grace.map(|grace| services.requests(grace)).unwrap_or_default()
-        };
-        let problems = settings.set_services(&requests);
-        self.report_service_problems(&problems.into_iter().collect(), |known| &mut known.of_options);
+        settings.retain_service_names(&mut self.state.lock().services);
+        let problems = settings.set_services(&self.service_requests(settings)).into_iter().collect();
+        self.log_new_problems(&problems, &self.option_problems);
+        self.option_problems = problems;
     }
 
     /// Replaces the records of the services without loading the configuration.
@@ -127,21 +105,17 @@ impl Daemon {
         let setup = RoundSetup::with_network(self.setup.network().clone(), &settings, &self.budgets);
         self.replace_settings(setup, settings);
         let now = self.clock.now();
-        self.scheduler.replace_records(translate::scheduler_settings(&self.settings, &self.setup), now);
+        self.recorder
+            .scheduler
+            .replace_records(translate::scheduler_settings(&self.settings, &self.setup), now);
     }
 
     /// Forgets the services whose records were deleted in a round.
-    pub(super) fn forget_deleted_services(&mut self, report: &RoundReport) {
+    pub(super) fn forget_deleted_services(&mut self, endings: &BTreeMap<usize, AttemptOutcome>) {
         let is_done =
-            |outcome: AttemptOutcome| matches!(outcome, AttemptOutcome::Right | AttemptOutcome::Changed);
-        let done = report.endings.iter().filter(|(_, outcome)| is_done(*outcome));
-        let done: BTreeSet<usize> = done.map(|(record, _)| *record).collect();
-        let has_changed = {
-            let mut state = self.state.get();
-            discovery::forget_deleted_names(&self.settings, &mut state, |record| done.contains(&record))
-        };
-        if has_changed {
-            self.scheduler.note_services_changed(self.clock.now());
+            |record| matches!(endings.get(&record), Some(AttemptOutcome::Right | AttemptOutcome::Changed));
+        if discovery::forget_deleted_names(&self.settings, &mut self.state.lock(), is_done) {
+            self.recorder.scheduler.note_services_changed(self.clock.now());
         }
     }
 }

@@ -4,11 +4,12 @@
 use super::{BackgroundOutcome, Daemon};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::record_policy::CleanupPolicy;
-use dynflare_engine::round::{ManagedRecord, RoundMode, RoundOutcome};
+use dynflare_engine::round::{ManagedRecord, RoundMode};
 use dynflare_report::cause::undeleted_values;
 use dynflare_report::event::{LogEvent, RecordEvent, RecordOutcome};
 use dynflare_report::history;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
+use futures_util::future::OptionFuture;
 
 #[cfg(test)]
 mod tests;
@@ -33,45 +34,40 @@ impl Daemon {
         if self.is_standby() {
             return;
         }
-        let open = (0..self.setup.records.len()).filter(|record| self.scheduler.is_awaiting_answer(*record));
+        let open = (0..self.setup.records.len())
+            .filter(|record| self.recorder.scheduler.is_awaiting_answer(*record));
         self.unconfirmed.extend(open.map(|record| self.setup.records[record].clone()));
     }
 
     /// Starts the round that deletes managed records.
     pub(super) fn withdraw(&mut self) {
-        self.state.handle.refresh();
+        self.state.refresh();
         let records = self.setup.records.clone();
-        let state = self.state.handle.clone();
+        let state = self.state.clone();
         let round = self.setup.round(&self.settings, records, state, RoundMode::Apply).for_shutdown();
         self.close_late_results();
         self.withdrawing = round.iter().flat_map(|round| round.records.clone()).collect();
         let task = round.map(|round| self.dependencies.actions.withdraw(round));
         self.background.spawn(async move {
-            BackgroundOutcome::Withdrawn(match task {
-                Some(task) => Some(Box::new(task.await)),
-                None => None,
-            })
+            let outcome = OptionFuture::from(task).await;
+            BackgroundOutcome::Withdrawn(outcome.map(|outcome| outcome.records).unwrap_or_default())
         });
     }
 
     /// Processes the result of that round.
-    pub(super) fn finish_withdrawal(&mut self, outcome: Option<Box<RoundOutcome>>) {
+    pub(super) fn finish_withdrawal(&mut self, events: Vec<RecordEvent>) {
         self.withdrawing.clear();
-        let Some(outcome) = outcome else { return };
         let (now, mut changes) = (self.clock.now().wall, Vec::new());
-        for event in outcome.records {
+        for event in events {
             // If no record existed, a change in progress may still create it.
             if !matches!(event.outcome, RecordOutcome::Unchanged(_)) {
-                let other = |record: &ManagedRecord| {
-                    record.account != event.account || *record.template.key() != event.key
-                };
-                self.unconfirmed.retain(other);
+                self.unconfirmed.retain(|record| record.account_rrset_key() != event.account_rrset_key());
             }
-            changes.extend(history::unreported_changes(&event, &mut self.state.get(), now, &self.cleaner));
+            changes.extend(history::unreported_changes(&event, &mut self.state.lock(), now, &self.cleaner));
             for text in undeleted_values(&event, &self.cleaner) {
-                self.report(&LogEvent::Notice(text));
+                self.log_notice(text);
             }
-            self.report_record(event);
+            self.report(&LogEvent::Record(Box::new(event)));
         }
         self.publish_events(&changes);
     }
@@ -96,7 +92,7 @@ impl Daemon {
             } else {
                 let record = RecordIdentity::from(&managed.account_rrset_key());
                 let text = "could not confirm the last update: the provider did not answer";
-                self.report(&LogEvent::Notice(format!("{record}: {text}")));
+                self.log_notice(format!("{record}: {text}"));
             }
         }
         has_open_writes
@@ -105,21 +101,10 @@ impl Daemon {
     /// Reports a record that may still exist. No one will retry this, so it is also sent as a notification.
     fn report_possible_leftover(&mut self, managed: ManagedRecord, cause: &str) {
         let at = self.clock.now().wall;
-        let event = RecordEvent {
-            zone: managed.zone,
-            ..RecordEvent::new(
-                managed.account,
-                managed.template.key().clone(),
-                RecordOutcome::Unconfirmed(Fault::new(FaultClass::Unconfirmed, cause)),
-            )
-        };
+        let outcome = RecordOutcome::Unconfirmed(Fault::new(FaultClass::Unconfirmed, cause));
+        let event = RecordEvent::new(managed.account, managed.template.key().clone(), outcome);
         let details = HistoryEventDetails::Failing { times: 1, since: at, cause: cause.to_owned() };
-        self.publish_events(&[HistoryEvent {
-            at,
-            record: Some(RecordIdentity::of(&event)),
-            details,
-            ballots: Vec::new(),
-        }]);
-        self.report_record(event);
+        self.publish_events(&[HistoryEvent::new(at, RecordIdentity::of(&event), details)]);
+        self.report(&LogEvent::Record(Box::new(RecordEvent { zone: managed.zone, ..event })));
     }
 }

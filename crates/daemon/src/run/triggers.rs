@@ -1,17 +1,15 @@
 //! Converts triggers to events of the scheduler, and updates their status.
 
 use super::Daemon;
-use crate::trigger::{ReloadCause, Trigger};
+use crate::trigger::{ReloadCause, Trigger, TriggerKind};
 use dynflare_core::scheduler::{DaemonEvent, RoundTrigger};
 use dynflare_report::event::LogEvent;
 use dynflare_report::status::TriggerStatus;
 
 impl Daemon {
     pub(super) fn triggered(&mut self, trigger: Option<&Trigger>) -> DaemonEvent {
-        let now = self.clock.now().wall;
-        if let Some(name) = trigger.and_then(Trigger::kind) {
-            let status = self.trigger_status(name.as_str());
-            (status.fired, status.last) = (status.fired + 1, Some(now));
+        if let Some(kind) = trigger.and_then(Trigger::kind) {
+            self.count_trigger(kind);
         }
         match trigger {
             // Like an interface, a file often changes in several steps.
@@ -29,8 +27,7 @@ impl Daemon {
             }
             Some(Trigger::Services(report)) => {
                 if self.note_services(report) {
-                    let status = self.trigger_status(report.kind.as_str());
-                    (status.fired, status.last) = (status.fired + 1, Some(now));
+                    self.count_trigger(report.kind);
                 }
                 DaemonEvent::Tick
             }
@@ -43,20 +40,36 @@ impl Daemon {
         }
     }
 
-    fn trigger_status(&mut self, name: &'static str) -> &mut TriggerStatus {
-        let new = || TriggerStatus { name: name.to_owned(), watching: true, ..TriggerStatus::default() };
-        self.tracker.triggers.entry(name).or_insert_with(new)
+    fn count_trigger(&mut self, kind: TriggerKind) {
+        let now = self.clock.now().wall;
+        let status = self.trigger_status(kind);
+        (status.fired, status.last) = (status.fired + 1, Some(now));
     }
 
+    fn trigger_status(&mut self, kind: TriggerKind) -> &mut TriggerStatus {
+        let new = || TriggerStatus { name: kind.to_string(), watching: true, ..TriggerStatus::default() };
+        self.recorder.triggers.entry(kind).or_insert_with(new)
+    }
+
+    /// Updates the status of the triggers. Reports that a platform does not answer, once, and that it answers again.
     pub(super) fn note_watcher_states(&mut self) {
         let states = self.dependencies.watcher_states.borrow_and_update().clone();
-        for (name, state) in states {
-            let status = self.trigger_status(name.as_str());
-            let previous = std::mem::replace(&mut status.why, state.clone().err());
-            status.watching = state.is_ok();
-            if name.is_platform() {
-                self.report_platform_state(name.as_str(), previous.as_deref(), state.as_ref().err());
+        for (kind, state) in states {
+            let status = self.trigger_status(kind);
+            let was_inactive = status.why.is_some();
+            (status.watching, status.why) = (state.is_ok(), state.clone().err());
+            match state {
+                Err(reason) if kind.is_platform() && !was_inactive => {
+                    self.log_notice(format!(
+                        "cannot ask {kind} for services, so their records are kept: {reason}"
+                    ));
+                }
+                Ok(()) if kind.is_platform() && was_inactive => {
+                    self.log_notice(format!("{kind} answers again"));
+                }
+                Ok(()) | Err(_) => {}
             }
         }
+        self.publish_status();
     }
 }

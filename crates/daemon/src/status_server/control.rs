@@ -13,13 +13,14 @@ use serde_json::{Value, json};
 use socket2::{Domain, SockAddr, Socket, Type};
 use std::fs;
 use std::io::{self, ErrorKind};
+use std::os::fd::OwnedFd;
 use std::os::unix::fs::{FileTypeExt, MetadataExt, PermissionsExt};
-use std::os::unix::net::UnixStream as StdStream;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use thiserror::Error;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::unix::UCred;
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
@@ -106,7 +107,6 @@ impl ControlSocket {
         }
         let listener = listener?;
         let file = fs::symlink_metadata(&path).ok().map(|metadata| (metadata.dev(), metadata.ino()));
-        let mut task = JoinSet::new();
         let serve_client = move |stream, _| {
             let (status, triggers) = (status.clone(), triggers.clone());
             async move {
@@ -114,12 +114,12 @@ impl ControlSocket {
                 let _ended = serve(stream, &status, &triggers).await;
             }
         };
-        task.spawn(accept_connections(
-            listener,
-            AcceptLimits { connections: MAX_CONNECTIONS, timeout: TIMEOUT },
-            serve_client,
-        ));
-        Ok(Self { file, path, _task: task })
+        let limits = AcceptLimits { connections: MAX_CONNECTIONS, timeout: TIMEOUT };
+        Ok(Self {
+            file,
+            path,
+            _task: JoinSet::from_iter([accept_connections(listener, limits, serve_client)]),
+        })
     }
 
     /// Whether the socket file still exists. It may have been removed or replaced.
@@ -191,15 +191,9 @@ fn is_abstract(path: &Path) -> bool {
 
 /// Checks that no daemon listens at an abstract address.
 fn require_no_daemon(path: &Path, folder: &Path) -> Result<(), ControlSocketError> {
-    let connect = || {
-        let socket = Socket::new(Domain::UNIX, Type::STREAM, None)?;
-        socket.set_nonblocking(true)?;
-        socket.connect(&SockAddr::unix(path)?)?;
-        UnixStream::from_std(std::os::fd::OwnedFd::from(socket).into())?.peer_cred()
-    };
-    match connect() {
+    match SockAddr::unix(path).and_then(|address| listening_process(&address)) {
         // Every user can listen at this address, but must not be able to prevent the start.
-        Ok(peer) if is_trusted_user(peer.uid()) => {
+        Ok(Some(peer)) if is_trusted_user(peer.uid()) => {
             Err(ControlSocketError::Running { pid: peer.pid(), folder: folder.to_owned() })
         }
         Ok(_) | Err(_) => Ok(()),
@@ -215,10 +209,8 @@ fn is_trusted_user(user: u32) -> bool {
 fn remove_stale_socket(path: &Path, folder: &Path) -> Result<(), ControlSocketError> {
     let system = |error| ControlSocketError::System { path: path.to_owned(), error };
     let address = SockAddr::unix(path).map_err(|_| ControlSocketError::TooLong { path: path.to_owned() })?;
-    let socket = Socket::new(Domain::UNIX, Type::STREAM, None).map_err(system)?;
-    // A busy or suspended daemon has a full queue. Connecting must not block then.
-    socket.set_nonblocking(true).map_err(system)?;
-    match socket.connect(&address) {
+    let running = |pid| ControlSocketError::Running { pid, folder: folder.to_owned() };
+    match listening_process(&address) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
         // The daemon has ended and left its socket file. Connecting to any other kind of file fails in the
         // same way.
@@ -229,21 +221,19 @@ fn remove_stale_socket(path: &Path, folder: &Path) -> Result<(), ControlSocketEr
             }
             fs::remove_file(path).map_err(system)
         }
-        Err(error) if error.kind() == ErrorKind::WouldBlock => {
-            Err(ControlSocketError::Running { pid: None, folder: folder.to_owned() })
-        }
+        Err(error) if error.kind() == ErrorKind::WouldBlock => Err(running(None)),
         Err(error) => Err(system(error)),
-        Ok(()) => {
-            let pid = peer_pid(StdStream::from(std::os::fd::OwnedFd::from(socket)));
-            Err(ControlSocketError::Running { pid, folder: folder.to_owned() })
-        }
+        Ok(peer) => Err(running(peer.and_then(|peer| peer.pid()).filter(|pid| *pid > 0))),
     }
 }
 
-/// The ID of the process that listens, if the system reports it.
-fn peer_pid(stream: StdStream) -> Option<i32> {
-    let stream = UnixStream::from_std(stream).ok()?;
-    stream.peer_cred().ok()?.pid().filter(|pid| *pid > 0)
+/// Connects to a socket, and returns the process that listens there if the system reports it.
+fn listening_process(address: &SockAddr) -> io::Result<Option<UCred>> {
+    let socket = Socket::new(Domain::UNIX, Type::STREAM, None)?;
+    // A busy or suspended daemon has a full queue. Connecting must not block then.
+    socket.set_nonblocking(true)?;
+    socket.connect(address)?;
+    Ok(UnixStream::from_std(OwnedFd::from(socket).into()).and_then(|stream| stream.peer_cred()).ok())
 }
 
 /// Sets the permissions between `bind` and `listen`, when no client can connect yet.
@@ -261,7 +251,7 @@ fn listen(path: &Path) -> Result<UnixListener, ControlSocketError> {
         }
     }
     socket.listen(64).map_err(system)?;
-    UnixListener::from_std(std::os::fd::OwnedFd::from(socket).into()).map_err(system)
+    UnixListener::from_std(OwnedFd::from(socket).into()).map_err(system)
 }
 
 async fn serve(
@@ -302,7 +292,8 @@ fn kick(triggers: &trigger::TriggerSender) -> Value {
 }
 
 /// A request to the daemon.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
+#[strum(serialize_all = "lowercase")]
 pub enum ControlRequest {
     /// The current status.
     Status,
@@ -377,12 +368,7 @@ fn is_missing(error: &io::Error) -> bool {
 
 async fn exchange(path: &Path, request: ControlRequest) -> io::Result<Vec<u8>> {
     let mut stream = UnixStream::connect(path).await?;
-    stream
-        .write_all(match request {
-            ControlRequest::Status => b"status\n",
-            ControlRequest::Kick => b"kick\n",
-        })
-        .await?;
+    stream.write_all(format!("{request}\n").as_bytes()).await?;
     let mut response = Vec::new();
     stream.take(MAX_RESPONSE_SIZE).read_to_end(&mut response).await?;
     Ok(response)

@@ -5,10 +5,14 @@
 //! <https://prometheus.io/docs/specs/om/open_metrics_spec/> (1.0.0). The samples are computed from the status
 //! for each request. A metrics registry would duplicate the same data.
 
+use Samples::{
+    Counts, Health, Labelled, PerAddress, PerRecord, PerSource, PerTrigger, RoundDurations, Single,
+};
 use dynflare_net::http_server::metrics::{
     MetricFamily, MetricKind, MetricsFormat, Sample, head, sample, to_sample_value, write,
 };
-use dynflare_report::status::{AddressStatus, DaemonStatus, RecordStatus};
+use dynflare_report::status::{AddressStatus, DaemonStatus, PAUSED, RecordStatus, TriggerStatus};
+use std::collections::BTreeMap;
 
 /// One metric.
 #[derive(Clone, Copy, Debug)]
@@ -21,268 +25,213 @@ pub struct Metric {
     pub help: &'static str,
     /// The label names of its samples.
     pub labels: &'static [&'static str],
-    read: fn(&DaemonStatus, u64) -> Vec<Sample>,
+    samples: Samples,
+}
+
+/// Which samples a metric has, and how their values are read. `None` leaves out a sample.
+#[derive(Clone, Copy, Debug)]
+enum Samples {
+    Single(fn(&DaemonStatus) -> Option<u64>),
+    PerAddress(fn(&AddressStatus) -> Option<u64>),
+    PerRecord(fn(&RecordStatus) -> Option<u64>),
+    PerSource(fn([u64; 3]) -> u64),
+    PerTrigger(fn(&TriggerStatus) -> u64),
+    /// One sample for each key, which is the value of this label.
+    Counts(&'static [&'static str], fn(&DaemonStatus) -> &BTreeMap<String, u64>),
+    /// Any samples with these labels.
+    Labelled(&'static [&'static str], fn(&DaemonStatus) -> Vec<Sample>),
+    Health,
+    /// The buckets, which [`durations`] writes.
+    RoundDurations,
 }
 
 impl Metric {
+    const fn new(kind: MetricKind, name: &'static str, help: &'static str, samples: Samples) -> Self {
+        let labels: &[&str] = match samples {
+            Single(_) | Health | RoundDurations => &[],
+            PerAddress(_) => &["family", "uplink"],
+            PerRecord(_) => &["account", "name", "type"],
+            PerSource(_) => &["source"],
+            PerTrigger(_) => &["trigger"],
+            Counts(labels, _) | Labelled(labels, _) => labels,
+        };
+        Self { name, kind, help, labels, samples }
+    }
+
     /// The complete name, as used in queries.
     pub fn full_name(&self) -> String {
         self.kind.full_name(self.name)
     }
 
     fn family(&self, status: &DaemonStatus, now: u64) -> MetricFamily {
-        let Self { name, kind, help, labels, read } = *self;
-        MetricFamily { name, kind, help, labels, samples: read(status, now) }
+        let Self { name, kind, help, labels, samples } = *self;
+        let with_label = |label: &String, value: u64| (vec![label.clone()], to_sample_value(value));
+        let samples = match samples {
+            Single(read) => each([status], |_| Vec::new(), read),
+            PerAddress(read) => each(&status.addresses, address_labels, read),
+            PerRecord(read) => each(&status.records, record_labels, read),
+            PerSource(read) => {
+                status.counters.sources.iter().map(|(id, counts)| with_label(id, read(*counts))).collect()
+            }
+            PerTrigger(read) => {
+                status.triggers.iter().map(|item| with_label(&item.name, read(item))).collect()
+            }
+            Counts(_, read) => read(status).iter().map(|(key, count)| with_label(key, *count)).collect(),
+            Labelled(_, read) => read(status),
+            Health => vec![(Vec::new(), status.health(now).is_ok().into())],
+            RoundDurations => Vec::new(),
+        };
+        MetricFamily { name, kind, help, labels, samples }
     }
+}
+
+const fn counter(name: &'static str, help: &'static str, samples: Samples) -> Metric {
+    Metric::new(MetricKind::Counter, name, help, samples)
+}
+
+const fn gauge(name: &'static str, help: &'static str, samples: Samples) -> Metric {
+    Metric::new(MetricKind::Gauge, name, help, samples)
 }
 
 /// All metrics, sorted by name.
 pub const METRICS: &[Metric] = &[
-    Metric {
-        name: "dynflare_address",
-        kind: MetricKind::Info,
-        help: "The last address that the sources agreed on.",
-        labels: &["family", "uplink", "address"],
-        read: |status, _| {
-            let sample = |item: &AddressStatus| {
-                Some(([address_labels(item), vec![item.address?.to_string()]].concat(), 1.0))
-            };
-            status.addresses.iter().filter_map(sample).collect()
-        },
-    },
-    Metric {
-        name: "dynflare_address_agreed",
-        kind: MetricKind::Gauge,
-        help: "1 if the sources agreed on the result of the last detection, an address or none.",
-        labels: &["family", "uplink"],
-        read: |status, _| {
-            let agreed = |item: &AddressStatus| matches!(item.verdict.as_str(), "agreed" | "none");
-            status.addresses.iter().map(|item| (address_labels(item), flag(agreed(item)))).collect()
-        },
-    },
-    Metric {
-        name: "dynflare_address_since_timestamp_seconds",
-        kind: MetricKind::Gauge,
-        help: "Unix time of the last address change.",
-        labels: &["family", "uplink"],
-        read: |status, _| {
-            status
-                .addresses
-                .iter()
-                .filter_map(|item| Some((address_labels(item), to_sample_value(item.since?))))
-                .collect()
-        },
-    },
-    Metric {
-        name: "dynflare_api_requests",
-        kind: MetricKind::Counter,
-        help: "Requests to the provider, by account.",
-        labels: &["account"],
-        read: |status, _| {
-            count_samples(status.counters.requests.iter().map(|(account, count)| (account, *count)))
-        },
-    },
-    Metric {
-        name: "dynflare_build",
-        kind: MetricKind::Info,
-        help: "The version of Dynflare.",
-        labels: &["version"],
-        read: |status, _| vec![(vec![status.version.clone()], 1.0)],
-    },
-    Metric {
-        name: "dynflare_changes",
-        kind: MetricKind::Counter,
-        help: "Changes to records.",
-        labels: &[],
-        read: |status, _| single(status.counters.changes),
-    },
-    Metric {
-        name: "dynflare_config_right",
-        kind: MetricKind::Gauge,
-        help: "1 if the configuration on disk is valid and in use.",
-        labels: &[],
-        read: |status, _| vec![(vec![], flag(status.config_mistake.is_none()))],
-    },
-    Metric {
-        name: "dynflare_failures",
-        kind: MetricKind::Counter,
-        help: "Record failures by error class.",
-        labels: &["class"],
-        read: |status, _| {
-            count_samples(status.counters.failures.iter().map(|(class, count)| (class, *count)))
-        },
-    },
-    Metric {
-        name: "dynflare_healthy",
-        kind: MetricKind::Gauge,
-        help: "1 if the daemon is running and its last successful check is recent.",
-        labels: &[],
-        read: |status, now| vec![(vec![], flag(status.health(now).is_ok()))],
-    },
-    Metric {
-        name: "dynflare_last_fine_round_timestamp_seconds",
-        kind: MetricKind::Gauge,
-        help: "Unix time of the last successful check.",
-        labels: &[],
-        read: |status, _| status.fine.map(|at| (vec![], to_sample_value(at))).into_iter().collect(),
-    },
-    Metric {
-        name: "dynflare_last_turn_timestamp_seconds",
-        kind: MetricKind::Gauge,
-        help: "Unix time when the daemon was last active.",
-        labels: &[],
-        read: |status, _| single(status.at),
-    },
-    Metric {
-        name: "dynflare_lease_held",
-        kind: MetricKind::Gauge,
-        help: "1 if this replica writes the records, 0 if another one does.",
-        labels: &["lease"],
-        read: |status, _| {
-            let lease = status.lease.iter();
-            lease.map(|lease| (vec![lease.name.clone()], flag(lease.role == "writer"))).collect()
-        },
-    },
-    Metric {
-        name: "dynflare_next_round_timestamp_seconds",
-        kind: MetricKind::Gauge,
-        help: "Unix time of the next planned check.",
-        labels: &[],
-        read: |status, _| status.next.iter().map(|next| (vec![], to_sample_value(next.at))).collect(),
-    },
-    Metric {
-        name: "dynflare_notifications_failed",
-        kind: MetricKind::Counter,
-        help: "Notifications that could not be sent.",
-        labels: &[],
-        read: |status, _| single(status.counters.notifications[1]),
-    },
-    Metric {
-        name: "dynflare_notifications_sent",
-        kind: MetricKind::Counter,
-        help: "Notifications that were sent.",
-        labels: &[],
-        read: |status, _| single(status.counters.notifications[0]),
-    },
-    Metric {
-        name: "dynflare_record_changed_timestamp_seconds",
-        kind: MetricKind::Gauge,
-        help: "Unix time of the record's last change.",
-        labels: RECORD,
-        read: |status, _| {
-            status
-                .records
-                .iter()
-                .filter_map(|item| Some((record_labels(item), to_sample_value(item.changed?))))
-                .collect()
-        },
-    },
-    Metric {
-        name: "dynflare_record_confirmed",
-        kind: MetricKind::Gauge,
-        help: "1 if all authoritative servers returned the expected values when last queried.",
-        labels: RECORD,
-        read: |status, _| {
-            let is_checked = |record: &&RecordStatus| {
-                record.confirmation.as_ref().is_some_and(|confirmation| confirmation.servers > 0)
-            };
-            let is_confirmed = |record: &RecordStatus| {
-                record
-                    .confirmation
-                    .as_ref()
-                    .is_some_and(|confirmation| confirmation.right == confirmation.servers)
-            };
-            let records = status.records.iter().filter(is_checked);
-            records.map(|record| (record_labels(record), flag(is_confirmed(record)))).collect()
-        },
-    },
-    Metric {
-        name: "dynflare_record_failures_in_a_row",
-        kind: MetricKind::Gauge,
-        help: "Failures since the record was last up to date.",
-        labels: RECORD,
-        read: |status, _| {
-            status.records.iter().map(|item| (record_labels(item), f64::from(item.failures))).collect()
-        },
-    },
-    Metric {
-        name: "dynflare_record_right",
-        kind: MetricKind::Gauge,
-        help: "1 if the record is up to date; missing while it is paused.",
-        labels: RECORD,
-        read: |status, _| {
-            let active = status.records.iter().filter(|item| item.state != dynflare_report::status::PAUSED);
-            active.map(|item| (record_labels(item), flag(item.right))).collect()
-        },
-    },
-    Metric {
-        name: "dynflare_round_duration_seconds",
-        kind: MetricKind::Histogram,
-        help: "Duration of checks.",
-        labels: &[],
-        read: |_, _| Vec::new(),
-    },
-    Metric {
-        name: "dynflare_rounds",
-        kind: MetricKind::Counter,
-        help: "Completed checks.",
-        labels: &[],
-        read: |status, _| single(status.counters.rounds),
-    },
-    Metric {
-        name: "dynflare_rounds_failed",
-        kind: MetricKind::Counter,
-        help: "Completed checks with errors.",
-        labels: &[],
-        read: |status, _| single(status.counters.rounds_failed),
-    },
-    Metric {
-        name: "dynflare_source_answers",
-        kind: MetricKind::Counter,
-        help: "Answers from the source.",
-        labels: &["source"],
-        read: |status, _| source_samples(status, 0),
-    },
-    Metric {
-        name: "dynflare_source_dissents",
-        kind: MetricKind::Counter,
-        help: "Answers from the source that differ from the accepted result.",
-        labels: &["source"],
-        read: |status, _| source_samples(status, 2),
-    },
-    Metric {
-        name: "dynflare_source_failures",
-        kind: MetricKind::Counter,
-        help: "Failed requests to the source.",
-        labels: &["source"],
-        read: |status, _| source_samples(status, 1),
-    },
-    Metric {
-        name: "dynflare_start_timestamp_seconds",
-        kind: MetricKind::Gauge,
-        help: "Unix time when the daemon started.",
-        labels: &[],
-        read: |status, _| single(status.started),
-    },
-    Metric {
-        name: "dynflare_trigger_fired",
-        kind: MetricKind::Counter,
-        help: "Number of times the trigger has fired.",
-        labels: &["trigger"],
-        read: |status, _| count_samples(status.triggers.iter().map(|item| (&item.name, item.fired))),
-    },
-    Metric {
-        name: "dynflare_trigger_watching",
-        kind: MetricKind::Gauge,
-        help: "1 if the trigger is active.",
-        labels: &["trigger"],
-        read: |status, _| {
-            status.triggers.iter().map(|item| (vec![item.name.clone()], flag(item.watching))).collect()
-        },
-    },
+    Metric::new(
+        MetricKind::Info,
+        "dynflare_address",
+        "The last address that the sources agreed on.",
+        Labelled(&["family", "uplink", "address"], addresses),
+    ),
+    gauge(
+        "dynflare_address_agreed",
+        "1 if the sources agreed on the result of the last detection, an address or none.",
+        PerAddress(|address| Some(matches!(address.verdict.as_str(), "agreed" | "none").into())),
+    ),
+    gauge(
+        "dynflare_address_since_timestamp_seconds",
+        "Unix time of the last address change.",
+        PerAddress(|address| address.since),
+    ),
+    counter(
+        "dynflare_api_requests",
+        "Requests to the provider, by account.",
+        Counts(&["account"], |status| &status.counters.requests),
+    ),
+    Metric::new(
+        MetricKind::Info,
+        "dynflare_build",
+        "The version of Dynflare.",
+        Labelled(&["version"], |status| vec![(vec![status.version.clone()], 1.0)]),
+    ),
+    counter("dynflare_changes", "Changes to records.", Single(|status| Some(status.counters.changes))),
+    gauge(
+        "dynflare_config_right",
+        "1 if the configuration on disk is valid and in use.",
+        Single(|status| Some(status.config_mistake.is_none().into())),
+    ),
+    counter(
+        "dynflare_failures",
+        "Record failures by error class.",
+        Counts(&["class"], |status| &status.counters.failures),
+    ),
+    gauge("dynflare_healthy", "1 if the daemon is running and its last successful check is recent.", Health),
+    gauge(
+        "dynflare_last_fine_round_timestamp_seconds",
+        "Unix time of the last successful check.",
+        Single(|status| status.fine),
+    ),
+    gauge(
+        "dynflare_last_turn_timestamp_seconds",
+        "Unix time when the daemon was last active.",
+        Single(|status| Some(status.at)),
+    ),
+    gauge(
+        "dynflare_lease_held",
+        "1 if this replica writes the records, 0 if another one does.",
+        Labelled(&["lease"], lease_role),
+    ),
+    gauge(
+        "dynflare_next_round_timestamp_seconds",
+        "Unix time of the next planned check.",
+        Single(|status| Some(status.next.as_ref()?.at)),
+    ),
+    counter(
+        "dynflare_notifications_failed",
+        "Notifications that could not be sent.",
+        Single(|status| Some(status.counters.notifications[1])),
+    ),
+    counter(
+        "dynflare_notifications_sent",
+        "Notifications that were sent.",
+        Single(|status| Some(status.counters.notifications[0])),
+    ),
+    gauge(
+        "dynflare_record_changed_timestamp_seconds",
+        "Unix time of the record's last change.",
+        PerRecord(|record| record.changed),
+    ),
+    gauge(
+        "dynflare_record_confirmed",
+        "1 if all authoritative servers returned the expected values when last queried.",
+        PerRecord(confirmed),
+    ),
+    gauge(
+        "dynflare_record_failures_in_a_row",
+        "Failures since the record was last up to date.",
+        PerRecord(|record| Some(record.failures.into())),
+    ),
+    gauge(
+        "dynflare_record_right",
+        "1 if the record is up to date; missing while it is paused.",
+        PerRecord(|record| (record.state != PAUSED).then_some(record.right.into())),
+    ),
+    Metric::new(
+        MetricKind::Histogram,
+        "dynflare_round_duration_seconds",
+        "Duration of checks.",
+        RoundDurations,
+    ),
+    counter("dynflare_rounds", "Completed checks.", Single(|status| Some(status.counters.rounds))),
+    counter(
+        "dynflare_rounds_failed",
+        "Completed checks with errors.",
+        Single(|status| Some(status.counters.rounds_failed)),
+    ),
+    counter("dynflare_source_answers", "Answers from the source.", PerSource(|[answers, _, _]| answers)),
+    counter(
+        "dynflare_source_dissents",
+        "Answers from the source that differ from the accepted result.",
+        PerSource(|[_, _, dissents]| dissents),
+    ),
+    counter(
+        "dynflare_source_failures",
+        "Failed requests to the source.",
+        PerSource(|[_, failures, _]| failures),
+    ),
+    gauge(
+        "dynflare_start_timestamp_seconds",
+        "Unix time when the daemon started.",
+        Single(|status| Some(status.started)),
+    ),
+    counter(
+        "dynflare_trigger_fired",
+        "Number of times the trigger has fired.",
+        PerTrigger(|trigger| trigger.fired),
+    ),
+    gauge(
+        "dynflare_trigger_watching",
+        "1 if the trigger is active.",
+        PerTrigger(|trigger| trigger.watching.into()),
+    ),
 ];
 
-const RECORD: &[&str] = &["account", "name", "type"];
+/// The samples of the items that have a value.
+fn each<'a, T: 'a>(
+    items: impl IntoIterator<Item = &'a T>,
+    labels: fn(&T) -> Vec<String>,
+    read: fn(&T) -> Option<u64>,
+) -> Vec<Sample> {
+    items.into_iter().filter_map(|item| Some((labels(item), to_sample_value(read(item)?)))).collect()
+}
 
 fn record_labels(item: &RecordStatus) -> Vec<String> {
     vec![item.record.account.clone(), item.record.name.clone(), item.record.rtype.clone()]
@@ -292,20 +241,19 @@ fn address_labels(item: &AddressStatus) -> Vec<String> {
     vec![format!("ipv{}", item.family), item.uplink.clone().unwrap_or_default()]
 }
 
-fn source_samples(status: &DaemonStatus, index: usize) -> Vec<Sample> {
-    count_samples(status.counters.sources.iter().map(|(source, counts)| (source, counts[index])))
+fn addresses(status: &DaemonStatus) -> Vec<Sample> {
+    let labels =
+        |item: &AddressStatus| Some([address_labels(item), vec![item.address?.to_string()]].concat());
+    status.addresses.iter().filter_map(labels).map(|labels| (labels, 1.0)).collect()
 }
 
-fn count_samples<'a>(counts: impl Iterator<Item = (&'a String, u64)>) -> Vec<Sample> {
-    counts.map(|(label, count)| (vec![label.clone()], to_sample_value(count))).collect()
+fn lease_role(status: &DaemonStatus) -> Vec<Sample> {
+    status.lease.iter().map(|lease| (vec![lease.name.clone()], (lease.role == "writer").into())).collect()
 }
 
-fn single(value: u64) -> Vec<Sample> {
-    vec![(vec![], to_sample_value(value))]
-}
-
-fn flag(value: bool) -> f64 {
-    f64::from(u8::from(value))
+fn confirmed(record: &RecordStatus) -> Option<u64> {
+    let confirmation = record.confirmation.as_ref().filter(|confirmation| confirmation.servers > 0)?;
+    Some((confirmation.right == confirmation.servers).into())
 }
 
 /// The complete response body. Metrics without samples are omitted. `now` is in seconds since 1970-01-01 UTC.

@@ -5,7 +5,7 @@
 //! event, and the next response waits for a new status or a timeout. This way no change is missed between two
 //! connections, no connection stays open for long, and no proxy can buffer an event.
 
-use dynflare_net::http_server::{EventualResponse, IncomingRequest, ServerResponse};
+use dynflare_net::http_server::{EventualResponse, IncomingRequest, ServerResponse, header_values};
 use dynflare_report::status::DaemonStatus;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
@@ -25,17 +25,13 @@ pub(super) fn answer<'a>(
     watchers: &Arc<Semaphore>,
 ) -> EventualResponse<'a> {
     // A page of another site could occupy all connections, although it cannot read the responses.
-    if dynflare_net::http_server::header_values(request.headers, "sec-fetch-site")
-        .any(|site| site == "cross-site")
-    {
+    if header_values(request.headers, "sec-fetch-site").any(|site| site == "cross-site") {
         return ServerResponse::text(403, "only the status page can receive events").into();
     }
     let Ok(permit) = Arc::clone(watchers).try_acquire_owned() else {
         return ServerResponse::text(503, "too many open status pages; try again later").into();
     };
-    let last_seen = dynflare_net::http_server::header_values(request.headers, "last-event-id")
-        .next()
-        .and_then(|id| id.parse().ok());
+    let last_seen = header_values(request.headers, "last-event-id").next().and_then(|id| id.parse().ok());
     let status = status.clone();
     EventualResponse::Later(Box::pin(async move {
         let response = event(next(status, last_seen).await);
@@ -65,11 +61,8 @@ fn number(status: &DaemonStatus) -> u64 {
 }
 
 fn event(number: u64) -> ServerResponse {
-    ServerResponse::new(
-        200,
-        "text/event-stream",
-        format!("retry: {RETRY_MILLISECONDS}\nid: {number}\ndata: {number}\n\n"),
-    )
+    let text = format!("retry: {RETRY_MILLISECONDS}\nid: {number}\ndata: {number}\n\n");
+    ServerResponse::new(200, "text/event-stream", text)
 }
 
 #[cfg(test)]

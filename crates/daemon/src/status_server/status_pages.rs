@@ -15,13 +15,14 @@ use dynflare_net::http_server::{
 };
 use dynflare_report::status::DaemonStatus;
 use maud::Markup;
+use parking_lot::RwLock;
 use serde_json::json;
 use std::io;
 use std::net::SocketAddr;
-use std::sync::{Arc, PoisonError, RwLock};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::sync::Arc;
+use std::time::Duration;
 use tokio::net::TcpListener;
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 
 /// The data that the pages show.
 #[derive(Clone, Debug)]
@@ -69,12 +70,11 @@ pub struct AllowedHostHeaders(Arc<RwLock<Vec<String>>>);
 impl AllowedHostHeaders {
     /// Replaces the names. They must be in lower case and without a trailing dot.
     pub fn set(&self, names: &[String]) {
-        names.clone_into(&mut self.0.write().unwrap_or_else(PoisonError::into_inner));
+        names.clone_into(&mut self.0.write());
     }
 
     fn contains(&self, host: &str) -> bool {
-        let name = host_name(host);
-        self.0.read().unwrap_or_else(PoisonError::into_inner).contains(&name)
+        self.0.read().contains(&host_name(host))
     }
 }
 
@@ -94,7 +94,7 @@ impl From<watch::Receiver<Arc<DaemonStatus>>> for StatusPageData {
 pub struct StatusPageService {
     data: StatusPageData,
     /// At most half of the connections may wait for events, so that other requests are always accepted.
-    watchers: Arc<tokio::sync::Semaphore>,
+    watchers: Arc<Semaphore>,
 }
 
 /// Opens a listener and serves the pages. Needs a tokio runtime.
@@ -105,30 +105,18 @@ pub async fn bind(address: SocketAddr, data: impl Into<StatusPageData>) -> io::R
 /// Serves the pages at an open listener, such as one from socket activation. Needs a tokio runtime.
 pub fn serve_on_listener(listener: TcpListener, data: impl Into<StatusPageData>) -> io::Result<HttpServer> {
     let limits = form_limits();
-    let pages = StatusPageService {
-        data: data.into(),
-        watchers: Arc::new(tokio::sync::Semaphore::new(limits.connections / 2)),
-    };
-    HttpServer::start(listener, None, limits, Arc::new(pages))
+    let watchers = Arc::new(Semaphore::new(limits.connections / 2));
+    HttpServer::start(listener, None, limits, Arc::new(StatusPageService { data: data.into(), watchers }))
 }
 
+const UNKNOWN_HOST: &str =
+    "unknown host name: use the IP address or localhost, or add the name to `listen_names`";
 const NOT_FOUND: &str = "not found; available paths: /, /healthz, /metrics and /status";
 
 impl StatusPageService {
-    /// Rejects a request with a host name that is not accepted.
-    fn reject_foreign_host(&self, request: &IncomingRequest<'_>) -> Option<ServerResponse> {
-        let is_allowed = |host: &str| is_address_or_localhost(host) || self.data.allowed_hosts.contains(host);
-        let is_foreign = !header_values(request.headers, "host").all(is_allowed);
-        is_foreign.then(|| {
-            let message =
-                "unknown host name: use the IP address or localhost, or add the name to `listen_names`";
-            ServerResponse::text(421, message)
-        })
-    }
-
     fn reply(&self, request: &IncomingRequest<'_>, toolbar: Option<&Markup>) -> ServerResponse {
         let status = Arc::clone(&self.data.status.borrow());
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
+        let now = dynflare_engine::now();
         match request.path {
             "/" => status_page(&self.data, &status, toolbar, now),
             "/healthz" => health(&status, now),
@@ -153,8 +141,9 @@ impl StatusPageService {
 
 impl HttpService for StatusPageService {
     fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
-        if let Some(response) = self.reject_foreign_host(request) {
-            return response.into();
+        let is_allowed = |host: &str| is_address_or_localhost(host) || self.data.allowed_hosts.contains(host);
+        if !header_values(request.headers, "host").all(is_allowed) {
+            return ServerResponse::text(421, UNKNOWN_HOST).into();
         }
         let toolbar = match self.data.tasks.as_ref().map(|tasks| tasks.route(request)) {
             Some(PageRoute::Answer(response)) => return response,
@@ -184,16 +173,13 @@ fn status_page(
     toolbar: Option<&Markup>,
     now: u64,
 ) -> ServerResponse {
-    use crate::page::{POLICY, PageContent, document_with_tasks};
+    use crate::page::{POLICY, PageContent, TimeFormatter, document_with_tasks};
     use hyper::header::{CONTENT_SECURITY_POLICY, HeaderName, HeaderValue, REFERRER_POLICY};
     let events = data.recent_events.to_vec();
     let mut status = status.clone();
     status.add_earlier_changes(&events);
-    let time_formatter = crate::page::TimeFormatter::local();
-    let text = document_with_tasks(
-        PageContent { status: &status, events: &events, now, clock: &time_formatter },
-        toolbar,
-    );
+    let page = PageContent { status: &status, events: &events, now, clock: &TimeFormatter::local() };
+    let text = document_with_tasks(page, toolbar);
     let policy = toolbar
         .map_or_else(|| POLICY.clone(), |_| POLICY.replace("form-action 'none'", "form-action 'self'"));
     let policy = HeaderValue::from_str(&policy).expect("invariant: the policy is ASCII");

@@ -21,10 +21,11 @@ pub use signals::install_early_handlers;
 
 use dynflare_config::{PlatformSettings, Settings};
 use dynflare_net::Network;
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
@@ -68,8 +69,9 @@ pub type TriggerSender = mpsc::Sender<Trigger>;
 /// Whether a trigger is active, or the reason in one line why not.
 pub type WatcherState = Result<(), String>;
 
-/// The triggers by name, as shown by `dynflare status`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+/// The triggers, in the order and with the names that `dynflare status` shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::Display)]
+#[strum(serialize_all = "kebab-case")]
 pub enum TriggerKind {
     /// The sites of Caddy.
     Caddy,
@@ -97,22 +99,6 @@ impl TriggerKind {
     /// Whether it reports services, and not changes of the network or of this process.
     pub fn is_platform(self) -> bool {
         matches!(self, Self::Caddy | Self::Docker | Self::Kubernetes | Self::Traefik)
-    }
-
-    /// The name in the output.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Caddy => "caddy",
-            Self::Config => "config",
-            Self::Docker => "docker",
-            Self::Interfaces => "interfaces",
-            Self::Kick => "kick",
-            Self::Kubernetes => "kubernetes",
-            Self::Resume => "resume",
-            Self::Router => "router",
-            Self::SourceFiles => "source-files",
-            Self::Traefik => "traefik",
-        }
     }
 }
 
@@ -148,9 +134,8 @@ pub type WatcherStates = BTreeMap<TriggerKind, WatcherState>;
 /// The running watchers. Dropping this ends them.
 #[derive(Debug)]
 pub struct TriggerWatchers {
-    sender: TriggerSender,
-    states: watch::Sender<WatcherStates>,
-    network_changes: watch::Sender<()>,
+    /// The channels that all watchers share.
+    reporter: WatcherReporter,
     running: BTreeMap<TriggerKind, JoinSet<()>>,
     router_stop: watch::Sender<bool>,
     targets: WatchTargets,
@@ -186,11 +171,8 @@ impl TriggerWatchers {
     }
 
     fn new(targets: WatchTargets, sender: TriggerSender) -> Self {
-        let states = watch::Sender::new(WatcherStates::new());
         let mut watchers = Self {
-            sender,
-            states,
-            network_changes: watch::Sender::new(()),
+            reporter: WatcherReporter::new(TriggerKind::Kick, sender),
             running: BTreeMap::new(),
             router_stop: watch::Sender::new(false),
             targets,
@@ -199,10 +181,7 @@ impl TriggerWatchers {
         };
         // This must happen first: a signal without a handler ends the process.
         let signals = Mutex::new(signals::ProcessSignals::register().ok());
-        watchers.run(TriggerKind::Kick, move |reporter| {
-            let registered = signals.lock().unwrap_or_else(PoisonError::into_inner).take();
-            signals::watch(reporter, registered)
-        });
+        watchers.run(TriggerKind::Kick, move |reporter| signals::watch(reporter, signals.lock().take()));
         watchers
     }
 
@@ -216,10 +195,11 @@ impl TriggerWatchers {
     }
 
     fn run_files(&mut self) {
-        let files = self.targets.files.clone();
-        self.run(TriggerKind::Config, move |reporter| {
-            files::watch(reporter, files.clone(), Trigger::Reload(ReloadCause::File))
-        });
+        self.watch_files(TriggerKind::Config, self.targets.files.clone(), Trigger::Reload(ReloadCause::File));
+    }
+
+    fn watch_files(&mut self, kind: TriggerKind, files: Vec<PathBuf>, trigger: Trigger) {
+        self.run(kind, move |reporter| files::watch(reporter, files.clone(), trigger.clone()));
     }
 
     /// Watches what the records of these settings depend on: the platforms of services, and the files of sources.
@@ -228,16 +208,14 @@ impl TriggerWatchers {
         self.remove(TriggerKind::SourceFiles);
         let files = settings.source_files();
         if !files.is_empty() {
-            self.run(TriggerKind::SourceFiles, move |reporter| {
-                files::watch(reporter, files.clone(), Trigger::SourceFile)
-            });
+            self.watch_files(TriggerKind::SourceFiles, files, Trigger::SourceFile);
         }
     }
 
     /// Ends a watcher.
     fn remove(&mut self, kind: TriggerKind) {
         self.running.remove(&kind);
-        self.states.send_if_modified(|states| states.remove(&kind).is_some());
+        self.reporter.states.send_if_modified(|states| states.remove(&kind).is_some());
     }
 
     /// Applies a changed configuration. Only the affected watchers are restarted.
@@ -257,7 +235,7 @@ impl TriggerWatchers {
     /// The status of the triggers, with notifications of changes. A trigger that has not finished starting is
     /// missing.
     pub fn states(&self) -> watch::Receiver<WatcherStates> {
-        self.states.subscribe()
+        self.reporter.states.subscribe()
     }
 
     /// Ends all watchers within a second, and cancels the subscription at the router.
@@ -273,15 +251,8 @@ impl TriggerWatchers {
     where
         W: Future<Output = WatcherOutcome> + Send + 'static,
     {
-        let reporter = WatcherReporter::new(
-            name,
-            self.sender.clone(),
-            self.states.clone(),
-            self.network_changes.clone(),
-        );
-        let mut task = JoinSet::new();
-        task.spawn(supervise(reporter, watcher));
-        self.running.insert(name, task);
+        let reporter = WatcherReporter { name, ..self.reporter.clone() };
+        self.running.insert(name, JoinSet::from_iter([supervise(reporter, watcher)]));
     }
 }
 

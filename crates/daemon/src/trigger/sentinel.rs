@@ -12,15 +12,16 @@
 
 use dynflare_config::{AddressDisclosure, Origin, Setting};
 use dynflare_core::address::Family;
-use dynflare_core::quorum::{Opinion, QuorumTimeouts, check_address};
-use dynflare_engine::round::{DetectionPath, DetectionSetup, Uplink};
+use dynflare_core::quorum::{Opinion, check_address};
+use dynflare_engine::round::{DetectionPath, DetectionSetup};
 use dynflare_net::Network;
+use dynflare_report::words::group;
 use dynflare_source::table::SOURCES;
-use dynflare_source::{AddressFilters, BuiltInSource, Source, SourceQuestion, detection, time_limits};
+use dynflare_source::{BuiltInSource, Source, SourceQuestion, detection, time_limits};
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::pin::pin;
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -35,18 +36,13 @@ const UDP_WAIT: Duration = Duration::from_secs(1);
 const UDP_PAUSE: Duration = Duration::from_secs(60 * 60);
 
 /// Selects and asks the sources.
-#[derive(Debug)]
 pub struct Sentinel {
     operators: Vec<OperatorSources>,
-    network: Network,
-    filters: AddressFilters,
-    uplinks: BTreeMap<Arc<str>, Uplink>,
+    setup: DetectionSetup,
     /// When each operator was last asked for each detection path.
     last_asked: Mutex<BTreeMap<(DetectionPath, usize), Instant>>,
     /// When a question over UDP last had no answer, for each detection path.
     udp_failures: Mutex<BTreeMap<DetectionPath, Instant>>,
-    min_interval: Duration,
-    times: QuorumTimeouts,
 }
 
 /// Which sources may be selected.
@@ -68,33 +64,17 @@ impl Sentinel {
     /// The seed determines which operator is first.
     pub fn new(setup: &DetectionSetup) -> Self {
         let remote = |source: &&Source| source.is_remote() && source.kind() != "tunnel";
-        let mut operators: Vec<OperatorSources> = Vec::new();
-        for source in setup.sources.iter().filter(remote) {
-            let has_same_operator =
-                |operator: &&mut OperatorSources| operator.sources[0].operator == source.operator;
-            if let Some(operator) = operators.iter_mut().find(has_same_operator) {
-                operator.sources.push(source.clone());
-            } else {
-                let built_in = !source.is_own() && SOURCES.iter().any(|row| row.operator == source.operator);
-                operators.push(OperatorSources { sources: vec![source.clone()], built_in });
-            }
-        }
-        for operator in &mut operators {
-            operator.sources.sort_by_key(cost);
-        }
+        let operator_sources = |(operator, mut sources): (&String, Vec<Source>)| {
+            let built_in = !sources[0].is_own() && SOURCES.iter().any(|row| row.operator == operator);
+            sources.sort_by_key(cost);
+            OperatorSources { sources, built_in }
+        };
+        let sources = setup.sources.iter().filter(remote).map(|source| (&source.operator, source.clone()));
+        let mut operators: Vec<OperatorSources> = group(sources).into_iter().map(operator_sources).collect();
         // Different installations start with different operators.
         let first = usize::try_from(setup.seed % (operators.len().max(1) as u64)).unwrap_or_default();
         operators.rotate_left(first);
-        Self {
-            operators,
-            network: setup.network.clone(),
-            filters: setup.filters.clone(),
-            uplinks: setup.uplinks.clone(),
-            last_asked: Mutex::default(),
-            udp_failures: Mutex::default(),
-            min_interval: MIN_INTERVAL,
-            times: setup.rules.times(),
-        }
+        Self { operators, setup: setup.clone(), last_asked: Mutex::default(), udp_failures: Mutex::default() }
     }
 
     /// Asks one source for this detection path, with the time limit of a detection. `None` if there is no acceptable
@@ -111,14 +91,14 @@ impl Sentinel {
     /// The network settings for the uplink of a detection path. `None` if the uplink does not exist.
     fn network(&self, path: &DetectionPath) -> Option<Network> {
         match &path.uplink {
-            None => Some(self.network.clone()),
-            Some(name) => Some(self.network.with_socket_binding(self.uplinks.get(name)?.binding)),
+            None => Some(self.setup.network.clone()),
+            Some(name) => Some(self.setup.network.with_socket_binding(self.setup.uplinks.get(name)?.binding)),
         }
     }
 
     /// Selects the next source, and avoids UDP if it has failed recently.
     fn choose(&self, path: &DetectionPath) -> Option<&Source> {
-        let failed_at = self.udp_failures.lock().unwrap_or_else(PoisonError::into_inner).get(path).copied();
+        let failed_at = self.udp_failures.lock().get(path).copied();
         let is_paused = failed_at.is_some_and(|failed_at| failed_at.elapsed() < UDP_PAUSE);
         let without_udp = is_paused.then(|| self.choose_among(path, Transports::WithoutUdp)).flatten();
         without_udp.or_else(|| self.choose_among(path, Transports::All))
@@ -126,11 +106,11 @@ impl Sentinel {
 
     /// Selects the operator that was asked least recently, with its cheapest source, and marks it as asked.
     fn choose_among(&self, path: &DetectionPath, transports: Transports) -> Option<&Source> {
-        let mut last_asked = self.last_asked.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last_asked = self.last_asked.lock();
         let now = Instant::now();
         let last = |index: usize| last_asked.get(&(path.clone(), index)).copied();
         let is_available = |index: usize, operator: &OperatorSources| {
-            !operator.built_in || last(index).is_none_or(|last| now.duration_since(last) >= self.min_interval)
+            !operator.built_in || last(index).is_none_or(|last| now.duration_since(last) >= MIN_INTERVAL)
         };
         let candidates = self.operators.iter().enumerate();
         let candidates = candidates.filter_map(|(index, operator)| {
@@ -151,7 +131,7 @@ impl Sentinel {
             Ok(None) => false,
             Err(_) => true,
         };
-        self.udp_failures.lock().unwrap_or_else(PoisonError::into_inner).insert(path.clone(), Instant::now());
+        self.udp_failures.lock().insert(path.clone(), Instant::now());
         let over_tcp = async {
             self.ask_source(self.choose_among(path, Transports::WithoutUdp)?, path.family, network).await
         };
@@ -163,11 +143,11 @@ impl Sentinel {
     }
 
     async fn ask_source(&self, source: &Source, family: Family, network: &Network) -> Option<IpAddr> {
-        let details = Mutex::default();
+        let details = std::sync::Mutex::default();
         let route = detection::route(family, network.socket_binding());
-        let filters = &self.filters;
-        let network = &network.with_connection_log(time_limits::connection_log(self.times));
-        let timeout = self.times.source_timeout;
+        let (filters, times) = (&self.setup.filters, self.setup.rules.times());
+        let network = &network.with_connection_log(time_limits::connection_log(times));
+        let timeout = times.source_timeout;
         let question = SourceQuestion { family, route, network, timeout, filters, details: &details };
         // Enforces the time limit even if the source does not.
         let result = network.timeout(timeout, source.ask(question)).await;
@@ -222,7 +202,7 @@ mod tests {
     use dynflare_core::quorum::QuorumRules;
     use dynflare_engine::round::ReviewSetup;
     use dynflare_net::{BoxFuture, NetworkSettings};
-    use dynflare_source::{Engine, SourceError};
+    use dynflare_source::{AddressFilters, Engine, SourceError};
     use std::collections::{BTreeSet, HashMap};
 
     fn sentinel(sources: Vec<Source>) -> Sentinel {
@@ -347,7 +327,7 @@ mod tests {
                 .with_operator(source.operator)
         };
         let mut sentinel = sentinel(usual().into_iter().map(fake).collect());
-        sentinel.filters.allow.push("203.0.113.0/24".parse().expect("a prefix"));
+        sentinel.setup.filters.allow.push("203.0.113.0/24".parse().expect("a prefix"));
         sentinel
     }
 

@@ -52,16 +52,13 @@ fn kind(settings: &PlatformSettings) -> TriggerKind {
 
 impl TriggerWatchers {
     /// Watches these platforms, and no others. Watchers whose settings have not changed continue.
-    pub fn watch_services(&mut self, discovery: Option<&DiscoverySettings>) {
-        let targets: BTreeMap<TriggerKind, (PlatformSettings, Duration)> = discovery
-            .into_iter()
-            .flat_map(|discovery| {
-                // The end of a grace period needs at least three reports.
-                let interval = Duration::from_secs(discovery.grace) / 4;
-                let interval = interval.clamp(SHORTEST_INTERVAL, LONGEST_INTERVAL);
-                discovery.platforms.iter().map(move |platform| (kind(platform), (platform.clone(), interval)))
-            })
-            .collect();
+    pub(super) fn watch_services(&mut self, discovery: Option<&DiscoverySettings>) {
+        let mut targets = BTreeMap::new();
+        if let Some(DiscoverySettings { grace, platforms, .. }) = discovery {
+            // The end of a grace period needs at least three reports.
+            let interval = (Duration::from_secs(*grace) / 4).clamp(SHORTEST_INTERVAL, LONGEST_INTERVAL);
+            targets.extend(platforms.iter().map(|platform| (kind(platform), (platform.clone(), interval))));
+        }
         let previous = std::mem::replace(&mut self.platforms, targets.clone());
         for kind in previous.keys().filter(|kind| !targets.contains_key(kind)) {
             self.remove(*kind);

@@ -1,6 +1,6 @@
 //! Runs a watcher, restarts it after a failure, and forwards its reports.
 
-use super::{Trigger, TriggerKind, TriggerSender, WatcherStates};
+use super::{Trigger, TriggerKind, TriggerSender, WatcherState, WatcherStates};
 use std::convert::Infallible;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -15,10 +15,11 @@ const LONGEST_WAIT: Duration = Duration::from_secs(300);
 /// Receives the reports of a watcher.
 #[derive(Clone, Debug)]
 pub(super) struct WatcherReporter {
-    name: TriggerKind,
-    sender: TriggerSender,
-    states: watch::Sender<WatcherStates>,
-    network_changes: watch::Sender<()>,
+    pub(super) name: TriggerKind,
+    pub(super) sender: TriggerSender,
+    pub(super) states: watch::Sender<WatcherStates>,
+    /// Notifies the other watchers that addresses, routes or the router may have changed.
+    pub(super) network_changes: watch::Sender<()>,
 }
 
 /// Why a watcher has ended.
@@ -44,51 +45,32 @@ impl From<std::io::Error> for WatcherExit {
 }
 
 impl WatcherReporter {
-    pub(super) fn new(
-        kind: TriggerKind,
-        sender: TriggerSender,
-        states: watch::Sender<WatcherStates>,
-        network_changes: watch::Sender<()>,
-    ) -> Self {
-        Self { name: kind, sender, states, network_changes }
-    }
-
-    /// Notifies the other watchers that addresses, routes or the router may have changed.
-    pub(super) fn notify_network_change(&self) {
-        self.network_changes.send_replace(());
-    }
-
-    /// Receives these notifications.
-    pub(super) fn subscribe_network_changes(&self) -> watch::Receiver<()> {
-        self.network_changes.subscribe()
+    pub(super) fn new(name: TriggerKind, sender: TriggerSender) -> Self {
+        Self { name, sender, states: watch::Sender::default(), network_changes: watch::Sender::default() }
     }
 
     /// Reports that the watcher is active. Returns whether it was inactive before, so that changes may have
     /// been missed.
     pub(super) fn report_watching(&self) -> bool {
-        let mut was_interrupted = false;
-        self.states.send_if_modified(|states| {
-            let before = states.insert(self.name, Ok(()));
-            was_interrupted = matches!(before, Some(Err(_)));
-            before != Some(Ok(()))
-        });
+        let was_interrupted = matches!(self.states.borrow().get(&self.name), Some(Err(_)));
+        self.report_state(&Ok(()));
         was_interrupted
     }
 
     /// Reports that the watcher is inactive.
     pub(super) fn report_not_watching(&self, reason: String) {
-        self.states.send_if_modified(|states| {
-            let now = Err(reason);
-            let changed = states.get(&self.name) != Some(&now);
-            states.insert(self.name, now);
-            changed
-        });
+        self.report_state(&Err(reason));
+    }
+
+    fn report_state(&self, state: &WatcherState) {
+        self.states
+            .send_if_modified(|states| states.insert(self.name, state.clone()).as_ref() != Some(state));
     }
 
     /// Sends a trigger. Waits while the queue of the loop is full.
     pub(super) async fn fire(&self, trigger: Trigger) {
         if trigger == Trigger::Interfaces {
-            self.notify_network_change();
+            self.network_changes.send_replace(());
         }
         // If the loop has ended, this task is about to end, too.
         let _unheard = self.sender.send(trigger).await;
@@ -131,9 +113,8 @@ mod tests {
     async fn a_failed_watcher_is_restarted_and_reports_the_gap() {
         static TURN: AtomicU32 = AtomicU32::new(0);
         let (sender, mut triggers) = mpsc::channel(4);
-        let states = watch::Sender::new(WatcherStates::new());
-        let mut seen = states.subscribe();
-        let reporter = WatcherReporter::new(TriggerKind::Interfaces, sender, states, watch::Sender::new(()));
+        let reporter = WatcherReporter::new(TriggerKind::Interfaces, sender);
+        let mut seen = reporter.states.subscribe();
         let watcher = |reporter: WatcherReporter| async move {
             match TURN.fetch_add(1, Ordering::Relaxed) {
                 0 => Err(WatcherExit::Failed("no socket".to_owned())),
@@ -164,9 +145,8 @@ mod tests {
     #[tokio::test]
     async fn an_unsupported_watcher_is_not_restarted() {
         let (sender, _heard) = mpsc::channel(1);
-        let states = watch::Sender::new(WatcherStates::new());
-        let seen = states.subscribe();
-        let reporter = WatcherReporter::new(TriggerKind::Config, sender, states, watch::Sender::new(()));
+        let reporter = WatcherReporter::new(TriggerKind::Config, sender);
+        let seen = reporter.states.subscribe();
         supervise(reporter, |_| async { Err(WatcherExit::NotNeeded("not here".to_owned())) }).await;
         assert_eq!(seen.borrow().get(&TriggerKind::Config), Some(&Err("not here".to_owned())));
     }

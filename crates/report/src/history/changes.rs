@@ -31,10 +31,5 @@ fn event_for(change: PastChange, event: &RecordEvent, cleaner: &Cleaner) -> Hist
     let clean = |values: Vec<String>| values.iter().map(|value| cleaner.clean(value)).collect();
     let PastChange { at, from, to } = change;
     let from = Some(from).filter(|from| !from.is_empty()).map(clean);
-    HistoryEvent {
-        at,
-        record: Some(RecordIdentity::of(event)),
-        details: HistoryEventDetails::Changed { from, to: clean(to) },
-        ballots: Vec::new(),
-    }
+    HistoryEvent::new(at, RecordIdentity::of(event), HistoryEventDetails::Changed { from, to: clean(to) })
 }

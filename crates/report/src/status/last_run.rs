@@ -64,13 +64,10 @@ impl LastRunRecords {
         let configured = configuration.and_then(|records| records.all.as_ref()).filter(|all| !all.is_empty());
         let mut records: BTreeMap<RecordIdentity, KnownRecord> = BTreeMap::new();
         for (record_key, entry) in saved_state.entries() {
-            let (values, is_saved) = (entry.published.clone(), entry.written.is_some());
-            let written = entry.changes.last().map(|change| change.at);
-            let left_over = entry.left_over.is_some();
-            records.insert(
-                record_key.into(),
-                KnownRecord { values, is_saved, written, left_over, ..KnownRecord::default() },
-            );
+            let known = records.entry(record_key.into()).or_default();
+            (known.values, known.is_saved) = (entry.published.clone(), entry.written.is_some());
+            known.written = entry.changes.last().map(|change| change.at);
+            known.left_over = entry.left_over.is_some();
         }
         for (record_key, incident) in saved_state.troubles.all() {
             records.entry(record_key.into()).or_default().incident = Some(incident.clone());

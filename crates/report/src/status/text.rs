@@ -5,7 +5,7 @@ use super::{
 };
 use crate::block::Block;
 use crate::clean::Cleaner;
-use crate::history_event::{RecordIdentity, StoredBallot};
+use crate::history_event::RecordIdentity;
 use crate::human::{DetailLevel, error_text};
 use crate::problem::{ListLength, describe_records};
 use crate::status::confirmation_text;
@@ -14,6 +14,7 @@ use crate::time_format::{format_ago, format_until};
 use crate::warning::warning_text;
 use crate::words::{group, pluralize};
 use dynflare_core::quantity::format_rounded_duration;
+use itertools::Itertools;
 
 /// The output for a running daemon: whether the records are up to date, errors, the other records, and the
 /// addresses. With [`DetailLevel::Verbose`], complete tables. `now` is in seconds since 1970-01-01 UTC.
@@ -23,15 +24,14 @@ pub fn status_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Ve
     blocks.extend(status.lease.as_ref().map(|lease| Block::Text(lease_text(lease))));
     blocks.extend(record_problems(status, now, detail).into_iter().map(Block::Text));
     if detail >= DetailLevel::Verbose {
-        blocks.extend((!status.records.is_empty()).then(|| record_table(status, now)));
+        blocks.extend(record_table(status, now));
         blocks.extend([answer_table(status), trigger_table(status, now)].into_iter().flatten());
         blocks.push(Block::Text(daemon_text(status, now)));
     } else {
         blocks.extend(record_list(status, now));
     }
-    let addresses: Vec<String> =
-        status.addresses.iter().map(|address| address_text(status, address)).collect();
-    blocks.extend((!addresses.is_empty()).then(|| Block::Text(addresses.join(" · "))));
+    let addresses = status.addresses.iter().map(|address| address_text(status, address)).join(" · ");
+    blocks.extend((!addresses.is_empty()).then_some(Block::Text(addresses)));
     blocks
 }
 
@@ -66,16 +66,10 @@ fn is_failing(record: &RecordStatus) -> bool {
 /// Whether the records are up to date, and when they are checked.
 fn headline(status: &DaemonStatus, now: u64) -> String {
     let last = status.round.as_ref().map(|round| format!("last checked {}", format_ago(round.at, now)));
-    let next = match &status.next {
-        _ if status.in_round => "checking now".to_owned(),
-        Some(next) => format_until(next.at, now)
-            .map_or_else(|| "checking now".to_owned(), |time| format!("next check {time}")),
-        None => "next check when the network changes".to_owned(),
-    };
+    let next = status.next_check("next check", now);
     let is_starting = status.is_starting() && !status.records.iter().any(is_failing);
     let state = if is_starting { "starting".to_owned() } else { summary(status, now) };
-    let checks: Vec<String> = last.into_iter().chain([next]).collect();
-    format!("{state} · {}", checks.join(", "))
+    format!("{state} · {}", last.into_iter().chain([next]).join(", "))
 }
 
 /// Whether the names are up to date: `up to date: 2 names`, `1 of 2 names failing`.
@@ -193,8 +187,7 @@ pub fn next_attempt(at: u64, now: u64) -> String {
 /// The records as a short list without headings. It only contains accounts if there are several.
 fn record_list(status: &DaemonStatus, now: u64) -> Option<Block> {
     let records = status.shown_records();
-    let has_several_accounts =
-        records.windows(2).any(|pair| pair[0].record.account != pair[1].record.account);
+    let has_several_accounts = !records.iter().map(|record| &record.record.account).all_equal();
     let row = |record: &RecordStatus| {
         let unconfirmed = record.confirmation.as_ref().filter(|confirmation| confirmation.state == "partly");
         let state = state_text(record, now)
@@ -207,8 +200,7 @@ fn record_list(status: &DaemonStatus, now: u64) -> Option<Block> {
         cells.extend([clean(values_text(record)), state]);
         cells
     };
-    let rows: Vec<Vec<String>> = records.into_iter().map(row).collect();
-    (!rows.is_empty()).then_some(Block::Table(Vec::new(), rows))
+    Block::table(Vec::new(), records.into_iter().map(row).collect())
 }
 
 /// The values that a record has in DNS, as far as they are known.
@@ -250,7 +242,7 @@ pub fn state_text(record: &RecordStatus, now: u64) -> Option<String> {
 }
 
 /// All records with their details.
-fn record_table(status: &DaemonStatus, now: u64) -> Block {
+fn record_table(status: &DaemonStatus, now: u64) -> Option<Block> {
     let headings =
         vec!["name", "type", "account", "value", "state", "changed", "confirmed by", "next attempt"];
     let row = |record: &RecordStatus| {
@@ -270,20 +262,19 @@ fn record_table(status: &DaemonStatus, now: u64) -> Block {
         ];
         cells.iter().map(clean).collect()
     };
-    Block::Table(headings, status.records.iter().map(row).collect())
+    Block::table(headings, status.records.iter().map(row).collect())
 }
 
 /// The answers of the services in the last detection.
 fn answer_table(status: &DaemonStatus) -> Option<Block> {
     let rows = status.addresses.iter().flat_map(|address| {
-        let label = address_label(address);
+        let label = address.label();
         address.ballots.iter().map(move |ballot| {
             let duration = ballot.took_ms.map(|duration| format!("{duration} ms")).unwrap_or_default();
             vec![label.clone(), clean(&ballot.source), clean(&ballot.operator), duration, clean(&ballot.said)]
         })
     });
-    let rows: Vec<Vec<String>> = rows.collect();
-    (!rows.is_empty()).then(|| Block::Table(vec!["family", "service", "operator", "time", "answer"], rows))
+    Block::table(vec!["family", "service", "operator", "time", "answer"], rows.collect())
 }
 
 /// What starts a check, apart from the schedule.
@@ -297,8 +288,7 @@ fn trigger_table(status: &DaemonStatus, now: u64) -> Option<Block> {
         };
         vec![clean(name), state, fired.to_string(), last.map(|at| format_ago(at, now)).unwrap_or_default()]
     };
-    let rows: Vec<Vec<String>> = status.triggers.iter().map(row).collect();
-    (!rows.is_empty()).then(|| Block::Table(vec!["trigger", "state", "checks", "last"], rows))
+    Block::table(vec!["trigger", "state", "checks", "last"], status.triggers.iter().map(row).collect())
 }
 
 /// The version of the daemon, and how many checks it has made.
@@ -317,33 +307,19 @@ fn daemon_text(status: &DaemonStatus, now: u64) -> String {
 
 /// The address of one family: `IPv4 203.0.113.7`, `no IPv6`.
 fn address_text(status: &DaemonStatus, address_status: &AddressStatus) -> String {
-    let label = address_label(address_status);
-    let is_current = address_status.verdict == "agreed";
-    match address_status.address {
-        Some(address) if is_current => format!("{label} {}", Style::Strong.paint(address)),
-        last => {
-            let last = last.map(|address| format!(" (last {address})")).unwrap_or_default();
-            let has_answers = address_status.ballots.iter().any(StoredBallot::is_opinion);
-            if has_answers || is_needed(status, address_status) {
-                format!("{label} unknown{last}")
-            } else {
-                format!("no {label}{last}")
-            }
+    let label = address_status.label();
+    let last = match address_status.address {
+        Some(address) if address_status.verdict == "agreed" => {
+            return format!("{label} {}", Style::Strong.paint(address));
         }
+        Some(address) => format!(" (last {address})"),
+        None => String::new(),
+    };
+    if status.expects(address_status) {
+        format!("{label} unknown{last}")
+    } else {
+        format!("no {label}{last}")
     }
-}
-
-/// Whether a record fails because it needs an address of this family.
-fn is_needed(status: &DaemonStatus, address: &AddressStatus) -> bool {
-    let other_type = if address.family == 6 { "A" } else { "AAAA" };
-    let mut records = status.records.iter().filter(|record| record.source.is_none());
-    records.any(|record| record.state == "not-agreed" && record.record.rtype != other_type)
-}
-
-/// `IPv4`, or `IPv4 over fibre` if there are several uplinks.
-fn address_label(address: &AddressStatus) -> String {
-    let uplink = address.uplink.as_ref().map(|uplink| format!(" over {}", clean(uplink)));
-    format!("IPv{}{}", address.family, uplink.unwrap_or_default())
 }
 
 /// Removes control characters. The report may come from a daemon of another version.

@@ -47,13 +47,12 @@ impl ContainerEvents {
         let path = format!("{prefix}/events?filters={}", utf8_percent_encode(FILTERS, NON_ALPHANUMERIC));
         // Events in quick succession need a single notice.
         let (sender, notices) = mpsc::channel(1);
-        let mut task = JoinSet::new();
-        task.spawn(async move {
+        let task = async move {
             if read(&network, &server, &path, &sender).await == Ok(EventNotice::Refused) {
                 let _ended = sender.send(EventNotice::Refused).await;
             }
-        });
-        Self { notices, _task: task }
+        };
+        Self { notices, _task: JoinSet::from_iter([task]) }
     }
 
     pub(super) async fn next(&mut self) -> EventNotice {

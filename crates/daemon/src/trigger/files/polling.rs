@@ -37,8 +37,8 @@ fn fingerprints(files: &[PathBuf]) -> Vec<FileFingerprint> {
 mod tests {
     use super::*;
     use crate::trigger::watcher::WatcherReporter;
-    use crate::trigger::{ReloadCause, Trigger, TriggerKind, WatcherStates};
-    use tokio::sync::{mpsc, watch};
+    use crate::trigger::{ReloadCause, Trigger, TriggerKind};
+    use tokio::sync::mpsc;
 
     #[tokio::test(start_paused = true)]
     async fn detects_a_created_changed_and_deleted_file() {
@@ -46,9 +46,8 @@ mod tests {
         std::fs::create_dir_all(&folder).expect("the directory for temporary files can be written");
         let file = folder.join("dynflare.toml");
         let (sender, mut triggers) = mpsc::channel(4);
-        let states = watch::Sender::new(WatcherStates::new());
-        let mut ready = states.subscribe();
-        let reporter = WatcherReporter::new(TriggerKind::Config, sender, states, watch::Sender::new(()));
+        let reporter = WatcherReporter::new(TriggerKind::Config, sender);
+        let mut ready = reporter.states.subscribe();
         let watched = vec![file.clone()];
         let changes = FileChanges { reporter, trigger: Trigger::Reload(ReloadCause::File), contents: None };
         let task = tokio::spawn(async move { watch_files(changes, &watched).await.map(|_| ()) });

@@ -7,6 +7,7 @@ use super::super::watcher::{WatcherExit, WatcherOutcome, WatcherReporter};
 use super::super::{RouterEventMode, Trigger};
 use dynflare_source::router::announce::{self, GROUP_V4, GROUP_V6, LARGEST, PORT, RouterAnnouncement};
 use dynflare_source::router::{RouterProtocol, gateways};
+use futures_util::future::OptionFuture;
 use socket2::{Domain, Socket, Type};
 use std::collections::BTreeMap;
 use std::io;
@@ -38,9 +39,10 @@ pub(super) async fn watch_announcements(
     let mut gateways = Gateways::default();
     let [mut buffer_v4, mut buffer_v6] = [[0; LARGEST + 1]; 2];
     loop {
+        let over_v6 = v6.as_ref().map(|socket| socket.recv_from(&mut buffer_v6));
         let received = tokio::select! {
             received = v4.recv_from(&mut buffer_v4) => received.map(|(length, from)| (&buffer_v4[..length], from)),
-            received = receive(v6.as_ref(), &mut buffer_v6) => received.map(|(length, from)| (&buffer_v6[..length], from)),
+            Some(received) = OptionFuture::from(over_v6) => received.map(|(length, from)| (&buffer_v6[..length], from)),
         };
         let (message, from) = received?;
         let from = from.ip().to_canonical();
@@ -50,16 +52,9 @@ pub(super) async fn watch_announcements(
         }
         if routers.is_new(from, announcement, Instant::now()) {
             // A restarted router has forgotten its UPnP subscriptions, so they must be renewed.
-            reporter.notify_network_change();
+            reporter.network_changes.send_replace(());
             reporter.fire(Trigger::Router(announcement.external.map(IpAddr::V4))).await;
         }
-    }
-}
-
-async fn receive(socket: Option<&UdpSocket>, buffer: &mut [u8]) -> io::Result<(usize, SocketAddr)> {
-    match socket {
-        Some(socket) => socket.recv_from(buffer).await,
-        None => std::future::pending().await,
     }
 }
 

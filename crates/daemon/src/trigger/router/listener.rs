@@ -13,7 +13,7 @@ use hyper::service::service_fn;
 use hyper::{HeaderMap, Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use std::convert::Infallible;
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
@@ -60,30 +60,25 @@ impl UpnpListener {
         getrandom::fill(&mut secret).map_err(|_| {
             Fault::new(FaultClass::Unavailable, "cannot get random numbers from the operating system")
         })?;
-        let path = format!("{:032x}", u128::from_be_bytes(secret));
-        let base = format!("http://{address}/{path}/");
-        let (sender, reports) = mpsc::channel(MAX_CONNECTIONS);
-        let handler = Arc::new(CallbackHandler {
-            gateway: IpAddr::V4(gateway.gateway),
-            path: format!("/{path}/"),
-            sender,
-        });
-        let serve = move |stream, peer| {
+        let path = format!("/{:032x}/", u128::from_be_bytes(secret));
+        let base_url = format!("http://{address}{path}");
+        let (sender, events) = mpsc::channel(MAX_CONNECTIONS);
+        let handler = Arc::new(CallbackHandler { path, sender });
+        let serve = move |stream, peer: SocketAddr| {
             let handler = Arc::clone(&handler);
             async move {
-                if handler.is_from_gateway(peer) {
+                if peer.ip().to_canonical() == gateway.gateway {
                     // An error only concerns this connection.
                     let _ended = handler.serve(stream).await;
                 }
             }
         };
-        let mut task = JoinSet::new();
-        task.spawn(accept_connections(
-            listener,
-            AcceptLimits { connections: MAX_CONNECTIONS, timeout: TIMEOUT },
-            serve,
-        ));
-        Ok(Self { base_url: base, events: reports, _task: task })
+        let limits = AcceptLimits { connections: MAX_CONNECTIONS, timeout: TIMEOUT };
+        Ok(Self {
+            base_url,
+            events,
+            _task: JoinSet::from_iter([accept_connections(listener, limits, serve)]),
+        })
     }
 
     /// The callback URL of a subscription.
@@ -93,16 +88,11 @@ impl UpnpListener {
 }
 
 struct CallbackHandler {
-    gateway: IpAddr,
     path: String,
     sender: mpsc::Sender<UpnpEvent>,
 }
 
 impl CallbackHandler {
-    fn is_from_gateway(&self, peer: SocketAddr) -> bool {
-        peer.ip().to_canonical() == self.gateway
-    }
-
     async fn serve(&self, stream: TcpStream) -> Result<(), hyper::Error> {
         let service = service_fn(|request: Request<Incoming>| async {
             let mut response = Response::new(Empty::<Bytes>::new());

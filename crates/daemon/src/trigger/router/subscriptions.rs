@@ -50,7 +50,7 @@ pub(super) async fn keep_subscribed(
     let mut last_address = None;
     let mut wait = FIRST_WAIT;
     loop {
-        let mut network_changes = reporter.subscribe_network_changes();
+        let mut network_changes = reporter.network_changes.subscribe();
         let started = Instant::now();
         let result = tokio::select! {
             result = Subscriptions::open(network) => result,
@@ -103,8 +103,10 @@ struct Subscriptions<'a> {
 
 struct Subscription {
     service: UpnpEventService,
-    subscription: UpnpSubscription,
-    renewed_at: Instant,
+    /// The router's ID of the subscription.
+    id: String,
+    /// When it must be renewed.
+    due: Instant,
     /// The expected sequence number of the next event.
     next_sequence: u32,
 }
@@ -119,13 +121,9 @@ impl<'a> Subscriptions<'a> {
             // The number in the URL is the index in the list of successful subscriptions.
             let callback = listener.callback(subscriptions.len());
             match service.subscribe(&callback, TIMEOUT).await {
-                Ok(subscription) => {
-                    subscriptions.push(Subscription {
-                        service,
-                        subscription,
-                        renewed_at: Instant::now(),
-                        next_sequence: 0,
-                    });
+                Ok(UpnpSubscription { id, renew_after }) => {
+                    let due = Instant::now() + renew_after;
+                    subscriptions.push(Subscription { service, id, due, next_sequence: 0 });
                 }
                 Err(fault) => refused = Some(fault),
             }
@@ -149,11 +147,7 @@ impl<'a> Subscriptions<'a> {
         // that happen before it.
         let mut first_event_due = Some(Instant::now() + TIMEOUT);
         loop {
-            let due = self
-                .subscriptions
-                .iter()
-                .map(|subscription| subscription.renewed_at + subscription.subscription.renew_after)
-                .min();
+            let due = self.subscriptions.iter().map(|subscription| subscription.due).min();
             let due = due.unwrap_or_else(Instant::now);
             let result = tokio::select! {
                 event = self.listener.events.recv() => match event {
@@ -169,7 +163,7 @@ impl<'a> Subscriptions<'a> {
                     reporter.report_not_watching(NO_EVENTS_WARNING.to_owned());
                     Ok(())
                 }
-                () = tokio::time::sleep_until(due) => self.renew(|subscription| subscription.renewed_at + subscription.subscription.renew_after <= due).await,
+                () = tokio::time::sleep_until(due) => self.renew(|subscription| subscription.due <= due).await,
                 _ = network_changes.changed() => match LocalGateway::find(self.network).await {
                     // The router may have restarted. Renewing the subscriptions shows whether it still knows
                     // them.
@@ -190,13 +184,8 @@ impl<'a> Subscriptions<'a> {
         last_address: &mut Option<Ipv4Addr>,
         event: &UpnpEvent,
     ) -> Result<(), SubscriptionEnd> {
-        let Some(subscription) = self
-            .subscriptions
-            .get_mut(event.number)
-            .filter(|subscription| subscription.subscription.id == event.id)
-        else {
-            return Ok(());
-        };
+        let subscription = self.subscriptions.get_mut(event.number).filter(|known| known.id == event.id);
+        let Some(subscription) = subscription else { return Ok(()) };
         if let Some(address) = read_external_address(&event.body) {
             // The first address is not a change, unless another one was known from an earlier subscription.
             let has_changed = last_address.replace(address).is_some_and(|before| before != address);
@@ -217,13 +206,9 @@ impl<'a> Subscriptions<'a> {
 
     async fn renew(&mut self, filter: impl Fn(&Subscription) -> bool) -> Result<(), SubscriptionEnd> {
         for entry in self.subscriptions.iter_mut().filter(|entry| filter(entry)) {
-            match entry.service.renew(&entry.subscription.id, TIMEOUT).await {
-                Ok(subscription) => {
-                    entry.subscription = subscription;
-                    entry.renewed_at = Instant::now();
-                }
-                Err(fault) => return Err(SubscriptionEnd::Router(fault.what)),
-            }
+            let renewed = entry.service.renew(&entry.id, TIMEOUT).await;
+            let renewed = renewed.map_err(|fault| SubscriptionEnd::Router(fault.what))?;
+            (entry.id, entry.due) = (renewed.id, Instant::now() + renewed.renew_after);
         }
         Ok(())
     }
@@ -235,8 +220,7 @@ impl<'a> Subscriptions<'a> {
         }
         for subscription in &self.subscriptions {
             // If the request fails, the subscription expires.
-            let _told =
-                subscription.service.unsubscribe(&subscription.subscription.id, UNSUBSCRIBE_TIMEOUT).await;
+            let _told = subscription.service.unsubscribe(&subscription.id, UNSUBSCRIBE_TIMEOUT).await;
         }
     }
 }

@@ -1,0 +1,248 @@
+//! What this process knows about one record from its results: its status, and what the next attempt can rely on.
+//!
+//! A check does not always learn everything: the provider may fail, or need not be asked. What is not learned stays as
+//! it was, so that a warning neither disappears too early nor is reported again.
+
+use super::translate;
+use dynflare_config::RecordSettings;
+use dynflare_core::desired::DesiredRrSet;
+use dynflare_core::fault::FaultClass;
+use dynflare_core::record_policy::GraceState;
+use dynflare_core::saved_state::{RecordDetails, RecordWarning, SavedState};
+use dynflare_core::scheduler::AttemptOutcome;
+use dynflare_core::service_names::ServiceNeed;
+use dynflare_engine::round::ManagedRecord;
+use dynflare_report::cause::explain;
+use dynflare_report::clean::Cleaner;
+use dynflare_report::event::{KnowledgeOrigin, OutcomeSeverity, RecordEvent, RecordOutcome};
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity, StoredBallot};
+use dynflare_report::status::{PAUSED, RecordStatus, ServiceStatus};
+use dynflare_report::warning::warnings;
+
+/// The state of a record before its first round.
+pub(super) const NEW: &str = "new";
+
+/// How many seconds must be between two notifications that a change waits. An address can alternate for hours.
+const DELAY_NOTIFICATION_INTERVAL: u64 = 60 * 60;
+
+/// The status of one record.
+#[derive(Debug, Default)]
+pub(super) struct RecordTracker {
+    pub(super) status: RecordStatus,
+    pub(super) details: RecordDetails,
+    /// The values with which the record was last found to be up to date.
+    pub(super) up_to_date_values: Option<DesiredRrSet>,
+    /// The managed values that it still has, if it had no address in its last attempt.
+    without_address: Option<Vec<String>>,
+    /// Whether the provider has accepted the credentials, and has not refused them since.
+    is_accepted: bool,
+    /// The problem that was logged last, so that it is not logged after each attempt: the outcome and its
+    /// fault class. The message is not compared, because it may name a different server each time.
+    reported: Option<(&'static str, Option<FaultClass>)>,
+    /// The answers of the sources when the record was last found not to be up to date. Empty while it is.
+    ballots: Vec<StoredBallot>,
+}
+
+/// The status of a record that was not checked.
+fn unchecked_status(record: &RecordSettings, state: &str, now: u64) -> RecordStatus {
+    RecordStatus {
+        record: RecordIdentity::from(&record.account_rrset_key()),
+        state: state.to_owned(),
+        service: record.service.as_ref().map(|request| ServiceStatus {
+            title: request.service.clone(),
+            running: request.need == ServiceNeed::Running,
+        }),
+        since: now,
+        ..RecordStatus::default()
+    }
+}
+
+/// The status of a paused record, with the values of its last update.
+pub(super) fn paused_status(record: &RecordSettings, state: &SavedState, now: u64) -> RecordStatus {
+    let record_key = record.account_rrset_key();
+    RecordStatus {
+        values: state.published(&record_key).map(<[String]>::to_vec),
+        right: true,
+        proxied: state.details(&record_key).is_some_and(|details| details.proxied),
+        ..unchecked_status(record, PAUSED, now)
+    }
+}
+
+impl RecordTracker {
+    /// Tracks a configured record. `previous` is its tracker in the previous configuration.
+    pub(super) fn new(record: &RecordSettings, previous: Option<Self>, now: u64) -> Self {
+        let status = unchecked_status(record, NEW, now);
+        let Some(mut previous) = previous else { return Self { status, ..Self::default() } };
+        previous.status.service = status.service;
+        // The record may have new settings, so it must be checked again.
+        Self { up_to_date_values: None, reported: None, ..previous }
+    }
+
+    /// The values that the record has at the provider. As long as it needs no others, it need not be read.
+    pub(super) fn known_values(&self, managed: &ManagedRecord) -> Option<DesiredRrSet> {
+        self.up_to_date_values.clone().or_else(|| {
+            let mut rrset = managed.template.empty_rrset();
+            rrset.values = self.without_address.clone()?;
+            Some(rrset)
+        })
+    }
+
+    /// Notes an attempt, and returns its outcome for the scheduler. The first refusal of credentials that have worked
+    /// counts as a temporary failure, because APIs and the firewalls before them sometimes refuse a single request.
+    pub(super) fn note_attempt(&mut self, event: &RecordEvent) -> AttemptOutcome {
+        self.without_address = match &event.outcome {
+            RecordOutcome::Absent(_) => Some(Vec::new()),
+            RecordOutcome::LeftOver(_, values, _) => Some(values.clone()),
+            _ => None,
+        };
+        let outcome = translate::attempt_outcome(event);
+        match outcome {
+            AttemptOutcome::Right | AttemptOutcome::AsBefore | AttemptOutcome::Changed => {
+                self.is_accepted = true;
+                outcome
+            }
+            AttemptOutcome::Failed(FaultClass::Denied, wait) if self.is_accepted => {
+                self.is_accepted = false;
+                AttemptOutcome::Failed(FaultClass::Unexpected, wait)
+            }
+            // A block can end, or only apply to the current address. If the provider forbids retries, a suspension
+            // prevents them.
+            AttemptOutcome::Failed(FaultClass::Barred, wait) if self.is_accepted => {
+                AttemptOutcome::Failed(FaultClass::Denied, wait)
+            }
+            _ => outcome,
+        }
+    }
+
+    /// Updates the status. Returns whether the outcome should be logged: a persistent problem is only logged once.
+    pub(super) fn note_outcome(&mut self, event: &RecordEvent, now: u64, cleaner: &Cleaner) -> bool {
+        let status = &mut self.status;
+        event.outcome.as_str().clone_into(&mut status.state);
+        if let Some(zone) = &event.zone {
+            status.zone = Some(zone.to_string());
+        }
+        let (is_up_to_date, values) = match &event.outcome {
+            RecordOutcome::Unchanged(values) => (true, Some(values.clone())),
+            RecordOutcome::Changed(..) => {
+                (status.changed, status.confirmation) = (Some(now), None);
+                (true, event.desired.as_ref().map(|desired| desired.values.clone()))
+            }
+            RecordOutcome::Absent(_) => (true, Some(Vec::new())),
+            RecordOutcome::LeftOver(_, values, grace) => (*grace == GraceState::NotYet, Some(values.clone())),
+            // The record keeps the values with which it was last up to date.
+            RecordOutcome::Grace(..) => (true, None),
+            RecordOutcome::Pending(..)
+            | RecordOutcome::NotAgreed(_)
+            | RecordOutcome::Refused(_)
+            | RecordOutcome::Guarded(_)
+            | RecordOutcome::Failed(..)
+            | RecordOutcome::Unconfirmed(_) => (false, None),
+        };
+        status.values = values.or(status.values.take());
+        if status.right != is_up_to_date {
+            (status.right, status.since) = (is_up_to_date, now);
+        }
+        self.ballots = if is_up_to_date { Vec::new() } else { StoredBallot::for_event(event, cleaner) };
+        self.up_to_date_values = match (is_up_to_date, event.knowledge_origin) {
+            (true, KnowledgeOrigin::Provider) => event.desired.clone(),
+            (true, KnowledgeOrigin::EarlierRound) => self.up_to_date_values.take(),
+            (false, _) => None,
+        };
+        // A pending change is no problem, because another replica makes it.
+        let is_pending = matches!(event.outcome, RecordOutcome::Pending(..));
+        (status.cause, status.hint) = match explain(event, cleaner).filter(|_| !is_pending) {
+            Some(reason) => (Some(reason.cause), reason.hint),
+            None => (None, None),
+        };
+        let class = event.outcome.fault().map(|fault| fault.class);
+        let failure = status.cause.as_ref().map(|_| (event.outcome.as_str(), class));
+        let is_new = failure.is_none() || self.reported != failure;
+        self.reported = failure;
+        is_new
+    }
+
+    /// Saves what the status shows about the record in addition to its outcome. Returns the new warnings.
+    pub(super) fn note_details(
+        &mut self,
+        event: &RecordEvent,
+        state: &mut SavedState,
+        now: u64,
+        cleaner: &Cleaner,
+    ) -> Vec<HistoryEvent> {
+        let record_key = event.account_rrset_key();
+        if self.status.values.is_none() {
+            // The saved values count until the provider has been read.
+            self.status.values = state.published(&record_key).map(<[String]>::to_vec);
+        }
+        let details = state.details_mut(&record_key);
+        details.proxied = event.is_proxied().unwrap_or(details.proxied);
+        details.source.clone_from(&event.named_source);
+        details.skipped = matches!(event.outcome, RecordOutcome::Absent(_));
+        let explanation = explain(event, cleaner);
+        details.hint = explanation.as_ref().and_then(|explanation| explanation.hint.clone());
+        details.values = match (event.outcome.severity(), &event.existing) {
+            (OutcomeSeverity::UpToDate | OutcomeSeverity::Updated, _) => None,
+            (_, Some(existing)) => Some(existing.values.iter().map(|value| cleaner.clean(value)).collect()),
+            (_, None) => details.values.take(),
+        };
+        let mut news = note_warnings(event, details, cleaner);
+        let must_wait = matches!(&event.outcome, RecordOutcome::Guarded(refusal) if refusal.wait().is_some());
+        if must_wait
+            && details.delay_notified.is_none_or(|at| at.abs_diff(now) >= DELAY_NOTIFICATION_INTERVAL)
+        {
+            details.delay_notified = Some(now);
+            news.extend(explanation.map(|why| RecordWarning {
+                cause: why.cause,
+                hint: why.hint,
+                differs: true,
+            }));
+        }
+        self.details.clone_from(details);
+        let warning = |RecordWarning { cause, hint, .. }| HistoryEventDetails::Warning { cause, hint };
+        news.into_iter()
+            .map(|news| HistoryEvent::new(now, self.status.record.clone(), warning(news)))
+            .collect()
+    }
+
+    /// The event for the start of an incident. `details` receives its cause.
+    pub(super) fn incident_event(
+        &self,
+        at: u64,
+        details: impl Fn(String) -> HistoryEventDetails,
+    ) -> HistoryEvent {
+        let details = details(self.status.cause.clone().unwrap_or_default());
+        HistoryEvent {
+            ballots: self.ballots.clone(),
+            ..HistoryEvent::new(at, self.status.record.clone(), details)
+        }
+    }
+
+    /// The event for the end of an incident.
+    pub(super) fn recovery_event(&self, at: u64, since: u64) -> HistoryEvent {
+        let details = match self.details.warnings.iter().find(|warning| warning.differs) {
+            None => HistoryEventDetails::Recovered { since },
+            Some(warning) => HistoryEventDetails::Warning {
+                cause: format!("updates work again, but {}", warning.cause),
+                hint: warning.hint.clone(),
+            },
+        };
+        HistoryEvent::new(at, self.status.record.clone(), details)
+    }
+}
+
+/// Replaces the warnings about which the check has learned something. Returns the new ones.
+fn note_warnings(event: &RecordEvent, details: &mut RecordDetails, cleaner: &Cleaner) -> Vec<RecordWarning> {
+    let knows_differences = match event.outcome {
+        RecordOutcome::Unchanged(_) => event.existing.is_some(),
+        RecordOutcome::Changed(..) | RecordOutcome::Absent(_) => true,
+        _ => return Vec::new(),
+    };
+    let mut current = warnings(event, cleaner);
+    let is_new = |warning: &&RecordWarning| details.warnings.iter().all(|known| known.cause != warning.cause);
+    let new = current.iter().filter(is_new).cloned().collect();
+    if !knows_differences && !current.iter().any(|warning| warning.differs) {
+        current.splice(..0, details.warnings.iter().filter(|warning| warning.differs).cloned());
+    }
+    details.warnings = current;
+    new
+}
