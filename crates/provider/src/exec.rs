@@ -4,9 +4,7 @@
 //! The program is started for every request and need not remember earlier ones. Before an RRset is replaced,
 //! it is read again, and the request contains the expected values so that the program can check them, too.
 
-use super::info::{
-    ALL_TYPES, AdapterKind, AttributeKind, ProviderCapabilities, ProviderInfo, ProviderTestEvidence,
-};
+use super::info::{ALL_TYPES, ProviderInfo, ProviderTestEvidence};
 use super::{ProviderZone, RrSetAdapter};
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -24,13 +22,8 @@ use tokio::sync::{Mutex, Semaphore};
 pub const INFO: ProviderInfo = ProviderInfo {
     id: "exec",
     name: "your own program",
-    adapter: AdapterKind::RrSet,
     types: ALL_TYPES,
-    attributes: &[AttributeKind::Ttl],
-    min_ttl: 0,
-    capabilities: ProviderCapabilities::ALL,
     docs: "https://github.com/dynflare/dynflare/blob/main/docs/guide/own-provider.md",
-    fields: &[],
     env: &[(
         "EXEC_COMMAND",
         "the program and its arguments, as a JSON array of strings or separated by spaces; no shell is used",

@@ -14,7 +14,8 @@ pub struct ProviderInfo {
     pub name: &'static str,
     /// The kind of its API.
     pub adapter: AdapterKind,
-    /// The record types that it supports, sorted.
+    /// The record types that it supports, sorted. By default, those of addresses and texts, whose format is the same
+    /// in every API.
     pub types: &'static [RecordType],
     /// The attributes that it supports, sorted.
     pub attributes: &'static [AttributeKind],
@@ -194,16 +195,24 @@ pub(super) const ALL_TYPES: &[RecordType] = &[
 /// The address types.
 pub const ADDRESSES: &[RecordType] = &[RecordType::A, RecordType::Aaaa];
 
-/// Address and text types, whose format is the same in every API.
-pub(super) const ADDRESSES_AND_TEXT: &[RecordType] = &[RecordType::A, RecordType::Aaaa, RecordType::Txt];
+/// All types except HTTPS and SVCB.
+pub(super) const TYPES_WITHOUT_SVCB: &[RecordType] = &[
+    RecordType::A,
+    RecordType::Aaaa,
+    RecordType::Caa,
+    RecordType::Cname,
+    RecordType::Mx,
+    RecordType::Srv,
+    RecordType::Txt,
+];
 
 impl ProviderInfo {
-    /// What most providers have in common. Each one adds at least its ID, name, types, documentation and account.
+    /// What most providers have in common. Each one adds at least its ID, name, documentation and account.
     pub(crate) const DEFAULT: Self = Self {
         id: "",
         name: "",
         adapter: AdapterKind::RrSet,
-        types: &[],
+        types: &[RecordType::A, RecordType::Aaaa, RecordType::Txt],
         attributes: &[AttributeKind::Ttl],
         min_ttl: 0,
         min_ttl_kind: MinTtlKind::Fixed,

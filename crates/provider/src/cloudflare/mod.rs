@@ -28,10 +28,7 @@ mod zones;
 
 pub use settings::{CloudflareCredential, CloudflareSettings, DEFAULT_BASE};
 
-use super::info::{
-    ALL_TYPES, AccountField, AdapterKind, AttributeKind, ProviderCapabilities, ProviderInfo,
-    ProviderTestEvidence,
-};
+use super::info::{ALL_TYPES, AccountField, AdapterKind, AttributeKind, ProviderInfo, ProviderTestEvidence};
 use super::{ProviderZone, RecordAdapter, RecordFilter, RequestBudgets};
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -51,14 +48,12 @@ pub const INFO: ProviderInfo = ProviderInfo {
     min_ttl: 60,
     ttl_check: Some(check_ttl),
     supports_zone_id: true,
-    capabilities: ProviderCapabilities::ALL,
     docs: "https://developers.cloudflare.com/api/resources/dns/subresources/records/",
     // The link selects the required permissions in advance, but no zones:
     // <https://developers.cloudflare.com/fundamentals/api/how-to/account-owned-token-template/>.
     credential_page: Some(
         "https://dash.cloudflare.com/profile/api-tokens?permissionGroupKeys=%5B%7B%22key%22%3A%22dns%22%2C%22type%22%3A%22edit%22%7D%2C%7B%22key%22%3A%22zone%22%2C%22type%22%3A%22read%22%7D%5D&accountId=%2A&name=dynflare",
     ),
-    fields: &[],
     env: &[
         (
             "CLOUDFLARE_API_TOKEN",

@@ -12,9 +12,7 @@ pub mod template;
 use self::adapter::CustomApiAdapter;
 use self::settings::CustomApiSettings;
 use super::Adapter;
-use super::info::{
-    ADDRESSES_AND_TEXT, AdapterKind, AttributeKind, ProviderCapabilities, ProviderInfo, ProviderTestEvidence,
-};
+use super::info::{AdapterKind, ProviderCapabilities, ProviderInfo, ProviderTestEvidence};
 use dynflare_net::Network;
 use std::sync::Arc;
 
@@ -23,13 +21,8 @@ pub const INFO: ProviderInfo = ProviderInfo {
     id: "http",
     name: "your own API",
     adapter: AdapterKind::Push,
-    types: ADDRESSES_AND_TEXT,
-    attributes: &[AttributeKind::Ttl],
-    min_ttl: 0,
     capabilities: ProviderCapabilities { multiple_values: false, ..ProviderCapabilities::NAMED_ZONES },
     docs: "https://github.com/dynflare/dynflare/blob/main/docs/guide/own-provider.md",
-    fields: &[],
-    env: &[],
     example_account: Some(EXAMPLE),
     evidence: ProviderTestEvidence::Servers("test servers"),
     ..ProviderInfo::DEFAULT

@@ -20,8 +20,8 @@ pub(super) use super::text::{
     server_base_url,
 };
 pub(super) use crate::info::{
-    ADDRESSES, ADDRESSES_AND_TEXT, ALL_TYPES, AccountField, MinTtlKind, ProviderCapabilities, ProviderInfo,
-    ProviderTestEvidence, PublicationKind,
+    ADDRESSES, ALL_TYPES, AccountField, MinTtlKind, ProviderCapabilities, ProviderInfo, ProviderTestEvidence,
+    PublicationKind, TYPES_WITHOUT_SVCB,
 };
 pub(super) use crate::{ProviderAccount, ProviderZone, RequestRate};
 pub(super) use dynflare_core::fault::{Fault, FaultClass};

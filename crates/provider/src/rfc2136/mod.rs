@@ -22,9 +22,7 @@ use self::connections::IdleConnections;
 use self::message::{Rfc2136Request, Rfc2136Response, WireReplacement, WireRrSet};
 use self::refusal::Rfc2136Refusal;
 use self::settings::{Rfc2136Server, Rfc2136Settings, Rfc2136SettingsError, Rfc2136Transport};
-use crate::info::{
-    ALL_TYPES, AdapterKind, AttributeKind, ProviderCapabilities, ProviderInfo, ProviderTestEvidence,
-};
+use crate::info::{ALL_TYPES, ProviderInfo, ProviderTestEvidence};
 use crate::{ProviderZone, RrSetAdapter};
 use async_trait::async_trait;
 use domain::base::Rtype;
@@ -49,13 +47,8 @@ const MAX_PARALLEL: usize = 16;
 pub const INFO: ProviderInfo = ProviderInfo {
     id: "rfc2136",
     name: "RFC 2136 (DNS UPDATE)",
-    adapter: AdapterKind::RrSet,
     types: ALL_TYPES,
-    attributes: &[AttributeKind::Ttl],
-    min_ttl: 0,
-    capabilities: ProviderCapabilities::ALL,
     docs: "https://www.rfc-editor.org/rfc/rfc2136",
-    fields: &[],
     env: settings::VARIABLES,
     setup_fields: Some(settings::SETUP_FIELDS),
     example_account: Some(settings::EXAMPLE),

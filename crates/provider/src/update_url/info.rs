@@ -20,13 +20,7 @@ pub const OWN: ProviderInfo = ProviderInfo {
     adapter: AdapterKind::Push,
     types: ADDRESSES,
     attributes: &[],
-    min_ttl: 0,
-    capabilities: ProviderCapabilities {
-        multiple_values: false,
-        wildcard: true,
-        apex: true,
-        zone_lookup: false,
-    },
+    capabilities: ProviderCapabilities { multiple_values: false, ..ProviderCapabilities::NAMED_ZONES },
     docs: "https://github.com/dynflare/dynflare/blob/main/docs/guide/own-provider.md",
     example_account: Some(EXAMPLE),
     evidence: ProviderTestEvidence::Documentation,
@@ -96,16 +90,12 @@ fn of(definition: &'static UpdateUrlDefinition) -> ProviderInfo {
     ProviderInfo {
         id: &definition.id,
         name: &definition.name,
-        adapter: AdapterKind::Push,
         types,
-        attributes: &[],
-        min_ttl: 0,
         // Users cannot have the apex of a provider's own zone.
         capabilities: ProviderCapabilities {
-            multiple_values: false,
             wildcard,
             apex: definition.zones.is_empty(),
-            zone_lookup: false,
+            ..OWN.capabilities
         },
         publication: if has_dns_records { PublicationKind::PublicZone } else { PublicationKind::NoDns },
         rates: definition.rate.as_slice(),
@@ -116,7 +106,8 @@ fn of(definition: &'static UpdateUrlDefinition) -> ProviderInfo {
         fields: fields.leak(),
         example_target: definition.example_target.as_ref().map(|(zone, name)| (zone.as_str(), name.as_str())),
         evidence: parse_evidence(&definition.test_evidence).expect("invariant: the definition is checked"),
-        ..ProviderInfo::DEFAULT
+        example_account: None,
+        ..OWN
     }
 }
 

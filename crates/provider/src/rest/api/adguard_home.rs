@@ -11,7 +11,6 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "AdGuard Home",
     types: ADDRESSES,
     attributes: &[],
-    min_ttl: 0,
     publication: PublicationKind::Resolver,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://github.com/AdguardTeam/AdGuardHome/tree/master/openapi",

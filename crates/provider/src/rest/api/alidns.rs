@@ -11,7 +11,6 @@ use crate::rest::sign::{acs3, nonce};
 const INFO: ProviderInfo = ProviderInfo {
     id: "alidns",
     name: "Alibaba Cloud DNS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 600,
     min_ttl_kind: MinTtlKind::PerAccount,
     docs: "https://www.alibabacloud.com/help/en/alibaba-cloud-dns/latest/api-alidns-2015-01-09-dir-parsing-records",

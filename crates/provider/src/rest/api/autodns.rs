@@ -11,7 +11,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "autodns",
     name: "InterNetX AutoDNS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://help.internetx.com/display/APIXMLEN/JSON+API+Basics",
     fields: &[

@@ -10,7 +10,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "azure",
     name: "Azure DNS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 1,
     docs: "https://learn.microsoft.com/en-us/rest/api/dns/record-sets",
     credential_page: Some(

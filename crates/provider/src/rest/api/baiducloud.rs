@@ -10,7 +10,6 @@ use crate::rest::sign::{bce, nonce};
 const INFO: ProviderInfo = ProviderInfo {
     id: "baiducloud",
     name: "Baidu AI Cloud DNS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 300,
     min_ttl_kind: MinTtlKind::PerAccount,
     docs: "https://cloud.baidu.com/doc/DNS/s/El4s7lssr",

@@ -9,7 +9,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "bunny",
     name: "Bunny DNS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://docs.bunny.net/reference/dnszonepublic_index",
     credential_page: Some("https://dash.bunny.net/account/api-key"),

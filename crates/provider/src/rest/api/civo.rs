@@ -45,8 +45,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
 };
 
-const RECORD: RecordPointers =
-    RecordPointers { name: JsonNamePointer::Relative("/name"), value: "/value", ..RecordPointers::DEFAULT };
+const RECORD: RecordPointers = RecordPointers { value: "/value", ..RecordPointers::DEFAULT };
 
 fn body(new: &NewRecord<'_>) -> Value {
     let name = new.relative_name("@");

@@ -11,7 +11,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "cloudns",
     name: "ClouDNS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     // The API names this limit when it is exceeded.
     rates: &[RequestRate::requests(20, 1)],

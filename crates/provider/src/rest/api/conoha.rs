@@ -8,7 +8,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "conoha",
     name: "ConoHa VPS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://doc.conoha.jp/reference/api-vps3/api-dns-vps3/",
     fields: &[

@@ -11,7 +11,6 @@ use domain::utils::base64;
 const INFO: ProviderInfo = ProviderInfo {
     id: "cpanel",
     name: "cPanel",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://api.docs.cpanel.net/openapi/cpanel/operation/dns-mass_edit_zone/",
     fields: &[

@@ -7,7 +7,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "digitalocean",
     name: "DigitalOcean",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 30,
     // <https://github.com/digitalocean/openapi>
     rates: &[RequestRate::requests(250, 60), RequestRate::requests(5_000, 3_600)],
@@ -64,8 +63,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
 };
 
-const RECORD: RecordPointers =
-    RecordPointers { name: JsonNamePointer::Relative("/name"), value: "/data", ..RecordPointers::DEFAULT };
+const RECORD: RecordPointers = RecordPointers { value: "/data", ..RecordPointers::DEFAULT };
 
 /// The number of the next page, from the links in the response.
 fn next(response: &ApiResponse) -> Option<String> {

@@ -10,7 +10,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "directadmin",
     name: "DirectAdmin",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://docs.directadmin.com/developer/api/legacy-api.html",
     fields: &[

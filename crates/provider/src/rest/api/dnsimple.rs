@@ -8,7 +8,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "dnsimple",
     name: "DNSimple",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     // <https://developer.dnsimple.com/v2/#rate-limiting>
     rates: &[RequestRate::requests(2_400, 3_600)],
@@ -71,8 +70,6 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 const PAGE: usize = 100;
 
 const RECORD: RecordPointers = RecordPointers {
-    name: JsonNamePointer::Relative("/name"),
-    value: "/content",
     details: |record, json| {
         let regions = json.items("/regions").unwrap_or_default();
         let regions: Vec<&str> = regions.iter().filter_map(Value::as_str).collect();

@@ -9,7 +9,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "dnsla",
     name: "DNS.LA",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 600,
     min_ttl_kind: MinTtlKind::PerAccount,
     docs: "https://www.dns.la/docs/ApiDoc",

@@ -10,7 +10,6 @@ use std::time::Duration;
 const INFO: ProviderInfo = ProviderInfo {
     id: "dnspod",
     name: "DNSPod",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 600,
     min_ttl_kind: MinTtlKind::PerAccount,
     docs: "https://docs.dnspod.cn/api/",
@@ -74,7 +73,6 @@ const DEFAULT_LINE: &str = "0";
 const DEFAULT_LINE_NAMES: [&str; 2] = ["默认", "Default"];
 
 const RECORD: RecordPointers = RecordPointers {
-    name: JsonNamePointer::Relative("/name"),
     value: "/value",
     details: |record, json| {
         let name = json.optional_text("/line").filter(|name| !DEFAULT_LINE_NAMES.contains(name));

@@ -8,7 +8,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "dnsservices",
     name: "DNS.services",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://dns.services/userapi",
     fields: &[
@@ -48,7 +47,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 };
 
 const RECORD: RecordPointers =
-    RecordPointers { name: JsonNamePointer::Absolute("/name"), value: "/content", ..RecordPointers::DEFAULT };
+    RecordPointers { name: JsonNamePointer::Absolute("/name"), ..RecordPointers::DEFAULT };
 
 fn record(new: &NewRecord<'_>) -> Value {
     let name = new.relative_name("");

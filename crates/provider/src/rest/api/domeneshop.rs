@@ -8,7 +8,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "domeneshop",
     name: "Domeneshop",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://api.domeneshop.no/docs/",
     credential_page: Some("https://www.domeneshop.no/admin?view=api"),

@@ -11,9 +11,7 @@ use std::collections::BTreeSet;
 const INFO: ProviderInfo = ProviderInfo {
     id: "dreamhost",
     name: "DreamHost",
-    types: ADDRESSES_AND_TEXT,
     attributes: &[],
-    min_ttl: 0,
     docs: "https://help.dreamhost.com/hc/en-us/articles/217555707-DNS-API-overview",
     credential_page: Some("https://panel.dreamhost.com/?tree=home.api"),
     fields: &[AccountField::secret("api_key", "an API key with access to all dns functions")],

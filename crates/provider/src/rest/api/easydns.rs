@@ -10,7 +10,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "easydns",
     name: "easyDNS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 300,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://docs.sandbox.rest.easydns.net/",

@@ -10,7 +10,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "edgeone-dns",
     name: "Tencent EdgeOne DNS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     // The documented limit for each action.
     rates: &[RequestRate::requests(20, 1)],

@@ -9,7 +9,6 @@ use crate::rest::sign::exo2;
 const INFO: ProviderInfo = ProviderInfo {
     id: "exoscale",
     name: "Exoscale DNS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 1,
     docs: "https://openapi-v2.exoscale.com/#endpoint-dns",
     credential_page: Some("https://portal.exoscale.com/iam/keys"),
@@ -60,7 +59,6 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 
 const RECORD: RecordPointers = RecordPointers {
     name: JsonNamePointer::OptionalRelative("/name"),
-    value: "/content",
     details: |record, json| record.without_zero_ttl().foreign_if(json.flag("/system-record") == Some(true)),
     ..RecordPointers::DEFAULT
 };

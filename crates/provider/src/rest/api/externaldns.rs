@@ -15,15 +15,7 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "externaldns",
     name: "external-dns (DNSEndpoint resources)",
-    types: &[
-        RecordType::A,
-        RecordType::Aaaa,
-        RecordType::Cname,
-        RecordType::Mx,
-        RecordType::Srv,
-        RecordType::Txt,
-    ],
-    min_ttl: 0,
+    types: super::webhook::TYPES,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://kubernetes-sigs.github.io/external-dns/latest/docs/sources/crd/",
     fields: &[

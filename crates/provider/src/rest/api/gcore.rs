@@ -9,7 +9,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "gcore",
     name: "Gcore DNS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 120,
     min_ttl_kind: MinTtlKind::PerAccount,
     docs: "https://api.gcore.com/docs/dns",

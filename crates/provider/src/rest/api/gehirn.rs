@@ -10,7 +10,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "gehirn",
     name: "Gehirn DNS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 30,
     docs: "https://support.gehirn.jp/apidocs/dns/",
     credential_page: Some("https://gis.gehirn.jp/"),

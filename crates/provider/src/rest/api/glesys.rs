@@ -8,7 +8,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "glesys",
     name: "GleSYS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://github.com/glesys/API/wiki/Full-API-Documentation#domain",
     credential_page: Some("https://cloud.glesys.com/api-access"),

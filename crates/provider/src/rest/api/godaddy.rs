@@ -12,7 +12,6 @@ use std::time::Duration;
 const INFO: ProviderInfo = ProviderInfo {
     id: "godaddy",
     name: "GoDaddy",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 600,
     docs: "https://developer.godaddy.com/doc/endpoint/domains",
     credential_page: Some("https://developer.godaddy.com/personal-access-token"),
@@ -123,12 +122,8 @@ fn items(response: &ApiResponse) -> Result<&[Value], InvalidResponse> {
     if response.json.pointer("/items") == Some(&Value::Null) { Ok(&[]) } else { response.items("/items") }
 }
 
-const RECORD: RecordPointers = RecordPointers {
-    id: Some("/recordId"),
-    name: JsonNamePointer::Relative("/name"),
-    value: "/data",
-    ..RecordPointers::DEFAULT
-};
+const RECORD: RecordPointers =
+    RecordPointers { id: Some("/recordId"), value: "/data", ..RecordPointers::DEFAULT };
 
 /// The maximum page size for zones in API v1.
 const CLASSIC_ZONES: usize = 1000;

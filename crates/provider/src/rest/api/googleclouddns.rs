@@ -13,7 +13,6 @@ const INFO: ProviderInfo = ProviderInfo {
     id: "googleclouddns",
     name: "Google Cloud DNS",
     types: ALL_TYPES,
-    min_ttl: 0,
     docs: "https://cloud.google.com/dns/docs/reference/rest/v1",
     credential_page: Some("https://console.cloud.google.com/iam-admin/serviceaccounts"),
     fields: &[

@@ -10,7 +10,6 @@ use std::time::Duration;
 const INFO: ProviderInfo = ProviderInfo {
     id: "hestiacp",
     name: "HestiaCP",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 1,
     docs: "https://hestiacp.com/docs/server-administration/rest-api.html",
     fields: &[

@@ -67,13 +67,8 @@ const PAGE: usize = 50;
 
 const PROTECTION_HINT: &str = "the record is protected against changes; remove its protection at Hetzner";
 
-const RRSET: RecordPointers = RecordPointers {
-    id: None,
-    name: JsonNamePointer::Relative("/name"),
-    records: Some("/records"),
-    value: "/value",
-    ..RecordPointers::DEFAULT
-};
+const RRSET: RecordPointers =
+    RecordPointers { id: None, records: Some("/records"), value: "/value", ..RecordPointers::DEFAULT };
 
 /// The path of an RRset, or of one of its actions.
 fn path(zone: &ProviderZone, key: &RrSetKey, action: &str) -> String {

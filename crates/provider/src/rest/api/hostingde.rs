@@ -9,7 +9,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "hostingde",
     name: "hosting.de",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://www.hosting.de/api/?json#dns",
     credential_page: Some("https://secure.hosting.de/profile"),
@@ -54,7 +53,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 const PAGE: usize = 100;
 
 const RECORD: RecordPointers =
-    RecordPointers { name: JsonNamePointer::Absolute("/name"), value: "/content", ..RecordPointers::DEFAULT };
+    RecordPointers { name: JsonNamePointer::Absolute("/name"), ..RecordPointers::DEFAULT };
 
 fn configs(filter: &Value, page: &str) -> ApiRequest {
     let page: u64 = page.parse().unwrap_or(1);

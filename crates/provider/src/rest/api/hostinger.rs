@@ -73,9 +73,7 @@ const FOREIGN_DOMAIN: &str = "[DNS:4002]";
 
 const RRSET: RecordPointers = RecordPointers {
     id: None,
-    name: JsonNamePointer::Relative("/name"),
     records: Some("/records"),
-    value: "/content",
     details: |record, json| record.disabled_if(json.flag("/is_disabled") == Some(true)),
     ..RecordPointers::DEFAULT
 };

@@ -11,7 +11,7 @@ use crate::rest::sign::sdk_hmac;
 const INFO: ProviderInfo = ProviderInfo {
     id: "huaweicloud",
     name: "Huawei Cloud DNS",
-    types: TYPES,
+    types: TYPES_WITHOUT_SVCB,
     min_ttl: 1,
     docs: "https://console-intl.huaweicloud.com/apiexplorer/#/openapi/DNS/doc",
     credential_page: Some("https://console-intl.huaweicloud.com/iam/?locale=en-us#/iam/users"),
@@ -70,17 +70,6 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         delete: |set| ApiRequest::delete(format!("{}/{}", sets(set.zone), set.id())),
     },
 };
-
-/// The record types of public zones: all except HTTPS and SVCB.
-const TYPES: &[RecordType] = &[
-    RecordType::A,
-    RecordType::Aaaa,
-    RecordType::Caa,
-    RecordType::Cname,
-    RecordType::Mx,
-    RecordType::Srv,
-    RecordType::Txt,
-];
 
 /// The page size for zones and RRsets.
 const PAGE: usize = 500;

@@ -9,7 +9,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "infoblox",
     name: "Infoblox NIOS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 1,
     docs: "https://docs.infoblox.com/space/niosrestapi",
     fields: &[

@@ -10,7 +10,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "infomaniak",
     name: "Infomaniak",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 300,
     min_ttl_kind: MinTtlKind::FromOtherClients,
     capabilities: ProviderCapabilities::NAMED_ZONES,

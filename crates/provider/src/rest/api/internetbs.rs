@@ -10,7 +10,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "internetbs",
     name: "Internet.bs",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 300,
     docs: "https://internetbs.net/internet-bs-api.pdf",
     fields: &[

@@ -10,7 +10,6 @@ use crate::rest::sign::totp;
 const INFO: ProviderInfo = ProviderInfo {
     id: "inwx",
     name: "INWX",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 300,
     docs: "https://www.inwx.de/en/help/apidoc",
     credential_page: Some("https://www.inwx.de/en/account"),
@@ -84,7 +83,7 @@ const PAGE: usize = 100;
 const COOKIE: &str = "domrobot=";
 
 const RECORD: RecordPointers =
-    RecordPointers { name: JsonNamePointer::Absolute("/name"), value: "/content", ..RecordPointers::DEFAULT };
+    RecordPointers { name: JsonNamePointer::Absolute("/name"), ..RecordPointers::DEFAULT };
 
 fn method(name: &str, params: &Value) -> ApiRequest {
     ApiRequest::post("/jsonrpc/", json!({ "method": name, "params": params }))

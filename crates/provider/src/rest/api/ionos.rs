@@ -7,7 +7,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "ionos",
     name: "IONOS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 300,
     min_ttl_kind: MinTtlKind::FromOtherClients,
     docs: "https://developer.hosting.ionos.com/docs/dns",
@@ -64,7 +63,6 @@ pub(in crate::rest) const UNITED_DOMAINS: RestProvider = RestProvider {
 
 const RECORD: RecordPointers = RecordPointers {
     name: JsonNamePointer::Absolute("/name"),
-    value: "/content",
     details: |record, json| record.disabled_if(json.flag("/disabled") == Some(true)),
     ..RecordPointers::DEFAULT
 };

@@ -9,7 +9,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "ionos-cloud",
     name: "IONOS Cloud DNS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://api.ionos.com/docs/dns/v1/",
     credential_page: Some("https://dcd.ionos.com/latest/#/tokens"),

@@ -11,9 +11,7 @@ use crate::rest::sign::sigv4::{AwsSigningContext, sign};
 const INFO: ProviderInfo = ProviderInfo {
     id: "lightsail",
     name: "Amazon Lightsail",
-    types: ADDRESSES_AND_TEXT,
     attributes: &[],
-    min_ttl: 0,
     docs: "https://docs.aws.amazon.com/lightsail/2016-11-28/api-reference/API_GetDomain.html",
     credential_page: Some("https://console.aws.amazon.com/iam/home?#/users"),
     fields: &[

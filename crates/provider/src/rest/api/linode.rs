@@ -8,7 +8,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "linode",
     name: "Linode (Akamai)",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 30,
     docs: "https://techdocs.akamai.com/linode-api/reference/get-domain-records",
     credential_page: Some("https://cloud.linode.com/profile/tokens"),

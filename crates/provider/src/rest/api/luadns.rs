@@ -9,7 +9,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "luadns",
     name: "LuaDNS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 300,
     min_ttl_kind: MinTtlKind::FromOtherClients,
     docs: "https://www.luadns.com/api.html",
@@ -54,7 +53,6 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 
 const RECORD: RecordPointers = RecordPointers {
     name: JsonNamePointer::Absolute("/name"),
-    value: "/content",
     details: |record, json| record.foreign_if(json.flag("/generated") == Some(true)),
     ..RecordPointers::DEFAULT
 };

@@ -10,7 +10,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "mikrotik",
     name: "MikroTik RouterOS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 1,
     publication: PublicationKind::Resolver,
     capabilities: ProviderCapabilities { wildcard: false, ..ProviderCapabilities::NAMED_ZONES },

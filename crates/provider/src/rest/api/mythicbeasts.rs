@@ -8,7 +8,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "mythicbeasts",
     name: "Mythic Beasts",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://www.mythic-beasts.com/support/api/dnsv2",
     credential_page: Some("https://www.mythic-beasts.com/customer/api-users"),

@@ -14,7 +14,6 @@ use dynflare_net::xml::Element;
 const INFO: ProviderInfo = ProviderInfo {
     id: "namecheap",
     name: "Namecheap",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     // <https://github.com/namecheap/go-namecheap-sdk>
     rates: &[

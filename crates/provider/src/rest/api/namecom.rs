@@ -7,7 +7,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "namecom",
     name: "Name.com",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 300,
     docs: "https://docs.name.com/",
     credential_page: Some("https://www.name.com/account/settings/api"),

@@ -8,7 +8,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "namesilo",
     name: "NameSilo",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 3600,
     docs: "https://www.namesilo.com/api-reference#dns/dns-list-records",
     credential_page: Some("https://www.namesilo.com/account/api-manager"),

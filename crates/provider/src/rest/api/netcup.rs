@@ -14,9 +14,7 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "netcup",
     name: "netcup",
-    types: ADDRESSES_AND_TEXT,
     attributes: &[],
-    min_ttl: 0,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     // The API names this limit when it is exceeded.
     rates: &[RequestRate::requests(180, 60)],

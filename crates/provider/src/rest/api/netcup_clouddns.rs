@@ -10,7 +10,6 @@ use dynflare_core::plan::DEFAULT_TTL;
 const INFO: ProviderInfo = ProviderInfo {
     id: "netcup-clouddns",
     name: "netcup CloudDNS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 1,
     docs: "https://www.netcup.com/en/helpcenter/documentation/netcup-api",
     credential_page: Some("https://www.customercontrolpanel.de/daten_aendern.php?sprung=api"),
@@ -52,7 +51,6 @@ const PAGE: u32 = 100;
 
 const RECORD: RecordPointers = RecordPointers {
     id: Some("/identifier"),
-    name: JsonNamePointer::Relative("/name"),
     value: "/rdata",
     details: |record, json| {
         // The identifier belongs to a single record, not to the RRset.

@@ -9,7 +9,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "netlify",
     name: "Netlify DNS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://open-api.netlify.com/#tag/dnsZone",
     credential_page: Some("https://app.netlify.com/user/applications"),

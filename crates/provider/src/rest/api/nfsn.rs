@@ -11,7 +11,6 @@ use ring::digest;
 const INFO: ProviderInfo = ProviderInfo {
     id: "nfsn",
     name: "NearlyFreeSpeech.NET",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 180,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://members.nearlyfreespeech.net/wiki/API/Introduction",
@@ -62,7 +61,6 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 
 const RECORD: RecordPointers = RecordPointers {
     id: None,
-    name: JsonNamePointer::Relative("/name"),
     value: "/data",
     // The scope of the provider's own records is `system`.
     details: |record, json| record.foreign_if(json.optional_text("/scope").unwrap_or("member") != "member"),

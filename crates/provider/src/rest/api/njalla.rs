@@ -8,7 +8,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "njalla",
     name: "Njalla",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://njal.la/api/",
     credential_page: Some("https://njal.la/settings/api/"),
@@ -43,7 +42,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     records: RecordList {
         request: |query| method("list-records", &json!({ "domain": query.zone.id })),
-        read: RecordListReader::Json { list: "/result/records", item: RECORD, next: NextPage::None },
+        read: RecordListReader::Json {
+            list: "/result/records",
+            item: RecordPointers::DEFAULT,
+            next: NextPage::None,
+        },
     },
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,
@@ -53,9 +56,6 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         },
     }),
 };
-
-const RECORD: RecordPointers =
-    RecordPointers { name: JsonNamePointer::Relative("/name"), value: "/content", ..RecordPointers::DEFAULT };
 
 /// The allowed TTLs in seconds.
 const TTLS: [u32; 7] = [60, 300, 900, 3600, 10_800, 21_600, 86_400];

@@ -10,7 +10,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "ns1",
     name: "IBM NS1 Connect",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 1,
     docs: "https://developer.ibm.com/apis/catalog/ns1--ibm-ns1-connect-api/",
     credential_page: Some("https://my.nsone.net/#/account/settings/keys"),

@@ -12,7 +12,6 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "OPNsense (Unbound)",
     types: ADDRESSES,
     attributes: &[],
-    min_ttl: 0,
     publication: PublicationKind::Resolver,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://docs.opnsense.org/development/api/core/unbound.html",

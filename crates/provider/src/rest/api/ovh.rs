@@ -11,7 +11,6 @@ use crate::rest::sign::hmac_sha1::sha1_hex;
 const INFO: ProviderInfo = ProviderInfo {
     id: "ovh",
     name: "OVHcloud",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://eu.api.ovh.com/console/?section=%2Fdomain&branch=v1",
     // The link selects the required permissions in advance. It is for accounts in Europe.

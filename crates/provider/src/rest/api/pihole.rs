@@ -17,7 +17,6 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "Pi-hole",
     types: ADDRESSES,
     attributes: &[],
-    min_ttl: 0,
     publication: PublicationKind::Resolver,
     capabilities: ProviderCapabilities { wildcard: false, ..ProviderCapabilities::NAMED_ZONES },
     docs: "https://docs.pi-hole.net/api/",

@@ -9,7 +9,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "plesk",
     name: "Plesk",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://docs.plesk.com/en-US/obsidian/api-rpc/about-rest-api.79359/",
     fields: &[

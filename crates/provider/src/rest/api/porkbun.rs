@@ -12,7 +12,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "porkbun",
     name: "Porkbun",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 600,
     docs: "https://porkbun.com/api/json/v3/documentation",
     credential_page: Some("https://porkbun.com/account/api"),
@@ -69,7 +68,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 const PAGE: usize = 1000;
 
 const RECORD: RecordPointers =
-    RecordPointers { name: JsonNamePointer::Absolute("/name"), value: "/content", ..RecordPointers::DEFAULT };
+    RecordPointers { name: JsonNamePointer::Absolute("/name"), ..RecordPointers::DEFAULT };
 
 fn record(new: &NewRecord<'_>) -> Value {
     let name = new.relative_name("");

@@ -11,7 +11,6 @@ const INFO: ProviderInfo = ProviderInfo {
     id: "powerdns",
     name: "PowerDNS",
     types: ALL_TYPES,
-    min_ttl: 0,
     docs: "https://doc.powerdns.com/authoritative/http-api/zone.html",
     fields: &[
         AccountField::secret("api_key", "the `api-key` in the server's configuration")
@@ -62,7 +61,6 @@ const RRSET: RecordPointers = RecordPointers {
     id: None,
     name: JsonNamePointer::Absolute("/name"),
     records: Some("/records"),
-    value: "/content",
     details: |record, json| record.disabled_if(json.flag("/disabled") == Some(true)),
     ..RecordPointers::DEFAULT
 };

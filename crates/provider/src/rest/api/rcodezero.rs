@@ -57,7 +57,6 @@ const RRSET: RecordPointers = RecordPointers {
     id: None,
     name: JsonNamePointer::Absolute("/name"),
     records: Some("/records"),
-    value: "/content",
     details: |record, json| record.disabled_if(json.flag("/disabled") == Some(true)),
     ..RecordPointers::DEFAULT
 };

@@ -8,7 +8,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "regfish",
     name: "regfish",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://regfish.readme.io/",

@@ -19,7 +19,6 @@ const INFO: ProviderInfo = ProviderInfo {
     id: "route53",
     name: "Amazon Route 53",
     types: ALL_TYPES,
-    min_ttl: 0,
     // A burst of 50, then 10 per second:
     // <https://docs.aws.amazon.com/Route53/latest/DeveloperGuide/throttling-api-requests.html>.
     rates: &[RequestRate::requests(50, 5)],

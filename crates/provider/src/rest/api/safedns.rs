@@ -7,7 +7,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "safedns",
     name: "ANS SafeDNS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://developers.ukfast.io/documentation/safedns",
     credential_page: Some("https://portal.ans.co.uk/"),
@@ -58,7 +57,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 const PAGE: usize = 100;
 
 const RECORD: RecordPointers =
-    RecordPointers { name: JsonNamePointer::Absolute("/name"), value: "/content", ..RecordPointers::DEFAULT };
+    RecordPointers { name: JsonNamePointer::Absolute("/name"), ..RecordPointers::DEFAULT };
 
 /// The number of the next page, if there is one.
 fn next(response: &ApiResponse) -> Option<String> {

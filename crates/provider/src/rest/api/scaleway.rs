@@ -10,7 +10,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "scaleway",
     name: "Scaleway",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://www.scaleway.com/en/developers/api/domains-and-dns/",
     credential_page: Some("https://console.scaleway.com/iam/api-keys"),
@@ -54,7 +53,6 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 const PAGE: u64 = 100;
 
 const RECORD: RecordPointers = RecordPointers {
-    name: JsonNamePointer::Relative("/name"),
     value: "/data",
     details: |record, json| record.on_line(RULES.into_iter().find(|rules| json[rules].is_object()), ""),
     ..RecordPointers::DEFAULT

@@ -8,7 +8,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "selectel",
     name: "Selectel DNS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://developers.selectel.ru/docs/cloud-services/dns_api/dns_api_actual/",
     credential_page: Some("https://my.selectel.ru/iam/service-users"),

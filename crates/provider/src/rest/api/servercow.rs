@@ -9,7 +9,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "servercow",
     name: "Servercow",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 20,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://wiki.servercow.de/en/domains/dns_api/api-syntax",

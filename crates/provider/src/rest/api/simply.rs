@@ -9,7 +9,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "simply",
     name: "Simply.com",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 120,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://www.simply.com/en/docs/api/",

@@ -10,7 +10,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "spaceship",
     name: "Spaceship",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://docs.spaceship.dev/#tag/DNS-records",
     credential_page: Some("https://www.spaceship.com/application/api-manager/"),

@@ -9,7 +9,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "technitium",
     name: "Technitium DNS Server",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 1,
     docs: "https://github.com/TechnitiumSoftware/DnsServer/blob/master/APIDOCS.md",
     fields: &[

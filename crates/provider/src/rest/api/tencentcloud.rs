@@ -10,7 +10,6 @@ use crate::rest::sign::tc3;
 const INFO: ProviderInfo = ProviderInfo {
     id: "tencentcloud",
     name: "Tencent Cloud DNSPod",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 600,
     min_ttl_kind: MinTtlKind::PerAccount,
     // The documented limit for each action.

@@ -12,7 +12,6 @@ use crate::rest::text::base64;
 const INFO: ProviderInfo = ProviderInfo {
     id: "transip",
     name: "TransIP",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     docs: "https://api.transip.nl/rest/docs.html",
     credential_page: Some("https://www.transip.nl/cp/account/api/"),
@@ -65,13 +64,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 /// The lifetime of a token in seconds.
 const SESSION_LIFETIME: u64 = 30 * 60;
 
-const RECORD: RecordPointers = RecordPointers {
-    id: None,
-    name: JsonNamePointer::Relative("/name"),
-    value: "/content",
-    ttl: Some("/expire"),
-    ..RecordPointers::DEFAULT
-};
+const RECORD: RecordPointers = RecordPointers { id: None, ttl: Some("/expire"), ..RecordPointers::DEFAULT };
 
 fn entries(zone: &ProviderZone) -> String {
     format!("/domains/{}/dns", zone.id)

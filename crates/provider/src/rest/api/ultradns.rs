@@ -13,15 +13,7 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "ultradns",
     name: "UltraDNS",
-    types: &[
-        RecordType::A,
-        RecordType::Aaaa,
-        RecordType::Caa,
-        RecordType::Cname,
-        RecordType::Mx,
-        RecordType::Srv,
-        RecordType::Txt,
-    ],
+    types: TYPES_WITHOUT_SVCB,
     min_ttl: 30,
     docs: "https://docs.ultradns.com/",
     fields: &[

@@ -8,7 +8,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "vercel",
     name: "Vercel DNS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 60,
     // The limit for updates of records, as DNSControl cites it from <https://vercel.com/docs/limits>.
     rates: &[RequestRate::writes(50, 60)],

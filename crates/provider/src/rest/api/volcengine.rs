@@ -10,7 +10,6 @@ use crate::rest::sign::volcengine;
 const INFO: ProviderInfo = ProviderInfo {
     id: "volcengine",
     name: "Volcengine TrafficRoute DNS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 600,
     min_ttl_kind: MinTtlKind::PerAccount,
     docs: "https://www.volcengine.com/docs/6758/155086",

@@ -7,7 +7,6 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "vultr",
     name: "Vultr",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 120,
     docs: "https://www.vultr.com/api/#tag/dns",
     credential_page: Some("https://my.vultr.com/settings/#settingsapi"),
@@ -54,8 +53,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 /// The maximum page size.
 const PAGE: usize = 500;
 
-const RECORD: RecordPointers =
-    RecordPointers { name: JsonNamePointer::Relative("/name"), value: "/data", ..RecordPointers::DEFAULT };
+const RECORD: RecordPointers = RecordPointers { value: "/data", ..RecordPointers::DEFAULT };
 
 fn paged(request: ApiRequest, page: Option<&str>) -> ApiRequest {
     request.query("per_page", PAGE).optional_query("cursor", page)

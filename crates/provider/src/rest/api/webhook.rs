@@ -15,15 +15,7 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "webhook",
     name: "external-dns webhook",
-    types: &[
-        RecordType::A,
-        RecordType::Aaaa,
-        RecordType::Cname,
-        RecordType::Mx,
-        RecordType::Srv,
-        RecordType::Txt,
-    ],
-    min_ttl: 0,
+    types: TYPES,
     docs: "https://kubernetes-sigs.github.io/external-dns/latest/docs/tutorials/webhook-provider/",
     fields: &[
         AccountField::plain("plain_http", "`yes` to allow an http:// URL for another machine").optional(),
@@ -75,6 +67,10 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         delete: |set| post("/records", &json!({ "delete": set.first().map(|item| vec![&item.json]) })),
     },
 };
+
+/// The record types of external-dns that Dynflare supports.
+pub(super) const TYPES: &[RecordType] =
+    &[RecordType::A, RecordType::Aaaa, RecordType::Cname, RecordType::Mx, RecordType::Srv, RecordType::Txt];
 
 /// The media type and version of the protocol.
 const MEDIA: &str = "application/external.dns.webhook+json;version=1";

@@ -12,7 +12,6 @@ use jiff::Timestamp;
 const INFO: ProviderInfo = ProviderInfo {
     id: "websupport",
     name: "Websupport",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 120,
     docs: "https://rest.websupport.sk/v2/docs",
     credential_page: Some("https://admin.websupport.sk/en/auth/apiKey"),

@@ -16,7 +16,6 @@ use ring::digest;
 const INFO: ProviderInfo = ProviderInfo {
     id: "wedos",
     name: "WEDOS",
-    types: ADDRESSES_AND_TEXT,
     min_ttl: 300,
     docs: "https://kb.wedos.com/en/wapi-api-interface/wapi-manual/",
     credential_page: Some("https://client.wedos.com/client/wapi.html"),
@@ -74,13 +73,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
 };
 
-const RECORD: RecordPointers = RecordPointers {
-    id: Some("/ID"),
-    rtype: "/rdtype",
-    name: JsonNamePointer::Relative("/name"),
-    value: "/rdata",
-    ..RecordPointers::DEFAULT
-};
+const RECORD: RecordPointers =
+    RecordPointers { id: Some("/ID"), rtype: "/rdtype", value: "/rdata", ..RecordPointers::DEFAULT };
 
 fn command(command: &str, data: &Value) -> ApiRequest {
     ApiRequest::new(Method::POST, "/json")

@@ -11,8 +11,6 @@ use crate::rest::sign::rsa;
 const INFO: ProviderInfo = ProviderInfo {
     id: "yandexcloud",
     name: "Yandex Cloud DNS",
-    types: ADDRESSES_AND_TEXT,
-    min_ttl: 0,
     docs: "https://yandex.cloud/en/docs/dns/api-ref/DnsZone/",
     credential_page: Some("https://console.yandex.cloud/"),
     fields: &[

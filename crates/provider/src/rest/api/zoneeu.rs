@@ -8,9 +8,7 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "zoneeu",
     name: "Zone.eu",
-    types: ADDRESSES_AND_TEXT,
     attributes: &[],
-    min_ttl: 0,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://api.zone.eu/v2",
     credential_page: Some("https://my.zone.eu/"),

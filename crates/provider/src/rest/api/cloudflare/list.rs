@@ -8,23 +8,14 @@
 //! updated, so a new one is created before the old one is deleted.
 
 use super::{
-    ACCOUNT, BASE, address, beyond, length, read_things, refusal, things, token, unfit, unfit_length,
+    ACCOUNT, BASE, COMMON_INFO, address, beyond, length, read_things, refusal, things, token, unfit,
+    unfit_length,
 };
 use crate::rest::prelude::*;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "cloudflare-list",
     name: "Cloudflare lists (WAF)",
-    types: ADDRESSES,
-    attributes: &[],
-    min_ttl: 0,
-    publication: PublicationKind::NoDns,
-    capabilities: ProviderCapabilities {
-        multiple_values: true,
-        wildcard: false,
-        apex: true,
-        zone_lookup: false,
-    },
     docs: "https://developers.cloudflare.com/waf/tools/lists/lists-api/",
     credential_page: Some(
         "https://dash.cloudflare.com/profile/api-tokens?permissionGroupKeys=%5B%7B%22key%22%3A%22account_rule_lists%22%2C%22type%22%3A%22edit%22%7D%5D&accountId=%2A&zoneId=all&name=dynflare",
@@ -43,9 +34,7 @@ const INFO: ProviderInfo = ProviderInfo {
         .optional(),
         token("an API token with Account Filter Lists:Edit"),
     ],
-    example_target: Some(("office", "@")),
-    evidence: ProviderTestEvidence::Documentation,
-    ..ProviderInfo::DEFAULT
+    ..COMMON_INFO
 };
 
 pub(in crate::rest) const ROW: RestProvider = RestProvider {

@@ -16,6 +16,17 @@ use std::net::IpAddr;
 /// The default base URL of the API.
 const BASE: &str = "https://api.cloudflare.com/client/v4";
 
+/// What the providers for these resources have in common.
+const COMMON_INFO: ProviderInfo = ProviderInfo {
+    types: ADDRESSES,
+    attributes: &[],
+    publication: PublicationKind::NoDns,
+    capabilities: ProviderCapabilities { wildcard: false, ..ProviderCapabilities::NAMED_ZONES },
+    example_target: Some(("office", "@")),
+    evidence: ProviderTestEvidence::Documentation,
+    ..ProviderInfo::DEFAULT
+};
+
 /// The maximum page size for resources.
 const PAGE: usize = 50;
 

@@ -9,63 +9,39 @@
 //! single addresses are managed. Networks stay unchanged.
 
 use super::{
-    ACCOUNT, BASE, address, beyond, length, prefix, read_things, refusal, slug, things, token, unfit,
-    unfit_length,
+    ACCOUNT, BASE, COMMON_INFO, address, beyond, length, prefix, read_things, refusal, slug, things, token,
+    unfit, unfit_length,
 };
 use crate::rest::prelude::*;
-
-const ONE_NAME: ProviderCapabilities =
-    ProviderCapabilities { multiple_values: true, wildcard: false, apex: true, zone_lookup: false };
 
 const POOL_INFO: ProviderInfo = ProviderInfo {
     id: "cloudflare-pool",
     name: "Cloudflare load balancer pools",
-    types: ADDRESSES,
-    attributes: &[],
-    min_ttl: 0,
-    publication: PublicationKind::NoDns,
-    capabilities: ProviderCapabilities {
-        multiple_values: false,
-        wildcard: false,
-        apex: false,
-        zone_lookup: false,
-    },
+    capabilities: ProviderCapabilities { multiple_values: false, apex: false, ..COMMON_INFO.capabilities },
     docs: "https://developers.cloudflare.com/api/resources/load_balancers/subresources/pools/",
     credential_page: Some(
         "https://dash.cloudflare.com/profile/api-tokens?permissionGroupKeys=%5B%7B%22key%22%3A%22load_balancing_monitors_and_pools%22%2C%22type%22%3A%22edit%22%7D%5D&accountId=%2A&zoneId=all&name=dynflare",
     ),
     fields: &[ACCOUNT, token("an API token with Load Balancing: Monitors and Pools:Edit")],
     example_target: Some(("pool", "origin")),
-    evidence: ProviderTestEvidence::Documentation,
-    ..ProviderInfo::DEFAULT
+    ..COMMON_INFO
 };
 
 const LOCATION_INFO: ProviderInfo = ProviderInfo {
     id: "cloudflare-gateway",
     name: "Cloudflare Gateway locations",
     types: &[RecordType::A],
-    attributes: &[],
-    min_ttl: 0,
-    publication: PublicationKind::NoDns,
-    capabilities: ONE_NAME,
     docs: "https://developers.cloudflare.com/api/resources/zero_trust/subresources/gateway/subresources/locations/",
     credential_page: Some(
         "https://dash.cloudflare.com/profile/api-tokens?permissionGroupKeys=%5B%7B%22key%22%3A%22teams%22%2C%22type%22%3A%22edit%22%7D%5D&accountId=%2A&zoneId=all&name=dynflare",
     ),
     fields: &[ACCOUNT, token("an API token with Zero Trust:Edit")],
-    example_target: Some(("office", "@")),
-    evidence: ProviderTestEvidence::Documentation,
-    ..ProviderInfo::DEFAULT
+    ..COMMON_INFO
 };
 
 const GROUP_INFO: ProviderInfo = ProviderInfo {
     id: "cloudflare-access",
     name: "Cloudflare Access groups",
-    types: ADDRESSES,
-    attributes: &[],
-    min_ttl: 0,
-    publication: PublicationKind::NoDns,
-    capabilities: ONE_NAME,
     docs: "https://developers.cloudflare.com/api/resources/zero_trust/subresources/access/subresources/groups/",
     credential_page: Some(
         "https://dash.cloudflare.com/profile/api-tokens?permissionGroupKeys=%5B%7B%22key%22%3A%22access_acct%22%2C%22type%22%3A%22edit%22%7D%5D&accountId=%2A&zoneId=all&name=dynflare",
@@ -79,9 +55,7 @@ const GROUP_INFO: ProviderInfo = ProviderInfo {
         .optional(),
         token("an API token with Access: Organizations, Identity Providers, and Groups:Edit"),
     ],
-    example_target: Some(("office", "@")),
-    evidence: ProviderTestEvidence::Documentation,
-    ..ProviderInfo::DEFAULT
+    ..COMMON_INFO
 };
 
 pub(in crate::rest) const POOL: RestProvider = row::<Pool>(&POOL_INFO);
