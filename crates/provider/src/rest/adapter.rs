@@ -39,10 +39,10 @@ impl RestAdapter {
 
     /// The records with this name and type, and the other data that a write must send back.
     async fn read(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<(CurrentRecords, Vec<Value>), Fault> {
-        let (list, query) = (&self.client.row.records, self.query(zone, key));
-        let request = |page: Option<&str>| (list.request)(&RecordQuery { page, ..query });
+        let (row, query) = (self.client.row, self.query(zone, key));
+        let request = |page: Option<&str>| (row.list_records)(&RecordQuery { page, ..query });
         let read = |response: &ApiResponse, page: Option<&str>| {
-            let entries = list.read.read(&RecordQuery { page, ..query }, response);
+            let entries = row.read_records.read(&RecordQuery { page, ..query }, response);
             entries.map_err(|error| self.client.unread(response, &error))
         };
         let (mut records, mut rest) = (Vec::new(), Vec::new());
@@ -52,7 +52,7 @@ impl RestAdapter {
                 ZoneEntry::Other(value) => rest.push(value),
             }
         }
-        Ok((CurrentRecords::new(self.client.row, zone, key, records), rest))
+        Ok((CurrentRecords::new(row, zone, key, records), rest))
     }
 
     /// The minimum TTL of a new RRset in this zone, if it differs between zones.

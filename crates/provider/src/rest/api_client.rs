@@ -1,9 +1,10 @@
 //! Sends requests to an API: applies budget, session and signature, and interprets refusals.
 
 use super::auth::{ApiLogin, LoginRequest, Session, SigningContext};
+use super::paging::ListPage;
 use super::refusal::ApiRefusal;
 use super::request::ApiRequest;
-use super::response::{ApiResponse, InvalidResponse, ListPage};
+use super::response::{ApiResponse, InvalidResponse};
 use super::row::{RestApi, RestProvider};
 use super::sign::totp;
 use crate::ProviderAccount;

@@ -1,9 +1,10 @@
 //! Describes the lists of an API, its zones and its records, and reads their pages.
 
 use super::json_list::{self, RecordPointers};
+use super::paging::{ListPage, NextPage};
 use super::records::{ApiRecord, RecordQuery};
 use super::request::ApiRequest;
-use super::response::{ApiResponse, InvalidResponse, JsonExt, ListPage};
+use super::response::{ApiResponse, InvalidResponse, JsonExt};
 use crate::{ProviderAccount, ProviderZone};
 use dynflare_core::name::DomainName;
 use serde_json::Value;
@@ -54,6 +55,12 @@ pub(super) enum ZoneListReader {
         name: &'static str,
         next: NextPage,
     },
+    /// Like `Json`, for zones whose names are their identifiers.
+    Names {
+        list: &'static str,
+        name: &'static str,
+        next: NextPage,
+    },
     Custom(fn(&ZoneListQuery<'_>, &ApiResponse) -> PageResult<ProviderZone>),
 }
 
@@ -64,17 +71,12 @@ impl ZoneListReader {
                 let all = response.items(list)?;
                 Ok(next.page(json_list::zones(all, id, name)?, all.len(), query.page, response))
             }
+            Self::Names { list, name, next } => {
+                Self::Json { list, id: name, name, next }.read(query, response)
+            }
             Self::Custom(read) => read(query, response),
         }
     }
-}
-
-/// A list that contains the records with a name and type, on all lines. It may contain other records, too.
-#[derive(Clone, Copy)]
-pub(super) struct RecordList {
-    /// The request for a page.
-    pub(super) request: fn(&RecordQuery<'_>) -> ApiRequest,
-    pub(super) read: RecordListReader,
 }
 
 /// How to read all records with exactly the requested name and type in a response. Records of an RRset have its TTL.
@@ -132,29 +134,4 @@ pub(super) enum ZoneEntry {
     Record(ApiRecord),
     /// Other data that must be sent back.
     Other(Value),
-}
-
-/// How to find the next page of a list.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum NextPage {
-    /// The list has only one page.
-    None,
-    /// Pages have numbers from 1. Another one follows if a page has this many items.
-    ByNumber(usize),
-    /// Pages are requested by offset. Another one follows if a page has this many items.
-    ByOffset(usize),
-    /// The response contains the parameter for the next page, if there is one.
-    InResponse(fn(&ApiResponse) -> Option<String>),
-}
-
-impl NextPage {
-    /// `shown` is the number of items in the response; `items` may contain fewer.
-    fn page<T>(self, items: Vec<T>, shown: usize, page: Option<&str>, response: &ApiResponse) -> ListPage<T> {
-        match self {
-            Self::None => ListPage::last(items),
-            Self::ByNumber(size) => ListPage::by_number(items, page, shown, size),
-            Self::ByOffset(size) => ListPage::by_offset(items, page, shown, size),
-            Self::InResponse(next) => ListPage { items, next: next(response) },
-        }
-    }
 }

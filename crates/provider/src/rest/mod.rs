@@ -21,6 +21,7 @@ mod current_records;
 mod data_format;
 mod json_list;
 mod lists;
+mod paging;
 mod prelude;
 mod record_writes;
 mod records;

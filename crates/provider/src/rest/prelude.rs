@@ -4,16 +4,16 @@ pub(super) use super::auth::{ApiAuth, ApiLogin, LoginRequest, Session, SigningCo
 pub(super) use super::data_format::{HostNameFormat, TextFormat};
 pub(super) use super::json_list::{self, JsonNamePointer, RecordPointers};
 pub(super) use super::lists::{
-    NextPage, PageResult, RecordList, RecordListReader, ZoneEntry, ZoneList, ZoneListQuery, ZoneListReader,
-    ZoneSearch,
+    PageResult, RecordListReader, ZoneEntry, ZoneList, ZoneListQuery, ZoneListReader, ZoneSearch,
 };
+pub(super) use super::paging::{ListPage, NextPage, Paging, page_number, page_offset};
 pub(super) use super::parse_name;
 pub(super) use super::records::{
     ApiRecord, NewRecord, NewRrSet, RecordQuery, RecordWritability, RrSetMember,
 };
 pub(super) use super::refusal::{ApiRefusal, error_message};
 pub(super) use super::request::{ApiRequest, RequestBody, with_members};
-pub(super) use super::response::{ApiResponse, InvalidResponse, JsonExt, ListPage, query_parameter};
+pub(super) use super::response::{ApiResponse, InvalidResponse, JsonExt, query_parameter};
 pub(super) use super::row::{ApiExtras, ApiWrites, PreparedWrite, RecordWrites, RestApi, RestProvider};
 pub(super) use super::text::{
     character_strings, name_segment, nearest, parse_relative_name, percent_encode, relative_name,

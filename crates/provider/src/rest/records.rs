@@ -1,6 +1,6 @@
 //! The data that the functions of a row receive and return: queries, current records and desired records.
 
-use super::response::ListPage;
+use super::paging::ListPage;
 use super::text::{parse_name, parse_relative_name, relative_name};
 use crate::{ProviderAccount, ProviderZone};
 use dynflare_core::record::RrSetKey;
@@ -12,7 +12,7 @@ pub(super) struct RecordQuery<'a> {
     pub(super) account: &'a ProviderAccount,
     pub(super) zone: &'a ProviderZone,
     pub(super) key: &'a RrSetKey,
-    /// [`ListPage::next`](super::response::ListPage::next) of the previous page; `None` for the first one.
+    /// [`ListPage::next`] of the previous page; `None` for the first one.
     pub(super) page: Option<&'a str>,
 }
 

@@ -24,34 +24,6 @@ impl From<MissingXmlNode> for InvalidResponse {
     }
 }
 
-/// One page of a list.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct ListPage<T> {
-    pub(super) items: Vec<T>,
-    /// The parameter for the next page, in the format that the API expects.
-    pub(super) next: Option<String>,
-}
-
-impl<T> ListPage<T> {
-    /// The only or the last page.
-    pub(super) fn last(items: Vec<T>) -> Self {
-        Self { items, next: None }
-    }
-
-    /// A page of a list with page numbers from 1 and no total count. If this page is full, another one
-    /// follows. `shown` is the number of items in the response; `items` may contain fewer.
-    pub(super) fn by_number(items: Vec<T>, page: Option<&str>, shown: usize, size: usize) -> Self {
-        let number = page.and_then(|page| page.parse::<u64>().ok()).unwrap_or(1);
-        Self { items, next: (shown >= size).then(|| (number + 1).to_string()) }
-    }
-
-    /// A page of a list that is requested by offset.
-    pub(super) fn by_offset(items: Vec<T>, page: Option<&str>, shown: usize, size: usize) -> Self {
-        let skip = page.and_then(|page| page.parse::<usize>().ok()).unwrap_or(0);
-        Self { items, next: (shown >= size).then(|| (skip + shown).to_string()) }
-    }
-}
-
 impl ApiResponse {
     pub(super) fn new(complete: HttpResponse) -> Self {
         let json = serde_json::from_slice(&complete.body).unwrap_or(Value::Null);

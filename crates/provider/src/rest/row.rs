@@ -10,7 +10,7 @@
 
 use super::auth::{ApiAuth, ApiLogin, Session, SigningContext};
 use super::data_format::{HostNameFormat, TextFormat};
-use super::lists::{RecordList, ZoneList};
+use super::lists::{RecordListReader, ZoneList};
 use super::records::{ApiRecord, NewRecord, NewRrSet, RecordQuery};
 use super::refusal::ApiRefusal;
 use super::request::ApiRequest;
@@ -30,7 +30,10 @@ pub struct RestProvider {
     pub(super) api: RestApi,
     /// `None` if the API cannot list zones. The name of a zone is then its identifier.
     pub(super) zones: Option<ZoneList>,
-    pub(super) records: RecordList,
+    /// The request for a page of a list that contains the records with a name and type, on all lines. It may contain
+    /// other records, too.
+    pub(super) list_records: fn(&RecordQuery<'_>) -> ApiRequest,
+    pub(super) read_records: RecordListReader,
     pub(super) writes: ApiWrites,
 }
 

@@ -2,7 +2,8 @@
 
 use super::api_client::{ApiClient, NotFoundPolicy, RequestSubject};
 use super::lists::{ZoneList, ZoneListQuery, ZoneSearch};
-use super::response::{ApiResponse, ListPage};
+use super::paging::ListPage;
+use super::response::ApiResponse;
 use crate::ProviderZone;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;

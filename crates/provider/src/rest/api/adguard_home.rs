@@ -35,10 +35,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         ..RestApi::DEFAULT
     },
     zones: None,
-    records: RecordList {
-        request: |_| ApiRequest::get("/rewrite/list"),
-        read: RecordListReader::Custom(read_records),
-    },
+    list_records: |_| ApiRequest::get("/rewrite/list"),
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             ApiRequest::post("/rewrite/add", json!({ "domain": new.key.name.as_str(), "answer": new.value }))

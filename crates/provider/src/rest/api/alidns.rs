@@ -37,24 +37,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     api: RestApi { auth: ApiAuth::Custom(authorize), refusal, ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
-        request: |query| {
-            action("DescribeDomains").query("PageSize", PAGE).query("PageNumber", query.page.unwrap_or("1"))
-        },
-        read: ZoneListReader::Json {
-            list: "/Domains/Domain",
-            id: "/DomainName",
-            name: "/DomainName",
-            next: NextPage::ByNumber(PAGE),
-        },
+        request: |query| action("DescribeDomains").paged(PAGES, query.page),
+        read: ZoneListReader::Names { list: "/Domains/Domain", name: "/DomainName", next: PAGES.next },
     }),
-    records: RecordList {
-        request: records_request,
-        read: RecordListReader::Json {
-            list: "/DomainRecords/Record",
-            item: RECORD,
-            next: NextPage::ByNumber(PAGE),
-        },
-    },
+    list_records: records_request,
+    read_records: RecordListReader::Json { list: "/DomainRecords/Record", item: RECORD, next: PAGES.next },
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,
         update: |new, item| Some(update_request(new, item)),
@@ -62,8 +49,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
 };
 
-/// The maximum page size.
-const PAGE: usize = 100;
+/// Pages with the maximum size.
+const PAGES: Paging = Paging::by_number(("PageSize", 100), "PageNumber");
 
 const RECORD: RecordPointers = RecordPointers {
     id: Some("/RecordId"),
@@ -128,8 +115,7 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
         .query("DomainName", &query.zone.id)
         .query("SubDomain", format!("{}.{}", query.relative_name("@"), query.zone.id))
         .query("Type", query.key.rtype)
-        .query("PageSize", PAGE)
-        .query("PageNumber", query.page.unwrap_or("1"))
+        .paged(PAGES, query.page)
 }
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {

@@ -36,25 +36,19 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
-        request: |query| {
-            ApiRequest::get("/domains").query("per_page", PAGE).query("page", query.page.unwrap_or("1"))
-        },
-        read: ZoneListReader::Json {
-            list: "/data",
-            id: "/domain",
-            name: "/domain",
-            next: NextPage::InResponse(next),
-        },
+        request: |query| ApiRequest::get("/domains").paged(PAGES, query.page),
+        read: ZoneListReader::Names { list: "/data", name: "/domain", next: PAGES.next },
     }),
-    records: RecordList { request: records_request, read: RecordListReader::Custom(read_records) },
+    list_records: records_request,
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| ApiRequest::delete(format!("{}/{}", records(set.zone), set.id())),
     },
 };
 
-/// The page size for zones and records.
-const PAGE: usize = 100;
+const PAGES: Paging = Paging::by_number(("per_page", 100), "page")
+    .with_next(NextPage::UpToLast("/meta/current_page", "/meta/last_page"));
 
 /// The allowed TTLs in seconds that are known.
 const TTLS: [u32; 9] = [120, 180, 300, 600, 900, 1800, 3600, 7200, 86_400];
@@ -66,22 +60,16 @@ fn records(zone: &ProviderZone) -> String {
     format!("/domains/{}/dns-records", zone.id)
 }
 
-/// The number of the next page, if there is one.
-fn next(response: &ApiResponse) -> Option<String> {
-    response.next_page_number("/meta/current_page", "/meta/last_page")
-}
-
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
     ApiRequest::get(records(query.zone))
         .query("type", query.key.rtype.as_str().to_ascii_lowercase())
         .query("search", query.relative_name("@"))
-        .query("per_page", PAGE)
-        .query("page", query.page.unwrap_or("1"))
+        .paged(PAGES, query.page)
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let mut items = Vec::new();
-    for record in response.items("/data")? {
+    let (all, mut items) = (response.items("/data")?, Vec::new());
+    for record in all {
         if !query.has_type(record.text("/type")?) || !query.has_relative_name(record.text("/name")?) {
             continue;
         }
@@ -97,7 +85,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             items.push(item.on_line(entry.optional_text("/country"), ""));
         }
     }
-    Ok(ListPage { items, next: next(response) })
+    Ok(PAGES.next.page(items, all.len(), query.page, response))
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {

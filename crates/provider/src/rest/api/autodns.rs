@@ -41,16 +41,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             let filter = json!([{ "key": "name", "operator": "EQUAL", "value": name.as_str() }]);
             search(&filter, 0)
         }),
-        request: |query| {
-            let skip = query.page.and_then(|page| page.parse().ok()).unwrap_or(0);
-            search(&json!([]), skip)
-        },
+        request: |query| search(&json!([]), page_offset(query.page)),
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList {
-        request: |query| ApiRequest::get(&*query.zone.id),
-        read: RecordListReader::Custom(read_records),
-    },
+    list_records: |query| ApiRequest::get(&*query.zone.id),
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::RrSets { replace: change, delete: change },
 };
 
@@ -99,7 +94,7 @@ fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<P
         let server = zone.text("/virtualNameServer")?;
         zones.extend(name.map(|name| ProviderZone { id: format!("/zone/{name}/{server}"), name }));
     }
-    Ok(ListPage::by_offset(zones, query.page, all.len(), PAGE))
+    Ok(NextPage::ByOffset(PAGE).page(zones, all.len(), query.page, response))
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {

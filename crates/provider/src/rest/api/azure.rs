@@ -53,10 +53,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         },
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList {
-        request: |query| rrset(query.account, Method::GET, query.zone, query.key),
-        read: RecordListReader::CustomIfFound(read_records),
-    },
+    list_records: |query| rrset(query.account, Method::GET, query.zone, query.key),
+    read_records: RecordListReader::CustomIfFound(read_records),
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| {

@@ -39,20 +39,13 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         // The documentation does not describe the response for an unknown zone, so the zone is searched in the
         // list.
         search: ZoneSearch::List,
-        request: |query| paged(ApiRequest::get("/v1/dns/zone"), query.page),
-        read: ZoneListReader::Json {
-            list: "/zones",
-            id: "/name",
-            name: "/name",
-            next: NextPage::InResponse(next),
-        },
+        request: |query| ApiRequest::get("/v1/dns/zone").paged(PAGES, query.page),
+        read: ZoneListReader::Names { list: "/zones", name: "/name", next: PAGES.next },
     }),
-    records: RecordList {
-        request: |query| {
-            paged(ApiRequest::get(records(query.zone)).query("rr", query.relative_name("@")), query.page)
-        },
-        read: RecordListReader::Json { list: "/records", item: RECORD, next: NextPage::InResponse(next) },
+    list_records: |query| {
+        ApiRequest::get(records(query.zone)).query("rr", query.relative_name("@")).paged(PAGES, query.page)
     },
+    read_records: RecordListReader::Json { list: "/records", item: RECORD, next: PAGES.next },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let rr = new.relative_name("@");
@@ -71,8 +64,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
 };
 
-/// The page size for zones and records.
-const PAGE: usize = 1000;
+const PAGES: Paging = Paging::by_cursor(("maxKeys", 1000), "marker", next);
 
 const RECORD: RecordPointers = RecordPointers {
     name: JsonNamePointer::Relative("/rr"),
@@ -91,10 +83,6 @@ fn records(zone: &ProviderZone) -> String {
 fn write(method: Method, path: String, body: Value) -> ApiRequest {
     let request = ApiRequest::new(method, path).query("clientToken", nonce());
     if body.is_null() { request } else { request.body(RequestBody::Json(body)) }
-}
-
-fn paged(request: ApiRequest, page: Option<&str>) -> ApiRequest {
-    request.query("maxKeys", PAGE).optional_query("marker", page)
 }
 
 fn next(response: &ApiResponse) -> Option<String> {

@@ -36,15 +36,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         },
         read: ZoneListReader::Custom(|query, response| {
             let zones = json_list::zones(response.items("/Items")?, "/Id", "/Domain")?;
-            let number: u64 = query.page.and_then(|page| page.parse().ok()).unwrap_or(1);
-            let more = response.json.flag("/HasMoreItems") == Some(true);
-            Ok(ListPage { items: zones, next: more.then(|| (number + 1).to_string()) })
+            Ok(ListPage::numbered(zones, query.page, response.json.flag("/HasMoreItems") == Some(true)))
         }),
     }),
-    records: RecordList {
-        request: |query| ApiRequest::get(format!("/dnszone/{}", query.zone.id)),
-        read: RecordListReader::Custom(read_records),
-    },
+    list_records: |query| ApiRequest::get(format!("/dnszone/{}", query.zone.id)),
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| ApiRequest::put(format!("/dnszone/{}/records", new.zone.id), body(new)),
         update: |new, item| {

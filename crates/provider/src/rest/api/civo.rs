@@ -32,10 +32,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |_| ApiRequest::get("/dns"),
         read: ZoneListReader::Json { list: "", id: "/id", name: "/name", next: NextPage::None },
     }),
-    records: RecordList {
-        request: |query| ApiRequest::get(format!("/dns/{}/records", query.zone.id)),
-        read: RecordListReader::Json { list: "", item: RECORD, next: NextPage::None },
-    },
+    list_records: |query| ApiRequest::get(format!("/dns/{}/records", query.zone.id)),
+    read_records: RecordListReader::Json { list: "", item: RECORD, next: NextPage::None },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| ApiRequest::post(format!("/dns/{}/records", new.zone.id), body(new)),
         update: |new, item| {

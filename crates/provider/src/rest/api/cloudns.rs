@@ -51,9 +51,10 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |query| {
             ask("list-zones", &[("page", query.page.unwrap_or("1")), ("rows-per-page", &PAGE.to_string())])
         },
-        read: ZoneListReader::Json { list: "", id: "/name", name: "/name", next: NextPage::ByNumber(PAGE) },
+        read: ZoneListReader::Names { list: "", name: "/name", next: NextPage::ByNumber(PAGE) },
     }),
-    records: RecordList { request: records_request, read: RecordListReader::Custom(read_records) },
+    list_records: records_request,
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,
         update: |new, item| Some(update_request(new, item)),

@@ -34,18 +34,13 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     zones: Some(ZoneList {
         search: ZoneSearch::List,
-        request: |query| paged(ApiRequest::get("/v1/domains"), query.page),
-        read: ZoneListReader::Json {
-            list: "/domains",
-            id: "/uuid",
-            name: "/name",
-            next: NextPage::ByOffset(PAGE),
-        },
+        request: |query| ApiRequest::get("/v1/domains").paged(PAGES, query.page),
+        read: ZoneListReader::Json { list: "/domains", id: "/uuid", name: "/name", next: PAGES.next },
     }),
-    records: RecordList {
-        request: |query| paged(ApiRequest::get(format!("/v1/domains/{}/records", query.zone.id)), query.page),
-        read: RecordListReader::Json { list: "/records", item: RECORD, next: NextPage::ByOffset(PAGE) },
+    list_records: |query| {
+        ApiRequest::get(format!("/v1/domains/{}/records", query.zone.id)).paged(PAGES, query.page)
     },
+    read_records: RecordListReader::Json { list: "/records", item: RECORD, next: PAGES.next },
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,
         update: |new, item| {
@@ -58,8 +53,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
 };
 
-/// The page size for zones and records.
-const PAGE: usize = 100;
+const PAGES: Paging = Paging::by_offset(("limit", 100), "offset");
 
 /// How long a session is used, in seconds. Tokens are valid for a day.
 const SESSION_LIFETIME: u64 = 12 * 3600;
@@ -73,10 +67,6 @@ const RECORD: RecordPointers = RecordPointers {
 
 fn region(account: &ProviderAccount) -> &str {
     account.find_value("region").unwrap_or("c3j1")
-}
-
-fn paged(request: ApiRequest, page: Option<&str>) -> ApiRequest {
-    request.query("limit", PAGE).query("offset", page.unwrap_or("0"))
 }
 
 fn record(new: &NewRecord<'_>) -> Value {

@@ -41,10 +41,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |_| ApiRequest::get("/DomainInfo/list_domains"),
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList {
-        request: |query| ApiRequest::get("/DNS/parse_zone").query("zone", &query.zone.id),
-        read: RecordListReader::WholeZone(read_zone_entries),
-    },
+    list_records: |query| ApiRequest::get("/DNS/parse_zone").query("zone", &query.zone.id),
+    read_records: RecordListReader::WholeZone(read_zone_entries),
     writes: ApiWrites::WholeZone(write_request),
 };
 

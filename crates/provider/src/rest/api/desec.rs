@@ -44,21 +44,14 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| ApiRequest::get("/domains/").query("cursor", query.page.unwrap_or_default()),
-        read: ZoneListReader::Json {
-            list: "",
-            id: "/name",
-            name: "/name",
-            next: NextPage::InResponse(|response| response.next_page_parameter("cursor")),
-        },
+        read: ZoneListReader::Names { list: "", name: "/name", next: NextPage::InLink("cursor") },
     }),
-    records: RecordList {
-        request: |query| {
-            ApiRequest::get(format!("/domains/{}/rrsets/", query.zone.id))
-                .query("subname", query.relative_name(""))
-                .query("type", query.key.rtype)
-        },
-        read: RecordListReader::Json { list: "", item: RRSET, next: NextPage::None },
+    list_records: |query| {
+        ApiRequest::get(format!("/domains/{}/rrsets/", query.zone.id))
+            .query("subname", query.relative_name(""))
+            .query("type", query.key.rtype)
     },
+    read_records: RecordListReader::Json { list: "", item: RRSET, next: NextPage::None },
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| ApiRequest::patch(path(set.zone, set.key), json!({ "records": [] })),

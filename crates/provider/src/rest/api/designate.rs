@@ -51,32 +51,20 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         search: ZoneSearch::ByRequest(|_, name| {
             ApiRequest::get("/v2/zones").query("name", format!("{name}."))
         }),
-        request: |query| paged(ApiRequest::get("/v2/zones"), query.page),
-        read: ZoneListReader::Json {
-            list: "/zones",
-            id: "/id",
-            name: "/name",
-            next: NextPage::InResponse(|response| next(response, "/zones")),
-        },
+        request: |query| ApiRequest::get("/v2/zones").paged(PAGES, query.page),
+        read: ZoneListReader::Json { list: "/zones", id: "/id", name: "/name", next: PAGES.next },
     }),
-    records: RecordList {
-        request: |query| {
-            let request = ApiRequest::get(format!("/v2/zones/{}/recordsets", query.zone.id))
-                .query("name", format!("{}.", query.key.name))
-                .query("type", query.key.rtype);
-            paged(request, query.page)
-        },
-        read: RecordListReader::Json {
-            list: "/recordsets",
-            item: RRSET,
-            next: NextPage::InResponse(|response| next(response, "/recordsets")),
-        },
+    list_records: |query| {
+        ApiRequest::get(format!("/v2/zones/{}/recordsets", query.zone.id))
+            .query("name", format!("{}.", query.key.name))
+            .query("type", query.key.rtype)
+            .paged(PAGES, query.page)
     },
+    read_records: RecordListReader::Json { list: "/recordsets", item: RRSET, next: PAGES.next },
     writes: ApiWrites::RrSets { replace: replace_request, delete: |set| ApiRequest::delete(at(set)) },
 };
 
-/// The page size for zones and RRsets.
-const PAGE: usize = 100;
+const PAGES: Paging = Paging::by_cursor(("limit", 100), "marker", next);
 
 /// How long a session is used, in seconds. Tokens are valid for at least an hour, and a rejected one is
 /// replaced.
@@ -91,13 +79,10 @@ const RRSET: RecordPointers = RecordPointers {
 };
 
 /// The next page starts after the last item of this one.
-fn next(response: &ApiResponse, description: &str) -> Option<String> {
+fn next(response: &ApiResponse) -> Option<String> {
     response.json.optional_text("/links/next")?;
-    response.items(description).ok()?.last()?.id("/id").ok()
-}
-
-fn paged(request: ApiRequest, page: Option<&str>) -> ApiRequest {
-    request.query("limit", PAGE).optional_query("marker", page)
+    let items = response.items("/recordsets").or_else(|_| response.items("/zones"));
+    items.ok()?.last()?.id("/id").ok()
 }
 
 fn at(set: &NewRrSet<'_>) -> String {

@@ -31,24 +31,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
-        request: |query| {
-            ApiRequest::get("/domains").query("per_page", 200).query("page", query.page.unwrap_or("1"))
-        },
-        read: ZoneListReader::Json {
-            list: "/domains",
-            id: "/name",
-            name: "/name",
-            next: NextPage::InResponse(next),
-        },
+        request: |query| ApiRequest::get("/domains").paged(PAGES, query.page),
+        read: ZoneListReader::Names { list: "/domains", name: "/name", next: PAGES.next },
     }),
-    records: RecordList {
-        request: records_request,
-        read: RecordListReader::Json {
-            list: "/domain_records",
-            item: RECORD,
-            next: NextPage::InResponse(next),
-        },
-    },
+    list_records: records_request,
+    read_records: RecordListReader::Json { list: "/domain_records", item: RECORD, next: PAGES.next },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let name = new.relative_name("@");
@@ -63,6 +50,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
 };
 
+const PAGES: Paging = Paging::by_number(("per_page", 200), "page").with_next(NextPage::InResponse(next));
+
 const RECORD: RecordPointers = RecordPointers { value: "/data", ..RecordPointers::DEFAULT };
 
 /// The number of the next page, from the links in the response.
@@ -74,6 +63,5 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
     ApiRequest::get(format!("/domains/{}/records", query.zone.id))
         .query("type", query.key.rtype)
         .query("name", &query.key.name)
-        .query("per_page", 200)
-        .query("page", query.page.unwrap_or("1"))
+        .paged(PAGES, query.page)
 }

@@ -39,12 +39,10 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |_| ApiRequest::get("/CMD_API_SHOW_DOMAINS"),
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList {
-        request: |query| {
-            ApiRequest::get("/CMD_API_DNS_CONTROL").query("json", "yes").query("domain", &query.zone.id)
-        },
-        read: RecordListReader::Custom(read_records),
+    list_records: |query| {
+        ApiRequest::get("/CMD_API_DNS_CONTROL").query("json", "yes").query("domain", &query.zone.id)
     },
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| control(new.zone, "add", &record(new)),
         update: |new, item| {

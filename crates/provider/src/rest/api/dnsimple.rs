@@ -38,20 +38,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
-        request: |query| {
-            ApiRequest::get("/zones").query("per_page", PAGE).query("page", query.page.unwrap_or("1"))
-        },
-        read: ZoneListReader::Json {
-            list: "/data",
-            id: "/name",
-            name: "/name",
-            next: NextPage::InResponse(next),
-        },
+        request: |query| ApiRequest::get("/zones").paged(PAGES, query.page),
+        read: ZoneListReader::Names { list: "/data", name: "/name", next: PAGES.next },
     }),
-    records: RecordList {
-        request: records_request,
-        read: RecordListReader::Json { list: "/data", item: RECORD, next: NextPage::InResponse(next) },
-    },
+    list_records: records_request,
+    read_records: RecordListReader::Json { list: "/data", item: RECORD, next: PAGES.next },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let name = new.relative_name("");
@@ -66,8 +57,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
 };
 
-/// The maximum page size.
-const PAGE: usize = 100;
+/// Pages with the maximum size.
+const PAGES: Paging = Paging::by_number(("per_page", 100), "page")
+    .with_next(NextPage::UpToLast("/pagination/current_page", "/pagination/total_pages"));
 
 const RECORD: RecordPointers = RecordPointers {
     details: |record, json| {
@@ -79,10 +71,6 @@ const RECORD: RecordPointers = RecordPointers {
     },
     ..RecordPointers::DEFAULT
 };
-
-fn next(response: &ApiResponse) -> Option<String> {
-    response.next_page_number("/pagination/current_page", "/pagination/total_pages")
-}
 
 fn login_request(account: &ProviderAccount, _signing: &SigningContext<'_>) -> Option<LoginRequest> {
     if account.find_value("account").is_some() {
@@ -105,6 +93,5 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
     ApiRequest::get(format!("/zones/{}/records", query.zone.id))
         .query("name", query.relative_name(""))
         .query("type", query.key.rtype)
-        .query("per_page", PAGE)
-        .query("page", query.page.unwrap_or("1"))
+        .paged(PAGES, query.page)
 }

@@ -32,18 +32,16 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         read: ZoneListReader::Custom(|query, response| {
             let all = results(response)?;
             let zones = json_list::zones(all, "/id", "/domain")?;
-            Ok(ListPage::by_number(zones, query.page, all.len(), PAGE))
+            Ok(NextPage::ByNumber(PAGE).page(zones, all.len(), query.page, response))
         }),
     }),
-    records: RecordList {
-        request: |query| {
-            let request = ApiRequest::get("/recordList")
-                .query("domainId", &query.zone.id)
-                .query("type", number(query.key.rtype));
-            paged(request, query.page)
-        },
-        read: RecordListReader::Custom(read_records),
+    list_records: |query| {
+        let request = ApiRequest::get("/recordList")
+            .query("domainId", &query.zone.id)
+            .query("type", number(query.key.rtype));
+        paged(request, query.page)
     },
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let mut record = record(new);
@@ -119,7 +117,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             items.push(item.disabled_if(record.flag("/disable") == Some(true)));
         }
     }
-    Ok(ListPage::by_number(items, query.page, all.len(), PAGE))
+    Ok(NextPage::ByNumber(PAGE).page(items, all.len(), query.page, response))
 }
 
 fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {

@@ -53,7 +53,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             next: NextPage::ByOffset(PAGE),
         },
     }),
-    records: RecordList { request: records_request, read: RecordListReader::Custom(read_records) },
+    list_records: records_request,
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,
         update: |new, item| Some(update_request(new, item)),
@@ -140,7 +141,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     }
     let all = response.items("/records")?;
     let items = RECORD.read_records(all, query)?;
-    Ok(ListPage::by_offset(items, query.page, all.len(), PAGE))
+    Ok(NextPage::ByOffset(PAGE).page(items, all.len(), query.page, response))
 }
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {

@@ -33,10 +33,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |_| ApiRequest::get("/dns"),
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList {
-        request: |query| ApiRequest::get(&*query.zone.id),
-        read: RecordListReader::Custom(read_records),
-    },
+    list_records: |query| ApiRequest::get(&*query.zone.id),
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| ApiRequest::post(format!("{}/records", new.zone.id), record(new)),
         update: |new, item| {

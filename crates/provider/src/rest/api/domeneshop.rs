@@ -33,14 +33,12 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |_| ApiRequest::get("/domains"),
         read: ZoneListReader::Json { list: "", id: "/id", name: "/domain", next: NextPage::None },
     }),
-    records: RecordList {
-        request: |query| {
-            ApiRequest::get(format!("/domains/{}/dns", query.zone.id))
-                .query("host", query.relative_name("@"))
-                .query("type", query.key.rtype)
-        },
-        read: RecordListReader::Json { list: "", item: RECORD, next: NextPage::None },
+    list_records: |query| {
+        ApiRequest::get(format!("/domains/{}/dns", query.zone.id))
+            .query("host", query.relative_name("@"))
+            .query("type", query.key.rtype)
     },
+    read_records: RecordListReader::Json { list: "", item: RECORD, next: NextPage::None },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| ApiRequest::post(format!("/domains/{}/dns", new.zone.id), body(new)),
         update: |new, item| {

@@ -34,10 +34,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |_| list(),
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList {
-        request: |_| list(),
-        read: RecordListReader::Json { list: "/data", item: RECORD, next: NextPage::None },
-    },
+    list_records: |_| list(),
+    read_records: RecordListReader::Json { list: "/data", item: RECORD, next: NextPage::None },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let request = change("dns-add_record", new.key, new.value);

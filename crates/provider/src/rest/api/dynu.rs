@@ -32,10 +32,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |_| ApiRequest::get("/dns"),
         read: ZoneListReader::Json { list: "/domains", id: "/id", name: "/name", next: NextPage::None },
     }),
-    records: RecordList {
-        request: |query| ApiRequest::get(format!("/dns/{}/record", query.zone.id)),
-        read: RecordListReader::Custom(read_records),
-    },
+    list_records: |query| ApiRequest::get(format!("/dns/{}/record", query.zone.id)),
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| ApiRequest::post(format!("/dns/{}/record", new.zone.id), record(new, &Value::Null)),
         update: |new, item| {

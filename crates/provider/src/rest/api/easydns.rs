@@ -34,13 +34,10 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         ..RestApi::DEFAULT
     },
     zones: None,
-    records: RecordList {
-        request: |query| {
-            ApiRequest::get(format!("/zones/records/all/{}", query.zone.id))
-                .optional_query("start", query.page)
-        },
-        read: RecordListReader::Custom(read_records),
+    list_records: |query| {
+        ApiRequest::get(format!("/zones/records/all/{}", query.zone.id)).optional_query("start", query.page)
     },
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             ApiRequest::put(format!("/zones/records/add/{}/{}", new.zone.id, new.rtype()), record(new))

@@ -54,10 +54,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         },
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList {
-        request: |query| ApiRequest::get(path(query.zone, query.key)),
-        read: RecordListReader::RrSet { values: "/rdata", ttl: "/ttl" },
-    },
+    list_records: |query| ApiRequest::get(path(query.zone, query.key)),
+    read_records: RecordListReader::RrSet { values: "/rdata", ttl: "/ttl" },
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| ApiRequest::delete(path(set.zone, set.key)),

@@ -33,7 +33,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         // Sites have IDs, and a filter by name would also match parts of names.
         search: ZoneSearch::List,
-        request: |query| action("DescribeZones", json!({ "Offset": offset(query.page), "Limit": SITES })),
+        request: |query| {
+            action("DescribeZones", json!({ "Offset": page_offset(query.page), "Limit": SITES }))
+        },
         read: ZoneListReader::Json {
             list: "/Response/Zones",
             id: "/ZoneId",
@@ -41,13 +43,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             next: NextPage::ByOffset(SITES),
         },
     }),
-    records: RecordList {
-        request: records_request,
-        read: RecordListReader::Json {
-            list: "/Response/DnsRecords",
-            item: RECORD,
-            next: NextPage::ByOffset(RECORDS),
-        },
+    list_records: records_request,
+    read_records: RecordListReader::Json {
+        list: "/Response/DnsRecords",
+        item: RECORD,
+        next: NextPage::ByOffset(RECORDS),
     },
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,
@@ -85,10 +85,6 @@ fn action(name: &str, body: Value) -> ApiRequest {
     request
 }
 
-fn offset(page: Option<&str>) -> u64 {
-    page.and_then(|page| page.parse().ok()).unwrap_or(0)
-}
-
 fn read_refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let zone = ["InvalidParameter.ZoneNotFound", "ResourceNotFound.ZoneNotFound"];
     refusal(response, &zone, &["ResourceNotFound"])
@@ -96,7 +92,7 @@ fn read_refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
     let body = json!({
-        "ZoneId": query.zone.id, "Offset": offset(query.page), "Limit": RECORDS,
+        "ZoneId": query.zone.id, "Offset": page_offset(query.page), "Limit": RECORDS,
         "Filters": [
             { "Name": "name", "Values": [query.key.name.as_str()] },
             { "Name": "type", "Values": [query.key.rtype.as_str()] },

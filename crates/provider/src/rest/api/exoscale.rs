@@ -39,10 +39,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             next: NextPage::None,
         },
     }),
-    records: RecordList {
-        request: |query| ApiRequest::get(records(query.zone)),
-        read: RecordListReader::Json { list: "/dns-domain-records", item: RECORD, next: NextPage::None },
-    },
+    list_records: |query| ApiRequest::get(records(query.zone)),
+    read_records: RecordListReader::Json { list: "/dns-domain-records", item: RECORD, next: NextPage::None },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let name = new.relative_name("");

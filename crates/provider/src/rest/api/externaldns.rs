@@ -57,10 +57,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         ..RestApi::DEFAULT
     },
     zones: None,
-    records: RecordList {
-        request: |query| ApiRequest::get(path(query.account, query.key)),
-        read: RecordListReader::CustomIfFound(read_records),
-    },
+    list_records: |query| ApiRequest::get(path(query.account, query.key)),
+    read_records: RecordListReader::CustomIfFound(read_records),
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| {

@@ -31,15 +31,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
-        request: |query| {
-            ApiRequest::get("/domains").query("per_page", PAGE).query("page", query.page.unwrap_or("1"))
-        },
-        read: ZoneListReader::Json { list: "", id: "/fqdn", name: "/fqdn", next: NextPage::ByNumber(PAGE) },
+        request: |query| ApiRequest::get("/domains").paged(PAGES, query.page),
+        read: ZoneListReader::Names { list: "", name: "/fqdn", next: PAGES.next },
     }),
-    records: RecordList {
-        request: |query| ApiRequest::get(path(query.zone, query.key)),
-        read: RecordListReader::RrSet { values: "/rrset_values", ttl: "/rrset_ttl" },
-    },
+    list_records: |query| ApiRequest::get(path(query.zone, query.key)),
+    read_records: RecordListReader::RrSet { values: "/rrset_values", ttl: "/rrset_ttl" },
     writes: ApiWrites::RrSets {
         replace: |set| {
             let body = json!({ "rrset_ttl": set.ttl, "rrset_values": set.values() });
@@ -49,8 +45,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
 };
 
-/// The page size for zones.
-const PAGE: usize = 100;
+/// The pages of zones.
+const PAGES: Paging = Paging::by_number(("per_page", 100), "page");
 
 fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
     format!(

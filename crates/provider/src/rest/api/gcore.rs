@@ -31,28 +31,19 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
-        request: |query| {
-            ApiRequest::get("/zones").query("limit", PAGE).query("offset", query.page.unwrap_or("0"))
-        },
-        read: ZoneListReader::Json {
-            list: "/zones",
-            id: "/name",
-            name: "/name",
-            next: NextPage::ByOffset(PAGE),
-        },
+        request: |query| ApiRequest::get("/zones").paged(PAGES, query.page),
+        read: ZoneListReader::Names { list: "/zones", name: "/name", next: PAGES.next },
     }),
-    records: RecordList {
-        request: |query| ApiRequest::get(path(query.zone, query.key)),
-        read: RecordListReader::CustomIfFound(read_records),
-    },
+    list_records: |query| ApiRequest::get(path(query.zone, query.key)),
+    read_records: RecordListReader::CustomIfFound(read_records),
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| ApiRequest::delete(path(set.zone, set.key)),
     },
 };
 
-/// The page size for zones.
-const PAGE: usize = 100;
+/// The pages of zones.
+const PAGES: Paging = Paging::by_offset(("limit", 100), "offset");
 
 fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
     format!("/zones/{}/{}/{}", zone.id, name_segment(key.name.as_str()), key.rtype)

@@ -41,11 +41,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |_| ApiRequest::get(ZONES),
         read: ZoneListReader::Json { list: "", id: "/id", name: "/name", next: NextPage::None },
     }),
-    records: RecordList {
-        // First reads the list of zones. The second page is the path of the records.
-        request: |query| ApiRequest::get(query.page.unwrap_or(ZONES)),
-        read: RecordListReader::Custom(read_records),
-    },
+    // First reads the list of zones. The second page is the path of the records.
+    list_records: |query| ApiRequest::get(query.page.unwrap_or(ZONES)),
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::RrSets {
         replace: |new| ApiRequest::put(new.id(), set(new)),
         delete: |set| ApiRequest::delete(set.id()),

@@ -30,17 +30,10 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |_| ApiRequest::get("/domain/list").query("format", "json"),
-        read: ZoneListReader::Json {
-            list: "/response/domains",
-            id: "/domainname",
-            name: "/domainname",
-            next: NextPage::None,
-        },
+        read: ZoneListReader::Names { list: "/response/domains", name: "/domainname", next: NextPage::None },
     }),
-    records: RecordList {
-        request: |query| ask("listrecords", json!({ "domainname": query.zone.id })),
-        read: RecordListReader::Custom(read_records),
-    },
+    list_records: |query| ask("listrecords", json!({ "domainname": query.zone.id })),
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let host = new.relative_name("@");

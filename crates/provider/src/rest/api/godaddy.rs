@@ -47,7 +47,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: zones_request,
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList { request: records_request, read: RecordListReader::Custom(read_records) },
+    list_records: records_request,
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let name = new.relative_name("@");
@@ -89,10 +90,8 @@ const CLASSIC: RestProvider = RestProvider {
         },
         read: ZoneListReader::Custom(classic_read_zones),
     }),
-    records: RecordList {
-        request: |query| ApiRequest::get(path(query.zone, query.key)),
-        read: RecordListReader::CustomIfFound(classic_read_records),
-    },
+    list_records: |query| ApiRequest::get(path(query.zone, query.key)),
+    read_records: RecordListReader::CustomIfFound(classic_read_records),
     writes: ApiWrites::RrSets {
         replace: |set| {
             let record = |value: &str| json!({ "data": value, "ttl": set.ttl });
@@ -178,7 +177,7 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let all = items(response)?;
     let records = RECORD.read_records(all, query)?;
-    Ok(ListPage::by_number(records, query.page, all.len(), RECORDS))
+    Ok(NextPage::ByNumber(RECORDS).page(records, all.len(), query.page, response))
 }
 
 struct Extras;

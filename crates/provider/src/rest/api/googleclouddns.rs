@@ -52,14 +52,12 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |query| ApiRequest::get(zones_path(query.account)).optional_query("pageToken", query.page),
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList {
-        request: |query| {
-            ApiRequest::get(format!("{}/{}/rrsets", zones_path(query.account), query.zone.id))
-                .query("name", format!("{}.", query.key.name))
-                .query("type", query.key.rtype)
-        },
-        read: RecordListReader::Custom(read_records),
+    list_records: |query| {
+        ApiRequest::get(format!("{}/{}/rrsets", zones_path(query.account), query.zone.id))
+            .query("name", format!("{}.", query.key.name))
+            .query("type", query.key.rtype)
     },
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::RrSets { replace: |set| change(from_ref(set)), delete: |set| change(from_ref(set)) },
 };
 

@@ -51,10 +51,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             Ok(ListPage::last(zones.collect()))
         }),
     }),
-    records: RecordList {
-        request: |query| command(query.account, "v-list-dns-records", &[&query.zone.id, "json"]),
-        read: RecordListReader::Custom(read_records),
-    },
+    list_records: |query| command(query.account, "v-list-dns-records", &[&query.zone.id, "json"]),
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,
         update: |new, item| Some(update_request(new, item)),

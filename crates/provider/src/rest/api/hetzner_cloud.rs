@@ -43,27 +43,23 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     zones: Some(ZoneList {
         search: ZoneSearch::ByRequest(|_, name| ApiRequest::get(format!("/zones/{name}"))),
-        request: |query| {
-            ApiRequest::get("/zones").query("per_page", PAGE).query("page", query.page.unwrap_or("1"))
-        },
+        request: |query| ApiRequest::get("/zones").paged(PAGES, query.page),
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList {
-        request: |query| {
-            ApiRequest::get(format!("/zones/{}/rrsets", query.zone.id))
-                .query("type", query.key.rtype)
-                .query("name", query.relative_name("@"))
-        },
-        read: RecordListReader::Json { list: "/rrsets", item: RRSET, next: NextPage::None },
+    list_records: |query| {
+        ApiRequest::get(format!("/zones/{}/rrsets", query.zone.id))
+            .query("type", query.key.rtype)
+            .query("name", query.relative_name("@"))
     },
+    read_records: RecordListReader::Json { list: "/rrsets", item: RRSET, next: NextPage::None },
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| ApiRequest::delete(path(set.zone, set.key, "")),
     },
 };
 
-/// The maximum page size for zones.
-const PAGE: usize = 50;
+/// The pages of zones, with the maximum size.
+const PAGES: Paging = Paging::by_number(("per_page", 50), "page");
 
 const PROTECTION_HINT: &str = "the record is protected against changes; remove its protection at Hetzner";
 

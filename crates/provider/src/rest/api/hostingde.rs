@@ -35,34 +35,28 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     zones: Some(ZoneList {
         search: ZoneSearch::ByRequest(|_, name| {
-            configs(&json!({ "field": "ZoneName", "value": name.as_str() }), "1")
+            configs(&json!({ "field": "ZoneName", "value": name.as_str() }), None)
         }),
-        request: |query| configs(&Value::Null, query.page.unwrap_or("1")),
-        read: ZoneListReader::Json {
-            list: "/response/data",
-            id: "/id",
-            name: "/name",
-            next: NextPage::InResponse(next),
-        },
+        request: |query| configs(&Value::Null, query.page),
+        read: ZoneListReader::Json { list: "/response/data", id: "/id", name: "/name", next: NEXT_PAGE },
     }),
-    records: RecordList { request: records_request, read: RecordListReader::WholeZone(read_zone_entries) },
+    list_records: records_request,
+    read_records: RecordListReader::WholeZone(read_zone_entries),
     writes: ApiWrites::WholeZone(write_request),
 };
 
 /// The page size.
 const PAGE: usize = 100;
+const NEXT_PAGE: NextPage = NextPage::UpToLast("/response/page", "/response/totalPages");
 
 const RECORD: RecordPointers =
     RecordPointers { name: JsonNamePointer::Absolute("/name"), ..RecordPointers::DEFAULT };
 
-fn configs(filter: &Value, page: &str) -> ApiRequest {
-    let page: u64 = page.parse().unwrap_or(1);
-    ApiRequest::post("/zoneConfigsFind", json!({ "filter": filter, "limit": PAGE, "page": page }))
-}
-
-/// The number of the next page, if there is one.
-fn next(response: &ApiResponse) -> Option<String> {
-    response.next_page_number("/response/page", "/response/totalPages")
+fn configs(filter: &Value, page: Option<&str>) -> ApiRequest {
+    ApiRequest::post(
+        "/zoneConfigsFind",
+        json!({ "filter": filter, "limit": PAGE, "page": page_number(page) }),
+    )
 }
 
 fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
@@ -89,17 +83,19 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
 
 /// First reads the settings of the zone, then the pages of its records.
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
-    let Some(page) = query.page else {
-        return configs(&json!({ "field": "ZoneName", "value": query.zone.name.as_str() }), "1");
-    };
-    let number: u64 = page.parse().unwrap_or(1);
+    if query.page.is_none() {
+        return configs(&json!({ "field": "ZoneName", "value": query.zone.name.as_str() }), None);
+    }
     let expected = json!([
         { "field": "ZoneConfigId", "value": query.zone.id },
         { "field": "RecordType", "value": query.key.rtype.as_str() },
         { "field": "RecordName", "value": query.key.name.as_str() },
     ]);
     let filter = json!({ "subFilterConnective": "AND", "subFilter": expected });
-    ApiRequest::post("/recordsFind", json!({ "filter": filter, "limit": PAGE, "page": number }))
+    ApiRequest::post(
+        "/recordsFind",
+        json!({ "filter": filter, "limit": PAGE, "page": page_number(query.page) }),
+    )
 }
 
 fn read_zone_entries(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ZoneEntry> {
@@ -111,7 +107,7 @@ fn read_zone_entries(query: &RecordQuery<'_>, response: &ApiResponse) -> PageRes
         return Ok(ListPage { items: vec![ZoneEntry::Other(config.clone())], next: Some("1".to_owned()) });
     }
     let items = RECORD.read_records(data, query)?.into_iter().map(ZoneEntry::Record).collect();
-    Ok(ListPage { items, next: next(response) })
+    Ok(NEXT_PAGE.page(items, data.len(), query.page, response))
 }
 
 fn write_request(set: &NewRrSet<'_>, rest: &[Value]) -> ApiRequest {

@@ -49,10 +49,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             Ok(ListPage::last(json_list::zones(named, "/domain", "/domain")?))
         }),
     }),
-    records: RecordList {
-        request: |query| ApiRequest::get(path(query.zone)),
-        read: RecordListReader::Json { list: "", item: RRSET, next: NextPage::None },
-    },
+    list_records: |query| ApiRequest::get(path(query.zone)),
+    read_records: RecordListReader::Json { list: "", item: RRSET, next: NextPage::None },
     writes: ApiWrites::RrSets {
         replace: |set| {
             let records: Vec<Value> =

@@ -51,28 +51,18 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             let request = ApiRequest::get("/v2/zones").query("type", "public").query("name", name);
             request.query("search_mode", "equal")
         }),
-        request: |query| {
-            ApiRequest::get("/v2/zones")
-                .query("type", "public")
-                .query("limit", PAGE)
-                .query("offset", query.page.unwrap_or("0"))
-        },
-        read: ZoneListReader::Json {
-            list: "/zones",
-            id: "/id",
-            name: "/name",
-            next: NextPage::ByOffset(PAGE),
-        },
+        request: |query| ApiRequest::get("/v2/zones").query("type", "public").paged(PAGES, query.page),
+        read: ZoneListReader::Json { list: "/zones", id: "/id", name: "/name", next: PAGES.next },
     }),
-    records: RecordList { request: records_request, read: RecordListReader::Custom(read_records) },
+    list_records: records_request,
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| ApiRequest::delete(format!("{}/{}", sets(set.zone), set.id())),
     },
 };
 
-/// The page size for zones and RRsets.
-const PAGE: usize = 500;
+const PAGES: Paging = Paging::by_offset(("limit", 500), "offset");
 
 fn sets(zone: &ProviderZone) -> String {
     format!("/v2.1/zones/{}/recordsets", zone.id)
@@ -83,8 +73,7 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
         .query("name", format!("{}.", query.key.name))
         .query("type", query.key.rtype)
         .query("search_mode", "equal")
-        .query("limit", PAGE)
-        .query("offset", query.page.unwrap_or("0"))
+        .paged(PAGES, query.page)
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
@@ -108,7 +97,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             items.push(item.on_line(set.optional_text("/line"), "default_view").disabled_if(is_disabled));
         }
     }
-    Ok(ListPage::by_offset(items, query.page, all.len(), PAGE))
+    Ok(PAGES.next.page(items, all.len(), query.page, response))
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {

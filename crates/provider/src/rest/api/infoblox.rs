@@ -50,15 +50,13 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: zones_request,
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList {
-        request: |query| {
-            ApiRequest::get(path(query.key))
-                .query("name", &query.key.name)
-                .query("view", view(query.account))
-                .query("_return_fields", format!("{},ttl,use_ttl,disable", value_member(query.key)))
-        },
-        read: RecordListReader::Custom(read_records),
+    list_records: |query| {
+        ApiRequest::get(path(query.key))
+            .query("name", &query.key.name)
+            .query("view", view(query.account))
+            .query("_return_fields", format!("{},ttl,use_ttl,disable", value_member(query.key)))
     },
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let mut record = data(new);

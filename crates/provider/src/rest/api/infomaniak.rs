@@ -26,15 +26,10 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     base: "https://api.infomaniak.com/2",
     api: RestApi { auth: ApiAuth::Bearer("token"), refusal, ..RestApi::DEFAULT },
     zones: None,
-    records: RecordList {
-        request: |query| {
-            let page = query.page.unwrap_or("1");
-            ApiRequest::get(format!("/zones/{}/records", query.zone.id))
-                .query("per_page", PAGE)
-                .query("page", page)
-        },
-        read: RecordListReader::Custom(read_records),
+    list_records: |query| {
+        ApiRequest::get(format!("/zones/{}/records", query.zone.id)).paged(PAGES, query.page)
     },
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,
         update: |new, item| {
@@ -45,8 +40,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
 };
 
-/// The page size for records.
-const PAGE: usize = 100;
+/// The pages of records.
+const PAGES: Paging = Paging::by_number(("per_page", 100), "page");
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let code = response.json.optional_text("/error/code");
@@ -73,7 +68,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             items.push(ApiRecord { id, value, ttl: record.ttl("/ttl"), ..ApiRecord::default() });
         }
     }
-    Ok(ListPage::by_number(items, query.page, all.len(), PAGE))
+    Ok(PAGES.next.page(items, all.len(), query.page, response))
 }
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {

@@ -38,12 +38,10 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |_| call("List", &[]),
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList {
-        request: |query| {
-            call("DnsRecord/List", &[("Domain", &query.zone.id), ("FilterType", query.key.rtype.as_str())])
-        },
-        read: RecordListReader::Custom(read_records),
+    list_records: |query| {
+        call("DnsRecord/List", &[("Domain", &query.zone.id), ("FilterType", query.key.rtype.as_str())])
     },
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let (name, value, ttl) = (new.key.name.as_str(), new.value, new.ttl_text());

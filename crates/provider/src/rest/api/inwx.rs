@@ -47,25 +47,21 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| {
-            let page = query.page.and_then(|page| page.parse::<u64>().ok()).unwrap_or(1);
-            method("nameserver.list", &json!({ "page": page, "pagelimit": PAGE }))
+            method("nameserver.list", &json!({ "page": page_number(query.page), "pagelimit": PAGE }))
         },
-        read: ZoneListReader::Json {
+        read: ZoneListReader::Names {
             list: "/resData/domains",
-            id: "/domain",
             name: "/domain",
             next: NextPage::ByNumber(PAGE),
         },
     }),
-    records: RecordList {
-        request: |query| {
-            let params = json!({
-                "domain": query.zone.id, "name": query.key.name.as_str(), "type": query.key.rtype.as_str(),
-            });
-            method("nameserver.info", &params)
-        },
-        read: RecordListReader::Custom(read_records),
+    list_records: |query| {
+        let params = json!({
+            "domain": query.zone.id, "name": query.key.name.as_str(), "type": query.key.rtype.as_str(),
+        });
+        method("nameserver.info", &params)
     },
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,
         update: |new, item| {

@@ -29,14 +29,12 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |_| ApiRequest::get("/zones"),
         read: ZoneListReader::Json { list: "", id: "/id", name: "/name", next: NextPage::None },
     }),
-    records: RecordList {
-        request: |query| {
-            ApiRequest::get(format!("/zones/{}", query.zone.id))
-                .query("recordName", &query.key.name)
-                .query("recordType", query.key.rtype)
-        },
-        read: RecordListReader::Custom(read_records),
+    list_records: |query| {
+        ApiRequest::get(format!("/zones/{}", query.zone.id))
+            .query("recordName", &query.key.name)
+            .query("recordType", query.key.rtype)
     },
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,
         update: |new, item| {

@@ -33,15 +33,16 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     zones: Some(ZoneList {
         search: ZoneSearch::ByRequest(|_, name| ApiRequest::get("/zones").query("filter.zoneName", name)),
-        request: |query| paged(ApiRequest::get("/zones"), query.page),
+        request: |query| ApiRequest::get("/zones").paged(PAGES, query.page),
         read: ZoneListReader::Json {
             list: "/items",
             id: "/id",
             name: "/properties/zoneName",
-            next: NextPage::ByOffset(PAGE),
+            next: PAGES.next,
         },
     }),
-    records: RecordList { request: records_request, read: RecordListReader::Custom(read_records) },
+    list_records: records_request,
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             ApiRequest::post(format!("/zones/{}/records", new.zone.id), json!({ "properties": record(new) }))
@@ -54,8 +55,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
 };
 
-/// The page size for zones and records.
-const PAGE: usize = 100;
+const PAGES: Paging = Paging::by_offset(("limit", 100), "offset");
 
 const RECORD: RecordPointers = RecordPointers {
     rtype: "/properties/type",
@@ -65,10 +65,6 @@ const RECORD: RecordPointers = RecordPointers {
     details: |record, json| record.disabled_if(json.flag("/properties/enabled") == Some(false)),
     ..RecordPointers::DEFAULT
 };
-
-fn paged(request: ApiRequest, page: Option<&str>) -> ApiRequest {
-    request.query("limit", PAGE).query("offset", page.unwrap_or("0"))
-}
 
 fn record(new: &NewRecord<'_>) -> Value {
     json!({
@@ -81,11 +77,11 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
     // The list at `/zones/{id}/records` has no pages. The filter by name also matches parts of names, and
     // cannot be empty.
     let request = ApiRequest::get("/records").query("filter.zoneId", &query.zone.id);
-    paged(request.query("filter.type", query.key.rtype), query.page)
+    request.query("filter.type", query.key.rtype).paged(PAGES, query.page)
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let all = response.items("/items")?;
     let existing = all.iter().filter(|record| record.optional_text("/metadata/state") != Some("DESTROYING"));
-    Ok(ListPage::by_offset(RECORD.read_records(existing, query)?, query.page, all.len(), PAGE))
+    Ok(PAGES.next.page(RECORD.read_records(existing, query)?, all.len(), query.page, response))
 }

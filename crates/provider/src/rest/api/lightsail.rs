@@ -43,18 +43,19 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |query| {
             call("GetDomains", &query.page.map_or(json!({}), |page| json!({ "pageToken": page })))
         },
-        read: ZoneListReader::Json {
+        read: ZoneListReader::Names {
             list: "/domains",
-            id: "/name",
             name: "/name",
             next: NextPage::InResponse(|response| {
                 response.json.optional_text("/nextPageToken").map(str::to_owned)
             }),
         },
     }),
-    records: RecordList {
-        request: |query| call("GetDomain", &json!({ "domainName": query.zone.id })),
-        read: RecordListReader::Json { list: "/domain/domainEntries", item: RECORD, next: NextPage::None },
+    list_records: |query| call("GetDomain", &json!({ "domainName": query.zone.id })),
+    read_records: RecordListReader::Json {
+        list: "/domain/domainEntries",
+        item: RECORD,
+        next: NextPage::None,
     },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {

@@ -31,24 +31,13 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             request.header("x-filter", json!({ "domain": name.as_str() }).to_string());
             request
         }),
-        request: |query| {
-            ApiRequest::get("/domains").query("page_size", PAGE).query("page", query.page.unwrap_or("1"))
-        },
-        read: ZoneListReader::Json {
-            list: "/data",
-            id: "/id",
-            name: "/domain",
-            next: NextPage::InResponse(next),
-        },
+        request: |query| ApiRequest::get("/domains").paged(PAGES, query.page),
+        read: ZoneListReader::Json { list: "/data", id: "/id", name: "/domain", next: PAGES.next },
     }),
-    records: RecordList {
-        request: |query| {
-            ApiRequest::get(format!("/domains/{}/records", query.zone.id))
-                .query("page_size", PAGE)
-                .query("page", query.page.unwrap_or("1"))
-        },
-        read: RecordListReader::Json { list: "/data", item: RECORD, next: NextPage::InResponse(next) },
+    list_records: |query| {
+        ApiRequest::get(format!("/domains/{}/records", query.zone.id)).paged(PAGES, query.page)
     },
+    read_records: RecordListReader::Json { list: "/data", item: RECORD, next: PAGES.next },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let mut body = body(new);
@@ -62,8 +51,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
 };
 
-/// The maximum page size.
-const PAGE: usize = 500;
+/// Pages with the maximum size.
+const PAGES: Paging =
+    Paging::by_number(("page_size", 500), "page").with_next(NextPage::UpToLast("/page", "/pages"));
 
 /// The allowed TTLs in seconds.
 const TTLS: [u32; 14] = [
@@ -77,10 +67,6 @@ const RECORD: RecordPointers = RecordPointers {
     details: |record, _| record.without_zero_ttl(),
     ..RecordPointers::DEFAULT
 };
-
-fn next(response: &ApiResponse) -> Option<String> {
-    response.next_page_number("/page", "/pages")
-}
 
 fn body(new: &NewRecord<'_>) -> Value {
     // Linode's SDK omits a TTL of 0, because the API may not accept it.

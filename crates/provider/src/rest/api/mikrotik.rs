@@ -40,10 +40,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         ..RestApi::DEFAULT
     },
     zones: None,
-    records: RecordList {
-        request: |query| ApiRequest::get(ENTRIES).query("name", &query.key.name),
-        read: RecordListReader::Custom(read_records),
-    },
+    list_records: |query| ApiRequest::get(ENTRIES).query("name", &query.key.name),
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let mut entry = entry(new);

@@ -34,16 +34,14 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |_| ApiRequest::get("/zones"),
-        read: ZoneListReader::Json { list: "/zones", id: "", name: "", next: NextPage::None },
+        read: ZoneListReader::Names { list: "/zones", name: "", next: NextPage::None },
     }),
-    records: RecordList {
-        request: |query| {
-            ApiRequest::get(format!("/zones/{}/records", query.zone.id))
-                .query("type", query.key.rtype)
-                .query("host", query.relative_name("@"))
-        },
-        read: RecordListReader::CustomIfFound(read_records),
+    list_records: |query| {
+        ApiRequest::get(format!("/zones/{}/records", query.zone.id))
+            .query("type", query.key.rtype)
+            .query("host", query.relative_name("@"))
     },
+    read_records: RecordListReader::CustomIfFound(read_records),
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| ApiRequest::delete(path(set.zone, set.key)),

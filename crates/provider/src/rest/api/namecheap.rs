@@ -45,18 +45,16 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     api: RestApi { auth: ApiAuth::Custom(authorize), refusal, extras: &Extras, ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
-        request: |query| command("getList").query("PageSize", PAGE).query("Page", query.page.unwrap_or("1")),
+        request: |query| command("getList").paged(PAGES, query.page),
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList {
-        request: |query| of_zone("dns.getHosts", query.zone),
-        read: RecordListReader::WholeZone(read_zone_entries),
-    },
+    list_records: |query| of_zone("dns.getHosts", query.zone),
+    read_records: RecordListReader::WholeZone(read_zone_entries),
     writes: ApiWrites::WholeZone(write_request),
 };
 
-/// The maximum page size for zones.
-const PAGE: usize = 100;
+/// The pages of zones, with the maximum size.
+const PAGES: Paging = Paging::by_number(("PageSize", 100), "Page");
 
 /// The attributes of a host in responses, and the parameters that set them.
 const HOST_ATTRIBUTES: [(&str, &str); 5] = [
@@ -142,7 +140,7 @@ fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<P
         zones.extend(parse_name(&id).map(|name| ProviderZone { name, id }));
         shown += 1;
     }
-    Ok(ListPage::by_number(zones, query.page, shown, PAGE))
+    Ok(PAGES.next.page(zones, shown, query.page, response))
 }
 
 fn read_zone_entries(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ZoneEntry> {

@@ -25,23 +25,17 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     api: RestApi { auth: ApiAuth::Basic("username", "token"), ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
-        request: |query| {
-            ApiRequest::get("/domains").query("perPage", PAGE).query("page", query.page.unwrap_or("1"))
-        },
+        request: |query| ApiRequest::get("/domains").paged(PAGES, query.page),
         read: ZoneListReader::Custom(|_, response| {
             let (all, next) = listed(response, "/domains")?;
             let zones = json_list::zones(all, "/domainName", "/domainName")?;
             Ok(ListPage { items: zones, next })
         }),
     }),
-    records: RecordList {
-        request: |query| {
-            ApiRequest::get(format!("/domains/{}/records", query.zone.id))
-                .query("perPage", PAGE)
-                .query("page", query.page.unwrap_or("1"))
-        },
-        read: RecordListReader::Custom(read_records),
+    list_records: |query| {
+        ApiRequest::get(format!("/domains/{}/records", query.zone.id)).paged(PAGES, query.page)
     },
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| ApiRequest::post(format!("/domains/{}/records", new.zone.id), record(new)),
         update: |new, item| {
@@ -51,8 +45,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
 };
 
-/// The maximum page size.
-const PAGE: usize = 1000;
+/// Pages with the maximum size.
+const PAGES: Paging = Paging::by_number(("perPage", 1000), "page");
 
 const RECORD: RecordPointers =
     RecordPointers { name: JsonNamePointer::Absolute("/fqdn"), value: "/answer", ..RecordPointers::DEFAULT };

@@ -31,15 +31,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
-        request: |query| {
-            operation("listDomains").query("pageSize", PAGE).query("page", query.page.unwrap_or("1"))
-        },
+        request: |query| operation("listDomains").paged(PAGES, query.page),
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList {
-        request: |query| of_zone("dnsListRecords", query.zone),
-        read: RecordListReader::Custom(read_records),
-    },
+    list_records: |query| of_zone("dnsListRecords", query.zone),
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,
         update: |new, item| {
@@ -55,8 +51,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
 };
 
-/// The page size for zones.
-const PAGE: u64 = 100;
+/// The pages of zones.
+const PAGES: Paging = Paging::by_number(("pageSize", 100), "page");
 
 fn operation(name: &str) -> ApiRequest {
     ApiRequest::get(format!("/{name}")).query("version", 1).query("type", "xml")

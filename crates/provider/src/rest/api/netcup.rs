@@ -48,10 +48,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         ..RestApi::DEFAULT
     },
     zones: None,
-    records: RecordList {
-        request: |query| action("infoDnsRecords", &json!({ "domainname": query.zone.id })),
-        read: RecordListReader::Custom(read_records),
-    },
+    list_records: |query| action("infoDnsRecords", &json!({ "domainname": query.zone.id })),
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,
         update: |new, item| {

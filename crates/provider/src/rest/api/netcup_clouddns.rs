@@ -34,15 +34,13 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             Ok(ListPage { items: json_list::zones(domains, "/id", "/fqdn")?, next: next(response) })
         }),
     }),
-    records: RecordList {
-        request: |query| {
-            let Position { page, revision, serial } = Position::parse(query.page);
-            let revisions = format!("/domain/{}/dns/revision", query.zone.id);
-            let path = if serial.is_some() { revisions } else { format!("{revisions}/{revision}/record") };
-            paged(path, page)
-        },
-        read: RecordListReader::Custom(read_records),
+    list_records: |query| {
+        let Position { page, revision, serial } = Position::parse(query.page);
+        let revisions = format!("/domain/{}/dns/revision", query.zone.id);
+        let path = if serial.is_some() { revisions } else { format!("{revisions}/{revision}/record") };
+        paged(path, page)
     },
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::RrSets { replace: changeset, delete: changeset },
 };
 

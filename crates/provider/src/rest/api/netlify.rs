@@ -27,24 +27,14 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     api: RestApi { auth: ApiAuth::Bearer("token"), ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::List,
-        request: |query| paged(ApiRequest::get("/dns_zones"), query.page),
-        read: ZoneListReader::Json {
-            list: "",
-            id: "/id",
-            name: "/name",
-            next: NextPage::InResponse(|response| response.next_page_parameter("page")),
-        },
+        request: |query| ApiRequest::get("/dns_zones").optional_query("page", query.page),
+        read: ZoneListReader::Json { list: "", id: "/id", name: "/name", next: NextPage::InLink("page") },
     }),
-    records: RecordList {
-        request: |query| {
-            paged(ApiRequest::get(format!("/dns_zones/{}/dns_records", query.zone.id)), query.page)
-        },
-        read: RecordListReader::Json {
-            list: "",
-            item: RECORD,
-            next: NextPage::InResponse(|response| response.next_page_parameter("page")),
-        },
+    list_records: |query| {
+        ApiRequest::get(format!("/dns_zones/{}/dns_records", query.zone.id))
+            .optional_query("page", query.page)
     },
+    read_records: RecordListReader::Json { list: "", item: RECORD, next: NextPage::InLink("page") },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let name = new.key.name.as_str();
@@ -64,7 +54,3 @@ const RECORD: RecordPointers = RecordPointers {
     details: |record, json| record.foreign_if(json.flag("/managed") == Some(true)),
     ..RecordPointers::DEFAULT
 };
-
-fn paged(request: ApiRequest, page: Option<&str>) -> ApiRequest {
-    request.optional_query("page", page)
-}

@@ -33,14 +33,12 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     base: "https://api.nearlyfreespeech.net",
     api: RestApi { auth: ApiAuth::Custom(authorize), ..RestApi::DEFAULT },
     zones: None,
-    records: RecordList {
-        request: |query| {
-            // An empty name matches all names.
-            let name = query.relative_name("");
-            call(query.zone, "listRRs", &[("name", name), ("type", query.key.rtype.as_str())])
-        },
-        read: RecordListReader::Json { list: "", item: RECORD, next: NextPage::None },
+    list_records: |query| {
+        // An empty name matches all names.
+        let name = query.relative_name("");
+        call(query.zone, "listRRs", &[("name", name), ("type", query.key.rtype.as_str())])
     },
+    read_records: RecordListReader::Json { list: "", item: RECORD, next: NextPage::None },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let name = new.relative_name("");

@@ -33,20 +33,13 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         // list.
         search: ZoneSearch::List,
         request: |_| method("list-domains", &json!({})),
-        read: ZoneListReader::Json {
-            list: "/result/domains",
-            id: "/name",
-            name: "/name",
-            next: NextPage::None,
-        },
+        read: ZoneListReader::Names { list: "/result/domains", name: "/name", next: NextPage::None },
     }),
-    records: RecordList {
-        request: |query| method("list-records", &json!({ "domain": query.zone.id })),
-        read: RecordListReader::Json {
-            list: "/result/records",
-            item: RecordPointers::DEFAULT,
-            next: NextPage::None,
-        },
+    list_records: |query| method("list-records", &json!({ "domain": query.zone.id })),
+    read_records: RecordListReader::Json {
+        list: "/result/records",
+        item: RecordPointers::DEFAULT,
+        next: NextPage::None,
     },
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,

@@ -25,17 +25,10 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| ApiRequest::get("/zones").optional_query("after", query.page),
-        read: ZoneListReader::Json {
-            list: "",
-            id: "/zone",
-            name: "/zone",
-            next: NextPage::InResponse(|response| response.next_page_parameter("after")),
-        },
+        read: ZoneListReader::Names { list: "", name: "/zone", next: NextPage::InLink("after") },
     }),
-    records: RecordList {
-        request: |query| ApiRequest::get(path(query.zone, query.key)),
-        read: RecordListReader::Custom(read_records),
-    },
+    list_records: |query| ApiRequest::get(path(query.zone, query.key)),
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| ApiRequest::delete(path(set.zone, set.key)),

@@ -55,7 +55,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
                 .account
                 .find_value("compartment_ocid")
                 .unwrap_or_else(|| query.account.value("tenancy_ocid"));
-            paged(ApiRequest::get("/20180115/zones").query("compartmentId", compartment), query.page)
+            ApiRequest::get("/20180115/zones").query("compartmentId", compartment).paged(PAGES, query.page)
         },
         // The response is either a list or a single zone.
         read: ZoneListReader::Custom(|_, response| {
@@ -65,15 +65,12 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             Ok(ListPage { items, next: next(response) })
         }),
     }),
-    records: RecordList {
-        request: |query| {
-            paged(
-                ApiRequest::get(domain(query.zone, &query.key.name)).query("rtype", query.key.rtype),
-                query.page,
-            )
-        },
-        read: RecordListReader::Json { list: "/items", item: RECORD, next: NextPage::InResponse(next) },
+    list_records: |query| {
+        ApiRequest::get(domain(query.zone, &query.key.name))
+            .query("rtype", query.key.rtype)
+            .paged(PAGES, query.page)
     },
+    read_records: RecordListReader::Json { list: "/items", item: RECORD, next: PAGES.next },
     writes: ApiWrites::RrSets {
         replace: |set| {
             let (name, rtype) = (set.key.name.as_str(), set.rtype());
@@ -86,8 +83,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
 };
 
-/// The page size for zones and records.
-const PAGE: usize = 100;
+const PAGES: Paging = Paging::by_cursor(("limit", 100), "page", next);
 
 const RECORD: RecordPointers = RecordPointers {
     id: None,
@@ -99,10 +95,6 @@ const RECORD: RecordPointers = RecordPointers {
 
 fn domain(zone: &ProviderZone, name: &DomainName) -> String {
     format!("/20180115/zones/{}/records/{}", zone.id, percent_encode(name.as_str()))
-}
-
-fn paged(request: ApiRequest, page: Option<&str>) -> ApiRequest {
-    request.query("limit", PAGE).optional_query("page", page)
 }
 
 fn next(response: &ApiResponse) -> Option<String> {

@@ -40,12 +40,10 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         ..RestApi::DEFAULT
     },
     zones: None,
-    records: RecordList {
-        request: |_| {
-            ApiRequest::get("/settings/searchHostOverride").query("current", 1).query("rowCount", -1)
-        },
-        read: RecordListReader::Custom(read_records),
+    list_records: |_| {
+        ApiRequest::get("/settings/searchHostOverride").query("current", 1).query("rowCount", -1)
     },
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,
         update: |new, item| {

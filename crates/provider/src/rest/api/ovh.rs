@@ -56,9 +56,10 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |_| ApiRequest::get("/domain/zone"),
-        read: ZoneListReader::Json { list: "", id: "", name: "", next: NextPage::None },
+        read: ZoneListReader::Names { list: "", name: "", next: NextPage::None },
     }),
-    records: RecordList { request: records_request, read: RecordListReader::Custom(read_records) },
+    list_records: records_request,
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let sub = new.relative_name("");

@@ -49,10 +49,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         ..RestApi::DEFAULT
     },
     zones: None,
-    records: RecordList {
-        request: |query| ApiRequest::get(if query.key.rtype == RecordType::Cname { ALIASES } else { HOSTS }),
-        read: RecordListReader::Custom(read_records),
-    },
+    list_records: |query| ApiRequest::get(if query.key.rtype == RecordType::Cname { ALIASES } else { HOSTS }),
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| ApiRequest::new(Method::PUT, entry(&format!("{} {}", new.value, new.key.name))),
         update: |_, _| None,

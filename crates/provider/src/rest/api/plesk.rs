@@ -31,12 +31,10 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByRequest(|_, name| ApiRequest::get("/domains").query("name", name)),
         request: |_| ApiRequest::get("/domains"),
-        read: ZoneListReader::Json { list: "", id: "/name", name: "/name", next: NextPage::None },
+        read: ZoneListReader::Names { list: "", name: "/name", next: NextPage::None },
     }),
-    records: RecordList {
-        request: |query| ApiRequest::get("/dns/records").query("domain", &query.zone.id),
-        read: RecordListReader::Json { list: "", item: RECORD, next: NextPage::None },
-    },
+    list_records: |query| ApiRequest::get("/dns/records").query("domain", &query.zone.id),
+    read_records: RecordListReader::Json { list: "", item: RECORD, next: NextPage::None },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| ApiRequest::post("/dns/records", record(new)).query("domain", &new.zone.id),
         update: |new, item| {

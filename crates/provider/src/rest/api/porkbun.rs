@@ -42,17 +42,10 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| ApiRequest::post("/domain/listAll", json!({ "start": query.page.unwrap_or("0") })),
-        read: ZoneListReader::Json {
-            list: "/domains",
-            id: "/domain",
-            name: "/domain",
-            next: NextPage::ByOffset(PAGE),
-        },
+        read: ZoneListReader::Names { list: "/domains", name: "/domain", next: NextPage::ByOffset(PAGE) },
     }),
-    records: RecordList {
-        request: |query| ApiRequest::post(format!("/dns/retrieve/{}", query.zone.id), json!({})),
-        read: RecordListReader::Custom(read_records),
-    },
+    list_records: |query| ApiRequest::post(format!("/dns/retrieve/{}", query.zone.id), json!({})),
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| ApiRequest::post(format!("/dns/create/{}", new.zone.id), record(new)),
         update: |new, item| {

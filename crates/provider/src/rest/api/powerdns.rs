@@ -50,10 +50,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |query| ApiRequest::get(zones_path(query.account)),
         read: ZoneListReader::Json { list: "", id: "/id", name: "/name", next: NextPage::None },
     }),
-    records: RecordList {
-        request: |query| ApiRequest::get(path(query.account, query.zone)),
-        read: RecordListReader::Json { list: "/rrsets", item: RRSET, next: NextPage::None },
-    },
+    list_records: |query| ApiRequest::get(path(query.account, query.zone)),
+    read_records: RecordListReader::Json { list: "/rrsets", item: RRSET, next: NextPage::None },
     writes: ApiWrites::RrSets { replace: |set| change(from_ref(set)), delete: |set| change(from_ref(set)) },
 };
 

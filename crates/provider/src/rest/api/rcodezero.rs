@@ -34,24 +34,18 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     zones: Some(ZoneList {
         search: ZoneSearch::ByRequest(|_, name| ApiRequest::get(format!("/zones/{name}"))),
-        request: |query| {
-            ApiRequest::get("/zones").query("page_size", PAGE).query("page", query.page.unwrap_or("1"))
-        },
+        request: |query| ApiRequest::get("/zones").paged(PAGES, query.page),
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList {
-        request: |query| {
-            ApiRequest::get(format!("/zones/{}/rrsets", query.zone.id))
-                .query("page_size", PAGE)
-                .query("page", query.page.unwrap_or("1"))
-        },
-        read: RecordListReader::Json { list: "/data", item: RRSET, next: NextPage::InResponse(next) },
+    list_records: |query| {
+        ApiRequest::get(format!("/zones/{}/rrsets", query.zone.id)).paged(PAGES, query.page)
     },
+    read_records: RecordListReader::Json { list: "/data", item: RRSET, next: PAGES.next },
     writes: ApiWrites::RrSets { replace: |set| change(from_ref(set)), delete: |set| change(from_ref(set)) },
 };
 
-/// The page size for RRsets and zones.
-const PAGE: usize = 100;
+const PAGES: Paging = Paging::by_number(("page_size", 100), "page")
+    .with_next(NextPage::UpToLast("/current_page", "/last_page"));
 
 const RRSET: RecordPointers = RecordPointers {
     id: None,
@@ -60,11 +54,6 @@ const RRSET: RecordPointers = RecordPointers {
     details: |record, json| record.disabled_if(json.flag("/disabled") == Some(true)),
     ..RecordPointers::DEFAULT
 };
-
-/// The number of the next page, if there is one.
-fn next(response: &ApiResponse) -> Option<String> {
-    response.next_page_number("/current_page", "/last_page")
-}
 
 fn change(sets: &[NewRrSet<'_>]) -> ApiRequest {
     ApiRequest::patch(format!("/zones/{}/rrsets", sets[0].zone.id), sets.iter().map(rrset_change).collect())
@@ -87,9 +76,8 @@ fn rrset_change(set: &NewRrSet<'_>) -> Value {
     })
 }
 
-fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
     let one = from_ref(&response.json);
     let all = if response.json.optional_text("/domain").is_some() { one } else { response.items("/data")? };
-    let zones = json_list::zones(all, "/domain", "/domain")?;
-    Ok(ListPage { items: zones, next: next(response) })
+    Ok(PAGES.next.page(json_list::zones(all, "/domain", "/domain")?, all.len(), query.page, response))
 }

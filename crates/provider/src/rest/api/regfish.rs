@@ -22,10 +22,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     base: "https://api.regfish.de",
     api: RestApi { auth: ApiAuth::Header { name: "x-api-key", field: "api_key" }, ..RestApi::DEFAULT },
     zones: None,
-    records: RecordList {
-        request: |query| ApiRequest::get(format!("/dns/{}/rr", query.zone.id)),
-        read: RecordListReader::Json { list: "/response", item: RECORD, next: NextPage::None },
-    },
+    list_records: |query| ApiRequest::get(format!("/dns/{}/rr", query.zone.id)),
+    read_records: RecordListReader::Json { list: "/response", item: RECORD, next: NextPage::None },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| ApiRequest::post("/dns/rr", record(new)),
         update: |new, item| Some(ApiRequest::patch(format!("/dns/rr/{}", item.id), record(new))),

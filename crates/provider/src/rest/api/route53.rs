@@ -65,18 +65,16 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         ..RestApi::DEFAULT
     },
     zones: Some(ZONES),
-    records: RecordList {
-        request: |query| {
-            let request = ApiRequest::get(sets_path(query.account, query.zone))
-                .query("name", format!("{}.", query.key.name));
-            // The list starts at this name and type.
-            request
-                .query("type", query.key.rtype)
-                .query("maxitems", PAGE)
-                .optional_query("identifier", query.page)
-        },
-        read: RecordListReader::Custom(read_records),
+    list_records: |query| {
+        let request = ApiRequest::get(sets_path(query.account, query.zone))
+            .query("name", format!("{}.", query.key.name));
+        // The list starts at this name and type.
+        request
+            .query("type", query.key.rtype)
+            .query("maxitems", PAGE)
+            .optional_query("identifier", query.page)
     },
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::RrSets { replace: |set| change(from_ref(set)), delete: |set| change(from_ref(set)) },
 };
 

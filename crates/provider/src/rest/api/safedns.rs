@@ -26,24 +26,13 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
-        request: |query| {
-            ApiRequest::get("/zones").query("per_page", PAGE).query("page", query.page.unwrap_or("1"))
-        },
-        read: ZoneListReader::Json {
-            list: "/data",
-            id: "/name",
-            name: "/name",
-            next: NextPage::InResponse(next),
-        },
+        request: |query| ApiRequest::get("/zones").paged(PAGES, query.page),
+        read: ZoneListReader::Names { list: "/data", name: "/name", next: PAGES.next },
     }),
-    records: RecordList {
-        request: |query| {
-            ApiRequest::get(format!("/zones/{}/records", query.zone.id))
-                .query("per_page", PAGE)
-                .query("page", query.page.unwrap_or("1"))
-        },
-        read: RecordListReader::Json { list: "/data", item: RECORD, next: NextPage::InResponse(next) },
+    list_records: |query| {
+        ApiRequest::get(format!("/zones/{}/records", query.zone.id)).paged(PAGES, query.page)
     },
+    read_records: RecordListReader::Json { list: "/data", item: RECORD, next: PAGES.next },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| ApiRequest::post(format!("/zones/{}/records", new.zone.id), record(new)),
         update: |new, item| {
@@ -53,16 +42,12 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
 };
 
-/// The page size. The default is only 10.
-const PAGE: usize = 100;
+/// The default page size is only 10.
+const PAGES: Paging = Paging::by_number(("per_page", 100), "page")
+    .with_next(NextPage::UpToLast("/meta/pagination/current_page", "/meta/pagination/total_pages"));
 
 const RECORD: RecordPointers =
     RecordPointers { name: JsonNamePointer::Absolute("/name"), ..RecordPointers::DEFAULT };
-
-/// The number of the next page, if there is one.
-fn next(response: &ApiResponse) -> Option<String> {
-    response.next_page_number("/meta/pagination/current_page", "/meta/pagination/total_pages")
-}
 
 fn record(new: &NewRecord<'_>) -> Value {
     json!({ "name": new.key.name.as_str(), "type": new.rtype(), "content": new.value, "ttl": new.ttl })

@@ -32,12 +32,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
-        request: |query| {
-            ApiRequest::get("/dns-zones").query("page_size", PAGE).query("page", query.page.unwrap_or("1"))
-        },
+        request: |query| ApiRequest::get("/dns-zones").paged(PAGES, query.page),
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList { request: records_request, read: RecordListReader::Custom(read_records) },
+    list_records: records_request,
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let name = new.relative_name("");
@@ -50,7 +49,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 };
 
 /// The page size.
-const PAGE: u64 = 100;
+const PAGE: usize = 100;
+const PAGES: Paging = Paging::by_number(("page_size", PAGE), "page");
 
 const RECORD: RecordPointers = RecordPointers {
     value: "/data",
@@ -71,12 +71,10 @@ fn replace_address(rules: &mut Value, old: &str, new: &str) {
     }
 }
 
-/// The number of the next page, derived from the total count.
-fn next(response: &ApiResponse, page: Option<&str>, shown: usize) -> Option<String> {
-    let number: u64 = page.and_then(|page| page.parse().ok()).unwrap_or(1);
-    let so_far = (number - 1) * PAGE + shown as u64;
-    let more = shown > 0 && so_far < response.json.number("/total_count")?;
-    more.then(|| (number + 1).to_string())
+/// Whether another page follows one with `shown` items, according to the total count.
+fn has_next(response: &ApiResponse, page: Option<&str>, shown: usize) -> bool {
+    let so_far = (page_number(page) - 1) * PAGE as u64 + shown as u64;
+    shown > 0 && response.json.number("/total_count").is_some_and(|total| so_far < total)
 }
 
 fn change(zone: &ProviderZone, change: &Value) -> ApiRequest {
@@ -96,21 +94,23 @@ fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<P
         };
         zones.extend(parse_name(&id).map(|name| ProviderZone { name, id }));
     }
-    Ok(ListPage { items: zones, next: next(response, query.page, all.len()) })
+    Ok(ListPage::numbered(zones, query.page, has_next(response, query.page, all.len())))
 }
 
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
     ApiRequest::get(format!("/dns-zones/{}/records", query.zone.id))
         .query("name", query.relative_name(""))
         .query("type", query.key.rtype)
-        .query("page_size", PAGE)
-        .query("page", query.page.unwrap_or("1"))
+        .paged(PAGES, query.page)
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let all = response.items("/records")?;
-    let items = RECORD.read_records(all, query)?;
-    Ok(ListPage { items, next: next(response, query.page, all.len()) })
+    Ok(ListPage::numbered(
+        RECORD.read_records(all, query)?,
+        query.page,
+        has_next(response, query.page, all.len()),
+    ))
 }
 
 fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {

@@ -44,17 +44,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             let filter = native(name);
             ApiRequest::get("/zones").query("filter", filter.trim_end_matches('.')).query("limit", PAGE)
         }),
-        request: |query| {
-            ApiRequest::get("/zones").query("limit", PAGE).query("offset", query.page.unwrap_or("0"))
-        },
-        read: ZoneListReader::Json {
-            list: "/result",
-            id: "/id",
-            name: "/name",
-            next: NextPage::InResponse(next),
-        },
+        request: |query| ApiRequest::get("/zones").paged(PAGES, query.page),
+        read: ZoneListReader::Json { list: "/result", id: "/id", name: "/name", next: PAGES.next },
     }),
-    records: RecordList { request: records_request, read: RecordListReader::Custom(read_records) },
+    list_records: records_request,
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| ApiRequest::delete(format!("{}/{}", sets(set.zone), set.id())),
@@ -69,6 +63,7 @@ const SESSION_LIFETIME: u64 = 12 * 60 * 60;
 
 /// The page size for zones and RRsets.
 const PAGE: usize = 100;
+const PAGES: Paging = Paging::by_offset(("limit", PAGE), "offset").with_next(NextPage::InResponse(next));
 
 /// The name in the format of the API.
 fn native(name: &DomainName) -> String {
@@ -111,8 +106,7 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
     ApiRequest::get(sets(query.zone))
         .query("name", name.trim_end_matches('.'))
         .query("rrset_types", query.key.rtype)
-        .query("limit", PAGE)
-        .query("offset", query.page.unwrap_or("0"))
+        .paged(PAGES, query.page)
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {

@@ -34,10 +34,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         ..RestApi::DEFAULT
     },
     zones: None,
-    records: RecordList {
-        request: |query| ApiRequest::get(format!("/{}", query.zone.id)),
-        read: RecordListReader::Custom(read_records),
-    },
+    list_records: |query| ApiRequest::get(format!("/{}", query.zone.id)),
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| {

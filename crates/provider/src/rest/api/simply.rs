@@ -27,10 +27,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     base: "https://api.simply.com/2",
     api: RestApi { auth: ApiAuth::Basic("account", "api_key"), ..RestApi::DEFAULT },
     zones: None,
-    records: RecordList {
-        request: |query| ApiRequest::get(path(query.zone)),
-        read: RecordListReader::Json { list: "/records", item: RECORD, next: NextPage::None },
-    },
+    list_records: |query| ApiRequest::get(path(query.zone)),
+    read_records: RecordListReader::Json { list: "/records", item: RECORD, next: NextPage::None },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| ApiRequest::post(path(new.zone), record(new)),
         update: |new, item| Some(update_request(new, item)),

@@ -37,24 +37,13 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
-        request: |query| {
-            ApiRequest::get("/domains").query("take", ZONES).query("skip", query.page.unwrap_or("0"))
-        },
-        read: ZoneListReader::Json {
-            list: "/items",
-            id: "/name",
-            name: "/name",
-            next: NextPage::ByOffset(ZONES),
-        },
+        request: |query| ApiRequest::get("/domains").paged(ZONES, query.page),
+        read: ZoneListReader::Names { list: "/items", name: "/name", next: ZONES.next },
     }),
-    records: RecordList {
-        request: |query| {
-            ApiRequest::get(format!("/dns/records/{}", query.zone.id))
-                .query("take", RECORDS)
-                .query("skip", query.page.unwrap_or("0"))
-        },
-        read: RecordListReader::Custom(read_records),
+    list_records: |query| {
+        ApiRequest::get(format!("/dns/records/{}", query.zone.id)).paged(RECORDS, query.page)
     },
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: save,
         update: |new, item| (item.value == new.value).then(|| save(new)),
@@ -69,9 +58,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
 };
 
-/// The maximum page sizes for zones and for records.
-const ZONES: usize = 100;
-const RECORDS: usize = 500;
+/// The pages of zones and of records, with the maximum sizes.
+const ZONES: Paging = Paging::by_offset(("take", 100), "skip");
+const RECORDS: Paging = Paging::by_offset(("take", 500), "skip");
 
 /// The maximum TTL in seconds.
 const MAX_TTL: u32 = 3600;
@@ -108,5 +97,5 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             items.push(item.foreign_if(group != "custom"));
         }
     }
-    Ok(ListPage::by_offset(items, query.page, all.len(), RECORDS))
+    Ok(RECORDS.next.page(items, all.len(), query.page, response))
 }

@@ -45,23 +45,24 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     zones: Some(ZoneList {
         search: ZoneSearch::ByRequest(|account, name| {
-            paged(ApiRequest::get(zones_path(account)).query("dnsName[eq]", name), None)
+            active(ApiRequest::get(zones_path(account)).query("dnsName[eq]", name), None)
         }),
-        request: |query| paged(ApiRequest::get(zones_path(query.account)), query.page),
+        request: |query| active(ApiRequest::get(zones_path(query.account)), query.page),
         read: ZoneListReader::Custom(|query, response| {
-            let zones = json_list::zones(response.items("/zones")?, "/id", "/dnsName")?;
-            Ok(ListPage { items: zones, next: next(response, query.page) })
+            Ok(list_page(
+                json_list::zones(response.items("/zones")?, "/id", "/dnsName")?,
+                query.page,
+                response,
+            ))
         }),
     }),
-    records: RecordList {
-        request: |query| {
-            paged(
-                ApiRequest::get(sets_path(query.account, query.zone)).query("type[eq]", query.key.rtype),
-                query.page,
-            )
-        },
-        read: RecordListReader::Custom(read_records),
+    list_records: |query| {
+        active(
+            ApiRequest::get(sets_path(query.account, query.zone)).query("type[eq]", query.key.rtype),
+            query.page,
+        )
     },
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::RrSets { replace: replace_request, delete: |set| ApiRequest::delete(set_path(set)) },
 };
 
@@ -73,8 +74,7 @@ const LOGIN_BASE: &str = "https://service-account.api.stackit.cloud";
 /// The validity of a token request in seconds.
 const TOKEN_LIFETIME: u64 = 10 * 60;
 
-/// The page size.
-const PAGE: usize = 100;
+const PAGES: Paging = Paging::by_number(("pageSize", 100), "page");
 
 fn file(account: &ProviderAccount) -> Value {
     serde_json::from_str(account.value("service_account")).unwrap_or(Value::Null)
@@ -92,13 +92,18 @@ fn set_path(set: &NewRrSet<'_>) -> String {
     format!("{}/{}", sets_path(set.account, set.zone), set.id())
 }
 
-fn paged(request: ApiRequest, page: Option<&str>) -> ApiRequest {
-    request.query("active[eq]", true).query("pageSize", PAGE).query("page", page.unwrap_or("1"))
+/// Requests a page of the items that are not deleted.
+fn active(request: ApiRequest, page: Option<&str>) -> ApiRequest {
+    request.query("active[eq]", true).paged(PAGES, page)
 }
 
-fn next(response: &ApiResponse, page: Option<&str>) -> Option<String> {
-    let number: u64 = page.and_then(|page| page.parse().ok()).unwrap_or(1);
-    (number < response.json.number("/totalPages")?).then(|| (number + 1).to_string())
+/// A page with these items. The response contains the number of pages.
+fn list_page<T>(items: Vec<T>, page: Option<&str>, response: &ApiResponse) -> ListPage<T> {
+    ListPage::numbered(
+        items,
+        page,
+        response.json.number("/totalPages").is_some_and(|last| page_number(page) < last),
+    )
 }
 
 fn login_request(account: &ProviderAccount, signing: &SigningContext<'_>) -> Option<LoginRequest> {
@@ -160,7 +165,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             items.push(ApiRecord { id: id.clone(), value, ttl: set.ttl("/ttl"), ..ApiRecord::default() });
         }
     }
-    Ok(ListPage { items, next: next(response, query.page) })
+    Ok(list_page(items, query.page, response))
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {

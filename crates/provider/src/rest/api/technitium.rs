@@ -38,24 +38,19 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             let form = [("pageNumber", query.page.unwrap_or("1")), ("zonesPerPage", &PAGE.to_string())];
             call("list", &form)
         },
-        read: ZoneListReader::Json {
+        read: ZoneListReader::Names {
             list: "/response/zones",
-            id: "/name",
             name: "/name",
-            next: NextPage::InResponse(|response| {
-                response.next_page_number("/response/pageNumber", "/response/totalPages")
-            }),
+            next: NextPage::UpToLast("/response/pageNumber", "/response/totalPages"),
         },
     }),
-    records: RecordList {
-        request: |query| {
-            call(
-                "records/get",
-                &[("domain", query.key.name.as_str()), ("zone", &query.zone.id), ("listZone", "false")],
-            )
-        },
-        read: RecordListReader::Custom(read_records),
+    list_records: |query| {
+        call(
+            "records/get",
+            &[("domain", query.key.name.as_str()), ("zone", &query.zone.id), ("listZone", "false")],
+        )
     },
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,
         update: |new, item| Some(update_request(new, item)),

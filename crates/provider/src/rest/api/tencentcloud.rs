@@ -35,10 +35,13 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         search: ZoneSearch::ByAsciiRequest(|_, name| {
             action("DescribeDomainList", json!({ "Keyword": name.as_str(), "Limit": PAGE }))
         }),
-        request: |query| action("DescribeDomainList", json!({ "Offset": offset(query.page), "Limit": PAGE })),
+        request: |query| {
+            action("DescribeDomainList", json!({ "Offset": page_offset(query.page), "Limit": PAGE }))
+        },
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList { request: records_request, read: RecordListReader::Custom(read_records) },
+    list_records: records_request,
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,
         update: |new, item| Some(update_request(new, item)),
@@ -84,10 +87,6 @@ fn action(name: &str, body: Value) -> ApiRequest {
     request.header("x-tc-action", name);
     request.header("x-tc-version", "2021-03-23");
     request
-}
-
-fn offset(page: Option<&str>) -> u64 {
-    page.and_then(|page| page.parse().ok()).unwrap_or(0)
 }
 
 /// Signs a request to one of Tencent Cloud's services.
@@ -153,14 +152,14 @@ fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<P
     }
     let all = response.items("/Response/DomainList")?;
     let zones = json_list::zones(all, "/Name", "/Name")?;
-    Ok(ListPage::by_offset(zones, query.page, all.len(), PAGE))
+    Ok(NextPage::ByOffset(PAGE).page(zones, all.len(), query.page, response))
 }
 
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
     let body = json!({
         "Domain": query.zone.id, "SubDomain": query.relative_name("@"),
         "RecordType": query.key.rtype.as_str(),
-        "Offset": offset(query.page), "Limit": PAGE,
+        "Offset": page_offset(query.page), "Limit": PAGE,
     });
     action("DescribeRecordList", body)
 }
@@ -171,7 +170,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     }
     let all = response.items("/Response/RecordList")?;
     let items = RECORD.read_records(all, query)?;
-    Ok(ListPage::by_offset(items, query.page, all.len(), PAGE))
+    Ok(NextPage::ByOffset(PAGE).page(items, all.len(), query.page, response))
 }
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {

@@ -41,12 +41,10 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |_| ApiRequest::get("/domains"),
-        read: ZoneListReader::Json { list: "/domains", id: "/name", name: "/name", next: NextPage::None },
+        read: ZoneListReader::Names { list: "/domains", name: "/name", next: NextPage::None },
     }),
-    records: RecordList {
-        request: |query| ApiRequest::get(entries(query.zone)),
-        read: RecordListReader::Json { list: "/dnsEntries", item: RECORD, next: NextPage::None },
-    },
+    list_records: |query| ApiRequest::get(entries(query.zone)),
+    read_records: RecordListReader::Json { list: "/dnsEntries", item: RECORD, next: NextPage::None },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let name = new.relative_name("@");

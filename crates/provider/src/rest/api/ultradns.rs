@@ -41,10 +41,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         },
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList {
-        request: |query| ApiRequest::get(path(query.zone, query.key)),
-        read: RecordListReader::CustomIfFound(read_records),
-    },
+    list_records: |query| ApiRequest::get(path(query.zone, query.key)),
+    read_records: RecordListReader::CustomIfFound(read_records),
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| ApiRequest::delete(path(set.zone, set.key)),

@@ -36,10 +36,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         ..RestApi::DEFAULT
     },
     zones: None,
-    records: RecordList {
-        request: |query| ApiRequest::get(records(query.account)),
-        read: RecordListReader::Json { list: "", item: RECORD, next: NextPage::None },
-    },
+    list_records: |query| ApiRequest::get(records(query.account)),
+    read_records: RecordListReader::Json { list: "", item: RECORD, next: NextPage::None },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let mut record =

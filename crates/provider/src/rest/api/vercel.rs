@@ -36,18 +36,13 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
-        request: |query| paged(ApiRequest::get("/v5/domains"), query.page),
-        read: ZoneListReader::Json {
-            list: "/domains",
-            id: "/name",
-            name: "/name",
-            next: NextPage::InResponse(next),
-        },
+        request: |query| ApiRequest::get("/v5/domains").paged(PAGES, query.page),
+        read: ZoneListReader::Names { list: "/domains", name: "/name", next: PAGES.next },
     }),
-    records: RecordList {
-        request: |query| paged(ApiRequest::get(format!("/v5/domains/{}/records", query.zone.id)), query.page),
-        read: RecordListReader::Custom(read_records),
+    list_records: |query| {
+        ApiRequest::get(format!("/v5/domains/{}/records", query.zone.id)).paged(PAGES, query.page)
     },
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let name = new.relative_name("");
@@ -61,12 +56,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
 };
 
-/// The maximum page size.
-const PAGE: usize = 100;
-
-fn paged(request: ApiRequest, page: Option<&str>) -> ApiRequest {
-    request.query("limit", PAGE).optional_query("until", page)
-}
+/// Pages with the maximum size.
+const PAGES: Paging = Paging::by_cursor(("limit", 100), "until", next);
 
 fn next(response: &ApiResponse) -> Option<String> {
     response.json.number("/pagination/next").map(|next| next.to_string())

@@ -35,14 +35,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         search: ZoneSearch::ByAsciiRequest(|_, name| {
             action(Method::GET, "ListZones").query("Key", name).query("SearchMode", "exact")
         }),
-        request: |query| {
-            action(Method::GET, "ListZones")
-                .query("PageSize", PAGE)
-                .query("PageNumber", query.page.unwrap_or("1"))
-        },
+        request: |query| action(Method::GET, "ListZones").paged(PAGES, query.page),
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList { request: records_request, read: RecordListReader::Custom(read_records) },
+    list_records: records_request,
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,
         update: |new, item| Some(update_request(new, item)),
@@ -52,8 +49,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
 };
 
-/// The page size for zones and records.
-const PAGE: usize = 500;
+const PAGES: Paging = Paging::by_number(("PageSize", 500), "PageNumber");
 
 const RECORD: RecordPointers = RecordPointers {
     id: Some("/RecordID"),
@@ -113,7 +109,7 @@ fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<P
     // The field is missing if no zone matches.
     let all = response.items("/Result/Zones").unwrap_or_default();
     let zones = json_list::zones(all, "/ZID", "/ZoneName")?;
-    Ok(ListPage::by_number(zones, query.page, all.len(), PAGE))
+    Ok(PAGES.next.page(zones, all.len(), query.page, response))
 }
 
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
@@ -122,8 +118,7 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
         .query("Host", query.relative_name("@"))
         .query("Type", query.key.rtype)
         .query("SearchMode", "exact")
-        .query("PageSize", PAGE)
-        .query("PageNumber", query.page.unwrap_or("1"))
+        .paged(PAGES, query.page)
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
@@ -132,7 +127,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     }
     let all = response.items("/Result/Records").unwrap_or_default();
     let items = RECORD.read_records(all, query)?;
-    Ok(ListPage::by_number(items, query.page, all.len(), PAGE))
+    Ok(PAGES.next.page(items, all.len(), query.page, response))
 }
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {

@@ -24,18 +24,13 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     api: RestApi { texts: TextFormat::Quoted, auth: ApiAuth::Bearer("api_key"), ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
-        request: |query| paged(ApiRequest::get("/domains"), query.page),
-        read: ZoneListReader::Json {
-            list: "/domains",
-            id: "/domain",
-            name: "/domain",
-            next: NextPage::InResponse(next),
-        },
+        request: |query| ApiRequest::get("/domains").paged(PAGES, query.page),
+        read: ZoneListReader::Names { list: "/domains", name: "/domain", next: PAGES.next },
     }),
-    records: RecordList {
-        request: |query| paged(ApiRequest::get(format!("/domains/{}/records", query.zone.id)), query.page),
-        read: RecordListReader::Json { list: "/records", item: RECORD, next: NextPage::InResponse(next) },
+    list_records: |query| {
+        ApiRequest::get(format!("/domains/{}/records", query.zone.id)).paged(PAGES, query.page)
     },
+    read_records: RecordListReader::Json { list: "/records", item: RECORD, next: PAGES.next },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let name = new.relative_name("");
@@ -50,14 +45,10 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
 };
 
-/// The maximum page size.
-const PAGE: usize = 500;
+/// Pages with the maximum size.
+const PAGES: Paging = Paging::by_cursor(("per_page", 500), "cursor", next);
 
 const RECORD: RecordPointers = RecordPointers { value: "/data", ..RecordPointers::DEFAULT };
-
-fn paged(request: ApiRequest, page: Option<&str>) -> ApiRequest {
-    request.query("per_page", PAGE).optional_query("cursor", page)
-}
 
 fn next(response: &ApiResponse) -> Option<String> {
     response.json.optional_text("/meta/links/next").filter(|next| !next.is_empty()).map(str::to_owned)

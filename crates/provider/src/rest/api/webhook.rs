@@ -54,10 +54,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |_| ApiRequest::get("/"),
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList {
-        request: |_| ApiRequest::get("/records"),
-        read: RecordListReader::Custom(read_records),
-    },
+    list_records: |_| ApiRequest::get("/records"),
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::RrSets {
         replace: |set| {
             // The adapter sends `prepared_replace_request` instead. This is the equivalent request without

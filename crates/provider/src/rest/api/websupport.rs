@@ -39,10 +39,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |_| ApiRequest::get("/v1/user/self/service"),
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList {
-        request: |query| ApiRequest::get(path(query.zone)).query("page", query.page.unwrap_or("1")),
-        read: RecordListReader::Custom(read_records),
-    },
+    list_records: |query| ApiRequest::get(path(query.zone)).query("page", query.page.unwrap_or("1")),
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let mut body = record(new);
@@ -93,12 +91,15 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             items.push(ApiRecord { id, value, ttl, json, ..ApiRecord::default() });
         }
     }
-    let asked: u64 = query.page.and_then(|page| page.parse().ok()).unwrap_or(1);
+    let asked = page_number(query.page);
     if response.json.number("/currentPage").is_some_and(|shown| shown > 0 && shown != asked) {
         return Err(InvalidResponse("it is not the requested page".to_owned()));
     }
-    let is_more = response.json.number("/totalPages").is_some_and(|pages| asked < pages);
-    Ok(ListPage { items, next: is_more.then(|| (asked + 1).to_string()) })
+    Ok(ListPage::numbered(
+        items,
+        query.page,
+        response.json.number("/totalPages").is_some_and(|pages| asked < pages),
+    ))
 }
 
 fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {

@@ -44,17 +44,10 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::List,
         request: |_| command("dns-domains-list", &json!("")),
-        read: ZoneListReader::Json {
-            list: "/response/data/domain",
-            id: "/name",
-            name: "/name",
-            next: NextPage::None,
-        },
+        read: ZoneListReader::Names { list: "/response/data/domain", name: "/name", next: NextPage::None },
     }),
-    records: RecordList {
-        request: |query| command("dns-rows-list", &json!({ "domain": query.zone.id })),
-        read: RecordListReader::Json { list: "/response/data/row", item: RECORD, next: NextPage::None },
-    },
+    list_records: |query| command("dns-rows-list", &json!({ "domain": query.zone.id })),
+    read_records: RecordListReader::Json { list: "/response/data/row", item: RECORD, next: NextPage::None },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let name = new.relative_name("");

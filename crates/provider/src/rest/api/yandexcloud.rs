@@ -51,14 +51,12 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         },
         read: ZoneListReader::Custom(read_zones),
     }),
-    records: RecordList {
-        request: |query| {
-            ApiRequest::get(format!("/dns/v1/zones/{}:getRecordSet", query.zone.id))
-                .query("name", format!("{}.", query.key.name))
-                .query("type", query.key.rtype)
-        },
-        read: RecordListReader::RrSet { values: "/data", ttl: "/ttl" },
+    list_records: |query| {
+        ApiRequest::get(format!("/dns/v1/zones/{}:getRecordSet", query.zone.id))
+            .query("name", format!("{}.", query.key.name))
+            .query("type", query.key.rtype)
     },
+    read_records: RecordListReader::RrSet { values: "/data", ttl: "/ttl" },
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| {

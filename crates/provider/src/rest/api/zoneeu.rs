@@ -25,10 +25,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     base: "https://api.zone.eu/v2",
     api: RestApi { auth: ApiAuth::Basic("user", "api_key"), ..RestApi::DEFAULT },
     zones: None,
-    records: RecordList {
-        request: |query| ApiRequest::get(path(query.zone, query.key)),
-        read: RecordListReader::Custom(read_records),
-    },
+    list_records: |query| ApiRequest::get(path(query.zone, query.key)),
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| ApiRequest::post(path(new.zone, new.key), body(new)),
         update: |new, item| {

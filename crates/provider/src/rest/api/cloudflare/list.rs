@@ -55,14 +55,12 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |query| things(query, "/rules/lists"),
         read: ZoneListReader::Custom(read_things),
     }),
-    records: RecordList {
-        request: |query| {
-            ApiRequest::get(path(query.account, &format!("/{}/items", query.zone.id)))
-                .query("per_page", 500)
-                .optional_query("cursor", query.page)
-        },
-        read: RecordListReader::Custom(read_records),
+    list_records: |query| {
+        ApiRequest::get(path(query.account, &format!("/{}/items", query.zone.id)))
+            .query("per_page", 500)
+            .optional_query("cursor", query.page)
     },
+    read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,
         update: |_, _| None,

@@ -27,8 +27,8 @@ const COMMON_INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-/// The maximum page size for resources.
-const PAGE: usize = 50;
+/// The pages of resources, with the maximum size.
+const PAGES: Paging = Paging::by_number(("per_page", 50), "page");
 
 const ACCOUNT: AccountField = AccountField::plain("account_id", "the account ID, 32 hexadecimal digits")
     .also_from_env(&["CLOUDFLARE_ACCOUNT_ID", "CF_ACCOUNT_ID"]);
@@ -64,9 +64,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 
 /// The request for a page of resources.
 fn things(query: &ZoneListQuery<'_>, path: &str) -> ApiRequest {
-    ApiRequest::get(format!("/accounts/{}{path}", query.account.value("account_id")))
-        .query("per_page", PAGE)
-        .query("page", query.page.unwrap_or("1"))
+    ApiRequest::get(format!("/accounts/{}{path}", query.account.value("account_id"))).paged(PAGES, query.page)
 }
 
 /// Reads the resources in a response as zones.
@@ -81,8 +79,7 @@ fn read_things(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
     }
     // Responses without pagination do not contain the number of pages.
     let pages = response.json.number("/result_info/total_pages").unwrap_or(1);
-    let number = query.page.and_then(|page| page.parse::<u64>().ok()).unwrap_or(1);
-    Ok(ListPage { items: zones, next: (number < pages).then(|| (number + 1).to_string()) })
+    Ok(ListPage::numbered(zones, query.page, page_number(query.page) < pages))
 }
 
 /// Parses an address or a prefix. `None` if it has another address family, or if an IPv6 prefix has another

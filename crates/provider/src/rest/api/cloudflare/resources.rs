@@ -97,10 +97,8 @@ const fn row<R: Resource>(info: &'static ProviderInfo) -> RestProvider {
             request: |query| things(query, R::PATH),
             read: ZoneListReader::Custom(read_things),
         }),
-        records: RecordList {
-            request: |query| ApiRequest::get(path::<R>(query.account, query.zone)),
-            read: RecordListReader::Custom(read_records::<R>),
-        },
+        list_records: |query| ApiRequest::get(path::<R>(query.account, query.zone)),
+        read_records: RecordListReader::Custom(read_records::<R>),
         writes: ApiWrites::RrSets { replace: replace_request::<R>, delete: replace_request::<R> },
     }
 }
