@@ -18,12 +18,24 @@ pub(super) enum ApiAuth {
         name: &'static str,
         field: &'static str,
     },
+    /// The header `Authorization` contains the name of a scheme, followed by a field.
+    Scheme {
+        name: &'static str,
+        field: &'static str,
+    },
+    /// Parameters of the request contain fields: the name of each, and the key of its field. They are in the body if
+    /// the request has one.
+    Parameters(&'static [(&'static str, &'static str)]),
+    /// A function signs the request with two fields: the ID of a key, and its secret.
+    Signature(SignWithKey, &'static str, &'static str),
     /// The token of the session is the bearer token.
     SessionBearer,
     /// The header with this name contains the token of the session.
     SessionHeader(&'static str),
     Custom(fn(&ProviderAccount, &mut ApiRequest, &SigningContext<'_>)),
 }
+
+type SignWithKey = fn(&mut ApiRequest, &SigningContext<'_>, (&str, &str));
 
 impl ApiAuth {
     /// Adds the credentials to a request. This is the last change before it is sent, so that it can be signed.
@@ -37,6 +49,17 @@ impl ApiAuth {
             (Self::Bearer(field), _) => request.bearer(account.value(field)),
             (Self::Basic(user, password), _) => request.basic(account.value(user), account.value(password)),
             (Self::Header { name, field }, _) => request.header(name, account.value(field)),
+            (Self::Scheme { name, field }, _) => {
+                request.header("authorization", format!("{name} {}", account.value(field)))
+            }
+            (Self::Parameters(parameters), _) => {
+                for (name, field) in parameters {
+                    request.parameter(name, account.value(field));
+                }
+            }
+            (Self::Signature(sign, id, secret), _) => {
+                sign(request, signing, (account.value(id), account.value(secret)))
+            }
             (Self::SessionBearer, Some(session)) => request.bearer(session.token.expose()),
             (Self::SessionHeader(name), Some(session)) => request.header(name, session.token.expose()),
             (Self::SessionBearer | Self::SessionHeader(_), None) => {}
@@ -87,6 +110,12 @@ impl LoginRequest {
         let is_usual = signing.base.to_string() == default_base;
         Self { request, base: is_usual.then(|| login_base.parse().ok()).flatten() }
     }
+}
+
+/// The request for an access token with a signed JSON Web Token (RFC 7523 §2.1).
+pub(super) fn jwt_grant(token: &str) -> ApiRequest {
+    let grant_type = "urn:ietf:params:oauth:grant-type:jwt-bearer";
+    ApiRequest::post_form("/token").field("grant_type", grant_type).field("assertion", token)
 }
 
 /// A session that a login started.

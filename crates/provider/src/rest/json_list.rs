@@ -1,5 +1,6 @@
 //! Reads the JSON lists that most APIs return. Each API only specifies where the fields are.
 
+use super::paging::ListPage;
 use super::records::{ApiRecord, RecordQuery};
 use super::response::{InvalidResponse, JsonExt};
 use super::text::parse_name;
@@ -21,6 +22,18 @@ pub(super) fn zones<'v>(
     Ok(zones)
 }
 
+/// The only page of a list of zones whose names, as the API writes them, are their identifiers. Invalid names are
+/// skipped.
+pub(super) fn named_zones(names: impl IntoIterator<Item = impl Into<String>>) -> ListPage<ProviderZone> {
+    let zone = |id: String| Some(ProviderZone { name: parse_name(&id)?, id });
+    ListPage::last(names.into_iter().map(Into::into).filter_map(zone).collect())
+}
+
+/// The strings in an array. It may be missing if it is empty.
+pub(super) fn texts<'v>(json: &'v Value, at: &str) -> Result<Vec<&'v str>, InvalidResponse> {
+    json.items(at).unwrap_or_default().iter().map(|item| item.text("")).collect()
+}
+
 /// How an API writes the name of a record, and the JSON Pointer to it.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum JsonNamePointer {
@@ -39,6 +52,24 @@ impl JsonNamePointer {
             Self::OptionalRelative(at) => query.has_relative_name(item.optional_text(at).unwrap_or_default()),
             Self::Absolute(at) => query.has_name(item.text(at)?),
         })
+    }
+}
+
+impl RecordQuery<'_> {
+    /// The items of a list that have the requested type at the JSON Pointer `rtype`, and the requested name.
+    pub(super) fn select<'v>(
+        &self,
+        list: impl IntoIterator<Item = &'v Value>,
+        rtype: &str,
+        name: JsonNamePointer,
+    ) -> Result<Vec<&'v Value>, InvalidResponse> {
+        let mut selected = Vec::new();
+        for item in list {
+            if self.has_type(item.text(rtype)?) && name.matches(item, self)? {
+                selected.push(item);
+            }
+        }
+        Ok(selected)
     }
 }
 
@@ -77,10 +108,7 @@ impl RecordPointers {
         query: &RecordQuery<'_>,
     ) -> Result<Vec<ApiRecord>, InvalidResponse> {
         let mut found = Vec::new();
-        for item in list {
-            if !query.has_type(item.text(self.rtype)?) || !self.name.matches(item, query)? {
-                continue;
-            }
+        for item in query.select(list, self.rtype, self.name)? {
             let id = self.id.map(|at| item.id(at)).transpose()?.unwrap_or_default();
             let ttl = self.ttl.and_then(|at| item.ttl(at));
             let records = self.records.map_or(Ok(std::slice::from_ref(item)), |at| item.items(at))?;

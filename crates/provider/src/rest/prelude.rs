@@ -2,6 +2,7 @@
 
 pub(super) use super::auth::{ApiAuth, ApiLogin, LoginRequest, Session, SigningContext};
 pub(super) use super::data_format::{HostNameFormat, TextFormat};
+pub(super) use super::json_body::JsonBody;
 pub(super) use super::json_list::{self, JsonNamePointer, RecordPointers};
 pub(super) use super::lists::{
     PageResult, RecordListReader, ZoneEntry, ZoneList, ZoneListQuery, ZoneListReader, ZoneSearch,
@@ -12,13 +13,10 @@ pub(super) use super::records::{
     ApiRecord, NewRecord, NewRrSet, RecordQuery, RecordWritability, RrSetMember,
 };
 pub(super) use super::refusal::{ApiRefusal, error_message};
-pub(super) use super::request::{ApiRequest, RequestBody, with_members};
+pub(super) use super::request::{ApiRequest, RequestBody};
 pub(super) use super::response::{ApiResponse, InvalidResponse, JsonExt, query_parameter};
 pub(super) use super::row::{ApiExtras, ApiWrites, PreparedWrite, RecordWrites, RestApi, RestProvider};
-pub(super) use super::text::{
-    character_strings, name_segment, nearest, parse_relative_name, percent_encode, relative_name,
-    server_base_url,
-};
+pub(super) use super::text::{character_strings, name_segment, nearest, percent_encode, server_base_url};
 pub(super) use crate::info::{
     ADDRESSES, ALL_TYPES, AccountField, MinTtlKind, ProviderCapabilities, ProviderInfo, ProviderTestEvidence,
     PublicationKind, TYPES_WITHOUT_SVCB,

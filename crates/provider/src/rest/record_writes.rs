@@ -16,7 +16,6 @@ pub(super) async fn write_records(
     edits: &RecordEdits<'_>,
     done: &mut usize,
 ) -> Result<(), Fault> {
-    let RecordQuery { account, zone, key, .. } = *query;
     let mut obstacle = edits.obstacle.clone();
     let mut outdated = Vec::new();
     for edited in edits.in_write_order() {
@@ -28,7 +27,7 @@ pub(super) async fn write_records(
             }
             RecordEdit::Write { value, ttl } => (value, *ttl),
         };
-        let new = NewRecord { account, zone, key, value, ttl, previous: Some(edited.record) };
+        let new = NewRecord { query: *query, value, ttl, previous: Some(edited.record) };
         let (request, subject) = match (writes.update)(&new, edited.record) {
             Some(request) => (request, RequestSubject::Record),
             // The API cannot create a second record with the same value, and deleting the record first
@@ -46,8 +45,7 @@ pub(super) async fn write_records(
         *done += 1;
     }
     for value in &edits.additions {
-        let request =
-            (writes.create)(&NewRecord { account, zone, key, value, ttl: edits.ttl, previous: None });
+        let request = (writes.create)(&NewRecord { query: *query, value, ttl: edits.ttl, previous: None });
         client.send(request, RequestEffect::Write, RequestSubject::Zone).await?;
         *done += 1;
     }

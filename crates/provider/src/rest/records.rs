@@ -1,12 +1,13 @@
 //! The data that the functions of a row receive and return: queries, current records and desired records.
 
 use super::paging::ListPage;
-use super::text::{parse_name, parse_relative_name, relative_name};
+use super::text::{name_segment, parse_name};
 use crate::{ProviderAccount, ProviderZone};
 use dynflare_core::record::RrSetKey;
 use serde_json::Value;
+use std::ops::Deref;
 
-/// Which records are requested.
+/// Which records are requested. [`NewRecord`] and [`NewRrSet`] dereference to the query that has read their RRset.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct RecordQuery<'a> {
     pub(super) account: &'a ProviderAccount,
@@ -19,12 +20,27 @@ pub(super) struct RecordQuery<'a> {
 impl<'a> RecordQuery<'a> {
     /// The name relative to the zone. `apex` is the result for the name of the zone.
     pub(super) fn relative_name(&self, apex: &'a str) -> &'a str {
-        relative_name(&self.key.name, self.zone, apex)
+        let (name, zone) = (&self.key.name, &self.zone.name);
+        if name == zone { apex } else { name.relative_to(zone).unwrap_or(name.as_str()) }
+    }
+
+    /// The name relative to the zone as a segment of a path, with `@` for the name of the zone.
+    pub(super) fn name_segment(&self) -> String {
+        name_segment(self.relative_name("@"))
+    }
+
+    /// The full name with a trailing dot.
+    pub(super) fn absolute_name(&self) -> String {
+        format!("{}.", self.key.name)
+    }
+
+    pub(super) fn rtype(&self) -> &'static str {
+        self.key.rtype.as_str()
     }
 
     /// Whether an API's word for a record type is the requested type.
     pub(super) fn has_type(&self, word: &str) -> bool {
-        word.eq_ignore_ascii_case(self.key.rtype.as_str())
+        word.eq_ignore_ascii_case(self.rtype())
     }
 
     /// Whether a full name is the requested one.
@@ -32,9 +48,17 @@ impl<'a> RecordQuery<'a> {
         parse_name(text).as_ref() == Some(&self.key.name)
     }
 
-    /// Whether a name that is relative to the zone is the requested one.
+    /// Whether a name that is relative to the zone is the requested one. An empty text or `@` is the zone's own name.
     pub(super) fn has_relative_name(&self, text: &str) -> bool {
-        parse_relative_name(text, self.zone).as_ref() == Some(&self.key.name)
+        match text {
+            "" | "@" => self.key.name == self.zone.name,
+            _ => self.has_name(&format!("{text}.{}", self.zone.name)),
+        }
+    }
+
+    /// Whether a name in a zone file is the requested one. It is relative unless it has a trailing dot.
+    pub(super) fn has_zone_file_name(&self, text: &str) -> bool {
+        if text.ends_with('.') { self.has_name(text) } else { self.has_relative_name(text) }
     }
 }
 
@@ -71,9 +95,14 @@ pub(super) enum RecordWritability {
 }
 
 impl ApiRecord {
+    /// A record with this data, and with no other attributes.
+    pub(super) fn new(value: impl Into<String>) -> Self {
+        Self { value: value.into(), ..Self::default() }
+    }
+
     /// An alias or a policy, which allows no other records. Its target is empty if it is unknown.
     pub(super) fn exclusive(target: &str) -> Self {
-        Self { value: target.to_owned(), state: RecordWritability::Exclusive, ..Self::default() }
+        Self { state: RecordWritability::Exclusive, ..Self::new(target) }
     }
 
     /// The records of an existing RRset, whose attributes this record has. If there are none, it stands for the RRset.
@@ -111,9 +140,7 @@ impl ApiRecord {
 /// The desired state of a record.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct NewRecord<'a> {
-    pub(super) account: &'a ProviderAccount,
-    pub(super) zone: &'a ProviderZone,
-    pub(super) key: &'a RrSetKey,
+    pub(super) query: RecordQuery<'a>,
     /// Its data in the format of the API.
     pub(super) value: &'a str,
     /// Its TTL in seconds; `None` if it inherits the TTL. Only records whose response contained no TTL can
@@ -123,16 +150,15 @@ pub(super) struct NewRecord<'a> {
     pub(super) previous: Option<&'a ApiRecord>,
 }
 
-impl<'a> NewRecord<'a> {
-    /// The name relative to the zone. `apex` is the result for the name of the zone.
-    pub(super) fn relative_name(&self, apex: &'a str) -> &'a str {
-        relative_name(&self.key.name, self.zone, apex)
-    }
+impl<'a> Deref for NewRecord<'a> {
+    type Target = RecordQuery<'a>;
 
-    pub(super) fn rtype(&self) -> &'static str {
-        self.key.rtype.as_str()
+    fn deref(&self) -> &RecordQuery<'a> {
+        &self.query
     }
+}
 
+impl NewRecord<'_> {
     /// The TTL as text; empty if it is inherited.
     pub(super) fn ttl_text(&self) -> String {
         self.ttl.map(|ttl| ttl.to_string()).unwrap_or_default()
@@ -142,9 +168,7 @@ impl<'a> NewRecord<'a> {
 /// The desired state of an RRset.
 #[derive(Clone, Debug)]
 pub(super) struct NewRrSet<'a> {
-    pub(super) account: &'a ProviderAccount,
-    pub(super) zone: &'a ProviderZone,
-    pub(super) key: &'a RrSetKey,
+    pub(super) query: RecordQuery<'a>,
     /// All of its records, including disabled ones and those for other lines.
     pub(super) records: Vec<RrSetMember<'a>>,
     /// Its TTL in seconds; `None` if it inherits the TTL. Only an RRset whose response contained no TTL can
@@ -163,16 +187,15 @@ pub(super) struct RrSetMember<'a> {
     pub(super) previous: Option<&'a ApiRecord>,
 }
 
+impl<'a> Deref for NewRrSet<'a> {
+    type Target = RecordQuery<'a>;
+
+    fn deref(&self) -> &RecordQuery<'a> {
+        &self.query
+    }
+}
+
 impl<'a> NewRrSet<'a> {
-    /// The name relative to the zone. `apex` is the result for the name of the zone.
-    pub(super) fn relative_name(&self, apex: &'a str) -> &'a str {
-        relative_name(&self.key.name, self.zone, apex)
-    }
-
-    pub(super) fn rtype(&self) -> &'static str {
-        self.key.rtype.as_str()
-    }
-
     /// The data of all records, for APIs whose records have no other attributes.
     pub(super) fn values(&self) -> Vec<&str> {
         self.records.iter().map(|member| member.value.as_str()).collect()
@@ -230,5 +253,25 @@ impl RrSetMember<'_> {
     /// The JSON of the current record, or `new` for an additional one.
     pub(super) fn json_or(&self, new: Value) -> Value {
         self.previous.map_or(new, |record| record.json.clone())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use dynflare_core::name::DomainName;
+    use dynflare_core::record::RecordType;
+
+    #[test]
+    fn converts_between_full_and_relative_names() {
+        let name = |text| DomainName::parse(text).expect("a name");
+        let account = ProviderAccount { provider: crate::rest::ROWS[0].info, base: None, fields: [].into() };
+        let zone = ProviderZone { name: name("example.org"), id: "1".to_owned() };
+        for (complete, short) in [("example.org", "@"), ("a.b.example.org", "a.b"), ("*.example.org", "*")] {
+            let key = RrSetKey { name: name(complete), rtype: RecordType::A };
+            let query = RecordQuery { account: &account, zone: &zone, key: &key, page: None };
+            assert_eq!(query.relative_name("@"), short);
+            assert!(query.has_relative_name(short) && !query.has_relative_name("other"));
+        }
     }
 }

@@ -1,6 +1,6 @@
 //! Why an API rejected a request, and the usual ways in which APIs report it.
 
-use super::response::ApiResponse;
+use super::response::{ApiResponse, JsonExt};
 use dynflare_core::fault::FaultClass;
 
 /// Why an API rejected a request.
@@ -71,6 +71,18 @@ impl ApiRefusal {
         Some(Self::new(class, error_message(response)))
     }
 
+    /// Like [`Self::from_status`], with the code at a JSON Pointer. `class_of` returns the class of the codes that are
+    /// more precise than the status.
+    pub(super) fn from_code(
+        response: &ApiResponse,
+        at: &str,
+        class_of: fn(&str) -> Option<FaultClass>,
+    ) -> Option<Self> {
+        let refusal = Self::from_status(response)?;
+        let code = response.json.optional_text(at).unwrap_or_default();
+        Some(Self { class: class_of(code).unwrap_or(refusal.class), ..refusal }.with_code(code))
+    }
+
     /// Like [`Self::from_status`], with message and code from the first of these JSON Pointers that has a text.
     pub(super) fn from_members(response: &ApiResponse, message: &[&str], code: &[&str]) -> Option<Self> {
         let find = |pointers: &[&str]| pointers.iter().find_map(|at| response.json.pointer(at)?.as_str());
@@ -106,9 +118,6 @@ const ERROR_POINTERS: [&str; 12] = [
 
 /// The API's error message.
 pub(super) fn error_message(response: &ApiResponse) -> String {
-    let found = ERROR_POINTERS.iter().find_map(|at| response.json.pointer(at)?.as_str());
-    match found {
-        Some(text) => text.to_owned(),
-        None => response.text().trim().to_owned(),
-    }
+    let found = ERROR_POINTERS.iter().find_map(|at| response.json.optional_text(at));
+    found.map_or_else(|| response.text().trim().to_owned(), str::to_owned)
 }

@@ -1,6 +1,6 @@
 //! A request to an API, as the provider's file describes it.
 
-use super::text::percent_encode;
+use super::text::{base64, percent_encode};
 use dynflare_net::http::Method;
 use form_urlencoded::Serializer;
 use serde_json::Value;
@@ -36,21 +36,20 @@ impl ApiRequest {
     }
 
     pub(super) fn post(path: impl Into<String>, body: Value) -> Self {
-        Self::new(Method::POST, path).body(RequestBody::Json(body))
+        Self::new(Method::POST, path).json(body)
     }
 
-    /// A POST request with a form.
-    pub(super) fn post_form(path: impl Into<String>, fields: &[(&str, &str)]) -> Self {
-        let fields = fields.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned()));
-        Self::new(Method::POST, path).body(RequestBody::Form(fields.collect()))
+    /// A POST request with a form, to which [`Self::field`] adds fields.
+    pub(super) fn post_form(path: impl Into<String>) -> Self {
+        Self::new(Method::POST, path).body(RequestBody::Form(Vec::new()))
     }
 
     pub(super) fn put(path: impl Into<String>, body: Value) -> Self {
-        Self::new(Method::PUT, path).body(RequestBody::Json(body))
+        Self::new(Method::PUT, path).json(body)
     }
 
     pub(super) fn patch(path: impl Into<String>, body: Value) -> Self {
-        Self::new(Method::PATCH, path).body(RequestBody::Json(body))
+        Self::new(Method::PATCH, path).json(body)
     }
 
     pub(super) fn delete(path: impl Into<String>) -> Self {
@@ -60,6 +59,11 @@ impl ApiRequest {
     #[must_use]
     pub(super) fn body(self, body: RequestBody) -> Self {
         Self { body, ..self }
+    }
+
+    #[must_use]
+    pub(super) fn json(self, body: Value) -> Self {
+        self.body(RequestBody::Json(body))
     }
 
     /// Adds a query parameter.
@@ -73,17 +77,38 @@ impl ApiRequest {
     /// Adds a query parameter if it has a value.
     #[must_use]
     pub(super) fn optional_query(self, key: &str, value: Option<&str>) -> Self {
-        match value {
-            Some(value) => self.query(key, value),
-            None => self,
+        let Some(value) = value else { return self };
+        self.query(key, value)
+    }
+
+    /// Adds a field to the form.
+    #[must_use]
+    #[expect(clippy::needless_pass_by_value, reason = "callers pass numbers and strings directly")]
+    pub(super) fn field(mut self, key: &str, value: impl ToString) -> Self {
+        self.parameter(key, &value.to_string());
+        self
+    }
+
+    /// Adds a field to the form if it has a value.
+    #[must_use]
+    pub(super) fn optional_field(self, key: &str, value: Option<impl ToString>) -> Self {
+        let Some(value) = value else { return self };
+        self.field(key, value)
+    }
+
+    /// Adds a parameter to the body if that is a form or JSON, otherwise to the query.
+    pub(super) fn parameter(&mut self, key: &str, value: &str) {
+        match &mut self.body {
+            RequestBody::Form(fields) => fields.push((key.to_owned(), value.to_owned())),
+            RequestBody::Json(body) => body[key] = value.into(),
+            RequestBody::None | RequestBody::Text(..) => self.query.push((key.to_owned(), value.to_owned())),
         }
     }
 
-    /// Adds a field, if the body is a form.
-    pub(super) fn form_field(&mut self, key: &str, value: &str) {
-        if let RequestBody::Form(fields) = &mut self.body {
-            fields.push((key.to_owned(), value.to_owned()));
-        }
+    #[must_use]
+    pub(super) fn with_header(mut self, name: &str, value: impl Into<String>) -> Self {
+        self.header(name, value);
+        self
     }
 
     /// Adds a header. An invalid value is an error when the request is sent.
@@ -98,10 +123,7 @@ impl ApiRequest {
 
     /// Adds `Authorization: Basic …` (RFC 7617).
     pub(super) fn basic(&mut self, user: &str, password: &str) {
-        self.header(
-            "authorization",
-            format!("Basic {}", super::text::base64(format!("{user}:{password}").as_bytes())),
-        );
+        self.header("authorization", format!("Basic {}", base64(format!("{user}:{password}").as_bytes())));
     }
 
     /// Path and query as they are sent. All reserved characters in parameters are encoded, because signatures
@@ -122,20 +144,11 @@ impl ApiRequest {
         match &self.body {
             RequestBody::None => None,
             RequestBody::Json(value) => Some(("application/json", value.to_string().into_bytes())),
-            RequestBody::Form(pairs) => Some(("application/x-www-form-urlencoded", form(pairs).into_bytes())),
+            RequestBody::Form(pairs) => {
+                let form = Serializer::new(String::new()).extend_pairs(pairs).finish();
+                Some(("application/x-www-form-urlencoded", form.into_bytes()))
+            }
             RequestBody::Text(media, text) => Some((media, text.clone().into_bytes())),
         }
     }
-}
-
-/// Copies members of a current record to the body of a request, unless they are missing or `null`.
-pub(super) fn with_members(mut body: Value, current: &Value, members: &[&str]) -> Value {
-    for member in members.iter().filter(|member| !current[member].is_null()) {
-        body[member] = current[member].clone();
-    }
-    body
-}
-
-fn form(pairs: &[(String, String)]) -> String {
-    Serializer::new(String::new()).extend_pairs(pairs).finish()
 }

@@ -18,6 +18,12 @@ pub(super) struct ApiResponse {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct InvalidResponse(pub(super) String);
 
+impl From<&str> for InvalidResponse {
+    fn from(problem: &str) -> Self {
+        Self(problem.to_owned())
+    }
+}
+
 impl From<MissingXmlNode> for InvalidResponse {
     fn from(missing: MissingXmlNode) -> Self {
         Self(missing.to_string())
@@ -37,7 +43,7 @@ impl ApiResponse {
 
     /// The body as XML.
     pub(super) fn xml(&self) -> Result<Element, InvalidResponse> {
-        Element::read(&self.http.body).ok_or_else(|| InvalidResponse("it is not an XML document".to_owned()))
+        Element::read(&self.http.body).ok_or_else(|| "it is not an XML document".into())
     }
 
     /// A header.
@@ -69,6 +75,11 @@ impl ApiResponse {
     /// The items of an array; see [`JsonExt::items`].
     pub(super) fn items(&self, at: &str) -> Result<&[Value], InvalidResponse> {
         self.json.items(at)
+    }
+
+    /// The items of an array that is `null` if it is empty.
+    pub(super) fn nullable_items(&self, at: &str) -> Result<&[Value], InvalidResponse> {
+        if self.json.pointer(at) == Some(&Value::Null) { Ok(&[]) } else { self.items(at) }
     }
 }
 

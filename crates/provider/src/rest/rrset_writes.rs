@@ -115,6 +115,5 @@ fn new_set<'a>(
     };
     let visible = members.iter().copied().filter(|one| one.is_visible).find_map(|one| new_ttl(&one));
     let ttl = visible.or_else(|| members.iter().find_map(new_ttl)).unwrap_or(ttl);
-    let RecordQuery { account, zone, key, .. } = *query;
-    NewRrSet { account, zone, key, records, ttl, current }
+    NewRrSet { query: *query, records, ttl, current }
 }

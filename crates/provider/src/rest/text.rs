@@ -1,6 +1,5 @@
 //! Conversions that several APIs need.
 
-use crate::ProviderZone;
 use dynflare_core::name::DomainName;
 pub(super) use dynflare_net::encoding::{hex, percent as percent_encode};
 
@@ -9,22 +8,9 @@ pub(super) fn base64(octets: &[u8]) -> String {
     domain::utils::base64::encode_string(octets)
 }
 
-/// The name relative to its zone. `apex` is the result for the name of the zone.
-pub(super) fn relative_name<'n>(name: &'n DomainName, zone: &ProviderZone, apex: &'n str) -> &'n str {
-    if *name == zone.name { apex } else { name.relative_to(&zone.name).unwrap_or(name.as_str()) }
-}
-
 /// A name as a segment of a path. `@` and `*` stay as they are (RFC 3986 §3.3), because some APIs do not decode them.
 pub(super) fn name_segment(name: &str) -> String {
     percent_encode(name).replace("%40", "@").replace("%2A", "*")
-}
-
-/// Parses a name that is relative to the zone. An empty text or `@` is the zone's own name.
-pub(super) fn parse_relative_name(text: &str, zone: &ProviderZone) -> Option<DomainName> {
-    match text {
-        "" | "@" => Some(zone.name.clone()),
-        _ => parse_name(&format!("{text}.{}", zone.name)),
-    }
 }
 
 /// Parses a full name. A trailing dot, upper case and Unicode are allowed.
@@ -69,16 +55,8 @@ mod tests {
         DomainName::parse(text).expect("a name")
     }
 
-    fn zone() -> ProviderZone {
-        ProviderZone { name: name("example.org"), id: "1".to_owned() }
-    }
-
     #[test]
-    fn converts_between_full_and_relative_names() {
-        for (complete, short) in [("example.org", "@"), ("a.b.example.org", "a.b"), ("*.example.org", "*")] {
-            assert_eq!(relative_name(&name(complete), &zone(), "@"), short);
-            assert_eq!(parse_relative_name(short, &zone()), Some(name(complete)));
-        }
+    fn parses_a_name_in_unicode() {
         assert_eq!(parse_name("Bücher.example."), Some(name("xn--bcher-kva.example")));
     }
 

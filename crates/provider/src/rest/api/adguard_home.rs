@@ -42,21 +42,12 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             ApiRequest::post("/rewrite/add", json!({ "domain": new.key.name.as_str(), "answer": new.value }))
         },
         update: |new, item| {
-            Some(ApiRequest::put(
-                "/rewrite/update",
-                json!({ "target": item.json, "update": rewrite(item, new) }),
-            ))
+            let update = item.json.clone().with("answer", new.value);
+            Some(ApiRequest::put("/rewrite/update", json!({ "target": item.json, "update": update })))
         },
         delete: |_, item| ApiRequest::post("/rewrite/delete", item.json.clone()),
     }),
 };
-
-/// The existing rewrite with a new answer.
-fn rewrite(item: &ApiRecord, new: &NewRecord<'_>) -> Value {
-    let mut target = item.json.clone();
-    target["answer"] = json!(new.value);
-    target
-}
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let mut items = Vec::new();
@@ -71,8 +62,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         };
         let off = rewrite.flag("/enabled") == Some(false);
         if query.key.rtype == rtype && query.has_name(domain) {
-            let json = rewrite.clone();
-            items.push(ApiRecord { value, json, ..ApiRecord::default() }.disabled_if(off));
+            items.push(ApiRecord { json: rewrite.clone(), ..ApiRecord::new(value) }.disabled_if(off));
         }
     }
     Ok(ListPage::last(items))

@@ -43,8 +43,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     list_records: records_request,
     read_records: RecordListReader::Json { list: "/DomainRecords/Record", item: RECORD, next: PAGES.next },
     writes: ApiWrites::Records(RecordWrites {
-        create: create_request,
-        update: |new, item| Some(update_request(new, item)),
+        create: |new| with_record(action("AddDomainRecord").query("DomainName", &new.zone.id), new),
+        update: |new, item| {
+            let request = with_record(action("UpdateDomainRecord").query("RecordId", &item.id), new);
+            Some(request.optional_query("Line", item.json.optional_text("/Line")))
+        },
         delete: |_, item| action("DeleteDomainRecord").query("RecordId", &item.id),
     }),
 };
@@ -67,22 +70,17 @@ const RECORD: RecordPointers = RecordPointers {
 };
 
 fn action(name: &str) -> ApiRequest {
-    let mut request = ApiRequest::new(Method::POST, "/");
-    request.header("x-acs-action", name);
-    request.header("x-acs-version", "2015-01-09");
-    request
+    ApiRequest::new(Method::POST, "/")
+        .with_header("x-acs-action", name)
+        .with_header("x-acs-version", "2015-01-09")
 }
 
 fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &SigningContext<'_>) {
     if let Some(token) = account.find_value("security_token") {
         request.header("x-acs-security-token", token);
     }
-    acs3::sign(
-        request,
-        signing,
-        (account.value("access_key_id"), account.value("access_key_secret")),
-        &nonce(),
-    );
+    let key = (account.value("access_key_id"), account.value("access_key_secret"));
+    acs3::sign(request, signing, key, &nonce());
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
@@ -118,21 +116,10 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
         .paged(PAGES, query.page)
 }
 
-fn create_request(new: &NewRecord<'_>) -> ApiRequest {
-    action("AddDomainRecord")
-        .query("DomainName", &new.zone.id)
+fn with_record(request: ApiRequest, new: &NewRecord<'_>) -> ApiRequest {
+    request
         .query("RR", new.relative_name("@"))
         .query("Type", new.rtype())
         .query("Value", new.value)
         .query("TTL", new.ttl_text())
-}
-
-fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
-    action("UpdateDomainRecord")
-        .query("RecordId", &item.id)
-        .query("RR", new.relative_name("@"))
-        .query("Type", new.rtype())
-        .query("Value", new.value)
-        .query("TTL", new.ttl_text())
-        .optional_query("Line", item.json.optional_text("/Line"))
 }

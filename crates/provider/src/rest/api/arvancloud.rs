@@ -62,20 +62,16 @@ fn records(zone: &ProviderZone) -> String {
 
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
     ApiRequest::get(records(query.zone))
-        .query("type", query.key.rtype.as_str().to_ascii_lowercase())
+        .query("type", query.rtype().to_ascii_lowercase())
         .query("search", query.relative_name("@"))
         .paged(PAGES, query.page)
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let (all, mut items) = (response.items("/data")?, Vec::new());
-    for record in all {
-        if !query.has_type(record.text("/type")?) || !query.has_relative_name(record.text("/name")?) {
-            continue;
-        }
+    for record in query.select(all, "/type", JsonNamePointer::Relative("/name"))? {
         if query.key.rtype == RecordType::Cname {
-            let value = record.text("/value/host")?.to_owned();
-            items.push(ApiRecord { value, ..ApiRecord::default() });
+            items.push(ApiRecord::new(record.text("/value/host")?));
             continue;
         }
         for entry in record.items("/value")? {
@@ -90,23 +86,13 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
     let entries = set.records.iter().map(|member| {
-        let mut entry = member.previous.map_or_else(|| json!({}), |item| item.json["entry"].clone());
-        entry["ip"] = member.value.as_str().into();
-        entry
+        member.previous.map_or(json!({}), |item| item.json["entry"].clone()).with("ip", &*member.value)
     });
-    let entries: Vec<Value> = entries.collect();
+    let changed = |record: Value| record.with("value", Value::from_iter(entries)).with("ttl", set.ttl);
     let Some(item) = set.first() else {
-        let body = json!({
-            "type": set.rtype(), "name": set.relative_name("@"), "value": entries,
-            "ttl": set.ttl,
-        });
-        return ApiRequest::post(records(set.zone), body);
+        let record = json!({ "type": set.rtype(), "name": set.relative_name("@") });
+        return ApiRequest::post(records(set.zone), changed(record));
     };
-    let mut record = item.json["record"].clone();
-    if let Value::Object(members) = &mut record {
-        members.retain(|member, _| !READ_ONLY_FIELDS.contains(&member.as_str()));
-    }
-    record["value"] = entries.into();
-    record["ttl"] = json!(set.ttl);
-    ApiRequest::put(format!("{}/{}", records(set.zone), item.id), record)
+    let record = item.json["record"].clone().without(|member, _| READ_ONLY_FIELDS.contains(&member));
+    ApiRequest::put(format!("{}/{}", records(set.zone), item.id), changed(record))
 }

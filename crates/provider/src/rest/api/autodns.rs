@@ -65,13 +65,8 @@ const RECORD: RecordPointers = RecordPointers {
 fn change(set: &NewRrSet<'_>) -> ApiRequest {
     let added = set.added().map(|member| {
         let new = json!({ "name": set.relative_name(""), "type": set.rtype() });
-        let mut record = member.json_or(new);
-        record["value"] = member.value.as_str().into();
-        record["ttl"] = json!(set.ttl);
-        if let (None, Some(members)) = (set.ttl, record.as_object_mut()) {
-            members.remove("ttl");
-        }
-        record
+        let record = member.json_or(new).without(|member, _| member == "ttl");
+        record.with("value", &*member.value).with_optional("ttl", set.ttl)
     });
     let body = json!({
         "resourceRecordsAdd": added.collect::<Vec<_>>(),
@@ -98,10 +93,7 @@ fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<P
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let complete = response
-        .items("/data")?
-        .first()
-        .ok_or_else(|| InvalidResponse("there is no zone at `/data`".to_owned()))?;
+    let complete = response.items("/data")?.first().ok_or("there is no zone at `/data`")?;
     let main = complete.optional_text("/main/address").filter(|address| !address.is_empty());
     let with_www = complete.flag("/wwwInclude") == Some(true);
     let name = query.relative_name("");

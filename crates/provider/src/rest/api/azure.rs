@@ -53,16 +53,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         },
         read: ZoneListReader::Custom(read_zones),
     }),
-    list_records: |query| rrset(query.account, Method::GET, query.zone, query.key),
+    list_records: |query| rrset(Method::GET, query),
     read_records: RecordListReader::CustomIfFound(read_records),
-    writes: ApiWrites::RrSets {
-        replace: replace_request,
-        delete: |set| {
-            let mut request = rrset(set.account, Method::DELETE, set.zone, set.key);
-            only_if(&mut request, set);
-            request
-        },
-    },
+    writes: ApiWrites::RrSets { replace: replace_request, delete: |set| write(Method::DELETE, set) },
 };
 
 /// The clouds, the default first: the base URL of the API, and that of the login.
@@ -79,9 +72,9 @@ fn zones_path(account: &ProviderAccount) -> String {
     format!("/subscriptions/{subscription}/resourceGroups/{group}/providers/Microsoft.Network/dnsZones")
 }
 
-fn rrset(account: &ProviderAccount, method: Method, zone: &ProviderZone, key: &RrSetKey) -> ApiRequest {
-    let name = name_segment(relative_name(&key.name, zone, "@"));
-    let path = format!("{}/{}/{}/{name}", zones_path(account), zone.id, key.rtype);
+fn rrset(method: Method, query: &RecordQuery<'_>) -> ApiRequest {
+    let (zones, name) = (zones_path(query.account), query.name_segment());
+    let path = format!("{zones}/{}/{}/{name}", query.zone.id, query.rtype());
     ApiRequest::new(method, path).query(VERSION.0, VERSION.1)
 }
 
@@ -104,33 +97,27 @@ fn value_member(rtype: RecordType) -> &'static str {
 }
 
 fn shown(rtype: RecordType, value: &str) -> Value {
-    let member = value_member(rtype);
-    if rtype != RecordType::Txt {
-        return json!({ member: value });
-    }
-    json!({ member: character_strings(value) })
+    let value = if rtype == RecordType::Txt { json!(character_strings(value)) } else { json!(value) };
+    json!({ value_member(rtype): value })
 }
 
-/// Adds the condition for a write: the RRset has not changed, or still does not exist.
-fn only_if(request: &mut ApiRequest, set: &NewRrSet<'_>) {
+/// A write with its condition: the RRset has not changed, or still does not exist.
+fn write(method: Method, set: &NewRrSet<'_>) -> ApiRequest {
     match set.first() {
-        Some(item) => request.header("if-match", item.id.as_str()),
-        None => request.header("if-none-match", "*"),
+        Some(item) => rrset(method, set).with_header("if-match", &item.id),
+        None => rrset(method, set).with_header("if-none-match", "*"),
     }
 }
 
 fn login_request(account: &ProviderAccount, signing: &SigningContext<'_>) -> LoginRequest {
     let host = signing.base.host();
     let (endpoint, login) = CLOUDS.into_iter().find(|(usual, _)| usual.ends_with(host)).unwrap_or(CLOUDS[0]);
-    let scope = format!("{endpoint}/.default");
-    let pairs = [
-        ("grant_type", "client_credentials"),
-        ("client_id", account.value("client_id")),
-        ("client_secret", account.value("client_secret")),
-        ("scope", &scope),
-    ];
     let path = format!("/{}/oauth2/v2.0/token", percent_encode(account.value("tenant_id")));
-    let request = ApiRequest::post_form(path, &pairs);
+    let request = ApiRequest::post_form(path)
+        .field("grant_type", "client_credentials")
+        .field("client_id", account.value("client_id"))
+        .field("client_secret", account.value("client_secret"))
+        .field("scope", format!("{endpoint}/.default"));
     LoginRequest::at_url(login, request, endpoint, signing)
 }
 
@@ -164,16 +151,12 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let properties = response
-        .json
-        .pointer("/properties")
-        .ok_or_else(|| InvalidResponse("there is no record set".to_owned()))?;
+    let properties = response.json.pointer("/properties").ok_or("there is no record set")?;
     if properties.optional_text("/targetResource/id").is_some() {
         return Ok(ListPage::last(vec![ApiRecord::exclusive("")]));
     }
     if query.key.rtype == RecordType::Cname {
-        let value = properties.text("/CNAMERecord/cname")?.to_owned();
-        return Ok(ListPage::last(vec![ApiRecord { value, ..ApiRecord::default() }]));
+        return Ok(ListPage::last(vec![ApiRecord::new(properties.text("/CNAMERecord/cname")?)]));
     }
     let (list, member) = (list_member(query.key.rtype), value_member(query.key.rtype));
     let (id, json) = (response.json.text("/etag")?.to_owned(), properties["metadata"].clone());
@@ -193,12 +176,8 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
     let rtype = set.key.rtype;
     let records: Vec<Value> = set.values().into_iter().map(|value| shown(rtype, value)).collect();
-    let mut properties = json!({ "TTL": set.ttl, list_member(rtype): records });
-    if let Some(item) = set.first().filter(|item| !item.json.is_null()) {
-        properties["metadata"] = item.json.clone();
-    }
-    let body = RequestBody::Json(json!({ "properties": properties }));
-    let mut request = rrset(set.account, Method::PUT, set.zone, set.key).body(body);
-    only_if(&mut request, set);
-    request
+    let metadata = set.first().map(|item| item.json.clone());
+    let properties =
+        json!({ "TTL": set.ttl, list_member(rtype): records }).with_optional("metadata", metadata);
+    write(Method::PUT, set).json(json!({ "properties": properties }))
 }

@@ -29,9 +29,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://dns.baidubce.com",
     api: RestApi {
-        auth: ApiAuth::Custom(|account, request, signing| {
-            bce::sign(request, signing, (account.value("access_key_id"), account.value("secret_access_key")));
-        }),
+        auth: ApiAuth::Signature(bce::sign, "access_key_id", "secret_access_key"),
         refusal,
         ..RestApi::DEFAULT
     },
@@ -47,20 +45,12 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     read_records: RecordListReader::Json { list: "/records", item: RECORD, next: PAGES.next },
     writes: ApiWrites::Records(RecordWrites {
-        create: |new| {
-            let rr = new.relative_name("@");
-            let body = json!({ "rr": rr, "type": new.rtype(), "value": new.value, "ttl": new.ttl });
-            write(Method::POST, records(new.zone), body)
-        },
+        create: |new| write(Method::POST, records(new.zone)).json(body(new)),
         update: |new, item| {
-            let rr = new.relative_name("@");
-            let body = json!({ "rr": rr, "type": new.rtype(), "value": new.value, "ttl": new.ttl });
-            let body = with_members(body, &item.json, &["description"]);
-            Some(write(Method::PUT, format!("{}/{}", records(new.zone), item.id), body))
+            let body = body(new).with_members_of(&item.json, &["description"]);
+            Some(write(Method::PUT, format!("{}/{}", records(new.zone), item.id)).json(body))
         },
-        delete: |query, item| {
-            write(Method::DELETE, format!("{}/{}", records(query.zone), item.id), Value::Null)
-        },
+        delete: |query, item| write(Method::DELETE, format!("{}/{}", records(query.zone), item.id)),
     }),
 };
 
@@ -80,9 +70,12 @@ fn records(zone: &ProviderZone) -> String {
     format!("/v1/dns/zone/{}/record", zone.id)
 }
 
-fn write(method: Method, path: String, body: Value) -> ApiRequest {
-    let request = ApiRequest::new(method, path).query("clientToken", nonce());
-    if body.is_null() { request } else { request.body(RequestBody::Json(body)) }
+fn write(method: Method, path: String) -> ApiRequest {
+    ApiRequest::new(method, path).query("clientToken", nonce())
+}
+
+fn body(new: &NewRecord<'_>) -> Value {
+    json!({ "rr": new.relative_name("@"), "type": new.rtype(), "value": new.value, "ttl": new.ttl })
 }
 
 fn next(response: &ApiResponse) -> Option<String> {
@@ -91,16 +84,13 @@ fn next(response: &ApiResponse) -> Option<String> {
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = ApiRefusal::from_status(response)?;
-    let Some(code) = response.json.optional_text("/code") else { return Some(refusal) };
-    let class = match code {
+    ApiRefusal::from_code(response, "/code", |code| match code {
         "SignatureDoesNotMatch"
         | "InvalidAccessKeyId"
         | "AccessDenied"
         | "RequestExpired"
-        | "InvalidHTTPAuthHeader" => FaultClass::Denied,
-        "NoSuchZone" | "ZoneNotExist" => FaultClass::NoSuchZone,
-        _ => refusal.class,
-    };
-    Some(ApiRefusal { class, ..refusal }.with_code(code))
+        | "InvalidHTTPAuthHeader" => Some(FaultClass::Denied),
+        "NoSuchZone" | "ZoneNotExist" => Some(FaultClass::NoSuchZone),
+        _ => None,
+    })
 }

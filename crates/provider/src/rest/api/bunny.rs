@@ -79,17 +79,15 @@ fn number(rtype: RecordType) -> Option<u64> {
 }
 
 fn body(new: &NewRecord<'_>) -> Value {
-    let mut body = new.previous.map_or_else(|| json!({}), |record| record.json.clone());
-    if let Value::Object(members) = &mut body {
-        members.retain(|member, value| !READ_ONLY_FIELDS.contains(&member.as_str()) && !value.is_null());
+    new.previous
+        .map_or(json!({}), |record| record.json.clone())
+        .without(|member, value| READ_ONLY_FIELDS.contains(&member) || value.is_null())
         // Only addresses have a weight. Other records show a zero, which requests must not contain.
-        members.retain(|member, value| member != "Weight" || *value != 0);
-    }
-    body["Type"] = json!(number(new.key.rtype));
-    body["Name"] = new.relative_name("").into();
-    body["Value"] = new.value.into();
-    body["Ttl"] = json!(new.ttl);
-    body
+        .without(|member, value| member == "Weight" && *value == 0)
+        .with("Type", number(new.key.rtype))
+        .with("Name", new.relative_name(""))
+        .with("Value", new.value)
+        .with("Ttl", new.ttl)
 }
 
 /// The place or latency zone whose clients get the record; `None` without smart routing.

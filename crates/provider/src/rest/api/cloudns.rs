@@ -38,9 +38,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             if let Some((word, user)) =
                 USERS.iter().find_map(|(field, word)| Some((*word, account.find_value(field)?)))
             {
-                request.form_field(word, user);
+                request.parameter(word, user);
             }
-            request.form_field("auth-password", account.value("auth_password"));
+            request.parameter("auth-password", account.value("auth_password"));
         }),
         refusal,
         nearest_ttl: |ttl| nearest(&TTLS, ttl),
@@ -49,18 +49,19 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| {
-            ask("list-zones", &[("page", query.page.unwrap_or("1")), ("rows-per-page", &PAGE.to_string())])
+            ask("list-zones").field("page", query.page.unwrap_or("1")).field("rows-per-page", PAGE)
         },
         read: ZoneListReader::Names { list: "", name: "/name", next: NextPage::ByNumber(PAGE) },
     }),
     list_records: records_request,
     read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
-        create: create_request,
-        update: |new, item| Some(update_request(new, item)),
-        delete: |query, item| {
-            ask("delete-record", &[("domain-name", &query.zone.id), ("record-id", &item.id)])
+        create: |new| with_record(of_zone("add-record", new).field("record-type", new.rtype()), new),
+        update: |new, item| {
+            let request = with_record(of_zone("mod-record", new).field("record-id", &item.id), new);
+            Some(request.optional_field("geodns-code", item.json.optional_text(LOCATION)))
         },
+        delete: |query, item| of_zone("delete-record", query).field("record-id", &item.id),
     }),
 };
 
@@ -87,8 +88,12 @@ const RECORD: RecordPointers = RecordPointers {
     ..RecordPointers::DEFAULT
 };
 
-fn ask(description: &str, pairs: &[(&str, &str)]) -> ApiRequest {
-    ApiRequest::post_form(format!("/dns/{description}.json"), pairs)
+fn ask(action: &str) -> ApiRequest {
+    ApiRequest::post_form(format!("/dns/{action}.json"))
+}
+
+fn of_zone(action: &str, query: &RecordQuery<'_>) -> ApiRequest {
+    ask(action).field("domain-name", &query.zone.id)
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
@@ -116,47 +121,20 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 }
 
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
-    let mut pairs = vec![("domain-name", query.zone.id.as_str()), ("type", query.key.rtype.as_str())];
-    let host = query.relative_name("");
     // The API ignores an empty filter.
-    if !host.is_empty() {
-        pairs.push(("host", host));
-    }
-    ask("records", &pairs)
+    let host = Some(query.relative_name("")).filter(|host| !host.is_empty());
+    of_zone("records", query).field("type", query.rtype()).optional_field("host", host)
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let records: Vec<&Value> = match &response.json {
         Value::Object(records) => records.values().collect(),
         Value::Array(none) if none.is_empty() => Vec::new(),
-        _ => return Err(InvalidResponse("the list of records is not a JSON object".to_owned())),
+        _ => return Err("the list of records is not a JSON object".into()),
     };
     RECORD.read_records(records, query).map(ListPage::last)
 }
 
-fn create_request(new: &NewRecord<'_>) -> ApiRequest {
-    let host = new.relative_name("");
-    ask(
-        "add-record",
-        &[
-            ("domain-name", &new.zone.id),
-            ("record-type", new.rtype()),
-            ("host", host),
-            ("record", new.value),
-            ("ttl", &new.ttl_text()),
-        ],
-    )
-}
-
-fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
-    let ttl = new.ttl_text();
-    let mut pairs = vec![
-        ("domain-name", new.zone.id.as_str()),
-        ("record-id", &item.id),
-        ("host", new.relative_name("")),
-        ("record", new.value),
-        ("ttl", &ttl),
-    ];
-    pairs.extend(item.json.optional_text(LOCATION).map(|location| ("geodns-code", location)));
-    ask("mod-record", &pairs)
+fn with_record(request: ApiRequest, new: &NewRecord<'_>) -> ApiRequest {
+    request.field("host", new.relative_name("")).field("record", new.value).field("ttl", new.ttl_text())
 }

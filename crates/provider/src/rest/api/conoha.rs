@@ -37,19 +37,14 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |query| ApiRequest::get("/v1/domains").paged(PAGES, query.page),
         read: ZoneListReader::Json { list: "/domains", id: "/uuid", name: "/name", next: PAGES.next },
     }),
-    list_records: |query| {
-        ApiRequest::get(format!("/v1/domains/{}/records", query.zone.id)).paged(PAGES, query.page)
-    },
+    list_records: |query| ApiRequest::get(path(query)).paged(PAGES, query.page),
     read_records: RecordListReader::Json { list: "/records", item: RECORD, next: PAGES.next },
     writes: ApiWrites::Records(RecordWrites {
-        create: create_request,
+        create: |new| ApiRequest::post(path(new), record(new).with_optional("ttl", new.ttl)),
         update: |new, item| {
-            let path = format!("/v1/domains/{}/records/{}", new.zone.id, item.id);
-            (new.ttl == item.ttl).then(|| ApiRequest::put(path, record(new)))
+            (new.ttl == item.ttl).then(|| ApiRequest::put(format!("{}/{}", path(new), item.id), record(new)))
         },
-        delete: |query, item| {
-            ApiRequest::delete(format!("/v1/domains/{}/records/{}", query.zone.id, item.id))
-        },
+        delete: |query, item| ApiRequest::delete(format!("{}/{}", path(query), item.id)),
     }),
 };
 
@@ -69,8 +64,12 @@ fn region(account: &ProviderAccount) -> &str {
     account.find_value("region").unwrap_or("c3j1")
 }
 
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/v1/domains/{}/records", query.zone.id)
+}
+
 fn record(new: &NewRecord<'_>) -> Value {
-    json!({ "name": format!("{}.", new.key.name), "type": new.rtype(), "data": new.value })
+    json!({ "name": new.absolute_name(), "type": new.rtype(), "data": new.value })
 }
 
 fn login_request(account: &ProviderAccount) -> LoginRequest {
@@ -86,14 +85,6 @@ fn login_request(account: &ProviderAccount) -> LoginRequest {
 
 fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
     let token = response.header("x-subject-token");
-    let token = token.ok_or_else(|| InvalidResponse("there is no header `X-Subject-Token`".to_owned()))?;
+    let token = token.ok_or("there is no header `X-Subject-Token`")?;
     Ok(Session { token: Secret::new(token), lifetime: Some(SESSION_LIFETIME) })
-}
-
-fn create_request(new: &NewRecord<'_>) -> ApiRequest {
-    let mut record = record(new);
-    if let Some(ttl) = new.ttl {
-        record["ttl"] = ttl.into();
-    }
-    ApiRequest::post(format!("/v1/domains/{}/records", new.zone.id), record)
 }

@@ -53,11 +53,6 @@ fn decoded(text: &str) -> Result<String, InvalidResponse> {
     text.ok_or_else(|| InvalidResponse("a line is not valid Base64".to_owned()))
 }
 
-/// Parses a name in the zone file.
-fn name_of(text: &str, zone: &ProviderZone) -> Option<DomainName> {
-    if text.ends_with('.') { parse_name(text) } else { parse_relative_name(text, zone) }
-}
-
 fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     let output = response.json.optional_text("/errors/0").unwrap_or_default();
     match response.json.number("/status") {
@@ -71,15 +66,10 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
 }
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
-    let main = response.json.optional_text("/data/main_domain").map(str::to_owned);
-    let mut names: Vec<String> = main.into_iter().collect();
-    for list in ["/data/addon_domains", "/data/parked_domains"] {
-        for name in response.json.pointer(list).and_then(Value::as_array).into_iter().flatten() {
-            names.push(name.text("")?.to_owned());
-        }
-    }
-    let zones = names.into_iter().filter_map(|id| parse_name(&id).map(|name| ProviderZone { name, id }));
-    Ok(ListPage::last(zones.collect()))
+    let mut names = Vec::from_iter(response.json.optional_text("/data/main_domain"));
+    names.extend(json_list::texts(&response.json, "/data/addon_domains")?);
+    names.extend(json_list::texts(&response.json, "/data/parked_domains")?);
+    Ok(json_list::named_zones(names))
 }
 
 fn read_zone_entries(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ZoneEntry> {
@@ -92,17 +82,12 @@ fn read_zone_entries(query: &RecordQuery<'_>, response: &ApiResponse) -> PageRes
             line.items("/data_b64")?.iter().map(|part| decoded(part.text("")?)).collect::<Result<_, _>>()?;
         let rtype = line.text("/record_type")?;
         if rtype == "SOA" {
-            let serial = data
-                .get(2)
-                .ok_or_else(|| InvalidResponse("the SOA record has no serial number".to_owned()))?;
+            let serial = data.get(2).ok_or("the SOA record has no serial number")?;
             entries.push(ZoneEntry::Other(serial.as_str().into()));
         }
-        if query.has_type(rtype)
-            && name_of(&decoded(line.text("/dname_b64")?)?, query.zone).as_ref() == Some(&query.key.name)
-        {
-            let value = data.concat();
+        if query.has_type(rtype) && query.has_zone_file_name(&decoded(line.text("/dname_b64")?)?) {
             let (ttl, json) = (line.ttl("/ttl"), line["line_index"].clone());
-            entries.push(ZoneEntry::Record(ApiRecord { value, ttl, json, ..ApiRecord::default() }));
+            entries.push(ZoneEntry::Record(ApiRecord { ttl, json, ..ApiRecord::new(data.concat()) }));
         }
     }
     Ok(ListPage::last(entries))
@@ -110,16 +95,14 @@ fn read_zone_entries(query: &RecordQuery<'_>, response: &ApiResponse) -> PageRes
 
 fn write_request(set: &NewRrSet<'_>, rest: &[Value]) -> ApiRequest {
     let serial = rest.first().and_then(Value::as_str).unwrap_or_default();
-    let mut pairs = vec![("zone".to_owned(), set.zone.id.clone()), ("serial".to_owned(), serial.to_owned())];
+    let mut request =
+        ApiRequest::post_form("/DNS/mass_edit_zone").field("zone", &set.zone.id).field("serial", serial);
     for member in set.added() {
         let line = json!({
-            "dname": format!("{}.", set.key.name), "ttl": set.ttl, "record_type": set.rtype(),
+            "dname": set.absolute_name(), "ttl": set.ttl, "record_type": set.rtype(),
             "data": character_strings(&member.value),
         });
-        pairs.push(("add".to_owned(), line.to_string()));
+        request = request.field("add", line);
     }
-    for item in set.removed() {
-        pairs.push(("remove".to_owned(), item.json.to_string()));
-    }
-    ApiRequest::new(Method::POST, "/DNS/mass_edit_zone").body(RequestBody::Form(pairs))
+    set.removed().fold(request, |request, item| request.field("remove", &item.json))
 }

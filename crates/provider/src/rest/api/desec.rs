@@ -33,9 +33,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     api: RestApi {
         texts: TextFormat::Quoted,
         host_names: HostNameFormat::TrailingDot,
-        auth: ApiAuth::Custom(|account, request, _| {
-            request.header("authorization", format!("Token {}", account.value("token")));
-        }),
+        auth: ApiAuth::Scheme { name: "Token", field: "token" },
         nearest_ttl: |ttl| ttl.min(MAX_TTL),
         bulk: Some(bulk_request),
         extras: &Extras,
@@ -54,7 +52,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     read_records: RecordListReader::Json { list: "", item: RRSET, next: NextPage::None },
     writes: ApiWrites::RrSets {
         replace: replace_request,
-        delete: |set| ApiRequest::patch(path(set.zone, set.key), json!({ "records": [] })),
+        delete: |set| ApiRequest::patch(path(set), json!({ "records": [] })),
     },
 };
 
@@ -69,16 +67,15 @@ const RRSET: RecordPointers = RecordPointers {
     ..RecordPointers::DEFAULT
 };
 
-fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
-    let name = name_segment(relative_name(&key.name, zone, "@"));
-    format!("/domains/{}/rrsets/{name}/{}/", zone.id, key.rtype)
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/domains/{}/rrsets/{}/{}/", query.zone.id, query.name_segment(), query.rtype())
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
     if set.current.is_empty() {
         return ApiRequest::post(format!("/domains/{}/rrsets/", set.zone.id), named_body(set));
     }
-    ApiRequest::patch(path(set.zone, set.key), body(set))
+    ApiRequest::patch(path(set), body(set))
 }
 
 fn bulk_request(sets: &[NewRrSet<'_>]) -> ApiRequest {
@@ -86,18 +83,13 @@ fn bulk_request(sets: &[NewRrSet<'_>]) -> ApiRequest {
 }
 
 fn body(set: &NewRrSet<'_>) -> Value {
-    let mut body = json!({ "records": set.values() });
-    if set.current.is_empty() || (set.changes_ttl() && !set.records.is_empty()) {
-        body["ttl"] = json!(set.ttl);
-    }
-    body
+    let body = json!({ "records": set.values() });
+    let needs_ttl = set.current.is_empty() || (set.changes_ttl() && !set.records.is_empty());
+    if needs_ttl { body.with("ttl", set.ttl) } else { body }
 }
 
 fn named_body(set: &NewRrSet<'_>) -> Value {
-    let mut body = body(set);
-    body["subname"] = set.relative_name("").into();
-    body["type"] = set.rtype().into();
-    body
+    body(set).with("subname", set.relative_name("")).with("type", set.rtype())
 }
 
 struct Extras;

@@ -56,7 +56,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: |query| {
         ApiRequest::get(format!("/v2/zones/{}/recordsets", query.zone.id))
-            .query("name", format!("{}.", query.key.name))
+            .query("name", query.absolute_name())
             .query("type", query.key.rtype)
             .paged(PAGES, query.page)
     },
@@ -103,16 +103,15 @@ fn login_request(account: &ProviderAccount) -> LoginRequest {
 
 fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
     let token = response.header("x-subject-token");
-    let token = token.ok_or_else(|| InvalidResponse("there is no header `X-Subject-Token`".to_owned()))?;
+    let token = token.ok_or("there is no header `X-Subject-Token`")?;
     Ok(Session { token: Secret::new(token), lifetime: Some(SESSION_LIFETIME) })
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
+    let body = json!({ "ttl": set.ttl, "records": set.values() });
     if !set.current.is_empty() {
-        return ApiRequest::put(at(set), json!({ "ttl": set.ttl, "records": set.values() }));
+        return ApiRequest::put(at(set), body);
     }
-    let body = json!({
-        "name": format!("{}.", set.key.name), "type": set.rtype(), "ttl": set.ttl, "records": set.values(),
-    });
+    let body = body.with("name", set.absolute_name()).with("type", set.rtype());
     ApiRequest::post(format!("/v2/zones/{}/recordsets", set.zone.id), body)
 }

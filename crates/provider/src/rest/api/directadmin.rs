@@ -44,40 +44,30 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
-        create: |new| control(new.zone, "add", &record(new)),
-        update: |new, item| {
-            let mut form = record(new);
-            form.push(chosen(new.key, item));
-            Some(control(new.zone, "edit", &form))
-        },
+        create: |new| write("add", new),
+        update: |new, item| Some(write("edit", new).field(&selector(new), &item.id)),
         delete: |query, item| {
-            control(query.zone, "select", &[("delete".to_owned(), "yes".to_owned()), chosen(query.key, item)])
+            control("select", query).field("delete", "yes").field(&selector(query), &item.id)
         },
     }),
 };
 
-fn control(zone: &ProviderZone, action: &str, form: &[(String, String)]) -> ApiRequest {
-    let own = [("domain", &*zone.id), ("action", action), ("json", "yes")];
-    let mut pairs: Vec<(String, String)> =
-        own.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
-    pairs.extend_from_slice(form);
-    ApiRequest::new(Method::POST, "/CMD_API_DNS_CONTROL").body(RequestBody::Form(pairs))
+fn control(action: &str, query: &RecordQuery<'_>) -> ApiRequest {
+    let request = ApiRequest::post_form("/CMD_API_DNS_CONTROL").field("domain", &query.zone.id);
+    request.field("action", action).field("json", "yes")
 }
 
 /// The form field that selects a record.
-fn chosen(key: &RrSetKey, item: &ApiRecord) -> (String, String) {
-    (format!("{}recs0", key.rtype.as_str().to_ascii_lowercase()), item.id.clone())
+fn selector(query: &RecordQuery<'_>) -> String {
+    format!("{}recs0", query.rtype().to_ascii_lowercase())
 }
 
-fn record(new: &NewRecord<'_>) -> Vec<(String, String)> {
-    let pair = |key: &str, value: String| (key.to_owned(), value);
-    let mut form = vec![
-        pair("type", new.rtype().to_owned()),
-        pair("name", format!("{}.", new.key.name)),
-        pair("value", new.value.to_owned()),
-    ];
-    form.extend(new.ttl.map(|ttl| pair("ttl", ttl.to_string())));
-    form
+fn write(action: &str, new: &NewRecord<'_>) -> ApiRequest {
+    control(action, new)
+        .field("type", new.rtype())
+        .field("name", new.absolute_name())
+        .field("value", new.value)
+        .optional_field("ttl", new.ttl)
 }
 
 fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
@@ -93,28 +83,17 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
     let text = response.text();
-    let all = form_urlencoded::parse(text.trim().as_bytes()).into_owned();
-    let (mut zones, mut others) = (Vec::new(), Vec::new());
-    for (key, id) in all {
-        if key == "list[]" {
-            zones.extend(parse_name(&id).map(|name| ProviderZone { name, id }));
-        } else {
-            others.push(key);
-        }
-    }
+    let pairs = form_urlencoded::parse(text.trim().as_bytes());
     // If the response is a web page instead of the list, it looks like a key without a value.
-    match others.first() {
-        Some(_) => Err(InvalidResponse("there is no list of domains".to_owned())),
-        None => Ok(ListPage::last(zones)),
-    }
+    let names: Option<Vec<_>> = pairs.map(|(key, name)| (key == "list[]").then_some(name)).collect();
+    Ok(json_list::named_zones(names.ok_or("there is no list of domains")?))
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let mut items = Vec::new();
     for record in response.items("/records")? {
         let name = record.text("/name")?;
-        let name = if name.ends_with('.') { parse_name(name) } else { parse_relative_name(name, query.zone) };
-        if query.has_type(record.text("/type")?) && name.as_ref() == Some(&query.key.name) {
+        if query.has_type(record.text("/type")?) && query.has_zone_file_name(name) {
             let value = record.text("/value")?.to_owned();
             let id = record.text("/combined")?.to_owned();
             items.push(ApiRecord { id, value, ttl: record.ttl("/ttl"), ..ApiRecord::default() });

@@ -83,9 +83,7 @@ fn login_request(account: &ProviderAccount, _signing: &SigningContext<'_>) -> Op
 
 fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
     let account = response.json.id("/data/account/id");
-    let account = account.map_err(|_| {
-        InvalidResponse("the token belongs to a user and not to an account; set `account`".to_owned())
-    })?;
+    let account = account.or(Err("the token belongs to a user and not to an account; set `account`"))?;
     Ok(Session { token: Secret::new(account), lifetime: None })
 }
 

@@ -30,7 +30,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         search: ZoneSearch::List,
         request: |query| paged(ApiRequest::get("/domainList"), query.page),
         read: ZoneListReader::Custom(|query, response| {
-            let all = results(response)?;
+            let all = response.nullable_items("/data/results")?;
             let zones = json_list::zones(all, "/id", "/domain")?;
             Ok(NextPage::ByNumber(PAGE).page(zones, all.len(), query.page, response))
         }),
@@ -43,11 +43,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
-        create: |new| {
-            let mut record = record(new);
-            record["domainId"] = json!(new.zone.id);
-            ApiRequest::post("/record", record)
-        },
+        create: |new| ApiRequest::post("/record", record(new).with("domainId", &*new.zone.id)),
         update: |new, item| Some(update_request(new, item)),
         delete: |_, item| ApiRequest::delete("/record").query("id", &item.id),
     }),
@@ -79,14 +75,6 @@ fn paged(request: ApiRequest, page: Option<&str>) -> ApiRequest {
     request.query("pageIndex", page.unwrap_or("1")).query("pageSize", PAGE)
 }
 
-/// The items of a list, which is `null` if it is empty.
-fn results(response: &ApiResponse) -> Result<&[Value], InvalidResponse> {
-    match response.json.pointer("/data/results") {
-        Some(Value::Null) => Ok(&[]),
-        _ => response.items("/data/results"),
-    }
-}
-
 fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     let code = response.json.number("/code");
     let class = match code {
@@ -97,14 +85,12 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
         Some(_) => FaultClass::Invalid,
         None => FaultClass::Unexpected,
     };
-    Some(
-        ApiRefusal::new(class, response.json.optional_text("/msg").unwrap_or_default())
-            .with_optional_code(code),
-    )
+    let message = response.json.optional_text("/msg").unwrap_or_default();
+    Some(ApiRefusal::new(class, message).with_optional_code(code))
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let all = results(response)?;
+    let all = response.nullable_items("/data/results")?;
     let mut items = Vec::new();
     for record in all {
         if record.number("/type") == Some(number(query.key.rtype))
@@ -121,13 +107,9 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
 }
 
 fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
-    let mut record = record(new);
-    record["id"] = json!(item.id);
-    if item.line.is_some() {
-        record["lineId"] = item.json["lineId"].clone();
-    }
-    if let Some(weight) = item.json.number("/weight").filter(|weight| *weight > 0) {
-        record["weight"] = weight.into();
-    }
+    let record = record(new)
+        .with("id", &*item.id)
+        .with_optional("lineId", item.line.as_ref().map(|_| item.json["lineId"].clone()))
+        .with_optional("weight", item.json.number("/weight").filter(|weight| *weight > 0));
     ApiRequest::put("/record", record)
 }

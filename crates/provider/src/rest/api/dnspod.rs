@@ -41,11 +41,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     zones: Some(ZoneList {
         search: ZoneSearch::ByAsciiRequest(|_, name| {
-            action("Domain.List", &[("keyword", name.as_str()), ("length", &PAGE.to_string())])
+            action("Domain.List").field("keyword", name).field("length", PAGE)
         }),
-        request: |query| {
-            action("Domain.List", &[("offset", query.page.unwrap_or("0")), ("length", &PAGE.to_string())])
-        },
+        request: |query| paged(action("Domain.List"), query.page),
         read: ZoneListReader::Json {
             list: "/domains",
             id: "/id",
@@ -53,14 +51,12 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             next: NextPage::ByOffset(PAGE),
         },
     }),
-    list_records: records_request,
+    list_records: |query| paged(with_name(of_zone("Record.List", query), query), query.page),
     read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,
         update: |new, item| Some(update_request(new, item)),
-        delete: |query, item| {
-            action("Record.Remove", &[("domain_id", &query.zone.id), ("record_id", &item.id)])
-        },
+        delete: |query, item| of_zone("Record.Remove", query).field("record_id", &item.id),
     }),
 };
 
@@ -83,8 +79,20 @@ const RECORD: RecordPointers = RecordPointers {
     ..RecordPointers::DEFAULT
 };
 
-fn action(name: &str, pairs: &[(&str, &str)]) -> ApiRequest {
-    ApiRequest::post_form(format!("/{name}"), pairs)
+fn action(name: &str) -> ApiRequest {
+    ApiRequest::post_form(format!("/{name}"))
+}
+
+fn of_zone(name: &str, query: &RecordQuery<'_>) -> ApiRequest {
+    action(name).field("domain_id", &query.zone.id)
+}
+
+fn with_name(request: ApiRequest, query: &RecordQuery<'_>) -> ApiRequest {
+    request.field("sub_domain", query.relative_name("@")).field("record_type", query.rtype())
+}
+
+fn paged(request: ApiRequest, page: Option<&str>) -> ApiRequest {
+    request.field("offset", page_offset(page)).field("length", PAGE)
 }
 
 /// How long an account is blocked after too many failed logins.
@@ -98,9 +106,9 @@ fn authorize(account: &ProviderAccount, request: &mut ApiRequest, _signing: &Sig
     if let Some(contact) = account.find_value("contact_email") {
         request.header("user-agent", format!("dynflare/{} ({contact})", env!("CARGO_PKG_VERSION")));
     }
-    request.form_field("login_token", account.value("login_token"));
-    request.form_field("format", "json");
-    request.form_field("lang", "en");
+    request.parameter("login_token", account.value("login_token"));
+    request.parameter("format", "json");
+    request.parameter("lang", "en");
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
@@ -122,19 +130,6 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     Some(ApiRefusal::new(class, output).with_code(code))
 }
 
-fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
-    action(
-        "Record.List",
-        &[
-            ("domain_id", &query.zone.id),
-            ("sub_domain", query.relative_name("@")),
-            ("record_type", query.key.rtype.as_str()),
-            ("offset", query.page.unwrap_or("0")),
-            ("length", &PAGE.to_string()),
-        ],
-    )
-}
-
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     if code(response) == Some("10") {
         return Ok(ListPage::last(Vec::new()));
@@ -145,37 +140,23 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
 }
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {
-    action(
-        "Record.Create",
-        &[
-            ("domain_id", &new.zone.id),
-            ("sub_domain", new.relative_name("@")),
-            ("record_type", new.rtype()),
-            ("record_line_id", DEFAULT_LINE),
-            ("value", new.value),
-            ("ttl", &new.ttl_text()),
-        ],
-    )
+    with_name(of_zone("Record.Create", new), new)
+        .field("record_line_id", DEFAULT_LINE)
+        .field("value", new.value)
+        .field("ttl", new.ttl_text())
 }
 
 fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
-    let line = match (item.json.optional_text("/line_id"), item.json.optional_text("/line")) {
+    let (line_key, line) = match (item.json.optional_text("/line_id"), item.json.optional_text("/line")) {
         (Some(line), _) => ("record_line_id", line),
         (None, Some(line)) => ("record_line", line),
         (None, None) => ("record_line_id", DEFAULT_LINE),
     };
-    let (ttl, weight) = (new.ttl_text(), item.json.number("/weight").map(|weight| weight.to_string()));
-    let mut pairs = vec![
-        ("domain_id", new.zone.id.as_str()),
-        ("record_id", &item.id),
-        ("sub_domain", new.relative_name("@")),
-        ("record_type", new.rtype()),
-        line,
-        ("value", new.value),
-        ("ttl", &ttl),
-    ];
-    pairs.extend(weight.as_deref().map(|weight| ("weight", weight)));
-    action("Record.Modify", &pairs)
+    with_name(of_zone("Record.Modify", new).field("record_id", &item.id), new)
+        .field(line_key, line)
+        .field("value", new.value)
+        .field("ttl", new.ttl_text())
+        .optional_field("weight", item.json.number("/weight"))
 }
 
 #[cfg(test)]

@@ -53,8 +53,8 @@ fn record(new: &NewRecord<'_>) -> Value {
 }
 
 fn login_request(account: &ProviderAccount) -> LoginRequest {
-    let form = [("username", account.value("username")), ("password", account.value("password"))];
-    LoginRequest::new(ApiRequest::post_form("/login", &form))
+    let request = ApiRequest::post_form("/login").field("username", account.value("username"));
+    LoginRequest::new(request.field("password", account.value("password")))
 }
 
 fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
@@ -75,7 +75,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     let records: Vec<&Value> = match response.json.pointer("/records") {
         Some(Value::Array(records)) => records.iter().collect(),
         Some(Value::Object(records)) => records.values().collect(),
-        _ => return Err(InvalidResponse("there is no list at `/records`".to_owned())),
+        _ => return Err("there is no list at `/records`".into()),
     };
     Ok(ListPage::last(RECORD.read_records(records, query)?))
 }

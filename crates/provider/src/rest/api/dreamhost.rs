@@ -22,13 +22,7 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.dreamhost.com",
-    api: RestApi {
-        auth: ApiAuth::Custom(|account, request, _| {
-            request.query.push(("key".to_owned(), account.value("api_key").to_owned()));
-        }),
-        refusal_in_body,
-        ..RestApi::DEFAULT
-    },
+    api: RestApi { auth: ApiAuth::Parameters(&[("key", "api_key")]), refusal_in_body, ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |_| list(),
@@ -100,7 +94,5 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
     let records = response.items("/data")?.iter();
     let ids: BTreeSet<&str> = records.filter_map(|record| record.optional_text("/zone")).collect();
-    let zones =
-        ids.into_iter().filter_map(|id| parse_name(id).map(|name| ProviderZone { name, id: id.to_owned() }));
-    Ok(ListPage::last(zones.collect()))
+    Ok(json_list::named_zones(ids))
 }

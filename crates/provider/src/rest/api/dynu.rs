@@ -35,12 +35,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     list_records: |query| ApiRequest::get(format!("/dns/{}/record", query.zone.id)),
     read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
-        create: |new| ApiRequest::post(format!("/dns/{}/record", new.zone.id), record(new, &Value::Null)),
+        create: |new| ApiRequest::post(format!("/dns/{}/record", new.zone.id), record(new)),
         update: |new, item| {
-            Some(ApiRequest::post(
-                format!("/dns/{}/record/{}", new.zone.id, item.id),
-                record(new, &item.json),
-            ))
+            Some(ApiRequest::post(format!("/dns/{}/record/{}", new.zone.id, item.id), record(new)))
         },
         delete: |query, item| ApiRequest::delete(format!("/dns/{}/record/{}", query.zone.id, item.id)),
     }),
@@ -53,19 +50,17 @@ fn member(rtype: RecordType) -> &'static str {
         RecordType::Aaaa => "ipv6Address",
         RecordType::Txt => "textData",
         RecordType::Cname => "host",
-        RecordType::Caa | RecordType::Https | RecordType::Mx | RecordType::Srv | RecordType::Svcb => {
-            "content"
-        }
+        _ => "content",
     }
 }
 
-fn record(new: &NewRecord<'_>, complete: &Value) -> Value {
+fn record(new: &NewRecord<'_>) -> Value {
     let mut record = json!({
         "nodeName": new.relative_name(""), "recordType": new.rtype(), "ttl": new.ttl, "state": true,
+        member(new.key.rtype): new.value,
     });
-    record[member(new.key.rtype)] = new.value.into();
     for kept in ["group", "location"] {
-        if let Some(value) = complete.get(kept) {
+        if let Some(value) = new.previous.and_then(|previous| previous.json.get(kept)) {
             record[kept] = value.clone();
         }
     }

@@ -84,10 +84,9 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
 
 fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
     let host = new.relative_name("@");
-    let mut body = json!({ "host": host, "ttl": new.ttl_text(), "type": new.rtype(), "rdata": new.value });
-    if !item.json.is_null() {
-        body["geozone_id"] = item.json.clone();
-    }
-    let path = format!("/zones/records/{}", item.id);
-    ApiRequest::post(path, body)
+    let body = json!({ "host": host, "ttl": new.ttl_text(), "type": new.rtype(), "rdata": new.value });
+    ApiRequest::post(
+        format!("/zones/records/{}", item.id),
+        body.with_optional("geozone_id", item.json.clone()),
+    )
 }

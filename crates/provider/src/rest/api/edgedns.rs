@@ -5,10 +5,9 @@
 //! created with POST. Zones are identified by their names.
 
 use crate::rest::prelude::*;
+use crate::rest::sign::{body_bytes, format_time, hmac_sha256, nonce};
 use crate::rest::text::base64;
-use crate::rest::text::hex;
-use jiff::Timestamp;
-use ring::{digest, hmac};
+use ring::digest;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "edgedns",
@@ -54,12 +53,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         },
         read: ZoneListReader::Custom(read_zones),
     }),
-    list_records: |query| ApiRequest::get(path(query.zone, query.key)),
+    list_records: |query| ApiRequest::get(path(query)),
     read_records: RecordListReader::RrSet { values: "/rdata", ttl: "/ttl" },
-    writes: ApiWrites::RrSets {
-        replace: replace_request,
-        delete: |set| ApiRequest::delete(path(set.zone, set.key)),
-    },
+    writes: ApiWrites::RrSets { replace: replace_request, delete: |set| ApiRequest::delete(path(set)) },
 };
 
 /// The page size for zones.
@@ -76,7 +72,7 @@ struct Stamp {
 }
 
 fn keyed(key: &str, text: &str) -> String {
-    base64(hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, key.as_bytes()), text.as_bytes()).as_ref())
+    base64(&hmac_sha256(key.as_bytes(), text.as_bytes()))
 }
 
 /// The value of the `Authorization` header. `target` consists of method, scheme, host, and path with query.
@@ -97,24 +93,20 @@ fn authorization(account: &ProviderAccount, stamp: &Stamp, target: [&str; 4], bo
     format!("{header}signature={}", keyed(&key, &text))
 }
 
-fn nonce() -> String {
-    let mut octets = [0; 16];
-    // Without randomness, the octets stay zero, and the server rejects the second request with this value.
-    let _filled = getrandom::fill(&mut octets);
-    hex(&octets)
-}
-
-fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
-    format!("/zones/{}/names/{}/types/{}", zone.id, percent_encode(key.name.as_str()), key.rtype)
+fn path(query: &RecordQuery<'_>) -> String {
+    format!(
+        "/zones/{}/names/{}/types/{}",
+        query.zone.id,
+        percent_encode(query.key.name.as_str()),
+        query.key.rtype
+    )
 }
 
 fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &SigningContext<'_>) {
-    let now = i64::try_from(signing.now).ok().and_then(|now| Timestamp::from_second(now).ok());
-    let time = now.unwrap_or_default().strftime("%Y%m%dT%H:%M:%S+0000").to_string();
-    let stamp = Stamp { time, nonce: nonce() };
+    let stamp = Stamp { time: format_time(signing.now, "%Y%m%dT%H:%M:%S+0000"), nonce: nonce() };
     let (base, method) = (signing.base, request.method.to_string());
     let (host, path) = (base.authority(), format!("{}{}", base.prefix(), request.target()));
-    let body = request.payload().map(|(_, body)| body).unwrap_or_default();
+    let body = body_bytes(request);
     let target = [&*method, base.scheme().as_str(), &*host, &*path];
     request.header("authorization", authorization(account, &stamp, target, &body));
 }
@@ -133,11 +125,7 @@ fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
     let body = json!({
         "name": set.key.name.as_str(), "type": set.rtype(), "ttl": set.ttl, "rdata": set.values(),
     });
-    if set.current.is_empty() {
-        ApiRequest::post(path(set.zone, set.key), body)
-    } else {
-        ApiRequest::put(path(set.zone, set.key), body)
-    }
+    if set.current.is_empty() { ApiRequest::post(path(set), body) } else { ApiRequest::put(path(set), body) }
 }
 
 #[cfg(test)]

@@ -24,9 +24,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://teo.tencentcloudapi.com",
     api: RestApi {
-        auth: ApiAuth::Custom(|account, request, signing| {
-            sign(account, "teo", request, signing);
-        }),
+        auth: ApiAuth::Custom(|account, request, signing| sign(account, "teo", request, signing)),
         refusal: read_refusal,
         ..RestApi::DEFAULT
     },
@@ -79,10 +77,7 @@ const RECORD: RecordPointers = RecordPointers {
 };
 
 fn action(name: &str, body: Value) -> ApiRequest {
-    let mut request = ApiRequest::post("/", body);
-    request.header("x-tc-action", name);
-    request.header("x-tc-version", "2022-09-01");
-    request
+    ApiRequest::post("/", body).with_header("x-tc-action", name).with_header("x-tc-version", "2022-09-01")
 }
 
 fn read_refusal(response: &ApiResponse) -> Option<ApiRefusal> {
@@ -95,7 +90,7 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
         "ZoneId": query.zone.id, "Offset": page_offset(query.page), "Limit": RECORDS,
         "Filters": [
             { "Name": "name", "Values": [query.key.name.as_str()] },
-            { "Name": "type", "Values": [query.key.rtype.as_str()] },
+            { "Name": "type", "Values": [query.rtype()] },
         ],
     });
     action("DescribeDnsRecords", body)
@@ -110,11 +105,8 @@ fn create_request(new: &NewRecord<'_>) -> ApiRequest {
 }
 
 fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
-    let mut record = item.json.clone();
-    if let Value::Object(members) = &mut record {
-        members.retain(|member, value| !READ_ONLY_FIELDS.contains(&member.as_str()) && !value.is_null());
-    }
-    record["Content"] = new.value.into();
-    record["TTL"] = json!(new.ttl);
+    let record =
+        item.json.clone().without(|member, value| READ_ONLY_FIELDS.contains(&member) || value.is_null());
+    let record = record.with("Content", new.value).with("TTL", new.ttl);
     action("ModifyDnsRecords", json!({ "ZoneId": new.zone.id, "DnsRecords": [record] }))
 }

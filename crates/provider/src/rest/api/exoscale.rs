@@ -23,12 +23,7 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api-ch-gva-2.exoscale.com/v2",
-    api: RestApi {
-        auth: ApiAuth::Custom(|account, request, signing| {
-            exo2::sign(request, signing, (account.value("api_key"), account.value("api_secret")));
-        }),
-        ..RestApi::DEFAULT
-    },
+    api: RestApi { auth: ApiAuth::Signature(exo2::sign, "api_key", "api_secret"), ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::List,
         request: |_| ApiRequest::get("/dns-domain"),
@@ -43,12 +38,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     read_records: RecordListReader::Json { list: "/dns-domain-records", item: RECORD, next: NextPage::None },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
-            let name = new.relative_name("");
-            let body = json!({ "name": name, "type": new.rtype(), "content": new.value });
-            ApiRequest::post(records(new.zone), with_ttl(body, new))
+            let body = json!({ "name": new.relative_name(""), "type": new.rtype(), "content": new.value });
+            ApiRequest::post(records(new.zone), body.with_optional("ttl", new.ttl))
         },
         update: |new, item| {
-            let body = with_ttl(json!({ "content": new.value }), new);
+            let body = json!({ "content": new.value }).with_optional("ttl", new.ttl);
             Some(ApiRequest::put(format!("{}/{}", records(new.zone), item.id), body))
         },
         delete: |query, item| ApiRequest::delete(format!("{}/{}", records(query.zone), item.id)),
@@ -63,12 +57,4 @@ const RECORD: RecordPointers = RecordPointers {
 
 fn records(zone: &ProviderZone) -> String {
     format!("/dns-domain/{}/record", zone.id)
-}
-
-/// Adds the TTL to a request, unless it is inherited.
-fn with_ttl(mut body: Value, new: &NewRecord<'_>) -> Value {
-    if let Some(ttl) = new.ttl {
-        body["ttl"] = ttl.into();
-    }
-    body
 }

@@ -10,12 +10,13 @@
 //!
 //! Reading returns the content of the resource, not what external-dns has published.
 
+use super::webhook::{TYPES, endpoint, read_endpoints};
 use crate::rest::prelude::*;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "externaldns",
     name: "external-dns (DNSEndpoint resources)",
-    types: super::webhook::TYPES,
+    types: TYPES,
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://kubernetes-sigs.github.io/external-dns/latest/docs/sources/crd/",
     fields: &[
@@ -57,14 +58,14 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         ..RestApi::DEFAULT
     },
     zones: None,
-    list_records: |query| ApiRequest::get(path(query.account, query.key)),
+    list_records: |query| ApiRequest::get(path(query)),
     read_records: RecordListReader::CustomIfFound(read_records),
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| {
             let preconditions = set.first().map_or(Value::Null, |item| item.json["metadata"].clone());
             let body = json!({ "kind": "DeleteOptions", "apiVersion": "v1", "preconditions": preconditions });
-            ApiRequest::delete(path(set.account, set.key)).body(RequestBody::Json(body))
+            ApiRequest::delete(path(set)).json(body)
         },
     },
 };
@@ -78,9 +79,9 @@ fn resource(key: &RrSetKey) -> String {
     format!("dynflare.{}.{name}", key.rtype.as_str().to_ascii_lowercase())
 }
 
-fn path(account: &ProviderAccount, key: &RrSetKey) -> String {
-    let namespace = account.find_value("namespace").unwrap_or("default");
-    format!("/apis/externaldns.k8s.io/v1alpha1/namespaces/{namespace}/dnsendpoints/{}", resource(key))
+fn path(query: &RecordQuery<'_>) -> String {
+    let namespace = query.account.find_value("namespace").unwrap_or("default");
+    format!("/apis/externaldns.k8s.io/v1alpha1/namespaces/{namespace}/dnsendpoints/{}", resource(query.key))
 }
 
 fn settings_error(account: &ProviderAccount) -> Option<String> {
@@ -95,9 +96,8 @@ fn settings_error(account: &ProviderAccount) -> Option<String> {
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let refusal = ApiRefusal::from_status(response)?;
     let reason = response.json.optional_text("/reason").unwrap_or_default();
-    let managed = response.json.pointer("/details/causes").and_then(Value::as_array);
-    let managed = managed.into_iter().flatten();
-    let managed = managed.clone().any(|cause| cause.optional_text("/reason") == Some("FieldManagerConflict"));
+    let causes = response.items("/details/causes").unwrap_or_default();
+    let managed = causes.iter().any(|cause| cause["reason"] == "FieldManagerConflict");
     let class = match (response.status, managed) {
         // The resource has changed since it was read.
         (409, false) => FaultClass::Unconfirmed,
@@ -124,19 +124,12 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         "uid": response.json.text("/metadata/uid")?,
         "resourceVersion": response.json.text("/metadata/resourceVersion")?,
     });
-    let mut items = Vec::new();
-    for endpoint in response.json.pointer("/spec/endpoints").and_then(Value::as_array).into_iter().flatten() {
-        let at = endpoint.optional_text("/dnsName").and_then(parse_name);
-        if at.as_ref() != Some(&query.key.name) || !query.has_type(endpoint.text("/recordType")?) {
-            continue;
-        }
-        let ttl = endpoint.ttl("/recordTTL").filter(|ttl| *ttl > 0);
-        for target in endpoint.items("/targets")? {
-            let json = json!({ "metadata": metadata, "endpoint": endpoint });
-            items.push(ApiRecord { value: target.text("")?.to_owned(), ttl, json, ..ApiRecord::default() });
-        }
-    }
-    Ok(ListPage::last(items))
+    let records = read_endpoints(query, response.items("/spec/endpoints").unwrap_or_default())?;
+    let with_metadata = |record: ApiRecord| ApiRecord {
+        json: json!({ "metadata": metadata, "endpoint": record.json }),
+        ..record
+    };
+    Ok(ListPage::last(records.into_iter().map(with_metadata).collect()))
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
@@ -144,23 +137,17 @@ fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
         "name": resource(set.key),
         "labels": { "app.kubernetes.io/managed-by": MANAGER },
     });
-    let mut endpoint = json!({ "dnsName": set.key.name.as_str(), "recordType": set.rtype() });
     if let Some(item) = set.first() {
         metadata["resourceVersion"] = item.json["metadata"]["resourceVersion"].clone();
-        endpoint = item.json["endpoint"].clone();
-    }
-    endpoint["targets"] = json!(set.values());
-    if let Some(ttl) = set.ttl {
-        endpoint["recordTTL"] = ttl.into();
     }
     let body = json!({
         "apiVersion": "externaldns.k8s.io/v1alpha1",
         "kind": "DNSEndpoint",
         "metadata": metadata,
-        "spec": { "endpoints": [endpoint] },
+        "spec": { "endpoints": [endpoint(set, set.first().map(|item| &item.json["endpoint"]))] },
     });
     // JSON is valid YAML.
-    ApiRequest::patch(path(set.account, set.key), Value::Null)
+    ApiRequest::patch(path(set), Value::Null)
         .body(RequestBody::Text("application/apply-patch+yaml", body.to_string()))
         .query("fieldManager", MANAGER)
         .query("fieldValidation", "Strict")

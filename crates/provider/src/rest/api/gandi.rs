@@ -34,25 +34,20 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |query| ApiRequest::get("/domains").paged(PAGES, query.page),
         read: ZoneListReader::Names { list: "", name: "/fqdn", next: PAGES.next },
     }),
-    list_records: |query| ApiRequest::get(path(query.zone, query.key)),
+    list_records: |query| ApiRequest::get(path(query)),
     read_records: RecordListReader::RrSet { values: "/rrset_values", ttl: "/rrset_ttl" },
     writes: ApiWrites::RrSets {
         replace: |set| {
             let body = json!({ "rrset_ttl": set.ttl, "rrset_values": set.values() });
-            ApiRequest::put(path(set.zone, set.key), body)
+            ApiRequest::put(path(set), body)
         },
-        delete: |set| ApiRequest::delete(path(set.zone, set.key)),
+        delete: |set| ApiRequest::delete(path(set)),
     },
 };
 
 /// The pages of zones.
 const PAGES: Paging = Paging::by_number(("per_page", 100), "page");
 
-fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
-    format!(
-        "/domains/{}/records/{}/{}",
-        zone.id,
-        name_segment(relative_name(&key.name, zone, "@")),
-        key.rtype
-    )
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/domains/{}/records/{}/{}", query.zone.id, query.name_segment(), query.key.rtype)
 }

@@ -23,30 +23,22 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.gcore.com/dns/v2",
-    api: RestApi {
-        auth: ApiAuth::Custom(|account, request, _| {
-            request.header("authorization", format!("APIKey {}", account.value("token")));
-        }),
-        ..RestApi::DEFAULT
-    },
+    api: RestApi { auth: ApiAuth::Scheme { name: "APIKey", field: "token" }, ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| ApiRequest::get("/zones").paged(PAGES, query.page),
         read: ZoneListReader::Names { list: "/zones", name: "/name", next: PAGES.next },
     }),
-    list_records: |query| ApiRequest::get(path(query.zone, query.key)),
+    list_records: |query| ApiRequest::get(path(query)),
     read_records: RecordListReader::CustomIfFound(read_records),
-    writes: ApiWrites::RrSets {
-        replace: replace_request,
-        delete: |set| ApiRequest::delete(path(set.zone, set.key)),
-    },
+    writes: ApiWrites::RrSets { replace: replace_request, delete: |set| ApiRequest::delete(path(set)) },
 };
 
 /// The pages of zones.
 const PAGES: Paging = Paging::by_offset(("limit", 100), "offset");
 
-fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
-    format!("/zones/{}/{}/{}", zone.id, name_segment(key.name.as_str()), key.rtype)
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/zones/{}/{}/{}", query.zone.id, name_segment(query.key.name.as_str()), query.key.rtype)
 }
 
 /// The metadata that selects clients.
@@ -65,8 +57,7 @@ fn line(record: &Value) -> Option<String> {
 fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let ttl = response.json.ttl("/ttl");
     let records = response.items("/resource_records")?;
-    let part = |at: &str| response.json.pointer(at).cloned().unwrap_or(Value::Null);
-    let set = json!({ "filters": part("/filters"), "meta": part("/meta") });
+    let set = json!({ "filters": response.json["filters"], "meta": response.json["meta"] });
     let items = records.iter().map(|record| {
         let strings = record.items("/content")?.iter().map(|string| string.text(""));
         let (value, line) = (strings.collect::<Result<String, _>>()?, line(record));
@@ -80,14 +71,12 @@ fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
     let records = set.records.iter().map(|member| {
-        let previous = member.previous.map(|item| item.json["record"].clone());
-        let mut record = previous.unwrap_or_else(|| json!({ "enabled": true }));
-        record["content"] = json!([member.value]);
-        record
+        let record = member.previous.map_or(json!({ "enabled": true }), |item| item.json["record"].clone());
+        record.with("content", json!([member.value]))
     });
     let body = json!({ "ttl": set.ttl, "resource_records": records.collect::<Vec<_>>() });
     let Some(first) = set.first() else {
-        return ApiRequest::post(path(set.zone, set.key), body);
+        return ApiRequest::post(path(set), body);
     };
-    ApiRequest::put(path(set.zone, set.key), with_members(body, &first.json["set"], &["filters", "meta"]))
+    ApiRequest::put(path(set), body.with_members_of(&first.json["set"], &["filters", "meta"]))
 }

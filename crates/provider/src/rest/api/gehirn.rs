@@ -30,9 +30,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         auth: ApiAuth::Basic("token_id", "token_secret"),
         // The path of an existing RRset contains the version, but that of a new one must be determined.
         prepare: |set| {
-            set.current
-                .is_empty()
-                .then(|| PreparedWrite { request: ApiRequest::get(ZONES), replace: prepared_replace_request })
+            let prepared = PreparedWrite { request: ApiRequest::get(ZONES), replace: create_request };
+            set.current.is_empty().then_some(prepared)
         },
         ..RestApi::DEFAULT
     },
@@ -57,11 +56,8 @@ const ZONES: &str = "/zones";
 fn records_path(zone: &ProviderZone, zones: &ApiResponse) -> Result<Option<String>, InvalidResponse> {
     for one in zones.items("")? {
         if one.id("/id")? == zone.id {
-            return Ok(Some(format!(
-                "{ZONES}/{}/versions/{}/records",
-                zone.id,
-                one.id("/current_version_id")?
-            )));
+            let version = one.id("/current_version_id")?;
+            return Ok(Some(format!("{ZONES}/{}/versions/{version}/records", zone.id)));
         }
     }
     Ok(None)
@@ -77,21 +73,13 @@ fn member(rtype: RecordType) -> &'static str {
 
 fn set(set: &NewRrSet<'_>) -> Value {
     let records = set.values().into_iter().map(|value| json!({ member(set.key.rtype): value }));
-    let mut body = set.first().map_or_else(
-        || json!({ "type": set.rtype(), "name": format!("{}.", set.key.name), "enable_alias": false }),
-        |item| item.json.clone(),
-    );
-    body["ttl"] = json!(set.ttl);
-    body["records"] = records.collect();
-    body
+    let new = json!({ "type": set.rtype(), "name": set.absolute_name(), "enable_alias": false });
+    let body = set.first().map_or(new, |item| item.json.clone());
+    body.with("ttl", set.ttl).with("records", Value::from_iter(records))
 }
 
-fn prepared_replace_request(
-    new: &NewRrSet<'_>,
-    prepared: &ApiResponse,
-) -> Result<ApiRequest, InvalidResponse> {
-    let path = records_path(new.zone, prepared)?;
-    let path = path.ok_or_else(|| InvalidResponse("the zone no longer exists".to_owned()))?;
+fn create_request(new: &NewRrSet<'_>, zones: &ApiResponse) -> Result<ApiRequest, InvalidResponse> {
+    let path = records_path(new.zone, zones)?.ok_or("the zone no longer exists")?;
     Ok(ApiRequest::post(path, set(new)))
 }
 
@@ -103,10 +91,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             records_path(query.zone, response)?.unwrap_or_else(|| format!("{ZONES}/{}", query.zone.id));
         return Ok(ListPage { items, next: Some(path) });
     };
-    for set in response.items("")? {
-        if !query.has_type(set.text("/type")?) || !query.has_name(set.text("/name")?) {
-            continue;
-        }
+    for set in query.select(response.items("")?, "/type", JsonNamePointer::Absolute("/name"))? {
         if set.flag("/enable_alias") == Some(true) {
             items.push(ApiRecord::exclusive(""));
             continue;

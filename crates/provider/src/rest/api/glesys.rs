@@ -62,17 +62,10 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     let mut items = Vec::new();
     for record in response.items("/response/records")? {
         let host = record.text("/host")?;
-        let is_whole = query.has_name(host);
-        let is_here = is_whole || query.has_relative_name(host);
+        let is_here = query.has_name(host) || query.has_relative_name(host);
         if is_here && query.has_type(record.text("/type")?) {
-            let (id, value) = (record.id("/recordid")?, record.text("/data")?.to_owned());
-            items.push(ApiRecord {
-                id,
-                value,
-                ttl: record.ttl("/ttl"),
-                json: host.into(),
-                ..ApiRecord::default()
-            });
+            let (id, ttl) = (record.id("/recordid")?, record.ttl("/ttl"));
+            items.push(ApiRecord { id, ttl, json: host.into(), ..ApiRecord::new(record.text("/data")?) });
         }
     }
     Ok(ListPage::last(items))

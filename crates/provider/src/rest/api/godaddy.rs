@@ -71,10 +71,8 @@ const CLASSIC: RestProvider = RestProvider {
                 .then(|| "`api_key` also needs `api_secret`".to_owned())
         },
         auth: ApiAuth::Custom(|account, request, _| {
-            request.header(
-                "authorization",
-                format!("sso-key {}:{}", account.value("api_key"), account.value("api_secret")),
-            );
+            let (key, secret) = (account.value("api_key"), account.value("api_secret"));
+            request.header("authorization", format!("sso-key {key}:{secret}"));
         }),
         refusal: classic_refusal,
         rate_limit_delay: |response, _| response.json.number("/retryAfterSec").map(Duration::from_secs),
@@ -90,15 +88,15 @@ const CLASSIC: RestProvider = RestProvider {
         },
         read: ZoneListReader::Custom(classic_read_zones),
     }),
-    list_records: |query| ApiRequest::get(path(query.zone, query.key)),
+    list_records: |query| ApiRequest::get(path(query)),
     read_records: RecordListReader::CustomIfFound(classic_read_records),
     writes: ApiWrites::RrSets {
         replace: |set| {
             let record = |value: &str| json!({ "data": value, "ttl": set.ttl });
             let records: Vec<Value> = set.values().into_iter().map(record).collect();
-            ApiRequest::put(path(set.zone, set.key), Value::Array(records))
+            ApiRequest::put(path(set), Value::Array(records))
         },
-        delete: |set| ApiRequest::delete(path(set.zone, set.key)),
+        delete: |set| ApiRequest::delete(path(set)),
     },
     ..ROW
 };
@@ -116,24 +114,14 @@ fn records_path(zone: &ProviderZone) -> String {
     format!("/domains/zones/{}/dns-records", zone.id)
 }
 
-/// The items of a list, which is `null` if it is empty.
-fn items(response: &ApiResponse) -> Result<&[Value], InvalidResponse> {
-    if response.json.pointer("/items") == Some(&Value::Null) { Ok(&[]) } else { response.items("/items") }
-}
-
 const RECORD: RecordPointers =
     RecordPointers { id: Some("/recordId"), value: "/data", ..RecordPointers::DEFAULT };
 
 /// The maximum page size for zones in API v1.
 const CLASSIC_ZONES: usize = 1000;
 
-fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
-    format!(
-        "/domains/{}/records/{}/{}",
-        zone.id,
-        key.rtype,
-        name_segment(relative_name(&key.name, zone, "@"))
-    )
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/domains/{}/records/{}/{}", query.zone.id, query.key.rtype, query.name_segment())
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
@@ -159,7 +147,7 @@ fn zones_request(query: &ZoneListQuery<'_>) -> ApiRequest {
 }
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
-    let zones = json_list::zones(items(response)?, "/domain", "/domain")?;
+    let zones = json_list::zones(response.nullable_items("/items")?, "/domain", "/domain")?;
     let links = response.items("/links").unwrap_or_default();
     let next = links.iter().find(|link| link.optional_text("/rel") == Some("next"));
     let href = next.and_then(|link| link.optional_text("/href")?.split_once('?'));
@@ -175,7 +163,7 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let all = items(response)?;
+    let all = response.nullable_items("/items")?;
     let records = RECORD.read_records(all, query)?;
     Ok(NextPage::ByNumber(RECORDS).page(records, all.len(), query.page, response))
 }
@@ -190,13 +178,10 @@ impl ApiExtras for Extras {
 }
 
 fn classic_refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = ApiRefusal::from_status(response)?;
-    let Some(code) = response.json.optional_text("/code") else { return Some(refusal) };
-    let class = match code {
-        "UNKNOWN_DOMAIN" | "INVALID_DOMAIN" | "NOT_FOUND_DOMAIN" => FaultClass::NoSuchZone,
-        _ => refusal.class,
-    };
-    Some(ApiRefusal { class, ..refusal }.with_code(code))
+    ApiRefusal::from_code(response, "/code", |code| {
+        matches!(code, "UNKNOWN_DOMAIN" | "INVALID_DOMAIN" | "NOT_FOUND_DOMAIN")
+            .then_some(FaultClass::NoSuchZone)
+    })
 }
 
 fn classic_read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {

@@ -5,6 +5,7 @@
 //! An RRset can have a routing policy instead of values. If a public and a private zone have the same name, the
 //! public one is used.
 
+use crate::rest::auth::jwt_grant;
 use crate::rest::prelude::*;
 use crate::rest::sign::rsa;
 use std::slice::from_ref;
@@ -54,7 +55,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: |query| {
         ApiRequest::get(format!("{}/{}/rrsets", zones_path(query.account), query.zone.id))
-            .query("name", format!("{}.", query.key.name))
+            .query("name", query.absolute_name())
             .query("type", query.key.rtype)
     },
     read_records: RecordListReader::Custom(read_records),
@@ -89,7 +90,7 @@ fn change(sets: &[NewRrSet<'_>]) -> ApiRequest {
     // A deletion contains the RRset exactly as it was read.
     let deletions: Vec<&Value> = sets.iter().filter_map(|set| Some(&set.first()?.json)).collect();
     let additions = sets.iter().filter(|set| !set.records.is_empty()).map(|set| {
-        json!({ "name": format!("{}.", set.key.name), "type": set.rtype(), "ttl": set.ttl, "rrdatas": set.values() })
+        json!({ "name": set.absolute_name(), "type": set.rtype(), "ttl": set.ttl, "rrdatas": set.values() })
     });
     let body = json!({ "deletions": deletions, "additions": additions.collect::<Vec<_>>() });
     ApiRequest::post(format!("{}/{}/changes", zones_path(sets[0].account), sets[0].zone.id), body)
@@ -115,8 +116,7 @@ fn login_request(account: &ProviderAccount, signing: &SigningContext<'_>) -> Opt
     });
     let header = json!({ "typ": "JWT", "kid": file["private_key_id"] });
     let token = rsa::jwt(&key, rsa::RsaScheme::Pkcs1Sha256, header, &claims);
-    let pairs = [("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer"), ("assertion", &token)];
-    let request = ApiRequest::post_form("/token", &pairs);
+    let request = jwt_grant(&token);
     Some(LoginRequest::at_url(LOGIN_BASE, request, DEFAULT_BASE, signing))
 }
 
@@ -126,14 +126,12 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     if let Some(error) = response.json.optional_text("/error") {
         return Some(ApiRefusal { class: FaultClass::Denied, ..refusal }.with_code(error));
     }
-    let reason = response.json.optional_text("/error/errors/0/reason").unwrap_or_default();
-    let class = match reason {
-        "rateLimitExceeded" | "userRateLimitExceeded" | "quotaExceeded" => FaultClass::RateLimited,
+    ApiRefusal::from_code(response, "/error/errors/0/reason", |reason| match reason {
+        "rateLimitExceeded" | "userRateLimitExceeded" | "quotaExceeded" => Some(FaultClass::RateLimited),
         // The RRset has changed since it was read.
-        "conditionNotMet" | "alreadyExists" => FaultClass::Unconfirmed,
-        _ => refusal.class,
-    };
-    Some(ApiRefusal { class, ..refusal }.with_code(reason))
+        "conditionNotMet" | "alreadyExists" => Some(FaultClass::Unconfirmed),
+        _ => None,
+    })
 }
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
@@ -147,29 +145,23 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
         items.extend(parse_name(zone.text("/dnsName")?).map(|name| ProviderZone { name, id }));
     }
     if !response.json.is_object() {
-        return Err(InvalidResponse("the list of zones is not a JSON object".to_owned()));
+        return Err("the list of zones is not a JSON object".into());
     }
     Ok(ListPage { items, next: response.json.optional_text("/nextPageToken").map(str::to_owned) })
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let mut items = Vec::new();
-    for set in response.items("/rrsets")? {
-        if !query.has_type(set.text("/type")?) || !query.has_name(set.text("/name")?) {
-            continue;
-        }
+    for set in query.select(response.items("/rrsets")?, "/type", JsonNamePointer::Absolute("/name"))? {
         if set.get("routingPolicy").is_some() {
             items.push(ApiRecord::exclusive(""));
             continue;
         }
         for value in set.items("/rrdatas")? {
-            let value = value.text("")?.to_owned();
             items.push(ApiRecord {
-                id: String::new(),
-                value,
                 ttl: set.ttl("/ttl"),
                 json: set.clone(),
-                ..ApiRecord::default()
+                ..ApiRecord::new(value.text("")?)
             });
         }
     }

@@ -32,10 +32,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         texts: TextFormat::Quoted,
         base_url: |account| Some(server_base_url(account.find_value("server")?, "/api")),
         auth: ApiAuth::Custom(|account, request, _| {
-            request.form_field(
-                "hash",
-                &format!("{}:{}", account.value("access_key"), account.value("secret_key")),
-            );
+            let (key, secret) = (account.value("access_key"), account.value("secret_key"));
+            request.parameter("hash", &format!("{key}:{secret}"));
         }),
         refusal,
         extras: &Extras,
@@ -44,12 +42,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| command(query.account, "v-list-dns-domains", &["json"]),
-        read: ZoneListReader::Custom(|_, response| {
-            let names = entries(response)?.keys();
-            let zones =
-                names.filter_map(|id| parse_name(id).map(|name| ProviderZone { name, id: id.clone() }));
-            Ok(ListPage::last(zones.collect()))
-        }),
+        read: ZoneListReader::Custom(|_, response| Ok(json_list::named_zones(entries(response)?.keys()))),
     }),
     list_records: |query| command(query.account, "v-list-dns-records", &[&query.zone.id, "json"]),
     read_records: RecordListReader::Custom(read_records),
@@ -68,10 +61,10 @@ const DENIED_HINT: &str = "check `access_key` and `secret_key`, and that the key
 
 /// A command with its arguments. The first one is always the user.
 fn command(account: &ProviderAccount, name: &str, arguments: &[&str]) -> ApiRequest {
-    let mut form = vec![("cmd".to_owned(), name.to_owned())];
-    let arguments = std::iter::once(account.value("username")).chain(arguments.iter().copied());
-    form.extend(arguments.enumerate().map(|(at, value)| (format!("arg{}", at + 1), value.to_owned())));
-    ApiRequest::new(Method::POST, "/").body(RequestBody::Form(form))
+    let request = ApiRequest::post_form("/").field("cmd", name).field("arg1", account.value("username"));
+    (2..)
+        .zip(arguments)
+        .fold(request, |request, (number, value)| request.field(&format!("arg{number}"), value))
 }
 
 /// The entries of a list, which is a JSON object.

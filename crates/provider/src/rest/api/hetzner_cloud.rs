@@ -52,10 +52,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             .query("name", query.relative_name("@"))
     },
     read_records: RecordListReader::Json { list: "/rrsets", item: RRSET, next: NextPage::None },
-    writes: ApiWrites::RrSets {
-        replace: replace_request,
-        delete: |set| ApiRequest::delete(path(set.zone, set.key, "")),
-    },
+    writes: ApiWrites::RrSets { replace: replace_request, delete: |set| ApiRequest::delete(path(set, "")) },
 };
 
 /// The pages of zones, with the maximum size.
@@ -67,13 +64,12 @@ const RRSET: RecordPointers =
     RecordPointers { id: None, records: Some("/records"), value: "/value", ..RecordPointers::DEFAULT };
 
 /// The path of an RRset, or of one of its actions.
-fn path(zone: &ProviderZone, key: &RrSetKey, action: &str) -> String {
-    let name = name_segment(relative_name(&key.name, zone, "@"));
-    format!("/zones/{}/rrsets/{name}/{}{action}", zone.id, key.rtype)
+fn path(query: &RecordQuery<'_>, action: &str) -> String {
+    format!("/zones/{}/rrsets/{}/{}{action}", query.zone.id, query.name_segment(), query.rtype())
 }
 
 fn change_ttl(set: &NewRrSet<'_>) -> ApiRequest {
-    ApiRequest::post(path(set.zone, set.key, "/actions/change_ttl"), json!({ "ttl": set.ttl }))
+    ApiRequest::post(path(set, "/actions/change_ttl"), json!({ "ttl": set.ttl }))
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
@@ -93,12 +89,8 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         Some("protected") => FaultClass::Invalid,
         _ => refusal.class,
     };
-    let refusal = ApiRefusal { class, ..refusal };
-    Some(match code {
-        Some("protected") => refusal.with_code("protected").with_hint(PROTECTION_HINT),
-        Some(code) => refusal.with_code(code),
-        None => refusal,
-    })
+    let refusal = ApiRefusal { class, ..refusal }.with_code(code.unwrap_or_default());
+    Some(if code == Some("protected") { refusal.with_hint(PROTECTION_HINT) } else { refusal })
 }
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
@@ -115,18 +107,14 @@ fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
         return change_ttl(set);
     }
     let records = set.records.iter().map(|member| {
-        let mut record = json!({ "value": member.value });
-        if let Some(comment) = member.previous.and_then(|item| item.json.optional_text("/comment")) {
-            record["comment"] = comment.into();
-        }
-        record
+        let comment = member.previous.and_then(|item| item.json.optional_text("/comment"));
+        json!({ "value": member.value }).with_optional("comment", comment)
     });
-    let mut body = json!({ "records": records.collect::<Vec<_>>() });
+    let body = json!({ "records": records.collect::<Vec<_>>() });
     if set.current.is_empty() {
-        body["ttl"] = json!(set.ttl);
-        return ApiRequest::post(path(set.zone, set.key, "/actions/add_records"), body);
+        return ApiRequest::post(path(set, "/actions/add_records"), body.with("ttl", set.ttl));
     }
-    ApiRequest::post(path(set.zone, set.key, "/actions/set_records"), body)
+    ApiRequest::post(path(set, "/actions/set_records"), body)
 }
 
 struct Extras;

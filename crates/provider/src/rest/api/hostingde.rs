@@ -25,11 +25,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     base: "https://secure.hosting.de/api/dns/v1/json",
     api: RestApi {
         texts: TextFormat::Quoted,
-        auth: ApiAuth::Custom(|account, request, _| {
-            if let RequestBody::Json(body) = &mut request.body {
-                body["authToken"] = account.value("api_key").into();
-            }
-        }),
+        auth: ApiAuth::Parameters(&[("authToken", "api_key")]),
         refusal_in_body,
         ..RestApi::DEFAULT
     },
@@ -88,7 +84,7 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
     }
     let expected = json!([
         { "field": "ZoneConfigId", "value": query.zone.id },
-        { "field": "RecordType", "value": query.key.rtype.as_str() },
+        { "field": "RecordType", "value": query.rtype() },
         { "field": "RecordName", "value": query.key.name.as_str() },
     ]);
     let filter = json!({ "subFilterConnective": "AND", "subFilter": expected });
@@ -102,8 +98,7 @@ fn read_zone_entries(query: &RecordQuery<'_>, response: &ApiResponse) -> PageRes
     let data = response.items("/response/data")?;
     if query.page.is_none() {
         let config = data.iter().find(|config| config.optional_text("/id") == Some(&query.zone.id));
-        let config =
-            config.ok_or_else(|| InvalidResponse("there are no settings for the zone".to_owned()))?;
+        let config = config.ok_or("there are no settings for the zone")?;
         return Ok(ListPage { items: vec![ZoneEntry::Other(config.clone())], next: Some("1".to_owned()) });
     }
     let items = RECORD.read_records(data, query)?.into_iter().map(ZoneEntry::Record).collect();
@@ -115,7 +110,7 @@ fn write_request(set: &NewRrSet<'_>, rest: &[Value]) -> ApiRequest {
         let record = json!({
             "name": set.key.name.as_str(), "type": set.rtype(), "content": member.value, "ttl": set.ttl
         });
-        with_members(record, &member.json_or(Value::Null), &["comments"])
+        record.with_members_of(&member.json_or(Value::Null), &["comments"])
     });
     let body = json!({
         "zoneConfig": rest.first(),

@@ -61,7 +61,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         },
         delete: |set| {
             let filter = json!({ "name": set.relative_name("@"), "type": set.rtype() });
-            ApiRequest::delete(path(set.zone)).body(RequestBody::Json(json!({ "filters": [filter] })))
+            ApiRequest::delete(path(set.zone)).json(json!({ "filters": [filter] }))
         },
     },
 };
@@ -97,8 +97,7 @@ impl ApiExtras for Extras {
         let disabled = set.current.iter().find(|record| record.state == RecordWritability::Disabled)?;
         let description =
             format!("{} has the disabled record {}, which an update would enable", set.key, disabled.value);
-        Some(
-            Fault::new(FaultClass::Invalid, description).with_hint("delete the disabled record at Hostinger"),
-        )
+        let fault = Fault::new(FaultClass::Invalid, description);
+        Some(fault.with_hint("delete the disabled record at Hostinger"))
     }
 }

@@ -34,13 +34,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         base_url: |account| {
             account.find_value("region").map(|region| format!("https://dns.{region}.myhuaweicloud.com"))
         },
-        auth: ApiAuth::Custom(|account, request, signing| {
-            sdk_hmac::sign(
-                request,
-                signing,
-                (account.value("access_key_id"), account.value("secret_access_key")),
-            );
-        }),
+        auth: ApiAuth::Signature(sdk_hmac::sign, "access_key_id", "secret_access_key"),
         refusal: |response| {
             ApiRefusal::from_members(response, &["/error_msg", "/message"], &["/error_code", "/code"])
         },
@@ -70,7 +64,7 @@ fn sets(zone: &ProviderZone) -> String {
 
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
     ApiRequest::get(sets(query.zone))
-        .query("name", format!("{}.", query.key.name))
+        .query("name", query.absolute_name())
         .query("type", query.key.rtype)
         .query("search_mode", "equal")
         .paged(PAGES, query.page)
@@ -79,20 +73,15 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let all = response.items("/recordsets")?;
     let mut items = Vec::new();
-    for set in all {
-        if !query.has_type(set.text("/type")?) || !query.has_name(set.text("/name")?) {
-            continue;
-        }
-        if let Some(alias) =
-            set.optional_text("/alias_target/resource_domain_name").filter(|name| !name.is_empty())
-        {
+    for set in query.select(all, "/type", JsonNamePointer::Absolute("/name"))? {
+        let alias = set.optional_text("/alias_target/resource_domain_name").unwrap_or_default();
+        if !alias.is_empty() {
             items.push(ApiRecord::exclusive(alias));
             continue;
         }
         for value in set.items("/records")? {
-            let (id, value) = (set.id("/id")?, value.text("")?.to_owned());
-            let item =
-                ApiRecord { id, value, ttl: set.ttl("/ttl"), json: set.clone(), ..ApiRecord::default() };
+            let (id, ttl) = (set.id("/id")?, set.ttl("/ttl"));
+            let item = ApiRecord { id, ttl, json: set.clone(), ..ApiRecord::new(value.text("")?) };
             let is_disabled = set.optional_text("/status") == Some("DISABLE");
             items.push(item.on_line(set.optional_text("/line"), "default_view").disabled_if(is_disabled));
         }
@@ -102,9 +91,9 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
     let body = json!({
-        "name": format!("{}.", set.key.name), "type": set.rtype(), "ttl": set.ttl, "records": set.values(),
+        "name": set.absolute_name(), "type": set.rtype(), "ttl": set.ttl, "records": set.values(),
     });
     let Some(item) = set.first() else { return ApiRequest::post(sets(set.zone), body) };
-    let body = with_members(body, &item.json, &["description", "weight"]);
+    let body = body.with_members_of(&item.json, &["description", "weight"]);
     ApiRequest::put(format!("{}/{}", sets(set.zone), item.id), body)
 }

@@ -59,9 +59,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
-            let mut record = data(new);
-            record["name"] = new.key.name.as_str().into();
-            record["view"] = view(new.account).into();
+            let record = data(new).with("name", new.key.name.as_str()).with("view", view(new.account));
             ApiRequest::post(path(new.key), record)
         },
         update: |new, item| Some(ApiRequest::put(format!("/{}", item.id), data(new))),
@@ -95,12 +93,8 @@ fn value_member(key: &RrSetKey) -> &'static str {
 /// Value and TTL of a record. Without a TTL, a new record inherits that of the zone, and an existing one keeps
 /// its own.
 fn data(new: &NewRecord<'_>) -> Value {
-    let mut record = json!({ value_member(new.key): new.value });
-    if let Some(ttl) = new.ttl {
-        record["ttl"] = ttl.into();
-        record["use_ttl"] = true.into();
-    }
-    record
+    let record = json!({ value_member(new.key): new.value });
+    if new.ttl.is_some() { record.with("ttl", new.ttl).with("use_ttl", true) } else { record }
 }
 
 fn view(account: &ProviderAccount) -> &str {
@@ -108,12 +102,10 @@ fn view(account: &ProviderAccount) -> &str {
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = ApiRefusal::from_status(response)?;
-    let text = response.json.optional_text("/text").map_or_else(|| error_message(response), str::to_owned);
-    let code = response.json.optional_text("/code");
+    let refusal = ApiRefusal::from_members(response, &["/text"], &["/code"])?;
     // An outdated reference results in status 404, and an invalid request in status 400.
-    let class = if code == Some("Client.Ibap.Proto") { FaultClass::Invalid } else { refusal.class };
-    Some(ApiRefusal::new(class, text).with_optional_code(code))
+    let is_invalid = refusal.code.as_deref() == Some("Client.Ibap.Proto");
+    Some(if is_invalid { ApiRefusal { class: FaultClass::Invalid, ..refusal } } else { refusal })
 }
 
 fn zones_request(query: &ZoneListQuery<'_>) -> ApiRequest {

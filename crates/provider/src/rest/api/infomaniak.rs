@@ -52,10 +52,8 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         (Some(refusal), _) => refusal.class,
         (None, _) => FaultClass::Invalid,
     };
-    let output = match response.json.optional_text("/error/description") {
-        Some(output) => output.to_owned(),
-        None => response.text().trim().to_owned(),
-    };
+    let text = response.text();
+    let output = response.json.optional_text("/error/description").unwrap_or(text.trim());
     Some(ApiRefusal::new(class, output).with_optional_code(code))
 }
 
@@ -72,10 +70,8 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
 }
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {
-    let mut body = json!({ "type": new.rtype(), "target": new.value, "ttl": new.ttl });
-    let name = new.relative_name("");
-    if !name.is_empty() {
-        body["source"] = name.into();
-    }
+    let name = Some(new.relative_name("")).filter(|name| !name.is_empty());
+    let body =
+        json!({ "type": new.rtype(), "target": new.value, "ttl": new.ttl }).with_optional("source", name);
     ApiRequest::post(format!("/zones/{}/records", new.zone.id), body)
 }

@@ -26,34 +26,31 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     base: "https://api.internet.bs",
     api: RestApi {
         auth: ApiAuth::Custom(|account, request, _| {
-            request.form_field("ApiKey", account.value("api_key"));
-            request.form_field("Password", account.value("password"));
-            request.form_field("ResponseFormat", "JSON");
+            request.parameter("ApiKey", account.value("api_key"));
+            request.parameter("Password", account.value("password"));
+            request.parameter("ResponseFormat", "JSON");
         }),
         refusal_in_body,
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
-        search: ZoneSearch::ByRequest(|_, name| call("List", &[("searchTermFilter", name.as_str())])),
-        request: |_| call("List", &[]),
-        read: ZoneListReader::Custom(read_zones),
+        search: ZoneSearch::ByRequest(|_, name| call("List").field("searchTermFilter", name)),
+        request: |_| call("List"),
+        read: ZoneListReader::Custom(|_, response| {
+            Ok(json_list::named_zones(json_list::texts(&response.json, "/domain")?))
+        }),
     }),
     list_records: |query| {
-        call("DnsRecord/List", &[("Domain", &query.zone.id), ("FilterType", query.key.rtype.as_str())])
+        call("DnsRecord/List").field("Domain", &query.zone.id).field("FilterType", query.rtype())
     },
     read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
-        create: |new| {
-            let (name, value, ttl) = (new.key.name.as_str(), new.value, new.ttl_text());
-            let form = [("FullRecordName", name), ("Type", new.rtype()), ("Value", value), ("Ttl", &ttl)];
-            call("DnsRecord/Add", &form)
+        create: |new| change("Add", new).field("Value", new.value).field("Ttl", new.ttl_text()),
+        update: |new, item| {
+            let request = change("Update", new).field("CurrentValue", &item.value);
+            Some(request.field("NewValue", new.value).field("NewTtl", new.ttl_text()))
         },
-        update: |new, item| Some(update_request(new, item)),
-        delete: |query, item| {
-            let (name, rtype) = (query.key.name.as_str(), query.key.rtype.as_str());
-            let form = [("FullRecordName", name), ("Type", rtype), ("Value", &item.value)];
-            call("DnsRecord/Remove", &form)
-        },
+        delete: |query, item| change("Remove", query).field("Value", &item.value),
     }),
 };
 
@@ -64,8 +61,12 @@ const RECORD: RecordPointers = RecordPointers {
     ..RecordPointers::DEFAULT
 };
 
-fn call(action: &str, form: &[(&str, &str)]) -> ApiRequest {
-    ApiRequest::post_form(format!("/Domain/{action}"), form)
+fn call(action: &str) -> ApiRequest {
+    ApiRequest::post_form(format!("/Domain/{action}"))
+}
+
+fn change(action: &str, query: &RecordQuery<'_>) -> ApiRequest {
+    call(&format!("DnsRecord/{action}")).field("FullRecordName", &query.key.name).field("Type", query.rtype())
 }
 
 fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
@@ -80,31 +81,9 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     Some(ApiRefusal::new(class, json.optional_text("/message").unwrap_or_default()).with_optional_code(code))
 }
 
-fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
-    let mut zones = Vec::new();
-    // The field is missing if there is no zone.
-    for zone in response.json.pointer("/domain").and_then(Value::as_array).into_iter().flatten() {
-        let id = zone.text("")?.to_owned();
-        zones.extend(parse_name(&id).map(|name| ProviderZone { name, id }));
-    }
-    Ok(ListPage::last(zones))
-}
-
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     if response.json.number("/total_records") == Some(0) {
         return Ok(ListPage::last(Vec::new()));
     }
     RECORD.read_records(response.items("/records")?, query).map(ListPage::last)
-}
-
-fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
-    let ttl = new.ttl_text();
-    let form = [
-        ("FullRecordName", new.key.name.as_str()),
-        ("Type", new.rtype()),
-        ("CurrentValue", &item.value),
-        ("NewValue", new.value),
-        ("NewTtl", &ttl),
-    ];
-    call("DnsRecord/Update", &form)
 }

@@ -57,7 +57,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: |query| {
         let params = json!({
-            "domain": query.zone.id, "name": query.key.name.as_str(), "type": query.key.rtype.as_str(),
+            "domain": query.zone.id, "name": query.key.name.as_str(), "type": query.rtype(),
         });
         method("nameserver.info", &params)
     },

@@ -62,8 +62,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             call("CreateDomainEntry", &json!({ "domainName": new.zone.id, "domainEntry": entry(new) }))
         },
         update: |new, item| {
-            let mut entry = entry(new);
-            entry["id"] = json!(item.id);
+            let entry = entry(new).with("id", &*item.id);
             Some(call("UpdateDomainEntry", &json!({ "domainName": new.zone.id, "domainEntry": entry })))
         },
         delete: |query, item| {
@@ -85,9 +84,8 @@ const RECORD: RecordPointers = RecordPointers {
 
 fn call(action: &str, body: &Value) -> ApiRequest {
     let body = RequestBody::Text("application/x-amz-json-1.1", body.to_string());
-    let mut request = ApiRequest::new(Method::POST, "/").body(body);
-    request.header("x-amz-target", format!("Lightsail_20161128.{action}"));
-    request
+    let target = format!("Lightsail_20161128.{action}");
+    ApiRequest::new(Method::POST, "/").body(body).with_header("x-amz-target", target)
 }
 
 fn entry(new: &NewRecord<'_>) -> Value {
@@ -95,14 +93,7 @@ fn entry(new: &NewRecord<'_>) -> Value {
 }
 
 fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &SigningContext<'_>) {
-    let scope = AwsSigningContext {
-        key_id: account.value("access_key_id"),
-        secret: account.value("secret_access_key"),
-        token: account.find_value("session_token"),
-        region: "us-east-1",
-        service: "lightsail",
-    };
-    sign(request, &scope, signing);
+    sign(request, &AwsSigningContext::of_account(account, "us-east-1", "lightsail"), signing);
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {

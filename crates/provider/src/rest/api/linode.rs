@@ -27,27 +27,18 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     zones: Some(ZoneList {
         search: ZoneSearch::ByRequest(|_, name| {
-            let mut request = ApiRequest::get("/domains");
-            request.header("x-filter", json!({ "domain": name.as_str() }).to_string());
-            request
+            ApiRequest::get("/domains")
+                .with_header("x-filter", json!({ "domain": name.as_str() }).to_string())
         }),
         request: |query| ApiRequest::get("/domains").paged(PAGES, query.page),
         read: ZoneListReader::Json { list: "/data", id: "/id", name: "/domain", next: PAGES.next },
     }),
-    list_records: |query| {
-        ApiRequest::get(format!("/domains/{}/records", query.zone.id)).paged(PAGES, query.page)
-    },
+    list_records: |query| ApiRequest::get(path(query)).paged(PAGES, query.page),
     read_records: RecordListReader::Json { list: "/data", item: RECORD, next: PAGES.next },
     writes: ApiWrites::Records(RecordWrites {
-        create: |new| {
-            let mut body = body(new);
-            body["type"] = new.rtype().into();
-            ApiRequest::post(format!("/domains/{}/records", new.zone.id), body)
-        },
-        update: |new, item| {
-            Some(ApiRequest::put(format!("/domains/{}/records/{}", new.zone.id, item.id), body(new)))
-        },
-        delete: |query, item| ApiRequest::delete(format!("/domains/{}/records/{}", query.zone.id, item.id)),
+        create: |new| ApiRequest::post(path(new), body(new).with("type", new.rtype())),
+        update: |new, item| Some(ApiRequest::put(format!("{}/{}", path(new), item.id), body(new))),
+        delete: |query, item| ApiRequest::delete(format!("{}/{}", path(query), item.id)),
     }),
 };
 
@@ -68,8 +59,11 @@ const RECORD: RecordPointers = RecordPointers {
     ..RecordPointers::DEFAULT
 };
 
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/domains/{}/records", query.zone.id)
+}
+
 fn body(new: &NewRecord<'_>) -> Value {
     // Linode's SDK omits a TTL of 0, because the API may not accept it.
-    let body = json!({ "name": new.relative_name(""), "target": new.value });
-    with_members(body, &json!({ "ttl_sec": new.ttl }), &["ttl_sec"])
+    json!({ "name": new.relative_name(""), "target": new.value }).with_optional("ttl_sec", new.ttl)
 }

@@ -56,6 +56,6 @@ const RECORD: RecordPointers = RecordPointers {
 };
 
 fn body(new: &NewRecord<'_>) -> Value {
-    let name = format!("{}.", new.key.name);
+    let name = new.absolute_name();
     json!({ "name": name, "type": new.rtype(), "content": new.value, "ttl": new.ttl })
 }

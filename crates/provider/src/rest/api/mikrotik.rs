@@ -44,10 +44,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
-            let mut entry = entry(new);
-            entry["name"] = json!(new.key.name.as_str());
-            entry["type"] = json!(new.rtype());
-            ApiRequest::put(ENTRIES, entry)
+            ApiRequest::put(ENTRIES, entry(new).with("name", new.key.name.as_str()).with("type", new.rtype()))
         },
         update: |new, item| Some(ApiRequest::patch(format!("{ENTRIES}/{}", item.id), entry(new))),
         delete: |_, item| ApiRequest::delete(format!("{ENTRIES}/{}", item.id)),
@@ -105,22 +102,16 @@ fn seconds(text: &str) -> Option<u32> {
 }
 
 fn entry(new: &NewRecord<'_>) -> Value {
-    let mut entry = json!({ member(new.key.rtype): new.value });
-    if let Some(ttl) = new.ttl {
-        entry["ttl"] = time(ttl).into();
-    }
-    entry
+    json!({ member(new.key.rtype): new.value }).with_optional("ttl", new.ttl.map(time))
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let mut items = Vec::new();
     for entry in response.items("")? {
         // Entries with a regular expression have no name.
-        let named = entry.optional_text("/name").and_then(parse_name);
+        let has_name = entry.optional_text("/name").is_some_and(|name| query.has_name(name));
         let is = |member: &str| entry.optional_text(member) == Some("true");
-        if named.as_ref() == Some(&query.key.name)
-            && query.has_type(entry.optional_text("/type").unwrap_or("A"))
-        {
+        if has_name && query.has_type(entry.optional_text("/type").unwrap_or("A")) {
             let value = entry.text(&format!("/{}", member(query.key.rtype)))?.to_owned();
             let ttl = entry.optional_text("/ttl").and_then(seconds);
             let item = ApiRecord { id: entry.id("/.id")?, value, ttl, ..ApiRecord::default() };

@@ -42,26 +42,21 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             .query("host", query.relative_name("@"))
     },
     read_records: RecordListReader::CustomIfFound(read_records),
-    writes: ApiWrites::RrSets {
-        replace: replace_request,
-        delete: |set| ApiRequest::delete(path(set.zone, set.key)),
-    },
+    writes: ApiWrites::RrSets { replace: replace_request, delete: |set| ApiRequest::delete(path(set)) },
 };
 
 /// The base URL for logins.
 const LOGIN_BASE: &str = "https://auth.mythic-beasts.com";
 
-fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
-    format!("/zones/{}/records/{}/{}", zone.id, name_segment(relative_name(&key.name, zone, "@")), key.rtype)
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/zones/{}/records/{}/{}", query.zone.id, query.name_segment(), query.key.rtype)
 }
 
 fn login_request(account: &ProviderAccount) -> LoginRequest {
-    let mut request = ApiRequest::post_form("/login", &[("grant_type", "client_credentials")]);
+    let mut request = ApiRequest::post_form("/login").field("grant_type", "client_credentials");
     request.basic(account.value("key_id"), account.value("secret"));
     // A custom base URL also applies to the login.
-    let usual = || LOGIN_BASE.parse().expect("invariant: it is a URL");
-    let base = if account.base.is_some() { None } else { Some(usual()) };
-    LoginRequest { request, base }
+    LoginRequest { request, base: LOGIN_BASE.parse().ok().filter(|_| account.base.is_none()) }
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
@@ -85,7 +80,7 @@ fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
     let records = set.records.iter().filter(is_own);
     let records: Vec<Value> = records.map(|member| json!({ "data": member.value, "ttl": set.ttl })).collect();
     if records.is_empty() {
-        return ApiRequest::delete(path(set.zone, set.key));
+        return ApiRequest::delete(path(set));
     }
-    ApiRequest::put(path(set.zone, set.key), json!({ "records": records }))
+    ApiRequest::put(path(set), json!({ "records": records }))
 }

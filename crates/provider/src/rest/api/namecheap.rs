@@ -42,7 +42,7 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.namecheap.com",
-    api: RestApi { auth: ApiAuth::Custom(authorize), refusal, extras: &Extras, ..RestApi::DEFAULT },
+    api: RestApi { auth: ApiAuth::Parameters(CREDENTIALS), refusal, extras: &Extras, ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| command("getList").paged(PAGES, query.page),
@@ -56,6 +56,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 /// The pages of zones, with the maximum size.
 const PAGES: Paging = Paging::by_number(("PageSize", 100), "Page");
 
+const CREDENTIALS: &[(&str, &str)] =
+    &[("ApiUser", "api_user"), ("ApiKey", "api_key"), ("UserName", "api_user"), ("ClientIp", "client_ip")];
+
 /// The attributes of a host in responses, and the parameters that set them.
 const HOST_ATTRIBUTES: [(&str, &str); 5] = [
     ("Name", "HostName"),
@@ -66,9 +69,7 @@ const HOST_ATTRIBUTES: [(&str, &str); 5] = [
 ];
 
 fn command(name: &str) -> ApiRequest {
-    ApiRequest::new(Method::POST, "/xml.response")
-        .body(RequestBody::Form(Vec::new()))
-        .query("Command", format!("namecheap.domains.{name}"))
+    ApiRequest::post_form("/xml.response").query("Command", format!("namecheap.domains.{name}"))
 }
 
 fn of_zone(name: &str, zone: &ProviderZone) -> ApiRequest {
@@ -79,14 +80,6 @@ fn of_zone(name: &str, zone: &ProviderZone) -> ApiRequest {
 /// An element of a successful response.
 fn found<'e>(root: &'e Element, path: &str) -> Result<&'e Element, InvalidResponse> {
     Ok(root.require(&format!("CommandResponse/{path}"))?)
-}
-
-fn authorize(account: &ProviderAccount, request: &mut ApiRequest, _signing: &SigningContext<'_>) {
-    for (key, field) in
-        [("ApiUser", "api_user"), ("ApiKey", "api_key"), ("UserName", "api_user"), ("ClientIp", "client_ip")]
-    {
-        request.form_field(key, account.value(field));
-    }
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
@@ -105,10 +98,8 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         return has_failed.then(|| ApiRefusal::new(FaultClass::Unconfirmed, "IsSuccess=false"));
     }
     let Some(error) = root.find("Errors/Error") else {
-        return Some(ApiRefusal::new(
-            FaultClass::Unexpected,
-            "the response reports neither success nor an error",
-        ));
+        let message = "the response reports neither success nor an error";
+        return Some(ApiRefusal::new(FaultClass::Unexpected, message));
     };
     let number = error.attribute("Number").unwrap_or_default();
     let class = match number {
@@ -134,20 +125,16 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 
 fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
     let root = response.xml()?;
-    let (mut zones, mut shown) = (Vec::new(), 0);
-    for zone in found(&root, "DomainGetListResult")?.all("Domain") {
-        let id = zone.attribute("Name")?.to_owned();
-        zones.extend(parse_name(&id).map(|name| ProviderZone { name, id }));
-        shown += 1;
-    }
-    Ok(PAGES.next.page(zones, shown, query.page, response))
+    let names = found(&root, "DomainGetListResult")?.all("Domain").map(|zone| zone.attribute("Name"));
+    let names: Vec<&str> = names.collect::<Result<_, _>>()?;
+    Ok(PAGES.next.page(json_list::named_zones(names.clone()).items, names.len(), query.page, response))
 }
 
 fn read_zone_entries(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ZoneEntry> {
     let root = response.xml()?;
     let hosts = found(&root, "DomainDNSGetHostsResult")?;
     if hosts.attribute("IsUsingOurDNS") == Ok("false") {
-        return Err(InvalidResponse("the zone does not use Namecheap's name servers".to_owned()));
+        return Err("the zone does not use Namecheap's name servers".into());
     }
     let mut dynamic_hosts = Vec::new();
     let mut parts = Vec::new();
@@ -177,21 +164,18 @@ fn read_zone_entries(query: &RecordQuery<'_>, response: &ApiResponse) -> PageRes
 fn write_request(set: &NewRrSet<'_>, rest: &[Value]) -> ApiRequest {
     let name = set.relative_name("@");
     let new_hosts = set.records.iter().map(|member| {
-        let mut host = member.json_or(json!({ "HostName": name, "RecordType": set.rtype() }));
-        host["Address"] = member.value.as_str().into();
-        host["TTL"] = set.ttl.map(|ttl| ttl.to_string()).into();
-        host
+        let host = member.json_or(json!({ "HostName": name, "RecordType": set.rtype() }));
+        host.with("Address", &*member.value).with("TTL", set.ttl.map(|ttl| ttl.to_string()))
     });
     let hosts: Vec<Value> = rest.iter().skip(1).cloned().chain(new_hosts).collect();
-    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-    let email = rest.first().map(|first| text(&first["EmailType"])).filter(|email| !email.is_empty());
-    let mut form: Vec<(String, String)> =
-        email.map(|email| ("EmailType".to_owned(), email)).into_iter().collect();
+    let email = rest.first().and_then(|first| first["EmailType"].as_str()).filter(|email| !email.is_empty());
+    let mut request = of_zone("dns.setHosts", set.zone).optional_field("EmailType", email);
     for (number, host) in (1..).zip(&hosts) {
-        let members = host.as_object().into_iter().flatten();
-        form.extend(members.map(|(name, value)| (format!("{name}{number}"), text(value))));
+        for (name, value) in host.as_object().into_iter().flatten() {
+            request.parameter(&format!("{name}{number}"), value.as_str().unwrap_or_default());
+        }
     }
-    of_zone("dns.setHosts", set.zone).body(RequestBody::Form(form))
+    request
 }
 
 struct Extras;

@@ -4,6 +4,7 @@
 //! code. A changed record gets a new ID.
 
 use crate::rest::prelude::*;
+use dynflare_net::xml::Element;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "namesilo",
@@ -22,13 +23,7 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://www.namesilo.com/api",
-    api: RestApi {
-        auth: ApiAuth::Custom(|account, request, _| {
-            request.query.push(("key".to_owned(), account.value("api_key").to_owned()));
-        }),
-        refusal_in_body,
-        ..RestApi::DEFAULT
-    },
+    api: RestApi { auth: ApiAuth::Parameters(&[("key", "api_key")]), refusal_in_body, ..RestApi::DEFAULT },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| operation("listDomains").paged(PAGES, query.page),
@@ -37,15 +32,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     list_records: |query| of_zone("dnsListRecords", query.zone),
     read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
-        create: create_request,
+        create: |new| with_record(of_zone("dnsAddRecord", new.zone).query("rrtype", new.rtype()), new),
         update: |new, item| {
-            let request = of_zone("dnsUpdateRecord", new.zone).query("rrid", &item.id);
-            Some(
-                request
-                    .query("rrhost", new.relative_name(""))
-                    .query("rrvalue", new.value)
-                    .query("rrttl", new.ttl_text()),
-            )
+            Some(with_record(of_zone("dnsUpdateRecord", new.zone).query("rrid", &item.id), new))
         },
         delete: |query, item| of_zone("dnsDeleteRecord", query.zone).query("rrid", &item.id),
     }),
@@ -85,17 +74,13 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
     let root = response.xml()?;
-    let mut zones = Vec::new();
-    for zone in root.require("reply/domains")?.all("domain") {
-        let id = zone.own_text().to_owned();
-        zones.extend(parse_name(&id).map(|name| ProviderZone { name, id }));
-    }
+    let zones = json_list::named_zones(root.require("reply/domains")?.all("domain").map(Element::own_text));
     let number = |member: &str| root.text_at(&format!("reply/pager/{member}")).ok()?.parse::<u64>().ok();
     let next = match (number("page"), number("pageSize"), number("total")) {
         (Some(page), Some(size), Some(total)) if page * size < total => Some((page + 1).to_string()),
         _ => None,
     };
-    Ok(ListPage { items: zones, next })
+    Ok(ListPage { next, ..zones })
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
@@ -104,21 +89,13 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     for record in root.require("reply")?.all("resource_record") {
         if query.has_type(record.text_at("type")?) && query.has_name(record.text_at("host")?) {
             let (id, value) = (record.text_at("record_id")?.to_owned(), record.text_at("value")?.to_owned());
-            items.push(ApiRecord {
-                id,
-                value,
-                ttl: record.text_at("ttl")?.parse().ok(),
-                ..ApiRecord::default()
-            });
+            let ttl = record.text_at("ttl")?.parse().ok();
+            items.push(ApiRecord { id, value, ttl, ..ApiRecord::default() });
         }
     }
     Ok(ListPage::last(items))
 }
 
-fn create_request(new: &NewRecord<'_>) -> ApiRequest {
-    of_zone("dnsAddRecord", new.zone)
-        .query("rrtype", new.rtype())
-        .query("rrhost", new.relative_name(""))
-        .query("rrvalue", new.value)
-        .query("rrttl", new.ttl_text())
+fn with_record(request: ApiRequest, new: &NewRecord<'_>) -> ApiRequest {
+    request.query("rrhost", new.relative_name("")).query("rrvalue", new.value).query("rrttl", new.ttl_text())
 }

@@ -53,16 +53,12 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     writes: ApiWrites::Records(RecordWrites {
         create: create_request,
         update: |new, item| {
-            let mut record = item.json.clone();
-            record["destination"] = new.value.into();
-            record["deleterecord"] = false.into();
-            Some(change(new.zone, &record))
+            Some(change(
+                new.zone,
+                &item.json.clone().with("destination", new.value).with("deleterecord", false),
+            ))
         },
-        delete: |query, item| {
-            let mut record = item.json.clone();
-            record["deleterecord"] = true.into();
-            change(query.zone, &record)
-        },
+        delete: |query, item| change(query.zone, &item.json.clone().with("deleterecord", true)),
     }),
 };
 
@@ -138,8 +134,6 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {
     let name = new.relative_name("@");
-    change(
-        new.zone,
-        &json!({ "hostname": name, "type": new.rtype(), "destination": new.value, "deleterecord": false }),
-    )
+    let record = json!({ "hostname": name, "type": new.rtype(), "destination": new.value });
+    change(new.zone, &record.with("deleterecord", false))
 }

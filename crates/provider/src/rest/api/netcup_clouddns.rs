@@ -100,11 +100,9 @@ fn changeset(set: &NewRrSet<'_>) -> ApiRequest {
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = ApiRefusal::from_status(response)?;
-    let Some(code) = response.json.optional_text("/errors/0/code") else { return Some(refusal) };
-    // The status is 400.
-    let class = if code == "authenticationError" { FaultClass::Denied } else { refusal.class };
-    Some(ApiRefusal { class, ..refusal }.with_code(code))
+    // The status of this error is 400.
+    let class_of = |code: &str| (code == "authenticationError").then_some(FaultClass::Denied);
+    ApiRefusal::from_code(response, "/errors/0/code", class_of)
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
@@ -125,7 +123,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     let next = match next(response) {
         Some(page) => format!("{page},{revision},{serial}"),
         None if revision.is_empty() => {
-            return Err(InvalidResponse("the zone has no published revision".to_owned()));
+            return Err("the zone has no published revision".into());
         }
         None => format!("1,{revision}"),
     };

@@ -5,8 +5,8 @@
 //! neither list zones nor update records.
 
 use crate::rest::prelude::*;
-use crate::rest::text::hex;
-use ring::digest;
+use crate::rest::sign::body_bytes;
+use crate::rest::sign::hmac_sha1::sha1_hex;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "nfsn",
@@ -33,27 +33,13 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     base: "https://api.nearlyfreespeech.net",
     api: RestApi { auth: ApiAuth::Custom(authorize), ..RestApi::DEFAULT },
     zones: None,
-    list_records: |query| {
-        // An empty name matches all names.
-        let name = query.relative_name("");
-        call(query.zone, "listRRs", &[("name", name), ("type", query.key.rtype.as_str())])
-    },
+    // An empty name matches all names.
+    list_records: |query| call("listRRs", query),
     read_records: RecordListReader::Json { list: "", item: RECORD, next: NextPage::None },
     writes: ApiWrites::Records(RecordWrites {
-        create: |new| {
-            let name = new.relative_name("");
-            let form = [("name", name), ("type", new.rtype()), ("data", new.value), ("ttl", &new.ttl_text())];
-            call(new.zone, "addRR", &form)
-        },
+        create: |new| call("addRR", new).field("data", new.value).field("ttl", new.ttl_text()),
         update: |_, _| None,
-        delete: |query, item| {
-            let name = query.relative_name("");
-            call(
-                query.zone,
-                "removeRR",
-                &[("name", name), ("type", query.key.rtype.as_str()), ("data", &item.value)],
-            )
-        },
+        delete: |query, item| call("removeRR", query).field("data", &item.value),
     }),
 };
 
@@ -65,22 +51,19 @@ const RECORD: RecordPointers = RecordPointers {
     ..RecordPointers::DEFAULT
 };
 
-fn sha1(text: &[u8]) -> String {
-    hex(digest::digest(&digest::SHA1_FOR_LEGACY_USE_ONLY, text).as_ref())
-}
-
 /// The value of the header `X-NFSN-Authentication`. `salt` consists of 16 random letters or digits.
 fn signature((login, key): (&str, &str), now: u64, salt: &str, (uri, body): (&str, &[u8])) -> String {
-    let hash = sha1(format!("{login};{now};{salt};{key};{uri};{}", sha1(body)).as_bytes());
+    let hash = sha1_hex(format!("{login};{now};{salt};{key};{uri};{}", sha1_hex(body)));
     format!("{login};{now};{salt};{hash}")
 }
 
-fn call(zone: &ProviderZone, action: &str, form: &[(&str, &str)]) -> ApiRequest {
-    ApiRequest::post_form(format!("/dns/{}/{action}", zone.id), form)
+fn call(action: &str, query: &RecordQuery<'_>) -> ApiRequest {
+    let request = ApiRequest::post_form(format!("/dns/{}/{action}", query.zone.id));
+    request.field("name", query.relative_name("")).field("type", query.rtype())
 }
 
 fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &SigningContext<'_>) {
-    let body = request.payload().map(|(_, body)| body).unwrap_or_default();
+    let body = body_bytes(request);
     let uri = format!("{}{}", signing.base.prefix(), request.target());
     let salt = format!("{:016x}", getrandom::u64().unwrap_or(signing.now));
     let credentials = (account.value("login"), account.value("api_key"));

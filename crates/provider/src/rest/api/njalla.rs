@@ -21,9 +21,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://njal.la/api/1",
     api: RestApi {
-        auth: ApiAuth::Custom(|account, request, _| {
-            request.header("authorization", format!("Njalla {}", account.value("token")));
-        }),
+        auth: ApiAuth::Scheme { name: "Njalla", field: "token" },
         refusal,
         nearest_ttl: |ttl| nearest(&TTLS, ttl),
         ..RestApi::DEFAULT
@@ -86,9 +84,6 @@ fn create_request(new: &NewRecord<'_>) -> ApiRequest {
 }
 
 fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
-    let mut params = item.json.clone();
-    params["domain"] = new.zone.id.as_str().into();
-    params["content"] = new.value.into();
-    params["ttl"] = json!(new.ttl);
-    method("edit-record", &params)
+    let params = item.json.clone().with("domain", &*new.zone.id).with("content", new.value);
+    method("edit-record", &params.with("ttl", new.ttl))
 }

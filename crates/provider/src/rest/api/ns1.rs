@@ -27,12 +27,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |query| ApiRequest::get("/zones").optional_query("after", query.page),
         read: ZoneListReader::Names { list: "", name: "/zone", next: NextPage::InLink("after") },
     }),
-    list_records: |query| ApiRequest::get(path(query.zone, query.key)),
+    list_records: |query| ApiRequest::get(path(query)),
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::RrSets {
-        replace: replace_request,
-        delete: |set| ApiRequest::delete(path(set.zone, set.key)),
-    },
+    writes: ApiWrites::RrSets { replace: replace_request, delete: |set| ApiRequest::delete(path(set)) },
 };
 
 /// The metadata that selects clients.
@@ -59,8 +56,8 @@ fn line(answer: &Value) -> Option<String> {
     (!line.is_empty()).then_some(line)
 }
 
-fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
-    format!("/zones/{}/{}/{}", zone.id, name_segment(key.name.as_str()), key.rtype)
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/zones/{}/{}/{}", query.zone.id, name_segment(query.key.name.as_str()), query.key.rtype)
 }
 
 fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
@@ -83,17 +80,12 @@ fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
-    let answers = set.records.iter().map(|member| {
-        let mut answer = member.json_or(json!({}));
-        answer["answer"] = json!([member.value]);
-        answer
-    });
-    let mut body = json!({ "ttl": set.ttl, "answers": answers.collect::<Vec<_>>() });
+    let answers =
+        set.records.iter().map(|member| member.json_or(json!({})).with("answer", json!([member.value])));
+    let body = json!({ "ttl": set.ttl, "answers": answers.collect::<Vec<_>>() });
     if !set.current.is_empty() {
-        return ApiRequest::post(path(set.zone, set.key), body);
+        return ApiRequest::post(path(set), body);
     }
-    body["zone"] = set.zone.id.as_str().into();
-    body["domain"] = set.key.name.as_str().into();
-    body["type"] = set.rtype().into();
-    ApiRequest::put(path(set.zone, set.key), body)
+    let body = body.with("zone", &*set.zone.id).with("domain", set.key.name.as_str());
+    ApiRequest::put(path(set), body.with("type", set.rtype()))
 }

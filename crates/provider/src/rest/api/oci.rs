@@ -51,10 +51,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByRequest(|_, name| ApiRequest::get(format!("/20180115/zones/{name}"))),
         request: |query| {
-            let compartment = query
-                .account
-                .find_value("compartment_ocid")
-                .unwrap_or_else(|| query.account.value("tenancy_ocid"));
+            let account = query.account;
+            let compartment = account.find_value("compartment_ocid").unwrap_or(account.value("tenancy_ocid"));
             ApiRequest::get("/20180115/zones").query("compartmentId", compartment).paged(PAGES, query.page)
         },
         // The response is either a list or a single zone.
@@ -66,9 +64,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         }),
     }),
     list_records: |query| {
-        ApiRequest::get(domain(query.zone, &query.key.name))
-            .query("rtype", query.key.rtype)
-            .paged(PAGES, query.page)
+        ApiRequest::get(domain(query)).query("rtype", query.key.rtype).paged(PAGES, query.page)
     },
     read_records: RecordListReader::Json { list: "/items", item: RECORD, next: PAGES.next },
     writes: ApiWrites::RrSets {
@@ -77,9 +73,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             let record =
                 |rdata: &str| json!({ "domain": name, "rtype": rtype, "ttl": set.ttl, "rdata": rdata });
             let items: Vec<Value> = set.values().into_iter().map(record).collect();
-            ApiRequest::put(format!("{}/{rtype}", domain(set.zone, &set.key.name)), json!({ "items": items }))
+            ApiRequest::put(format!("{}/{rtype}", domain(set)), json!({ "items": items }))
         },
-        delete: |set| ApiRequest::delete(format!("{}/{}", domain(set.zone, &set.key.name), set.rtype())),
+        delete: |set| ApiRequest::delete(format!("{}/{}", domain(set), set.rtype())),
     },
 };
 
@@ -93,8 +89,8 @@ const RECORD: RecordPointers = RecordPointers {
     ..RecordPointers::DEFAULT
 };
 
-fn domain(zone: &ProviderZone, name: &DomainName) -> String {
-    format!("/20180115/zones/{}/records/{}", zone.id, percent_encode(name.as_str()))
+fn domain(query: &RecordQuery<'_>) -> String {
+    format!("/20180115/zones/{}/records/{}", query.zone.id, percent_encode(query.key.name.as_str()))
 }
 
 fn next(response: &ApiResponse) -> Option<String> {

@@ -47,10 +47,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         base_url,
         auth: ApiAuth::Custom(authorize),
         refusal,
-        publish: |zone| {
-            let path = format!("/domain/zone/{}/refresh", zone.id);
-            Some(ApiRequest::new(Method::POST, path))
-        },
+        publish: |zone| Some(ApiRequest::new(Method::POST, format!("/domain/zone/{}/refresh", zone.id))),
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -61,24 +58,19 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     list_records: records_request,
     read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
-        create: |new| {
-            let sub = new.relative_name("");
-            let body = json!({
-                "fieldType": new.rtype(), "subDomain": sub, "target": new.value, "ttl": new.ttl.unwrap_or(0),
-            });
-            ApiRequest::post(format!("/domain/zone/{}/record", new.zone.id), body)
-        },
-        update: |new, item| {
-            let body = json!({
-                "subDomain": new.relative_name(""), "target": new.value, "ttl": new.ttl.unwrap_or(0),
-            });
-            Some(ApiRequest::put(format!("/domain/zone/{}/record/{}", new.zone.id, item.id), body))
-        },
-        delete: |query, item| {
-            ApiRequest::delete(format!("/domain/zone/{}/record/{}", query.zone.id, item.id))
-        },
+        create: |new| ApiRequest::post(path(new), body(new).with("fieldType", new.rtype())),
+        update: |new, item| Some(ApiRequest::put(format!("{}/{}", path(new), item.id), body(new))),
+        delete: |query, item| ApiRequest::delete(format!("{}/{}", path(query), item.id)),
     }),
 };
+
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/domain/zone/{}/record", query.zone.id)
+}
+
+fn body(new: &NewRecord<'_>) -> Value {
+    json!({ "subDomain": new.relative_name(""), "target": new.value, "ttl": new.ttl.unwrap_or(0) })
+}
 
 fn base_url(account: &ProviderAccount) -> Option<String> {
     let region = account.find_value("endpoint")?;
@@ -97,7 +89,7 @@ fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &Sign
     request.header("x-ovh-application", account.value("application_key"));
     request.header("x-ovh-consumer", consumer);
     request.header("x-ovh-timestamp", now.to_string());
-    request.header("x-ovh-signature", format!("$1${}", sha1_hex(&text)));
+    request.header("x-ovh-signature", format!("$1${}", sha1_hex(text)));
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
@@ -112,7 +104,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 /// The first page is the list of IDs, and every other page is a single record. `page` contains the
 /// remaining IDs.
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
-    let path = format!("/domain/zone/{}/record", query.zone.id);
+    let path = path(query);
     match query.page {
         None => ApiRequest::get(path)
             .query("fieldType", query.key.rtype)

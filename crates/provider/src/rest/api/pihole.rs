@@ -73,26 +73,18 @@ fn aliases(query: &RecordQuery<'_>, response: &ApiResponse) -> Result<Vec<ApiRec
     for entry in response.items(ALIASES)? {
         let (name, rest) = entry.text("")?.split_once(',').unwrap_or_default();
         if query.has_name(name.trim()) {
-            let value = rest.split(',').next().unwrap_or_default().trim().to_owned();
-            items.push(ApiRecord { value, ..ApiRecord::default() });
+            items.push(ApiRecord::new(rest.split(',').next().unwrap_or_default().trim()));
         }
     }
     Ok(items)
 }
 
-/// Whether an address has the type of this RRset.
-fn belongs(address: IpAddr, key: &RrSetKey) -> bool {
-    key.rtype.family() == Some(if address.is_ipv4() { Family::V4 } else { Family::V6 })
-}
-
 fn login_request(account: &ProviderAccount) -> LoginRequest {
-    let request = ApiRequest::post("/auth", json!({ "password": account.value("password") }));
-    LoginRequest::new(request)
+    LoginRequest::new(ApiRequest::post("/auth", json!({ "password": account.value("password") })))
 }
 
 fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
-    let session =
-        response.json.pointer("/session").ok_or_else(|| InvalidResponse("there is no session".to_owned()))?;
+    let session = response.json.pointer("/session").ok_or("there is no session")?;
     // A Pi-hole without a password accepts all requests and returns no session ID.
     let token = Secret::new(session.optional_text("/sid").unwrap_or_default());
     Ok(Session { token, lifetime: session.number("/validity") })
@@ -118,15 +110,15 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     let mut items = Vec::new();
     for entry in response.items("/config/dns/hosts")? {
         let entry = entry.text("")?;
-        let (data, comment) =
-            entry.split_once('#').map_or((entry, None), |(data, output)| (data, Some(output)));
+        let data = entry.split('#').next().unwrap_or_default();
         let mut words = data.split_whitespace();
         let Some(address) = words.next().and_then(|word| word.parse::<IpAddr>().ok()) else { continue };
         let names: Vec<&str> = words.collect();
-        if !belongs(address, query.key) || !names.iter().any(|name| query.has_name(name)) {
+        let has_type = query.key.rtype.family() == Some(Family::of(address));
+        if !has_type || !names.iter().any(|name| query.has_name(name)) {
             continue;
         }
-        if names.len() > 1 || comment.is_some() {
+        if names.len() > 1 || entry.contains('#') {
             let description = format!(
                 "the entry of {} contains other names or a comment: create a separate entry for this name",
                 query.key.name

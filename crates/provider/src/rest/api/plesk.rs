@@ -38,9 +38,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     writes: ApiWrites::Records(RecordWrites {
         create: |new| ApiRequest::post("/dns/records", record(new)).query("domain", &new.zone.id),
         update: |new, item| {
-            let mut json = item.json.clone();
-            json["value"] = new.value.into();
-            json["ttl"] = json!(new.ttl);
+            let json = item.json.clone().with("value", new.value).with("ttl", new.ttl);
             Some(ApiRequest::put(format!("/dns/records/{}", item.id), json))
         },
         delete: |_, item| ApiRequest::delete(format!("/dns/records/{}", item.id)),
@@ -52,7 +50,7 @@ const RECORD: RecordPointers =
 
 fn record(new: &NewRecord<'_>) -> Value {
     json!({
-        "type": new.rtype(), "host": format!("{}.", new.key.name), "value": new.value, "opt": "",
+        "type": new.rtype(), "host": new.absolute_name(), "value": new.value, "opt": "",
         "ttl": new.ttl,
     })
 }

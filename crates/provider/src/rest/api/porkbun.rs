@@ -30,12 +30,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.porkbun.com/api/json/v3",
     api: RestApi {
-        auth: ApiAuth::Custom(|account, request, _| {
-            if let RequestBody::Json(body) = &mut request.body {
-                body["apikey"] = account.value("api_key").into();
-                body["secretapikey"] = account.value("secret_api_key").into();
-            }
-        }),
+        auth: ApiAuth::Parameters(&[("apikey", "api_key"), ("secretapikey", "secret_api_key")]),
         refusal,
         ..RestApi::DEFAULT
     },

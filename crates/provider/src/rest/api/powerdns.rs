@@ -50,12 +50,12 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |query| ApiRequest::get(zones_path(query.account)),
         read: ZoneListReader::Json { list: "", id: "/id", name: "/name", next: NextPage::None },
     }),
-    list_records: |query| ApiRequest::get(path(query.account, query.zone)),
+    list_records: |query| ApiRequest::get(path(query)),
     read_records: RecordListReader::Json { list: "/rrsets", item: RRSET, next: NextPage::None },
     writes: ApiWrites::RrSets { replace: |set| change(from_ref(set)), delete: |set| change(from_ref(set)) },
 };
 
-const RRSET: RecordPointers = RecordPointers {
+pub(super) const RRSET: RecordPointers = RecordPointers {
     id: None,
     name: JsonNamePointer::Absolute("/name"),
     records: Some("/records"),
@@ -68,8 +68,8 @@ fn zones_path(account: &ProviderAccount) -> String {
     format!("/servers/{}/zones", percent_encode(server))
 }
 
-fn path(account: &ProviderAccount, zone: &ProviderZone) -> String {
-    format!("{}/{}", zones_path(account), percent_encode(&zone.id))
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("{}/{}", zones_path(query.account), percent_encode(&query.zone.id))
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
@@ -81,19 +81,23 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 
 fn change(sets: &[NewRrSet<'_>]) -> ApiRequest {
     let changes: Vec<Value> = sets.iter().map(rrset_change).collect();
-    ApiRequest::patch(path(sets[0].account, sets[0].zone), json!({ "rrsets": changes }))
+    ApiRequest::patch(path(&sets[0]), json!({ "rrsets": changes }))
 }
 
 fn rrset_change(set: &NewRrSet<'_>) -> Value {
-    let name = format!("{}.", set.key.name);
     if set.records.is_empty() {
-        return json!({ "name": name, "type": set.rtype(), "changetype": "DELETE" });
+        return json!({ "name": set.absolute_name(), "type": set.rtype(), "changetype": "DELETE" });
     }
-    let records = set.records.iter().map(|member| {
-        let mut record = member.json_or(json!({ "disabled": false }));
-        record["content"] = member.value.as_str().into();
-        record
-    });
-    let records: Vec<Value> = records.collect();
-    json!({ "name": name, "type": set.rtype(), "changetype": "REPLACE", "ttl": set.ttl, "records": records })
+    whole_rrset(set, "REPLACE")
+}
+
+/// A change that contains the RRset with all of its records.
+pub(super) fn whole_rrset(set: &NewRrSet<'_>, change_type: &str) -> Value {
+    let record = |member: &RrSetMember<'_>| {
+        member.json_or(json!({ "disabled": false })).with("content", &*member.value)
+    };
+    json!({
+        "name": set.absolute_name(), "type": set.rtype(), "ttl": set.ttl, "changetype": change_type,
+        "records": set.records.iter().map(record).collect::<Vec<_>>(),
+    })
 }

@@ -1,8 +1,9 @@
 //! RcodeZero DNS: <https://my.rcodezero.at/api-doc>.
 //!
 //! One request adds, updates or deletes a whole RRset. Reading returns the RRsets of the whole zone, in
-//! pages.
+//! pages. RRsets have the same format as in PowerDNS.
 
+use super::powerdns::{RRSET, whole_rrset};
 use crate::rest::prelude::*;
 use std::slice::from_ref;
 
@@ -47,14 +48,6 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 const PAGES: Paging = Paging::by_number(("page_size", 100), "page")
     .with_next(NextPage::UpToLast("/current_page", "/last_page"));
 
-const RRSET: RecordPointers = RecordPointers {
-    id: None,
-    name: JsonNamePointer::Absolute("/name"),
-    records: Some("/records"),
-    details: |record, json| record.disabled_if(json.flag("/disabled") == Some(true)),
-    ..RecordPointers::DEFAULT
-};
-
 fn change(sets: &[NewRrSet<'_>]) -> ApiRequest {
     ApiRequest::patch(format!("/zones/{}/rrsets", sets[0].zone.id), sets.iter().map(rrset_change).collect())
 }
@@ -65,15 +58,7 @@ fn rrset_change(set: &NewRrSet<'_>) -> Value {
         (true, false) => "add",
         (false, false) => "update",
     };
-    let records = set.records.iter().map(|member| {
-        let mut record = member.json_or(json!({ "disabled": false }));
-        record["content"] = member.value.as_str().into();
-        record
-    });
-    json!({
-        "name": format!("{}.", set.key.name), "type": set.rtype(), "ttl": set.ttl, "changetype": how,
-        "records": records.collect::<Vec<_>>(),
-    })
+    whole_rrset(set, how)
 }
 
 fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {

@@ -39,5 +39,5 @@ const RECORD: RecordPointers = RecordPointers {
 };
 
 fn record(new: &NewRecord<'_>) -> Value {
-    json!({ "type": new.rtype(), "name": format!("{}.", new.key.name), "data": new.value, "ttl": new.ttl })
+    json!({ "type": new.rtype(), "name": new.absolute_name(), "data": new.value, "ttl": new.ttl })
 }

@@ -12,7 +12,6 @@
 use crate::rest::prelude::*;
 use crate::rest::sign::{body_bytes, sha256_hex, sigv4};
 use dynflare_net::xml::{Element, escaped};
-use std::fmt::Write as _;
 use std::slice::from_ref;
 
 const INFO: ProviderInfo = ProviderInfo {
@@ -66,10 +65,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     },
     zones: Some(ZONES),
     list_records: |query| {
-        let request = ApiRequest::get(sets_path(query.account, query.zone))
-            .query("name", format!("{}.", query.key.name));
         // The list starts at this name and type.
-        request
+        ApiRequest::get(sets_path(query))
+            .query("name", query.absolute_name())
             .query("type", query.key.rtype)
             .query("maxitems", PAGE)
             .optional_query("identifier", query.page)
@@ -96,8 +94,8 @@ const PAGE: usize = 10;
 /// The version in the path of every request and in the namespace of every body.
 const VERSION: &str = "/2013-04-01";
 
-fn sets_path(account: &ProviderAccount, zone: &ProviderZone) -> String {
-    let id = account.find_value("hosted_zone_id").unwrap_or(&zone.id);
+fn sets_path(query: &RecordQuery<'_>) -> String {
+    let id = query.account.find_value("hosted_zone_id").unwrap_or(&query.zone.id);
     format!("{VERSION}/hostedzone/{}/rrset", id.trim_start_matches("/hostedzone/"))
 }
 
@@ -116,19 +114,15 @@ fn change(sets: &[NewRrSet<'_>]) -> ApiRequest {
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<ChangeResourceRecordSetsRequest xmlns=\"https://route53.amazonaws.com/doc{VERSION}/\">\
          <ChangeBatch><Changes>{changes}</Changes></ChangeBatch></ChangeResourceRecordSetsRequest>"
     );
-    ApiRequest::new(Method::POST, sets_path(sets[0].account, sets[0].zone))
-        .body(RequestBody::Text("application/xml", body))
+    ApiRequest::new(Method::POST, sets_path(&sets[0])).body(RequestBody::Text("application/xml", body))
 }
 
 /// One change of a batch.
 fn set(action: &str, set: &NewRrSet<'_>, ttl: Option<u32>, values: &[&str]) -> String {
     let other = |at: &str| set.first().and_then(|item| item.json.optional_text(at)).unwrap_or_default();
     let (before, after, ttl) = (other("/before"), other("/after"), ttl.unwrap_or_default());
-    let mut records = String::new();
-    for value in values {
-        let value = escaped(value);
-        let _infallible = write!(records, "<ResourceRecord><Value>{value}</Value></ResourceRecord>");
-    }
+    let record = |value: &&str| format!("<ResourceRecord><Value>{}</Value></ResourceRecord>", escaped(value));
+    let records: String = values.iter().map(record).collect();
     format!(
         "<Change><Action>{action}</Action><ResourceRecordSet><Name>{}.</Name><Type>{}</Type>{before}<TTL>{ttl}</TTL>\
          <ResourceRecords>{records}</ResourceRecords>{after}</ResourceRecordSet></Change>",
@@ -162,13 +156,8 @@ fn named(text: &str) -> Option<DomainName> {
 }
 
 fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &SigningContext<'_>) {
-    let scope = sigv4::AwsSigningContext {
-        key_id: account.value("access_key_id"),
-        secret: account.value("secret_access_key"),
-        token: account.find_value("session_token"),
-        region: account.find_value("region").unwrap_or("us-east-1"),
-        service: "route53",
-    };
+    let region = account.find_value("region").unwrap_or("us-east-1");
+    let scope = sigv4::AwsSigningContext::of_account(account, region, "route53");
     // AWS only requires this header for S3, but moto does not verify queries without it.
     let hash = sha256_hex(&body_bytes(request));
     request.header("x-amz-content-sha256", hash);

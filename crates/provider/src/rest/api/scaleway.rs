@@ -114,15 +114,12 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
 }
 
 fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
-    let mut record = item.json.clone();
-    if let Some(record) = record.as_object_mut() {
-        record.remove("id");
-        record.remove("updated_at");
-        for (_, rules) in record.iter_mut().filter(|(member, _)| RULES.contains(&member.as_str())) {
+    let mut record = item.json.clone().without(|member, _| matches!(member, "id" | "updated_at"));
+    for member in RULES {
+        if let Some(rules) = record.get_mut(member) {
             replace_address(rules, &item.value, new.value);
         }
     }
-    record["data"] = new.value.into();
-    record["ttl"] = json!(new.ttl);
+    let record = record.with("data", new.value).with("ttl", new.ttl);
     change(new.zone, &json!({ "set": { "id": item.id, "records": [record] } }))
 }

@@ -96,8 +96,7 @@ fn login_request(account: &ProviderAccount, signing: &SigningContext<'_>) -> Log
 }
 
 fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
-    let token =
-        response.header("x-subject-token").ok_or_else(|| InvalidResponse("there is no token".to_owned()))?;
+    let token = response.header("x-subject-token").ok_or("there is no token")?;
     Ok(Session { token: Secret::new(token), lifetime: Some(SESSION_LIFETIME) })
 }
 
@@ -111,10 +110,7 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let mut items = Vec::new();
-    for set in response.items("/result")? {
-        if !query.has_type(set.text("/type")?) || !query.has_name(set.text("/name")?) {
-            continue;
-        }
+    for set in query.select(response.items("/result")?, "/type", JsonNamePointer::Absolute("/name"))? {
         for record in set.items("/records")? {
             let (id, value) = (set.id("/id")?, record.text("/content")?.to_owned());
             let json = json!({ "set": set, "record": record });
@@ -127,22 +123,18 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
     let records = set.records.iter().map(|member| {
-        let previous = member.previous.map(|item| item.json["record"].clone());
-        let mut record = previous.unwrap_or_else(|| json!({ "disabled": false }));
-        record["content"] = member.value.as_str().into();
-        record
+        let record = member.previous.map_or(json!({ "disabled": false }), |item| item.json["record"].clone());
+        record.with("content", &*member.value)
     });
-    let mut body = json!({ "ttl": set.ttl, "records": records.collect::<Vec<_>>() });
+    let body = json!({ "ttl": set.ttl, "records": records.collect::<Vec<_>>() });
     let Some(item) = set.first() else {
-        body["name"] = native(&set.key.name).into();
-        body["type"] = set.rtype().into();
-        return ApiRequest::post(sets(set.zone), body);
+        return ApiRequest::post(
+            sets(set.zone),
+            body.with("name", native(&set.key.name)).with("type", set.rtype()),
+        );
     };
-    for member in ["comment", "managed_by"] {
-        let value = item.json.optional_text(&format!("/set/{member}"));
-        if let Some(value) = value.filter(|value| !value.is_empty()) {
-            body[member] = value.into();
-        }
-    }
+    let current = |member: &str| item.json["set"][member].as_str().filter(|value| !value.is_empty());
+    let body =
+        body.with_optional("comment", current("comment")).with_optional("managed_by", current("managed_by"));
     ApiRequest::patch(format!("{}/{}", sets(set.zone), item.id), body)
 }

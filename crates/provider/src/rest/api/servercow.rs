@@ -40,7 +40,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         replace: replace_request,
         delete: |set| {
             let body = json!({ "type": set.rtype(), "name": set.relative_name("") });
-            ApiRequest::delete(format!("/{}", set.zone.id)).body(RequestBody::Json(body))
+            ApiRequest::delete(format!("/{}", set.zone.id)).json(body)
         },
     },
 };
@@ -53,18 +53,11 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let mut items = Vec::new();
-    for set in response.items("")? {
-        if !query.has_type(set.text("/type")?) || !query.has_relative_name(set.text("/name")?) {
-            continue;
-        }
-        let one = set.pointer("/content").filter(|content| content.is_string());
-        let values = match one {
-            Some(one) => std::slice::from_ref(one),
-            None => set.items("/content")?,
-        };
+    for set in query.select(response.items("")?, "/type", JsonNamePointer::Relative("/name"))? {
+        let content = &set["content"];
+        let values = if content.is_string() { std::slice::from_ref(content) } else { set.items("/content")? };
         for value in values {
-            let value = value.text("")?.to_owned();
-            items.push(ApiRecord { value, ttl: set.ttl("/ttl"), ..ApiRecord::default() });
+            items.push(ApiRecord { ttl: set.ttl("/ttl"), ..ApiRecord::new(value.text("")?) });
         }
     }
     Ok(ListPage::last(items))

@@ -49,6 +49,6 @@ fn record(new: &NewRecord<'_>) -> Value {
 }
 
 fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
-    let body = with_members(record(new), &item.json, &["comment"]);
+    let body = record(new).with_members_of(&item.json, &["comment"]);
     ApiRequest::put(format!("{}{}/", path(new.zone), item.id), body)
 }

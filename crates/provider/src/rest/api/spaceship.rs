@@ -49,11 +49,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         update: |new, item| (item.value == new.value).then(|| save(new)),
         delete: |query, item| {
             let path = format!("/dns/records/{}", query.zone.id);
-            ApiRequest::delete(path).body(RequestBody::Json(json!([record(
-                query.zone,
-                query.key,
-                &item.value
-            )])))
+            ApiRequest::delete(path).json(json!([record(query, &item.value)]))
         },
     }),
 };
@@ -73,15 +69,14 @@ fn member(rtype: RecordType) -> &'static str {
     }
 }
 
-fn record(zone: &ProviderZone, key: &RrSetKey, value: &str) -> Value {
+fn record(query: &RecordQuery<'_>, value: &str) -> Value {
     json!({
-        "type": key.rtype.as_str(), "name": relative_name(&key.name, zone, "@"), member(key.rtype): value,
+        "type": query.rtype(), "name": query.relative_name("@"), member(query.key.rtype): value,
     })
 }
 
 fn save(new: &NewRecord<'_>) -> ApiRequest {
-    let mut record = record(new.zone, new.key, new.value);
-    record["ttl"] = json!(new.ttl);
+    let record = record(new, new.value).with("ttl", new.ttl);
     ApiRequest::put(format!("/dns/records/{}", new.zone.id), json!({ "items": [record] }))
 }
 
@@ -89,13 +84,10 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     let all = response.items("/items")?;
     let at = format!("/{}", member(query.key.rtype));
     let mut items = Vec::new();
-    for record in all {
-        if query.has_type(record.text("/type")?) && query.has_relative_name(record.text("/name")?) {
-            let value = record.text(&at)?.to_owned();
-            let item = ApiRecord { value, ttl: record.ttl("/ttl"), ..ApiRecord::default() };
-            let group = record.optional_text("/group/type").unwrap_or("custom");
-            items.push(item.foreign_if(group != "custom"));
-        }
+    for record in query.select(all, "/type", JsonNamePointer::Relative("/name"))? {
+        let item = ApiRecord { ttl: record.ttl("/ttl"), ..ApiRecord::new(record.text(&at)?) };
+        let group = record.optional_text("/group/type").unwrap_or("custom");
+        items.push(item.foreign_if(group != "custom"));
     }
     Ok(RECORDS.next.page(items, all.len(), query.page, response))
 }

@@ -5,6 +5,7 @@
 //! TXT records are not supported, because their quoting is not documented. The filter by name is not used,
 //! because the format of the name is not documented.
 
+use crate::rest::auth::jwt_grant;
 use crate::rest::prelude::*;
 use crate::rest::sign::{nonce, rsa};
 
@@ -57,10 +58,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         }),
     }),
     list_records: |query| {
-        active(
-            ApiRequest::get(sets_path(query.account, query.zone)).query("type[eq]", query.key.rtype),
-            query.page,
-        )
+        active(ApiRequest::get(sets_path(query)).query("type[eq]", query.key.rtype), query.page)
     },
     read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::RrSets { replace: replace_request, delete: |set| ApiRequest::delete(set_path(set)) },
@@ -84,12 +82,12 @@ fn zones_path(account: &ProviderAccount) -> String {
     format!("/v1/projects/{}/zones", account.value("project_id"))
 }
 
-fn sets_path(account: &ProviderAccount, zone: &ProviderZone) -> String {
-    format!("{}/{}/rrsets", zones_path(account), zone.id)
+fn sets_path(query: &RecordQuery<'_>) -> String {
+    format!("{}/{}/rrsets", zones_path(query.account), query.zone.id)
 }
 
 fn set_path(set: &NewRrSet<'_>) -> String {
-    format!("{}/{}", sets_path(set.account, set.zone), set.id())
+    format!("{}/{}", sets_path(set), set.id())
 }
 
 /// Requests a page of the items that are not deleted.
@@ -116,8 +114,7 @@ fn login_request(account: &ProviderAccount, signing: &SigningContext<'_>) -> Opt
     });
     let header = json!({ "typ": "JWT", "kid": of["kid"] });
     let token = rsa::jwt(&key, rsa::RsaScheme::Pkcs1Sha512, header, &claims);
-    let pairs = [("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer"), ("assertion", &token)];
-    Some(LoginRequest::at_url(LOGIN_BASE, ApiRequest::post_form("/token", &pairs), DEFAULT_BASE, signing))
+    Some(LoginRequest::at_url(LOGIN_BASE, jwt_grant(&token), DEFAULT_BASE, signing))
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
@@ -131,11 +128,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     Some(ApiRefusal::new(FaultClass::Invalid, output).with_code(state))
 }
 
-fn progress_request(
-    _account: &ProviderAccount,
-    request: &ApiRequest,
-    response: &ApiResponse,
-) -> Option<ApiRequest> {
+fn progress_request(_: &ProviderAccount, request: &ApiRequest, response: &ApiResponse) -> Option<ApiRequest> {
     let state = response.json.optional_text("/rrset/state").unwrap_or_default();
     let running = matches!(state, "CREATING" | "UPDATING");
     match request.method {
@@ -151,12 +144,9 @@ fn progress_request(
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let mut items = Vec::new();
-    for set in response.items("/rrSets")? {
+    for set in query.select(response.items("/rrSets")?, "/type", JsonNamePointer::Absolute("/name"))? {
         let state = set.optional_text("/state").unwrap_or_default();
-        if !query.has_type(set.text("/type")?)
-            || !query.has_name(set.text("/name")?)
-            || matches!(state, "DELETING" | "DELETE_SUCCEEDED" | "CREATE_FAILED")
-        {
+        if matches!(state, "DELETING" | "DELETE_SUCCEEDED" | "CREATE_FAILED") {
             continue;
         }
         let id = set.id("/id")?;
@@ -170,11 +160,9 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
     let records = set.values().into_iter().map(|value| json!({ "content": value }));
-    let mut body = json!({ "ttl": set.ttl, "records": records.collect::<Vec<_>>() });
+    let body = json!({ "ttl": set.ttl, "records": records.collect::<Vec<_>>() });
     if !set.current.is_empty() {
         return ApiRequest::patch(set_path(set), body);
     }
-    body["name"] = format!("{}.", set.key.name).into();
-    body["type"] = set.rtype().into();
-    ApiRequest::post(sets_path(set.account, set.zone), body)
+    ApiRequest::post(sets_path(set), body.with("name", set.absolute_name()).with("type", set.rtype()))
 }

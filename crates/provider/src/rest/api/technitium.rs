@@ -26,17 +26,14 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     base: "https://localhost:53443/api",
     api: RestApi {
         base_url: |account| Some(server_base_url(account.find_value("server")?, "/api")),
-        auth: ApiAuth::Custom(|account, request, _| {
-            request.form_field("token", account.value("token"));
-        }),
+        auth: ApiAuth::Parameters(&[("token", "token")]),
         refusal_in_body,
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
         search: ZoneSearch::List,
         request: |query| {
-            let form = [("pageNumber", query.page.unwrap_or("1")), ("zonesPerPage", &PAGE.to_string())];
-            call("list", &form)
+            call("list").field("pageNumber", page_number(query.page)).field("zonesPerPage", PAGE)
         },
         read: ZoneListReader::Names {
             list: "/response/zones",
@@ -44,25 +41,34 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             next: NextPage::UpToLast("/response/pageNumber", "/response/totalPages"),
         },
     }),
-    list_records: |query| {
-        call(
-            "records/get",
-            &[("domain", query.key.name.as_str()), ("zone", &query.zone.id), ("listZone", "false")],
-        )
-    },
+    list_records: |query| of_name("get", query).field("listZone", "false"),
     read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
-        create: create_request,
+        create: |new| {
+            write("add", new).field("overwrite", "false").field(value_field(new.key.rtype), new.value)
+        },
         update: |new, item| Some(update_request(new, item)),
-        delete: delete_request,
+        delete: |query, item| {
+            of_name("delete", query)
+                .field("type", query.rtype())
+                .field(value_field(query.key.rtype), &item.value)
+        },
     }),
 };
 
 /// The page size for zones.
 const PAGE: u64 = 100;
 
-fn call(path: &str, form: &[(&str, &str)]) -> ApiRequest {
-    ApiRequest::post_form(format!("/zones/{path}"), form)
+fn call(path: &str) -> ApiRequest {
+    ApiRequest::post_form(format!("/zones/{path}"))
+}
+
+fn of_name(action: &str, query: &RecordQuery<'_>) -> ApiRequest {
+    call(&format!("records/{action}")).field("domain", &query.key.name).field("zone", &query.zone.id)
+}
+
+fn write(action: &str, new: &NewRecord<'_>) -> ApiRequest {
+    of_name(action, new).field("type", new.rtype()).field("ttl", new.ttl_text())
 }
 
 /// The field with a record's value.
@@ -93,53 +99,19 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let mut items = Vec::new();
-    for record in response.items("/response/records")? {
-        let off = record.flag("/disabled") == Some(true);
-        if query.has_type(record.text("/type")?) && query.has_name(record.text("/name")?) {
-            let data = record.text(&format!("/rData/{}", value_field(query.key.rtype)))?;
-            let (value, ttl) = (data.to_owned(), record.ttl("/ttl"));
-            let item = ApiRecord { value, ttl, json: record.clone(), ..ApiRecord::default() };
-            items.push(item.disabled_if(off));
-        }
+    let all = response.items("/response/records")?;
+    for record in query.select(all, "/type", JsonNamePointer::Absolute("/name"))? {
+        let value = record.text(&format!("/rData/{}", value_field(query.key.rtype)))?;
+        let item = ApiRecord { ttl: record.ttl("/ttl"), json: record.clone(), ..ApiRecord::new(value) };
+        items.push(item.disabled_if(record.flag("/disabled") == Some(true)));
     }
     Ok(ListPage::last(items))
 }
 
-fn create_request(new: &NewRecord<'_>) -> ApiRequest {
-    let ttl = new.ttl_text();
-    let form = [
-        ("domain", new.key.name.as_str()),
-        ("zone", &new.zone.id),
-        ("type", new.rtype()),
-        ("ttl", &ttl),
-        ("overwrite", "false"),
-        (value_field(new.key.rtype), new.value),
-    ];
-    call("records/add", &form)
-}
-
 fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
-    let ttl = new.ttl_text();
-    let expiry = item.json.number("/expiryTtl").unwrap_or_default().to_string();
-    let form = [
-        ("domain", new.key.name.as_str()),
-        ("zone", &new.zone.id),
-        ("type", new.rtype()),
-        ("ttl", &ttl),
-        ("comments", item.json.optional_text("/comments").unwrap_or_default()),
-        ("expiryTtl", &expiry),
-        (value_field(new.key.rtype), &item.value),
-        (new_value_field(new.key.rtype), new.value),
-    ];
-    call("records/update", &form)
-}
-
-fn delete_request(query: &RecordQuery<'_>, item: &ApiRecord) -> ApiRequest {
-    let form = [
-        ("domain", query.key.name.as_str()),
-        ("zone", &query.zone.id),
-        ("type", query.key.rtype.as_str()),
-        (value_field(query.key.rtype), &item.value),
-    ];
-    call("records/delete", &form)
+    write("update", new)
+        .field("comments", item.json.optional_text("/comments").unwrap_or_default())
+        .field("expiryTtl", item.json.number("/expiryTtl").unwrap_or_default())
+        .field(value_field(new.key.rtype), &item.value)
+        .field(new_value_field(new.key.rtype), new.value)
 }

@@ -25,9 +25,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://dnspod.tencentcloudapi.com",
     api: RestApi {
-        auth: ApiAuth::Custom(|account, request, signing| {
-            sign(account, "dnspod", request, signing);
-        }),
+        auth: ApiAuth::Custom(|account, request, signing| sign(account, "dnspod", request, signing)),
         refusal: read_refusal,
         ..RestApi::DEFAULT
     },
@@ -83,10 +81,7 @@ const RECORD: RecordPointers = RecordPointers {
 };
 
 fn action(name: &str, body: Value) -> ApiRequest {
-    let mut request = ApiRequest::post("/", body);
-    request.header("x-tc-action", name);
-    request.header("x-tc-version", "2021-03-23");
-    request
+    ApiRequest::post("/", body).with_header("x-tc-action", name).with_header("x-tc-version", "2021-03-23")
 }
 
 /// Signs a request to one of Tencent Cloud's services.
@@ -158,7 +153,7 @@ fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<P
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
     let body = json!({
         "Domain": query.zone.id, "SubDomain": query.relative_name("@"),
-        "RecordType": query.key.rtype.as_str(),
+        "RecordType": query.rtype(),
         "Offset": page_offset(query.page), "Limit": PAGE,
     });
     action("DescribeRecordList", body)
@@ -182,16 +177,13 @@ fn create_request(new: &NewRecord<'_>) -> ApiRequest {
 }
 
 fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
-    let mut body = json!({
+    let body = json!({
         "Domain": new.zone.id, "RecordId": item.json["RecordId"], "RecordType": new.rtype(),
         "SubDomain": new.relative_name("@"), "Value": new.value, "TTL": new.ttl,
     });
-    for (code, ours) in
-        [("Line", "RecordLine"), ("LineId", "RecordLineId"), ("Weight", "Weight"), ("Remark", "Remark")]
-    {
-        if let Some(value) = item.json.get(code).filter(|value| !value.is_null()) {
-            body[ours] = value.clone();
-        }
-    }
+    let body = body
+        .with_optional("RecordLine", item.json["Line"].clone())
+        .with_optional("RecordLineId", item.json["LineId"].clone())
+        .with_members_of(&item.json, &["Weight", "Remark"]);
     action("ModifyRecord", body)
 }

@@ -48,14 +48,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
             let name = new.relative_name("@");
-            let entry: Value =
-                json!({ "name": name, "expire": new.ttl, "type": new.rtype(), "content": new.value });
+            let entry = json!({ "name": name, "expire": new.ttl, "type": new.rtype(), "content": new.value });
             ApiRequest::post(entries(new.zone), json!({ "dnsEntry": entry }))
         },
         update: |_, _| None,
-        delete: |query, item| {
-            ApiRequest::delete(entries(query.zone)).body(RequestBody::Json(json!({ "dnsEntry": item.json })))
-        },
+        delete: |query, item| ApiRequest::delete(entries(query.zone)).json(json!({ "dnsEntry": item.json })),
     }),
 };
 
@@ -77,10 +74,8 @@ fn login_request(account: &ProviderAccount, _signing: &SigningContext<'_>) -> Op
     let body = body.to_string();
     let key = rsa::parse_private_key(account.value("private_key"))?;
     let signature = base64(&rsa::sign(&key, rsa::RsaScheme::Pkcs1Sha512, body.as_bytes()));
-    let mut request =
-        ApiRequest::new(Method::POST, "/auth").body(RequestBody::Text("application/json", body));
-    request.header("signature", signature);
-    Some(LoginRequest::new(request))
+    let request = ApiRequest::new(Method::POST, "/auth").body(RequestBody::Text("application/json", body));
+    Some(LoginRequest::new(request.with_header("signature", signature)))
 }
 
 fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {

@@ -41,19 +41,21 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         },
         read: ZoneListReader::Custom(read_zones),
     }),
-    list_records: |query| ApiRequest::get(path(query.zone, query.key)),
+    list_records: |query| ApiRequest::get(path(query)),
     read_records: RecordListReader::CustomIfFound(read_records),
-    writes: ApiWrites::RrSets {
-        replace: replace_request,
-        delete: |set| ApiRequest::delete(path(set.zone, set.key)),
-    },
+    writes: ApiWrites::RrSets { replace: replace_request, delete: |set| ApiRequest::delete(path(set)) },
 };
 
 /// The page size for zones.
 const PAGE: usize = 100;
 
-fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
-    format!("/v2/zones/{}/rrsets/{}/{}.", zone.id, key.rtype, name_segment(key.name.as_str()))
+fn path(query: &RecordQuery<'_>) -> String {
+    format!(
+        "/v2/zones/{}/rrsets/{}/{}.",
+        query.zone.id,
+        query.key.rtype,
+        name_segment(query.key.name.as_str())
+    )
 }
 
 /// The kind of a pool that does not serve all of its records to everyone, such as `DirPool`. It is the name of the
@@ -65,38 +67,28 @@ fn pool(set: &Value) -> Option<&str> {
 }
 
 fn login_request(account: &ProviderAccount) -> LoginRequest {
-    let form = [
-        ("grant_type", "password"),
-        ("username", account.value("username")),
-        ("password", account.value("password")),
-    ];
-    let request = ApiRequest::post_form("/authorization/token", &form);
+    let request = ApiRequest::post_form("/authorization/token")
+        .field("grant_type", "password")
+        .field("username", account.value("username"))
+        .field("password", account.value("password"));
     LoginRequest::new(request)
 }
 
 fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
-    let token = Secret::new(response.json.text("/access_token")?);
-    Ok(Session {
-        token,
-        lifetime: response.json.number("/expiresIn").or(response.json.number("/expires_in")),
-    })
+    let session = Session::from_access_token(response)?;
+    Ok(Session { lifetime: response.json.number("/expiresIn").or(session.lifetime), ..session })
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = ApiRefusal::from_status(response)?;
+    let refusal = ApiRefusal::from_members(response, &["/0/errorMessage", "/errorMessage"], &[])?;
     let code = response.json.number("/0/errorCode").or(response.json.number("/errorCode"));
-    let words =
-        response.json.optional_text("/0/errorMessage").or(response.json.optional_text("/errorMessage"));
     let class = match code {
         Some(60001) => FaultClass::Denied,
         Some(1801) => FaultClass::NoSuchZone,
         Some(70002 | 56001) => FaultClass::NoSuchName,
         _ => refusal.class,
     };
-    Some(
-        ApiRefusal::new(class, words.map_or_else(|| error_message(response), str::to_owned))
-            .with_optional_code(code),
-    )
+    Some(ApiRefusal { class, ..refusal }.with_optional_code(code))
 }
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
@@ -111,8 +103,7 @@ fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<
     for set in response.items("/rrSets")? {
         for (index, value) in set.items("/rdata")?.iter().enumerate() {
             let line = pool(set).map(|pool| format!("{pool} {}", index + 1));
-            let value = value.text("")?.to_owned();
-            let record = ApiRecord { value, ttl: set.ttl("/ttl"), ..ApiRecord::default() };
+            let record = ApiRecord { ttl: set.ttl("/ttl"), ..ApiRecord::new(value.text("")?) };
             items.push(record.on_line(line.as_deref(), ""));
         }
     }
@@ -120,13 +111,9 @@ fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
-    let mut body = json!({ "rdata": set.values() });
-    if set.current.is_empty() || set.changes_ttl() {
-        body["ttl"] = json!(set.ttl);
-    }
+    let body = json!({ "rdata": set.values() });
     if set.current.is_empty() {
-        ApiRequest::post(path(set.zone, set.key), body)
-    } else {
-        ApiRequest::patch(path(set.zone, set.key), body)
+        return ApiRequest::post(path(set), body.with("ttl", set.ttl));
     }
+    ApiRequest::patch(path(set), if set.changes_ttl() { body.with("ttl", set.ttl) } else { body })
 }

@@ -40,14 +40,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     read_records: RecordListReader::Json { list: "", item: RECORD, next: NextPage::None },
     writes: ApiWrites::Records(RecordWrites {
         create: |new| {
-            let mut record =
-                json!({ "enabled": true, "key": new.key.name.as_str(), "record_type": new.rtype() });
-            write(&mut record, new);
-            ApiRequest::post(records(new.account), record)
+            let record = json!({ "enabled": true, "key": new.key.name.as_str(), "record_type": new.rtype() });
+            ApiRequest::post(records(new.account), changed(record, new))
         },
         update: |new, item| {
-            let mut record = item.json.clone();
-            write(&mut record, new);
+            let record = changed(item.json.clone(), new);
             Some(ApiRequest::put(format!("{}/{}", records(new.account), item.id), record))
         },
         delete: |query, item| ApiRequest::delete(format!("{}/{}", records(query.account), item.id)),
@@ -67,15 +64,9 @@ const RECORD: RecordPointers = RecordPointers {
 };
 
 /// Sets value and TTL of a record.
-fn write(record: &mut Value, new: &NewRecord<'_>) {
-    record["value"] = json!(new.value);
-    if let Some(record) = record.as_object_mut() {
-        record.retain(|_, value| *value != json!(0));
-        record.remove("ttl");
-        if let Some(ttl) = new.ttl.filter(|_| new.key.rtype != RecordType::Txt) {
-            record.insert("ttl".to_owned(), json!(ttl));
-        }
-    }
+fn changed(record: Value, new: &NewRecord<'_>) -> Value {
+    let record = record.without(|member, value| member == "ttl" || *value == json!(0));
+    record.with("value", new.value).with_optional("ttl", new.ttl.filter(|_| new.key.rtype != RecordType::Txt))
 }
 
 fn records(account: &ProviderAccount) -> String {

@@ -49,7 +49,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             let body = json!({ "name": name, "type": new.rtype(), "value": new.value, "ttl": new.ttl });
             ApiRequest::post(format!("/v2/domains/{}/records", new.zone.id), body)
         },
-        update: |new, item| Some(update_request(new, item)),
+        update: |new, item| {
+            let body =
+                json!({ "value": new.value, "ttl": new.ttl }).with_optional("comment", item.json.clone());
+            Some(ApiRequest::patch(format!("/v1/domains/records/{}", item.id), body))
+        },
         delete: |query, item| {
             ApiRequest::delete(format!("/v2/domains/{}/records/{}", query.zone.id, item.id))
         },
@@ -81,12 +85,4 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         }
     }
     Ok(ListPage { items, next: next(response) })
-}
-
-fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
-    let mut body = json!({ "value": new.value, "ttl": new.ttl });
-    if !item.json.is_null() {
-        body["comment"] = item.json.clone();
-    }
-    ApiRequest::patch(format!("/v1/domains/records/{}", item.id), body)
 }

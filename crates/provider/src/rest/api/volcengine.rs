@@ -41,11 +41,15 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     list_records: records_request,
     read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
-        create: create_request,
-        update: |new, item| Some(update_request(new, item)),
-        delete: |_, item| {
-            action(Method::POST, "DeleteRecord").body(RequestBody::Json(json!({ "RecordID": item.id })))
+        create: |new| {
+            let body = record(new).with("ZID", number(new.zone)).with("Line", "default");
+            action(Method::POST, "CreateRecord").json(body)
         },
+        update: |new, item| {
+            let body = record(new).with_members_of(&item.json, &["Line", "Weight", "Remark"]);
+            Some(action(Method::POST, "UpdateRecord").json(body.with("RecordID", &*item.id)))
+        },
+        delete: |_, item| action(Method::POST, "DeleteRecord").json(json!({ "RecordID": item.id })),
     }),
 };
 
@@ -75,12 +79,8 @@ fn number(zone: &ProviderZone) -> Value {
 }
 
 fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &SigningContext<'_>) {
-    volcengine::sign(
-        request,
-        signing,
-        (account.value("access_key"), account.value("secret_key")),
-        ("cn-north-1", "DNS"),
-    );
+    let key = (account.value("access_key"), account.value("secret_key"));
+    volcengine::sign(request, signing, key, ("cn-north-1", "DNS"));
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
@@ -104,7 +104,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 
 fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
     if !response.json.get("ResponseMetadata").is_some_and(Value::is_object) {
-        return Err(InvalidResponse("there is no `ResponseMetadata`".to_owned()));
+        return Err("there is no `ResponseMetadata`".into());
     }
     // The field is missing if no zone matches.
     let all = response.items("/Result/Zones").unwrap_or_default();
@@ -123,26 +123,13 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     if !response.json.get("Result").is_some_and(Value::is_object) {
-        return Err(InvalidResponse("there is no `Result`".to_owned()));
+        return Err("there is no `Result`".into());
     }
     let all = response.items("/Result/Records").unwrap_or_default();
     let items = RECORD.read_records(all, query)?;
     Ok(PAGES.next.page(items, all.len(), query.page, response))
 }
 
-fn create_request(new: &NewRecord<'_>) -> ApiRequest {
-    let body = json!({
-        "ZID": number(new.zone), "Host": new.relative_name("@"), "Type": new.rtype(),
-        "Value": new.value, "TTL": new.ttl, "Line": "default",
-    });
-    action(Method::POST, "CreateRecord").body(RequestBody::Json(body))
-}
-
-fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
-    let body = json!({
-        "RecordID": item.id, "Host": new.relative_name("@"), "Type": new.rtype(),
-        "Value": new.value, "TTL": new.ttl
-    });
-    let body = with_members(body, &item.json, &["Line", "Weight", "Remark"]);
-    action(Method::POST, "UpdateRecord").body(RequestBody::Json(body))
+fn record(new: &NewRecord<'_>) -> Value {
+    json!({ "Host": new.relative_name("@"), "Type": new.rtype(), "Value": new.value, "TTL": new.ttl })
 }

@@ -43,8 +43,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         }),
         prepare: |set| {
             Some(PreparedWrite {
-                request: post("/adjustendpoints", &json!([endpoint(set)])),
-                replace: prepared_replace_request,
+                request: post(
+                    "/adjustendpoints",
+                    &json!([endpoint(set, set.first().map(|item| &item.json))]),
+                ),
+                replace: adjusted_request,
             })
         },
         ..RestApi::DEFAULT
@@ -58,9 +61,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::RrSets {
         replace: |set| {
-            // The adapter sends `prepared_replace_request` instead. This is the equivalent request without
+            // The adapter sends `adjusted_request` instead. This is the equivalent request without
             // adjustments.
-            apply(set, &[endpoint(set)])
+            apply(set, &[endpoint(set, set.first().map(|item| &item.json))])
         },
         delete: |set| post("/records", &json!({ "delete": set.first().map(|item| vec![&item.json]) })),
     },
@@ -75,39 +78,37 @@ const MEDIA: &str = "application/external.dns.webhook+json;version=1";
 
 /// The records with this name and type in the list of all endpoints.
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let mut items = Vec::new();
     // Go encodes an empty list as `null`.
-    let empty = Vec::new();
-    let all = if response.json.is_null() && response.text().trim() == "null" {
-        &empty
-    } else {
-        response.items("")?
+    let all = if response.text().trim() == "null" { &[] } else { response.items("")? };
+    let on_its_line = |record: ApiRecord| {
+        let id = record.json.optional_text("/setIdentifier").unwrap_or_default().to_owned();
+        ApiRecord { id: id.clone(), ..record }.on_line(Some(&id), "")
     };
-    for endpoint in all {
-        let at = endpoint.optional_text("/dnsName").and_then(parse_name);
-        if at.as_ref() != Some(&query.key.name) || !query.has_type(endpoint.text("/recordType")?) {
-            continue;
-        }
-        let ttl = endpoint.ttl("/recordTTL").filter(|ttl| *ttl > 0);
-        let line = endpoint.optional_text("/setIdentifier");
-        for target in endpoint.items("/targets")? {
-            let (id, value) = (line.unwrap_or_default().to_owned(), target.text("")?.to_owned());
-            let item = ApiRecord { id, value, ttl, json: endpoint.clone(), ..ApiRecord::default() };
-            items.push(item.on_line(line, ""));
-        }
-    }
-    Ok(ListPage::last(items))
+    Ok(ListPage::last(read_endpoints(query, all)?.into_iter().map(on_its_line).collect()))
 }
 
-/// The endpoint for an RRset. Other fields of an existing endpoint are kept.
-fn endpoint(set: &NewRrSet<'_>) -> Value {
-    let new = json!({ "dnsName": set.key.name.as_str(), "recordType": set.rtype() });
-    let mut endpoint = set.first().map_or(new, |item| item.json.clone());
-    endpoint["targets"] = json!(set.values());
-    if let Some(ttl) = set.ttl {
-        endpoint["recordTTL"] = ttl.into();
+/// The targets of the endpoints with this name and type, each with the JSON of its endpoint.
+pub(super) fn read_endpoints(
+    query: &RecordQuery<'_>,
+    endpoints: &[Value],
+) -> Result<Vec<ApiRecord>, InvalidResponse> {
+    let mut records = Vec::new();
+    for endpoint in endpoints {
+        let has_name = endpoint.optional_text("/dnsName").is_some_and(|name| query.has_name(name));
+        if has_name && query.has_type(endpoint.text("/recordType")?) {
+            let ttl = endpoint.ttl("/recordTTL").filter(|ttl| *ttl > 0);
+            for target in endpoint.items("/targets")? {
+                records.push(ApiRecord { ttl, json: endpoint.clone(), ..ApiRecord::new(target.text("")?) });
+            }
+        }
     }
-    endpoint
+    Ok(records)
+}
+
+/// The endpoint for an RRset. Other fields of the current endpoint are kept.
+pub(super) fn endpoint(set: &NewRrSet<'_>, current: Option<&Value>) -> Value {
+    let new = json!({ "dnsName": set.key.name.as_str(), "recordType": set.rtype() });
+    current.cloned().unwrap_or(new).with("targets", set.values()).with_optional("recordTTL", set.ttl)
 }
 
 fn post(path: &str, body: &Value) -> ApiRequest {
@@ -138,13 +139,10 @@ fn settings_error(account: &ProviderAccount) -> Option<String> {
     })
 }
 
-fn prepared_replace_request(
-    set: &NewRrSet<'_>,
-    prepared: &ApiResponse,
-) -> Result<ApiRequest, InvalidResponse> {
+fn adjusted_request(set: &NewRrSet<'_>, prepared: &ApiResponse) -> Result<ApiRequest, InvalidResponse> {
     let adjusted = prepared.items("")?;
     if adjusted.is_empty() {
-        return Err(InvalidResponse("the provider returned no adjusted record".to_owned()));
+        return Err("the provider returned no adjusted record".into());
     }
     Ok(apply(set, adjusted))
 }

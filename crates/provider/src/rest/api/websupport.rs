@@ -6,8 +6,8 @@
 //! so requests ask for English.
 
 use crate::rest::prelude::*;
+use crate::rest::sign::format_time;
 use crate::rest::sign::hmac_sha1::in_hex;
-use jiff::Timestamp;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "websupport",
@@ -42,12 +42,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     list_records: |query| ApiRequest::get(path(query.zone)).query("page", query.page.unwrap_or("1")),
     read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
-        create: |new| {
-            let mut body = record(new);
-            body["type"] = new.rtype().into();
-            ApiRequest::post(path(new.zone), body)
+        create: |new| ApiRequest::post(path(new.zone), record(new).with("type", new.rtype())),
+        update: |new, item| {
+            let body = record(new).with_optional("note", item.json.clone());
+            Some(ApiRequest::put(format!("{}/{}", path(new.zone), item.id), body))
         },
-        update: |new, item| Some(update_request(new, item)),
         delete: |query, item| ApiRequest::delete(format!("{}/{}", path(query.zone), item.id)),
     }),
 };
@@ -63,21 +62,14 @@ fn record(new: &NewRecord<'_>) -> Value {
 fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &SigningContext<'_>) {
     let path = format!("{}{}", signing.base.prefix(), request.path);
     let signature = in_hex(account.value("secret"), &format!("{} {path} {}", request.method, signing.now));
-    let moment = i64::try_from(signing.now).ok().and_then(|now| Timestamp::from_second(now).ok());
     request.header("accept-language", "en_us");
-    request.header("date", moment.unwrap_or_default().to_string());
+    request.header("date", format_time(signing.now, "%Y-%m-%dT%H:%M:%SZ"));
     request.basic(account.value("api_key"), &signature);
 }
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
-    let mut zones = Vec::new();
-    for service in response.items("/items")? {
-        if service.optional_text("/serviceName") == Some("domain") {
-            let id = service.id("/id")?;
-            zones.extend(parse_name(service.text("/name")?).map(|name| ProviderZone { name, id }));
-        }
-    }
-    Ok(ListPage::last(zones))
+    let domains = response.items("/items")?.iter().filter(|service| service["serviceName"] == "domain");
+    json_list::zones(domains, "/id", "/name").map(ListPage::last)
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
@@ -93,19 +85,11 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     }
     let asked = page_number(query.page);
     if response.json.number("/currentPage").is_some_and(|shown| shown > 0 && shown != asked) {
-        return Err(InvalidResponse("it is not the requested page".to_owned()));
+        return Err("it is not the requested page".into());
     }
     Ok(ListPage::numbered(
         items,
         query.page,
         response.json.number("/totalPages").is_some_and(|pages| asked < pages),
     ))
-}
-
-fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
-    let mut body = record(new);
-    if !item.json.is_null() {
-        body["note"] = item.json.clone();
-    }
-    ApiRequest::put(format!("{}/{}", path(new.zone), item.id), body)
 }

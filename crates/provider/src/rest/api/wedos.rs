@@ -8,10 +8,9 @@
 //! update keeps the comment of a record.
 
 use crate::rest::prelude::*;
-use crate::rest::text::hex;
+use crate::rest::sign::hmac_sha1::sha1_hex;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use ring::digest;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "wedos",
@@ -70,12 +69,7 @@ const RECORD: RecordPointers =
     RecordPointers { id: Some("/ID"), rtype: "/rdtype", value: "/rdata", ..RecordPointers::DEFAULT };
 
 fn command(command: &str, data: &Value) -> ApiRequest {
-    ApiRequest::new(Method::POST, "/json")
-        .body(RequestBody::Json(json!({ "command": command, "data": data })))
-}
-
-fn sha1(text: &str) -> String {
-    hex(digest::digest(&digest::SHA1_FOR_LEGACY_USE_ONLY, text.as_bytes()).as_ref())
+    ApiRequest::post("/json", json!({ "command": command, "data": data }))
 }
 
 /// The hour in Czechia. Summer time follows Directive 2000/84/EC, because small systems often have no time zone
@@ -88,11 +82,9 @@ fn hour(now: u64) -> i8 {
 
 fn authorize(account: &ProviderAccount, api_request: &mut ApiRequest, signing: &SigningContext<'_>) {
     let RequestBody::Json(request) = &api_request.body else { return };
-    let user = account.value("username");
-    let auth = sha1(&format!("{user}{}{:02}", sha1(account.value("wapi_password")), hour(signing.now)));
-    let mut request = request.clone();
-    request["user"] = json!(user);
-    request["auth"] = json!(auth);
+    let (user, password) = (account.value("username"), sha1_hex(account.value("wapi_password")));
+    let auth = sha1_hex(format!("{user}{password}{:02}", hour(signing.now)));
+    let request = request.clone().with("user", user).with("auth", auth);
     api_request.body =
         RequestBody::Form(vec![("request".to_owned(), json!({ "request": request }).to_string())]);
 }
@@ -115,7 +107,7 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
 
 #[cfg(test)]
 mod tests {
-    use super::{hour, sha1};
+    use super::{hour, sha1_hex};
 
     #[test]
     fn the_hour_follows_daylight_saving_time_in_czechia() {
@@ -130,6 +122,6 @@ mod tests {
             assert_eq!(hour(now), expected, "{now}");
         }
         // The one-block example of FIPS 180.
-        assert_eq!(sha1("abc"), "a9993e364706816aba3e25717850c26c9cd0d89d");
+        assert_eq!(sha1_hex("abc"), "a9993e364706816aba3e25717850c26c9cd0d89d");
     }
 }

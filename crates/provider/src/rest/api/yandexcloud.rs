@@ -53,7 +53,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: |query| {
         ApiRequest::get(format!("/dns/v1/zones/{}:getRecordSet", query.zone.id))
-            .query("name", format!("{}.", query.key.name))
+            .query("name", query.absolute_name())
             .query("type", query.key.rtype)
     },
     read_records: RecordListReader::RrSet { values: "/data", ttl: "/ttl" },
@@ -104,12 +104,8 @@ fn login_request(account: &ProviderAccount, signing: &SigningContext<'_>) -> Opt
     });
     let header = json!({ "typ": "JWT", "kid": file["id"] });
     let token = rsa::jwt(&key, rsa::RsaScheme::PssSha256, header, &claims);
-    Some(LoginRequest::at_url(
-        LOGIN_BASE,
-        ApiRequest::post("/iam/v1/tokens", json!({ "jwt": token })),
-        DEFAULT_BASE,
-        signing,
-    ))
+    let request = ApiRequest::post("/iam/v1/tokens", json!({ "jwt": token }));
+    Some(LoginRequest::at_url(LOGIN_BASE, request, DEFAULT_BASE, signing))
 }
 
 fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
@@ -126,7 +122,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
     if !response.json.is_object() {
-        return Err(InvalidResponse("the list of zones is not a JSON object".to_owned()));
+        return Err("the list of zones is not a JSON object".into());
     }
     // The field is missing if there are no zones.
     let mut all: Vec<&Value> = response.items("/dnsZones").unwrap_or_default().iter().collect();
@@ -137,9 +133,8 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
-    let new = json!({ "name": format!("{}.", set.key.name), "type": set.rtype() });
-    let mut new = set.first().map_or(new, |item| item.json.clone());
-    new["ttl"] = json!(set.ttl);
-    new["data"] = json!(set.values());
+    let new = json!({ "name": set.absolute_name(), "type": set.rtype() });
+    let new =
+        set.first().map_or(new, |item| item.json.clone()).with("ttl", set.ttl).with("data", set.values());
     upsert(set.zone, json!({ "replacements": [new] }))
 }

@@ -25,19 +25,17 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     base: "https://api.zone.eu/v2",
     api: RestApi { auth: ApiAuth::Basic("user", "api_key"), ..RestApi::DEFAULT },
     zones: None,
-    list_records: |query| ApiRequest::get(path(query.zone, query.key)),
+    list_records: |query| ApiRequest::get(path(query)),
     read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {
-        create: |new| ApiRequest::post(path(new.zone, new.key), body(new)),
-        update: |new, item| {
-            Some(ApiRequest::put(format!("{}/{}", path(new.zone, new.key), item.id), body(new)))
-        },
-        delete: |query, item| ApiRequest::delete(format!("{}/{}", path(query.zone, query.key), item.id)),
+        create: |new| ApiRequest::post(path(new), body(new)),
+        update: |new, item| Some(ApiRequest::put(format!("{}/{}", path(new), item.id), body(new))),
+        delete: |query, item| ApiRequest::delete(format!("{}/{}", path(query), item.id)),
     }),
 };
 
-fn path(zone: &ProviderZone, key: &RrSetKey) -> String {
-    format!("/dns/{}/{}", zone.id, key.rtype.as_str().to_ascii_lowercase())
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/dns/{}/{}", query.zone.id, query.rtype().to_ascii_lowercase())
 }
 
 fn body(new: &NewRecord<'_>) -> Value {

@@ -10,8 +10,8 @@ pub(in crate::rest) fn in_hex(key: &str, text: &str) -> String {
 }
 
 /// SHA-1 of a text in lower-case hexadecimal.
-pub(in crate::rest) fn sha1_hex(text: &str) -> String {
-    hex(digest::digest(&digest::SHA1_FOR_LEGACY_USE_ONLY, text.as_bytes()).as_ref())
+pub(in crate::rest) fn sha1_hex(text: impl AsRef<[u8]>) -> String {
+    hex(digest::digest(&digest::SHA1_FOR_LEGACY_USE_ONLY, text.as_ref()).as_ref())
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 //! <https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_sigv-create-signed-request.html>.
 
 use super::{CanonicalRequest, canonical_request, format_time, scoped_signature};
+use crate::ProviderAccount;
 use crate::rest::auth::SigningContext;
 use crate::rest::request::ApiRequest;
 
@@ -14,6 +15,18 @@ pub(in crate::rest) struct AwsSigningContext<'a> {
     pub(in crate::rest) token: Option<&'a str>,
     pub(in crate::rest) region: &'a str,
     pub(in crate::rest) service: &'a str,
+}
+
+impl<'a> AwsSigningContext<'a> {
+    /// Takes the credentials from the fields that all accounts at AWS have.
+    pub(in crate::rest) fn of_account(
+        account: &'a ProviderAccount,
+        region: &'a str,
+        service: &'a str,
+    ) -> Self {
+        let (key_id, secret) = (account.value("access_key_id"), account.value("secret_access_key"));
+        Self { key_id, secret, token: account.find_value("session_token"), region, service }
+    }
 }
 
 /// Signs a request. Its path must already be encoded.
@@ -33,13 +46,11 @@ pub(in crate::rest) fn sign(
     let credential = format!("{day}/{}/{}/aws4_request", scope.region, scope.service);
     let text = format!("AWS4-HMAC-SHA256\n{time}\n{credential}\n{digest}");
     let signature = scoped_signature(&format!("AWS4{}", scope.secret), &credential, &text);
-    request.header(
-        "authorization",
-        format!(
-            "AWS4-HMAC-SHA256 Credential={}/{credential}, SignedHeaders={headers}, Signature={signature}",
-            scope.key_id
-        ),
+    let id = scope.key_id;
+    let header = format!(
+        "AWS4-HMAC-SHA256 Credential={id}/{credential}, SignedHeaders={headers}, Signature={signature}"
     );
+    request.header("authorization", header);
 }
 
 #[cfg(test)]

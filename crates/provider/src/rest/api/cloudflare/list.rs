@@ -66,8 +66,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         update: |_, _| None,
         delete: |query, item| {
             let body = json!({ "items": [{ "id": item.id }] });
-            ApiRequest::delete(path(query.account, &format!("/{}/items", query.zone.id)))
-                .body(RequestBody::Json(body))
+            ApiRequest::delete(path(query.account, &format!("/{}/items", query.zone.id))).json(body)
         },
     }),
 };
@@ -107,12 +106,9 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         let ip = item.text("/ip")?;
         // The item has another address family or prefix length.
         let Some(address) = address(ip, query.key, length(query.account)) else { continue };
-        let value = address.to_string();
         let is_foreign = item.optional_text("/comment") != Some(comment(query.account));
-        items.push(
-            ApiRecord { id: item.id("/id")?, value, ttl: None, json: item.clone(), ..ApiRecord::default() }
-                .foreign_if(is_foreign),
-        );
+        let record = ApiRecord { id: item.id("/id")?, ..ApiRecord::new(address.to_string()) };
+        items.push(record.foreign_if(is_foreign));
     }
     let next = response.json.optional_text("/result_info/cursors/after").filter(|next| !next.is_empty());
     Ok(ListPage { items, next: next.map(str::to_owned) })

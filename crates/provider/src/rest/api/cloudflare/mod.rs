@@ -72,10 +72,8 @@ fn read_things(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
     let all = response.items("/result")?;
     let mut zones = Vec::new();
     for value in all {
-        let id = value.id("/id")?;
-        zones.extend(
-            DomainName::parse(&slug(value.text("/name")?)).ok().map(|name| ProviderZone { name, id }),
-        );
+        let (id, name) = (value.id("/id")?, DomainName::parse(&slug(value.text("/name")?)));
+        zones.extend(name.ok().map(|name| ProviderZone { name, id }));
     }
     // Responses without pagination do not contain the number of pages.
     let pages = response.json.number("/result_info/total_pages").unwrap_or(1);

@@ -109,7 +109,7 @@ fn path<R: Resource>(account: &ProviderAccount, zone: &ProviderZone) -> String {
 
 fn read_records<R: Resource>(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let resource = response.json.get("result").filter(|value| value.is_object());
-    let resource = resource.ok_or_else(|| InvalidResponse("there is no `result`".to_owned()))?;
+    let resource = resource.ok_or("there is no `result`")?;
     let set = ApiRecord { json: resource.clone(), ..ApiRecord::default() };
     let items =
         R::values(query, resource)?.into_iter().map(|value| ApiRecord { value, ..set.clone() }).collect();
@@ -136,11 +136,8 @@ fn other_entries(set: &NewRrSet<'_>, resource: &Value, list: &str, at: &str) -> 
 /// An object without the fields that only the API sets. All others are sent back, including future ones, because a
 /// write resets those that it omits.
 fn settings(object: &Value, read_only: &[&str]) -> Value {
-    let mut settings = object.as_object().cloned().unwrap_or_default();
-    settings.retain(|key, _| {
-        !["id", "created_at", "updated_at"].iter().chain(read_only).any(|other| other == key)
-    });
-    Value::Object(settings)
+    let settings = Value::Object(object.as_object().cloned().unwrap_or_default());
+    settings.without(|key, _| ["id", "created_at", "updated_at"].contains(&key) || read_only.contains(&key))
 }
 
 struct Pool;
@@ -200,8 +197,7 @@ impl Resource for Location {
             "ipv4_destination",
             "ipv4_destination_backup",
         ];
-        let mut body = settings(resource, &read_only);
-        body["networks"] = json!(networks);
+        let body = settings(resource, &read_only).with("networks", networks);
         ApiRequest::put(path::<Self>(set.account, set.zone), body)
     }
 }
@@ -220,12 +216,10 @@ impl Resource for Group {
         let length = length(set.account);
         let mut include = other_entries(set, resource, "/include", "/ip/ip");
         include.extend(set.values().iter().map(|value| json!({ "ip": { "ip": prefix(value, length) } })));
-        let mut body = settings(resource, &["uid"]);
         // A response contains a list of the rules that apply by default, a request a boolean.
-        if let Ok(rules) = resource.items("/is_default") {
-            body["is_default"] = json!(!rules.is_empty());
-        }
-        body["include"] = json!(include);
+        let is_default = resource.items("/is_default").ok().map(|rules| !rules.is_empty());
+        let body =
+            settings(resource, &["uid"]).with_optional("is_default", is_default).with("include", include);
         ApiRequest::put(path::<Self>(set.account, set.zone), body)
     }
 
