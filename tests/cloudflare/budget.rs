@@ -27,7 +27,7 @@ fn stop_the_clock() {
 fn adapter(setting: &Setting, token: &str, budgets: &RequestBudgets) -> Cloudflare {
     let base = format!("{}/client/v4", setting.base()).parse().expect("a loopback URL");
     let credential = CloudflareCredential::Token(Secret::new(token));
-    Cloudflare::with_budgets(
+    Cloudflare::new(
         CloudflareSettings { base, credential },
         &Network::new(NetworkSettings::default()),
         budgets,

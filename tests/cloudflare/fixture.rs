@@ -6,7 +6,7 @@ use dynflare_core::record::{Record, RecordAttributes, RecordType, RrSetKey};
 use dynflare_net::secret::Secret;
 use dynflare_net::{Network, NetworkSettings};
 use dynflare_provider::cloudflare::{Cloudflare, CloudflareCredential, CloudflareSettings};
-use dynflare_provider::{ProviderZone, RecordAdapter, RecordFilter};
+use dynflare_provider::{ProviderZone, RecordAdapter, RecordFilter, RequestBudgets};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::http_server::TestHttpServer;
 
@@ -81,7 +81,11 @@ impl Setting {
 
 fn adapter(server: &TestHttpServer, credential: CloudflareCredential) -> Cloudflare {
     let base = format!("{}/client/v4", server.base()).parse().expect("a loopback URL");
-    Cloudflare::new(CloudflareSettings { base, credential }, &Network::new(NetworkSettings::default()))
+    Cloudflare::new(
+        CloudflareSettings { base, credential },
+        &Network::new(NetworkSettings::default()),
+        &RequestBudgets::new(),
+    )
 }
 
 pub(crate) fn name(text: &str) -> DomainName {

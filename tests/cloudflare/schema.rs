@@ -9,7 +9,7 @@ use dynflare_net::http::{BaseUrl, Client, HttpRequest, Method, header};
 use dynflare_net::secret::Secret;
 use dynflare_net::{ConnectionRoute, Network, NetworkSettings};
 use dynflare_provider::cloudflare::{Cloudflare, CloudflareCredential, CloudflareSettings};
-use dynflare_provider::{ProviderZone, RecordAdapter, RecordFilter};
+use dynflare_provider::{ProviderZone, RecordAdapter, RecordFilter, RequestBudgets};
 use dynflare_testkit::cloudflare::{
     FakeCloudflare, FakePermissions, FakeRecord, FakeZone, RequestFilter, ScriptedFailure, schema,
 };
@@ -41,7 +41,11 @@ impl Chain {
 
     fn adapter(&self, credential: CloudflareCredential) -> Cloudflare {
         let base = self.tap.base().parse().expect("a loopback URL");
-        Cloudflare::new(CloudflareSettings { base, credential }, &Network::new(NetworkSettings::default()))
+        Cloudflare::new(
+            CloudflareSettings { base, credential },
+            &Network::new(NetworkSettings::default()),
+            &RequestBudgets::new(),
+        )
     }
 }
 
@@ -342,7 +346,8 @@ async fn sends_complete_records_if_the_published_schema_is_enforced() {
             base: server.base().parse().expect("a loopback URL"),
             credential: CloudflareCredential::Token(Secret::new(TOKEN)),
         };
-        let direct = Cloudflare::new(settings, &Network::new(NetworkSettings::default()));
+        let direct =
+            Cloudflare::new(settings, &Network::new(NetworkSettings::default()), &RequestBudgets::new());
         direct.find_zone(Some(&name("example.org")), &name("example.org")).await.expect("a zone")
     };
     let keys = [key("www.example.org", RecordType::A), key("www.example.org", RecordType::Aaaa)];

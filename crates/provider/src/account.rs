@@ -33,13 +33,14 @@ impl ProviderAccount {
 
     /// The values of all secret fields.
     pub fn secrets(&self) -> Vec<Secret> {
-        let is_plain = |key: &str| {
-            self.provider
-                .fields
-                .iter()
-                .any(|field| field.key == key && field.visibility == FieldVisibility::Plain)
-        };
-        self.fields.iter().filter(|(key, _)| !is_plain(key)).map(|(_, value)| value.clone()).collect()
+        let secret = self.fields.iter().filter(|(key, _)| self.visibility(key) == FieldVisibility::Secret);
+        secret.map(|(_, value)| value.clone()).collect()
+    }
+
+    /// Whether messages may show a field. One that the provider does not declare is secret.
+    pub(super) fn visibility(&self, key: &str) -> FieldVisibility {
+        let field = self.provider.fields.iter().find(|field| field.key == key);
+        field.map_or(FieldVisibility::Secret, |field| field.visibility)
     }
 
     /// Masks all secrets in `text`, both in plain and in URL-encoded form.
@@ -50,16 +51,21 @@ impl ProviderAccount {
     /// Identifies the account without revealing its credentials. The digest depends on provider, base URL,
     /// fields and salt.
     pub(super) fn digest(&self, salt: &[u8]) -> [u8; 32] {
-        let mut context = digest::Context::new(&digest::SHA256);
         let base = self.base.as_ref().map(ToString::to_string).unwrap_or_default();
         let fields = self.fields.iter().flat_map(|(key, value)| [*key, value.expose()]);
-        for part in [self.provider.id, &base].into_iter().chain(fields) {
-            context.update(&(part.len() as u64).to_le_bytes());
-            context.update(part.as_bytes());
-        }
-        context.update(salt);
-        context.finish().as_ref().try_into().expect("invariant: SHA-256 gives 32 octets")
+        fingerprint([self.provider.id, &base].into_iter().chain(fields), salt)
     }
+}
+
+/// The SHA-256 digest of several texts and a salt.
+pub(crate) fn fingerprint<'p>(parts: impl IntoIterator<Item = &'p str>, salt: &[u8]) -> [u8; 32] {
+    let mut context = digest::Context::new(&digest::SHA256);
+    for part in parts {
+        context.update(&(part.len() as u64).to_le_bytes());
+        context.update(part.as_bytes());
+    }
+    context.update(salt);
+    context.finish().as_ref().try_into().expect("invariant: SHA-256 gives 32 octets")
 }
 
 /// Replaces secrets in a provider's text, also where they are encoded as in a form.

@@ -35,7 +35,7 @@ impl AccountSettings {
     pub fn open(&self, network: &Network, budgets: &RequestBudgets, clock: fn() -> u64) -> Option<Adapter> {
         Some(match self {
             Self::Cloudflare(settings) => {
-                Adapter::Records(Arc::new(Cloudflare::with_budgets(settings.clone(), network, budgets)))
+                Adapter::Records(Arc::new(Cloudflare::new(settings.clone(), network, budgets)))
             }
             Self::Exec(settings) => Adapter::RrSets(Arc::new(ExecAdapter::new(settings.clone()))),
             Self::Http(settings) => custom_api::open(settings, network),
@@ -63,13 +63,11 @@ impl AccountSettings {
                     ("key", key.clone(), FieldVisibility::Secret),
                 ],
             },
-            Self::Fields(account) => {
-                let visibility = |key: &str| {
-                    let field = account.provider.fields.iter().find(|field| field.key == key);
-                    field.map_or(FieldVisibility::Secret, |field| field.visibility)
-                };
-                account.fields.iter().map(|(key, value)| (*key, value.clone(), visibility(key))).collect()
-            }
+            Self::Fields(account) => account
+                .fields
+                .iter()
+                .map(|(key, value)| (*key, value.clone(), account.visibility(key)))
+                .collect(),
             Self::Exec(_) | Self::Http(_) | Self::Rfc2136(_) | Self::CustomUpdateUrl(_) => Vec::new(),
         }
     }
@@ -79,25 +77,15 @@ impl AccountSettings {
         match self {
             Self::Http(settings) => settings.secrets.values().cloned().collect(),
             Self::Rfc2136(settings) => settings.key.iter().map(|key| key.secret.clone()).collect(),
-            Self::CustomUpdateUrl(custom) => {
-                let (definition, account) = &**custom;
-                let is_secret =
-                    |key: &str| definition.fields.iter().all(|field| field.key != key || field.secret);
-                account
-                    .fields
-                    .iter()
-                    .filter(|(key, _)| is_secret(key))
-                    .map(|(_, value)| value.clone())
-                    .collect()
-            }
-            // An external program has no fields, and manages its own secrets.
-            Self::Cloudflare(_) | Self::Exec(_) | Self::Fields(_) => {
-                let secret = self
-                    .fields()
-                    .into_iter()
-                    .filter(|(.., visibility)| *visibility == FieldVisibility::Secret);
-                secret.map(|(_, value, _)| value).collect()
-            }
+            Self::CustomUpdateUrl(custom) => custom.0.secrets(&custom.1),
+            Self::Cloudflare(settings) => match &settings.credential {
+                CloudflareCredential::Token(key) | CloudflareCredential::GlobalKey { key, .. } => {
+                    vec![key.clone()]
+                }
+            },
+            // An external program manages its own secrets.
+            Self::Exec(_) => Vec::new(),
+            Self::Fields(account) => account.secrets(),
         }
     }
 
@@ -120,12 +108,8 @@ impl AccountSettings {
                 read.chain([&settings.write]).map(|request| request.base.clone()).collect()
             }
             Self::Rfc2136(settings) => {
-                return settings
-                    .server
-                    .parse::<Rfc2136Server>()
-                    .into_iter()
-                    .map(|server| server.host)
-                    .collect();
+                let server = settings.server.parse::<Rfc2136Server>();
+                return server.into_iter().map(|server| server.host).collect();
             }
             Self::CustomUpdateUrl(custom) => update_url::servers(&custom.0, &custom.1),
             Self::Fields(account) => update_url::builtin(account.provider.id).map_or_else(

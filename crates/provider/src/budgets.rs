@@ -7,12 +7,14 @@
 //! A budget also paces the requests, so that a single run finishes within the provider's limits: it waits up to a minute
 //! for a documented rate, and repeats a request after a short `Retry-After`. Longer waits are errors.
 
+use crate::account::fingerprint;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::pacing::{MonotonicTime, RequestBudget};
 use dynflare_net::{RequestCounter, RequestEffect};
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -62,7 +64,8 @@ impl fmt::Display for RequestRate {
 type Fingerprint = [u8; 32];
 
 /// All budgets of the process. Clones share the same budgets.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, derive_more::Debug)]
+#[debug("RequestBudgets")]
 pub struct RequestBudgets {
     by_credential: Arc<Mutex<BTreeMap<Fingerprint, CredentialRequestBudget>>>,
     counters: Arc<Mutex<BTreeMap<String, RequestCounter>>>,
@@ -76,36 +79,21 @@ impl RequestBudgets {
 
     /// Counts the requests of an account. The counter outlives the account's adapters.
     pub fn request_counter(&self, account: &str) -> RequestCounter {
-        let mut all = self.counters.lock().unwrap_or_else(PoisonError::into_inner);
-        all.entry(account.to_owned()).or_default().clone()
+        self.counters.lock().entry(account.to_owned()).or_default().clone()
     }
 
     /// The number of requests sent so far, by account.
     pub fn request_counts(&self) -> BTreeMap<String, u64> {
-        let all = self.counters.lock().unwrap_or_else(PoisonError::into_inner);
-        all.iter().map(|(account, tally)| (account.clone(), tally.sent())).collect()
+        self.counters.lock().iter().map(|(account, tally)| (account.clone(), tally.sent())).collect()
     }
 
-    /// The budget of the credential that `parts` identify. On first use, `fresh` creates it.
+    /// The budget of the credential that `parts` identify. On first use, it is `fresh`.
     pub(super) fn for_credential(
         &self,
         parts: &[&str],
-        fresh: impl FnOnce() -> CredentialRequestBudget,
+        fresh: CredentialRequestBudget,
     ) -> CredentialRequestBudget {
-        let mut digest = ring::digest::Context::new(&ring::digest::SHA256);
-        for part in parts {
-            digest.update(&(part.len() as u64).to_le_bytes());
-            digest.update(part.as_bytes());
-        }
-        let fingerprint = digest.finish().as_ref().try_into().expect("invariant: SHA-256 gives 32 octets");
-        let mut all = self.by_credential.lock().unwrap_or_else(PoisonError::into_inner);
-        all.entry(fingerprint).or_insert_with(fresh).clone()
-    }
-}
-
-impl fmt::Debug for RequestBudgets {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("RequestBudgets")
+        self.by_credential.lock().entry(fingerprint(parts.iter().copied(), b"")).or_insert(fresh).clone()
     }
 }
 
@@ -161,7 +149,7 @@ impl CredentialRequestBudget {
             }
             let outcome = attempt().await;
             let Some(wait) = requested_wait(&outcome) else { return Ok(outcome) };
-            let (now, mut state) = (self.now(), self.state());
+            let (now, mut state) = (self.now(), self.state.lock());
             if wait > MAX_RETRY_WAIT || retries == MAX_RETRIES {
                 state.total.start_cooldown(now + wait, now);
                 return Ok(outcome);
@@ -173,7 +161,7 @@ impl CredentialRequestBudget {
 
     /// Counts a request that is about to be sent, or returns how long it must wait.
     fn take(&self, effect: RequestEffect) -> Result<Option<Duration>, BudgetError> {
-        let (now, mut state) = (self.now(), self.state());
+        let (now, mut state) = (self.now(), self.state.lock());
         if let Some(wait) = state.total.cooldown_left(now) {
             return Err(BudgetError::CoolingDown(wait));
         }
@@ -199,10 +187,6 @@ impl CredentialRequestBudget {
 
     fn now(&self) -> MonotonicTime {
         MonotonicTime::START + self.start.elapsed()
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

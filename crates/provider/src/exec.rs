@@ -5,7 +5,7 @@
 //! it is read again, and the request contains the expected values so that the program can check them, too.
 
 use super::info::{ALL_TYPES, ProviderInfo, ProviderTestEvidence};
-use super::{ProviderZone, RrSetAdapter};
+use super::{ProviderZone, RrSetAdapter, concurrent_change_fault};
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
@@ -13,6 +13,7 @@ use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::{RrSet, RrSetKey, presentation_form};
 use dynflare_net::RequestEffect;
 use dynflare_net::program::{ProgramCommand, ProgramCommandError, ProgramOutput};
+use itertools::Itertools;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -128,12 +129,9 @@ impl ExecAdapter {
             "type": key.rtype.as_str(),
         });
         let answer = self.ask(&request, RequestEffect::Read).await?;
-        let Set { values, ttl } = self.shaped(answer, "values")?;
-        let original = values;
-        let mut values: Vec<String> =
-            original.iter().map(|value| presentation_form(key.rtype, value)).collect();
-        values.sort();
-        values.dedup();
+        let Set { values: original, ttl } = self.shaped(answer, "values")?;
+        let values =
+            original.iter().map(|value| presentation_form(key.rtype, value)).sorted().dedup().collect_vec();
         Ok((RrSet { key: key.clone(), ttl: ttl.filter(|_| !values.is_empty()), values }, original))
     }
 
@@ -153,8 +151,7 @@ impl ExecAdapter {
 /// Converts the output of the finished program into a response or a fault.
 fn read(name: &str, output: &ProgramOutput, effect: RequestEffect) -> Result<Value, Fault> {
     let answer = serde_json::from_str::<Value>(&output.stdout).ok().filter(Value::is_object);
-    let error = answer.as_ref().and_then(|answer| answer.get("error"));
-    if let Some(error) = error {
+    if let Some(error) = answer.as_ref().and_then(|answer| answer.get("error")) {
         return Err(refused(name, error, effect));
     }
     let fault = match (&answer, output.status.success()) {
@@ -182,11 +179,8 @@ fn read(name: &str, output: &ProgramOutput, effect: RequestEffect) -> Result<Val
 
 fn refused(name: &str, error: &Value, effect: RequestEffect) -> Fault {
     let Ok(ErrorReply { class, message, retry_after }) = serde_json::from_value(error.clone()) else {
-        return Fault::new(
-            effect.unclear_class(),
-            format!("{name} returned an error without a valid `class`"),
-        )
-        .with_reply(error.to_string());
+        let description = format!("{name} returned an error without a valid `class`");
+        return Fault::new(effect.unclear_class(), description).with_reply(error.to_string());
     };
     let known = FaultClass::ALL.into_iter().find(|known| known.as_str() == class);
     let class = match (known, effect) {
@@ -207,15 +201,14 @@ fn refused(name: &str, error: &Value, effect: RequestEffect) -> Fault {
 impl RrSetAdapter for ExecAdapter {
     async fn find_zone(&self, zone: Option<&DomainName>, name: &DomainName) -> Result<ProviderZone, Fault> {
         if let Some(zone) = zone {
-            return Ok(ProviderZone { name: zone.clone(), id: zone.to_string() });
+            return Ok(ProviderZone::named(zone));
         }
         let answer =
             self.ask(&json!({ "version": 1, "operation": "list-zones" }), RequestEffect::Read).await?;
         let Zones { zones } = self.shaped(answer, "zones")?;
         let zones: Vec<DomainName> = zones.iter().filter_map(|zone| DomainName::parse(zone).ok()).collect();
-        let found = name.longest_zone(&zones).cloned();
         let program = self.name();
-        found.map(|name| ProviderZone { id: name.to_string(), name }).ok_or_else(|| {
+        name.longest_zone(&zones).map(ProviderZone::named).ok_or_else(|| {
             Fault::new(FaultClass::NoSuchZone, format!("{program} lists no zone that contains {name}"))
                 .with_hint("set the zone in the record instead of `auto`")
         })
@@ -230,10 +223,7 @@ impl RrSetAdapter for ExecAdapter {
         let RrSetReplacement { expect, values, ttl } = step;
         let (current, original) = self.read_set(zone, &expect.key).await?;
         if current.values != expect.values {
-            return Err(Fault::new(
-                FaultClass::Unconfirmed,
-                "another program changed the records in the meantime",
-            ));
+            return Err(concurrent_change_fault());
         }
         let request = json!({
             "version": 1,

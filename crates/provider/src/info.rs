@@ -124,34 +124,27 @@ impl AdapterKind {
 }
 
 /// What an adapter was tested against, strongest evidence first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
 pub enum ProviderTestEvidence {
     /// A user has reported that `dynflare doctor --write` passed with a live account, in this month.
+    #[display("a user's live account ({_0})")]
     LiveAccount(&'static str),
     /// Real servers that the tests run.
+    #[display("real servers: {_0}")]
     Servers(&'static str),
     /// Published recordings of exchanges with the real API, from these years.
+    #[display("recorded exchanges ({_0})")]
     Recorded(&'static str),
     /// A machine-readable API description that the provider publishes.
+    #[display("published schema: {_0}")]
     Schema(&'static str),
     /// A test server that was written according to the provider's documentation.
+    #[display("documentation only")]
     Documentation,
     /// The behaviour of other clients or of similar servers, because little or no documentation of the
     /// provider was available.
+    #[display("what other clients do")]
     OtherClients,
-}
-
-impl std::fmt::Display for ProviderTestEvidence {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Self::LiveAccount(month) => write!(f, "a user's live account ({month})"),
-            Self::Servers(which) => write!(f, "real servers: {which}"),
-            Self::Recorded(years) => write!(f, "recorded exchanges ({years})"),
-            Self::Schema(which) => write!(f, "published schema: {which}"),
-            Self::Documentation => f.write_str("documentation only"),
-            Self::OtherClients => f.write_str("what other clients do"),
-        }
-    }
 }
 
 /// Attributes of a record other than its content.
@@ -307,10 +300,7 @@ impl ProviderInfo {
     /// The environment variables for an account of this provider, each with a description.
     pub fn variables(&self) -> Vec<(String, &'static str)> {
         let own = self.env.iter().map(|(name, description)| ((*name).to_owned(), *description));
-        let of_field = |field: &AccountField| {
-            let mut names = field.variables(self.id);
-            (names.swap_remove(0), field.description)
-        };
+        let of_field = |field: &AccountField| (field.variables(self.id).swap_remove(0), field.description);
         own.chain(self.fields.iter().map(of_field)).collect()
     }
 

@@ -6,8 +6,6 @@
 //! await point, and the adapter stays usable. Every failure is a [`Fault`] that quotes the provider's reply.
 //! A write with an unknown effect fails with [`FaultClass::Unconfirmed`].
 //!
-//! [`FaultClass::Unconfirmed`]: dynflare_core::fault::FaultClass::Unconfirmed
-//!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
 mod account;
@@ -17,6 +15,7 @@ pub mod cloudflare;
 pub mod custom_api;
 pub mod exec;
 mod info;
+mod json_body;
 pub mod name_servers;
 pub mod permissions;
 pub mod push;
@@ -34,7 +33,7 @@ pub use permissions::CredentialPermissions;
 pub use push::PushAdapter;
 
 use async_trait::async_trait;
-use dynflare_core::fault::Fault;
+use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{RecordChange, RrSetReplacement};
 use dynflare_core::record::{Record, RrSet, RrSetKey};
@@ -48,6 +47,13 @@ pub struct ProviderZone {
     pub name: DomainName,
     /// The provider's identifier, or the name if the provider has no identifiers.
     pub id: String,
+}
+
+impl ProviderZone {
+    /// A zone at a provider that has no identifiers.
+    fn named(name: &DomainName) -> Self {
+        Self { name: name.clone(), id: name.to_string() }
+    }
 }
 
 /// Selects the records of a zone to read.
@@ -72,9 +78,8 @@ pub enum Adapter {
 impl Adapter {
     /// Ends the session at the provider, if it limits the number of sessions. The next call starts a new one.
     pub async fn close(&self) {
-        match self {
-            Self::RrSets(rrsets) => rrsets.close().await,
-            Self::Records(_) | Self::Push(_) => {}
+        if let Self::RrSets(rrsets) = self {
+            rrsets.close().await;
         }
     }
 }
@@ -120,6 +125,11 @@ pub struct ListedRecord {
     pub ttl: Option<u32>,
     /// Whether the user has disabled it, so that it is not published.
     pub is_disabled: bool,
+}
+
+/// The fault of [`RrSetAdapter::replace`] if the RRset no longer has the expected values.
+fn concurrent_change_fault() -> Fault {
+    Fault::new(FaultClass::Unconfirmed, "another program changed the records in the meantime")
 }
 
 /// A provider whose API reads and writes whole RRsets.

@@ -10,6 +10,8 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_core::suspension::SuspensionPeriod;
+use dynflare_net::secret::SecretMasker;
+use dynflare_net::{NetError, RequestEffect};
 use std::time::Duration;
 
 /// A provider that accepts addresses but cannot show them.
@@ -140,19 +142,22 @@ impl PushUpdateError {
         Self { may_have_been_sent: false, ..Self::retryable(fault) }
     }
 
+    /// A request that got no reply.
+    pub(crate) fn unanswered(error: NetError, effect: RequestEffect) -> Self {
+        Self { may_have_been_sent: error.may_have_been_sent(), ..Self::retryable(error.into_fault(effect)) }
+    }
+
+    /// Masks the secrets in its fault.
+    pub(crate) fn masked(self, masker: &SecretMasker) -> Self {
+        Self { fault: Box::new(masker.fault(&self.fault)), ..self }
+    }
+
     /// Whether the provider may have applied the update anyway. A missing or incomprehensible reply leaves
     /// that open.
     pub fn may_have_been_taken(&self) -> bool {
-        let says_nothing = match self.fault.class {
-            FaultClass::Unconfirmed | FaultClass::Unexpected | FaultClass::Unavailable => true,
-            FaultClass::Denied
-            | FaultClass::NoSuchZone
-            | FaultClass::NoSuchName
-            | FaultClass::Invalid
-            | FaultClass::RateLimited
-            | FaultClass::Barred => false,
-        };
-        self.may_have_been_sent && says_nothing
+        let class = self.fault.class;
+        self.may_have_been_sent
+            && matches!(class, FaultClass::Unconfirmed | FaultClass::Unexpected | FaultClass::Unavailable)
     }
 
     /// The provider's reply does not show whether the update was applied.

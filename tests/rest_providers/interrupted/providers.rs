@@ -120,7 +120,11 @@ impl Provider for FakeCloudflare {
     fn open(&self, server: &TestHttpServer, network: &Network) -> Adapter {
         let credential = CloudflareCredential::Token(Secret::new(TOKEN));
         let base = format!("{}/client/v4", server.base()).parse().expect("a base");
-        Adapter::Records(Arc::new(Cloudflare::new(CloudflareSettings { credential, base }, network)))
+        Adapter::Records(Arc::new(Cloudflare::new(
+            CloudflareSettings { credential, base },
+            network,
+            &RequestBudgets::new(),
+        )))
     }
 
     fn reset(&mut self, update: Update) {

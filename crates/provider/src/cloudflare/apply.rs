@@ -9,7 +9,7 @@ use super::client::CloudflareRequest;
 use super::errors::{CloudflareError, CloudflareErrorKind};
 use super::json::{self, PatchScope};
 use super::misplaced;
-use super::records::{conflicting_record, path, segment};
+use super::records::{conflicting_record, path, record_path};
 use crate::ProviderZone;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
@@ -39,22 +39,21 @@ pub(super) async fn apply(
     changes: &[RecordChange],
 ) -> Vec<Outcome> {
     let writer = Writer { cloudflare, zone, fatal_fault: OnceLock::new() };
-    let mut outcomes: BTreeMap<usize, Outcome> = BTreeMap::new();
+    let mut outcomes = Vec::new();
     let mut steps: Steps<'_> = Vec::new();
     for (index, change) in changes.iter().enumerate() {
         match check(change, cloudflare.zones.longest_comment(zone)) {
-            Some(outcome) => drop(outcomes.insert(index, outcome)),
+            Some(outcome) => outcomes.push((index, outcome)),
             None => steps.push((index, change)),
         }
     }
     if steps.len() == 1 {
-        outcomes.extend(writer.one_by_one(vec![steps]).await);
+        outcomes.extend(writer.group(steps).await);
     } else {
-        let batches = batches(by_key(steps));
-        for done in join_all(batches.into_iter().map(|batch| writer.batch(batch))).await {
-            outcomes.extend(done);
-        }
+        let batches = batches(by_key(steps)).into_iter().map(|batch| writer.batch(batch));
+        outcomes.extend(join_all(batches).await.concat());
     }
+    let mut outcomes = BTreeMap::from_iter(outcomes);
     let unanswered = || Err(Fault::new(FaultClass::Unexpected, "the result of this change is unknown"));
     (0..changes.len()).map(|index| outcomes.remove(&index).unwrap_or_else(unanswered)).collect()
 }
@@ -130,37 +129,22 @@ struct Writer<'a> {
 impl Writer<'_> {
     /// Sends all changes in one transaction. If it is rejected, sends them one by one.
     async fn batch(&self, groups: Vec<Steps<'_>>) -> Vec<(usize, Outcome)> {
-        let mut scope = PatchScope::Partial;
-        let mut sent = self.send_batch(&groups, scope).await;
-        if sent.as_ref().is_err_and(CloudflareError::may_want_whole_record)
-            && groups.iter().flatten().any(is_update)
-        {
-            scope = PatchScope::Whole;
-            sent = self.send_batch(&groups, scope).await;
-        }
-        match sent {
-            Ok(()) => groups.into_iter().flatten().map(|(index, _)| (index, Ok(()))).collect(),
-            Err(failure) if failure.kind == CloudflareErrorKind::Other => {
-                let fault = *failure.fault;
-                groups.into_iter().flatten().map(|(index, _)| (index, Err(fault.clone()))).collect()
-            }
+        let changes: Vec<&RecordChange> = groups.iter().flatten().map(|(_, change)| *change).collect();
+        let outcome = match send_with_fallback(&changes, |scope| self.send_batch(&changes, scope)).await {
+            Ok(()) => Ok(()),
+            Err(failure) if failure.kind == CloudflareErrorKind::Other => Err(*failure.fault),
             // The rejected transaction changed nothing, and its response only contains the first error.
-            Err(_) => self.one_by_one(groups).await,
-        }
+            Err(_) => return self.one_by_one(groups).await,
+        };
+        groups.iter().flatten().map(|(index, _)| (*index, outcome.clone())).collect()
     }
 
-    async fn send_batch(&self, groups: &[Steps<'_>], scope: PatchScope) -> Result<(), CloudflareError> {
-        let body = json::batch_body(groups.iter().flatten().map(|step| step.1), scope);
-        let request = CloudflareRequest {
-            method: Method::POST,
-            path: format!("{}/batch", path(self.zone)),
-            body: Some(body),
-            zone: Some(self.zone.name.as_str()),
-            key: None,
-        };
-        let answer = self.cloudflare.api.write(request).await?;
-        let made = answer.get("posts").and_then(Value::as_array).into_iter().flatten();
-        self.check_made(made, groups.iter().flatten().map(|step| step.1)).await
+    async fn send_batch(&self, changes: &[&RecordChange], scope: PatchScope) -> Result<(), CloudflareError> {
+        let path = format!("{}/batch", path(self.zone));
+        let body = Some(json::batch_body(changes.iter().copied(), scope));
+        let request = CloudflareRequest::new(Method::POST, path, Some(self.zone.name.as_str()));
+        let answer = self.cloudflare.api.write(CloudflareRequest { body, ..request }).await?;
+        self.check_made(answer["posts"].as_array().map_or(&[], Vec::as_slice), changes).await
     }
 
     /// Sends each change separately. Changes of the same name and type are sent in order, others in parallel.
@@ -188,16 +172,8 @@ impl Writer<'_> {
     }
 
     async fn single(&self, change: &RecordChange) -> Outcome {
-        let mut sent = self.send_single(change, PatchScope::Partial).await;
-        if matches!(change, RecordChange::Update { .. })
-            && sent.as_ref().is_err_and(CloudflareError::may_want_whole_record)
-        {
-            sent = self.send_single(change, PatchScope::Whole).await;
-        }
-        let failure = match sent {
-            Ok(()) => return Ok(()),
-            Err(failure) => failure,
-        };
+        let sent = send_with_fallback(&[change], |scope| self.send_single(change, scope)).await;
+        let Err(failure) = sent else { return Ok(()) };
         if failure.kind != CloudflareErrorKind::Refused {
             // Parallel requests may fail at the same time. It does not matter which fault is kept.
             let _ = self.fatal_fault.set(*failure.fault.clone());
@@ -209,64 +185,60 @@ impl Writer<'_> {
     }
 
     async fn send_single(&self, change: &RecordChange, scope: PatchScope) -> Result<(), CloudflareError> {
-        let records = path(self.zone);
         let (method, path, body) = match change {
             RecordChange::Update { record, content, attributes } => {
                 let body = json::update_body(record, content.as_deref(), attributes, scope);
-                (Method::PATCH, format!("{records}/{}", segment(&record.id)), Some(body))
+                (Method::PATCH, record_path(self.zone, &record.id), Some(body))
             }
             RecordChange::Create { key, content, attributes } => {
-                (Method::POST, records, Some(json::create_body(key, content, attributes)))
+                (Method::POST, path(self.zone), Some(json::create_body(key, content, attributes)))
             }
-            RecordChange::Delete { record } => {
-                (Method::DELETE, format!("{records}/{}", segment(&record.id)), None)
-            }
+            RecordChange::Delete { record } => (Method::DELETE, record_path(self.zone, &record.id), None),
         };
-        let zone = Some(self.zone.name.as_str());
-        let answer = self
-            .cloudflare
-            .api
-            .write(CloudflareRequest { method, path, body, zone, key: Some(key(change)) })
-            .await?;
-        self.check_made([&answer], [change]).await
+        let (zone, key) = (Some(self.zone.name.as_str()), Some(key(change)));
+        let answer = self.cloudflare.api.write(CloudflareRequest { method, path, body, zone, key }).await?;
+        self.check_made(&[answer], &[change]).await
     }
 
     /// Checks that new records have the requested names. Those at other names are deleted.
-    async fn check_made<'a>(
-        &self,
-        made: impl IntoIterator<Item = &'a Value>,
-        changes: impl IntoIterator<Item = &'a RecordChange>,
-    ) -> Result<(), CloudflareError> {
-        let asked = changes.into_iter().filter_map(|change| match change {
+    async fn check_made(&self, made: &[Value], changes: &[&RecordChange]) -> Result<(), CloudflareError> {
+        let asked = changes.iter().filter_map(|change| match change {
             RecordChange::Create { key, .. } => Some(&key.name),
             RecordChange::Update { .. } | RecordChange::Delete { .. } => None,
         });
         let asked: Vec<&DomainName> = asked.collect();
-        match misplaced::delete_misplaced(&self.cloudflare.api, self.zone, made, &asked).await {
-            Some(fault) => Err(CloudflareError::other(fault)),
-            None => Ok(()),
-        }
+        Ok(misplaced::delete_misplaced(&self.cloudflare.api, self.zone, made, &asked).await?)
     }
 
     /// Adds the conflicting record to the fault. This needs another request, so it is only done after a
     /// conflict.
     async fn explain_clash(&self, fault: Fault, key: &RrSetKey) -> Fault {
-        match conflicting_record(&self.cloudflare.api, self.zone, key).await {
-            Some(other) => {
-                let hint = if other.starts_with("an NS record") {
-                    format!(
-                        "update {} at the name servers in its NS records, or delete these records",
-                        key.name
-                    )
-                } else {
-                    format!("delete that record, or remove {key} from the configuration")
-                };
-                let description =
-                    format!("{} has {other}, which conflicts with {} records", key.name, key.rtype);
-                Fault { what: description, hint: Some(hint), ..fault }
-            }
-            None => fault,
+        let Some(other) = conflicting_record(&self.cloudflare.api, self.zone, key).await else {
+            return fault;
+        };
+        let RrSetKey { name, rtype } = key;
+        let hint = if other.starts_with("an NS record") {
+            format!("update {name} at the name servers in its NS records, or delete these records")
+        } else {
+            format!("delete that record, or remove {key} from the configuration")
+        };
+        Fault {
+            what: format!("{name} has {other}, which conflicts with {rtype} records"),
+            hint: Some(hint),
+            ..fault
         }
+    }
+}
+
+/// Sends changes with only the changed fields. If the API may have rejected that, sends them with whole records.
+async fn send_with_fallback<F: Future<Output = Result<(), CloudflareError>>>(
+    changes: &[&RecordChange],
+    send: impl Fn(PatchScope) -> F,
+) -> Result<(), CloudflareError> {
+    let has_update = changes.iter().any(|change| matches!(change, RecordChange::Update { .. }));
+    match send(PatchScope::Partial).await {
+        Err(failure) if has_update && failure.may_want_whole_record() => send(PatchScope::Whole).await,
+        sent => sent,
     }
 }
 
@@ -274,8 +246,4 @@ impl Writer<'_> {
 fn untried(fault: &Fault) -> Fault {
     let class = if fault.class == FaultClass::Unconfirmed { FaultClass::Unavailable } else { fault.class };
     Fault { class, what: format!("not sent, because another change failed: {}", fault.what), ..fault.clone() }
-}
-
-fn is_update(step: &(usize, &RecordChange)) -> bool {
-    matches!(step.1, RecordChange::Update { .. })
 }

@@ -43,14 +43,15 @@ pub(super) struct CloudflareRequest<'a> {
     pub(super) method: Method,
     pub(super) path: String,
     pub(super) body: Option<Value>,
+    /// The zone and the records that it is about, for error messages.
     pub(super) zone: Option<&'a str>,
     pub(super) key: Option<&'a RrSetKey>,
 }
 
 impl<'a> CloudflareRequest<'a> {
-    /// A read request about a zone.
-    pub(super) fn get(path: String, zone: Option<&'a str>) -> Self {
-        Self { method: Method::GET, path, body: None, zone, key: None }
+    /// A request without a body.
+    pub(super) fn new(method: Method, path: String, zone: Option<&'a str>) -> Self {
+        Self { method, path, body: None, zone, key: None }
     }
 }
 
@@ -65,14 +66,23 @@ pub(super) struct CloudflareListRequest<'a> {
 }
 
 /// One page of a list.
-struct Page<T> {
-    items: Vec<T>,
-    info: Option<ResultInfo>,
+pub(super) struct CloudflarePage<T> {
+    pub(super) items: Vec<T>,
+    pub(super) info: Option<ResultInfo>,
 }
 
 impl CloudflareClient {
     pub(super) fn new(settings: CloudflareSettings, network: &Network, budgets: &RequestBudgets) -> Self {
-        let budget = budget(&settings, network, budgets);
+        // The API counts requests when they arrive, not when they are sent.
+        let window = WINDOW + network.time_limit(TIMEOUT);
+        let total = RequestBudget::new(MAX_REQUESTS, window).with_reserve(RESERVED_FOR_WRITES);
+        // Several accounts in the configuration may have the same credential. All keys of a user share the user's limit.
+        let (token, user) = match &settings.credential {
+            CloudflareCredential::Token(token) => (token.expose(), ""),
+            CloudflareCredential::GlobalKey { email, key: _ } => ("", email.as_str()),
+        };
+        let owner = ["cloudflare", &settings.base.to_string(), token, user];
+        let budget = budgets.for_credential(&owner, CredentialRequestBudget::new(total, &[]));
         let client = Client::new(network, settings.base, ConnectionRoute::default());
         Self { client, credential: settings.credential, budget }
     }
@@ -87,47 +97,33 @@ impl CloudflareClient {
     }
 
     /// Reads a single object.
-    pub(super) async fn read<T: DeserializeOwned>(
-        &self,
-        request: CloudflareRequest<'_>,
-    ) -> Result<Option<T>, CloudflareError> {
-        Ok(self.send::<T>(request, RequestEffect::Read).await?.result)
+    pub(super) async fn read<T: DeserializeOwned>(&self, path: String) -> Result<Option<T>, Fault> {
+        Ok(self.send(CloudflareRequest::new(Method::GET, path, None), RequestEffect::Read).await?.result)
     }
 
-    /// Reads a whole list: the first page, then all others in parallel.
-    pub(super) async fn list<T: DeserializeOwned + Send>(
+    /// Reads a whole list.
+    pub(super) async fn list<T: DeserializeOwned>(
         &self,
         pages: &CloudflareListRequest<'_>,
-    ) -> Result<Vec<T>, CloudflareError> {
-        let first = self.page::<T>(pages, 1).await?;
-        self.complete(pages, first).await
+    ) -> Result<Vec<T>, Fault> {
+        self.complete(pages, self.page(pages, 1).await?).await
     }
 
-    /// Reads a whole list if it has at most this number of pages. Otherwise, only the first page is read.
-    pub(super) async fn list_if_short<T: DeserializeOwned + Send>(
+    /// Reads the other pages in parallel, and adds them to the first one.
+    pub(super) async fn complete<T: DeserializeOwned>(
         &self,
         pages: &CloudflareListRequest<'_>,
-        max_pages: u64,
-    ) -> Result<Option<Vec<T>>, CloudflareError> {
-        let first = self.page::<T>(pages, 1).await?;
-        if first.info.is_some_and(|info| info.pages() > max_pages) {
-            return Ok(None);
-        }
-        self.complete(pages, first).await.map(Some)
-    }
-
-    /// Adds the other pages to the first one.
-    async fn complete<T: DeserializeOwned + Send>(
-        &self,
-        pages: &CloudflareListRequest<'_>,
-        first: Page<T>,
-    ) -> Result<Vec<T>, CloudflareError> {
+        first: CloudflarePage<T>,
+    ) -> Result<Vec<T>, Fault> {
+        let moved = || Fault::new(FaultClass::Unavailable, "the list changed while it was read");
         let Some(info) = first.info else {
-            return if first.items.len() as u64 >= pages.size { Err(uncounted()) } else { Ok(first.items) };
+            let uncounted =
+                Fault::new(FaultClass::Unexpected, "the list does not contain its number of pages");
+            return if first.items.len() as u64 >= pages.size { Err(uncounted) } else { Ok(first.items) };
         };
         if info.pages() > MAX_PAGES {
             let description = format!("the list of the API has too many pages: {}", info.pages());
-            return Err(CloudflareError::other(Fault::new(FaultClass::Unexpected, description)));
+            return Err(Fault::new(FaultClass::Unexpected, description));
         }
         let rest = join_all((2..=info.pages()).map(|number| self.page::<T>(pages, number))).await;
         let mut items = first.items;
@@ -142,103 +138,50 @@ impl CloudflareClient {
         if (items.len() as u64) < info.total_count { Err(moved()) } else { Ok(items) }
     }
 
-    /// Reads only the first page, and the total number of items.
-    pub(super) async fn first_page<T: DeserializeOwned>(
-        &self,
-        pages: &CloudflareListRequest<'_>,
-    ) -> Result<(Vec<T>, u64), CloudflareError> {
-        let page = self.page::<T>(pages, 1).await?;
-        let total = page.info.map_or(page.items.len() as u64, |info| info.total_count);
-        Ok((page.items, total))
-    }
-
-    async fn page<T: DeserializeOwned>(
+    /// Reads the page with this number, from 1.
+    pub(super) async fn page<T: DeserializeOwned>(
         &self,
         pages: &CloudflareListRequest<'_>,
         number: u64,
-    ) -> Result<Page<T>, CloudflareError> {
+    ) -> Result<CloudflarePage<T>, Fault> {
         let path = format!("{}page={number}&per_page={}", pages.path, pages.size);
         let answer =
-            self.send::<Vec<T>>(CloudflareRequest::get(path, pages.zone), RequestEffect::Read).await?;
-        Ok(Page { items: answer.result.unwrap_or_default(), info: answer.result_info })
+            self.send(CloudflareRequest::new(Method::GET, path, pages.zone), RequestEffect::Read).await?;
+        Ok(CloudflarePage { items: answer.result.unwrap_or_default(), info: answer.result_info })
     }
 
     async fn send<T: DeserializeOwned>(
         &self,
-        api_request: CloudflareRequest<'_>,
+        request: CloudflareRequest<'_>,
         effect: RequestEffect,
     ) -> Result<Envelope<T>, CloudflareError> {
-        let context = CloudflareErrorContext {
-            credential: &self.credential,
-            zone: api_request.zone,
-            key: api_request.key,
-        };
-        let mut headers = self.credential.headers().map_err(CloudflareError::other)?;
-        if api_request.body.is_some() {
+        let CloudflareRequest { method, path, body, zone, key } = request;
+        let context = CloudflareErrorContext { credential: &self.credential, zone, key };
+        let mut headers = self.credential.headers()?;
+        if body.is_some() {
             headers.push((header::CONTENT_TYPE, header::HeaderValue::from_static("application/json")));
         }
-        let body = api_request.body.map(|body| body.to_string().into_bytes());
-        let request = HttpRequest {
-            method: api_request.method,
-            path: api_request.path,
-            headers,
-            body,
-            timeout: TIMEOUT,
-            limit: LIMIT,
-        };
+        let body = body.map(|body| body.to_string().into_bytes());
+        let request = HttpRequest { method, path, headers, body, timeout: TIMEOUT, limit: LIMIT };
         let attempt = || async {
             let response = self.client.send(request.clone()).await;
-            read(
-                &response.map_err(|error| CloudflareError::other(error.into_fault(effect)))?,
-                effect,
-                context,
-            )
+            read(&response.map_err(|error| error.into_fault(effect))?, effect, context)
         };
         let wait = |result: &Result<_, CloudflareError>| rate_limit_wait(&result.as_ref().err()?.fault);
-        self.budget
-            .send(effect, attempt, wait)
-            .await
-            .map_err(|error| CloudflareError::other(self.unsent(error)))?
+        self.budget.send(effect, attempt, wait).await.map_err(|error| self.unsent(error))?
     }
 
     /// The fault for a request that the budget does not allow.
     fn unsent(&self, error: BudgetError) -> Fault {
-        let (description, wait) = match error {
-            BudgetError::CoolingDown(wait) => (
-                format!(
-                    "nothing was sent, because the API has paused requests with this {}",
-                    self.credential.noun()
-                ),
-                wait,
-            ),
-            BudgetError::Exhausted(wait) => (
-                "nothing was sent, because the limit of 1,200 requests in five minutes is reached".to_owned(),
-                wait,
-            ),
+        let noun = self.credential.noun();
+        let (cause, wait) = match error {
+            BudgetError::CoolingDown(wait) => (format!("the API has paused requests with this {noun}"), wait),
+            BudgetError::Exhausted(wait) => {
+                ("the limit of 1,200 requests in five minutes is reached".to_owned(), wait)
+            }
         };
-        Fault::new(FaultClass::RateLimited, description).with_retry_after(Some(wait))
-    }
-}
-
-/// The request budget of the credential. Several accounts in the configuration may share it.
-fn budget(
-    settings: &CloudflareSettings,
-    network: &Network,
-    budgets: &RequestBudgets,
-) -> CredentialRequestBudget {
-    let base = settings.base.to_string();
-    // The API counts requests when they arrive, not when they are sent.
-    let window = WINDOW + network.time_limit(TIMEOUT);
-    let total = RequestBudget::new(MAX_REQUESTS, window).with_reserve(RESERVED_FOR_WRITES);
-    let fresh = || CredentialRequestBudget::new(total, &[]);
-    match &settings.credential {
-        CloudflareCredential::Token(token) => {
-            budgets.for_credential(&["cloudflare", &base, token.expose()], fresh)
-        }
-        // All keys of a user share the user's limit.
-        CloudflareCredential::GlobalKey { email, key: _ } => {
-            budgets.for_credential(&["cloudflare", &base, "", email], fresh)
-        }
+        Fault::new(FaultClass::RateLimited, format!("nothing was sent, because {cause}"))
+            .with_retry_after(Some(wait))
     }
 }
 
@@ -249,20 +192,15 @@ fn read<T: DeserializeOwned>(
     context: CloudflareErrorContext<'_>,
 ) -> Result<Envelope<T>, CloudflareError> {
     let is_success = (200..300).contains(&response.status);
-    match serde_json::from_slice::<Envelope<T>>(&response.body) {
+    let reason = match serde_json::from_slice::<Envelope<T>>(&response.body) {
         Ok(envelope) if envelope.success && is_success => return Ok(envelope),
         Ok(envelope) => return Err(errors::refused(response, &envelope.errors, effect, context)),
-        Err(_) => {}
-    }
+        Err(error) => error.to_string(),
+    };
     // The result may have a type other than the expected one, especially in an error response.
     match serde_json::from_slice::<Envelope<IgnoredAny>>(&response.body) {
         Ok(envelope) if envelope.success && is_success => {
-            let reason = serde_json::from_slice::<Envelope<T>>(&response.body).err().map(|e| e.to_string());
-            Err(errors::malformed(
-                response,
-                &context.credential.mask_text(&reason.unwrap_or_default()),
-                effect,
-            ))
+            Err(errors::malformed(response, &context.credential.mask_text(&reason), effect))
         }
         Ok(envelope) => Err(errors::refused(response, &envelope.errors, effect, context)),
         Err(_) if is_success && serde_json::from_slice::<Value>(&response.body).is_ok() => {
@@ -270,15 +208,4 @@ fn read<T: DeserializeOwned>(
         }
         Err(_) => Err(errors::unreadable(response, effect, context)),
     }
-}
-
-fn moved() -> CloudflareError {
-    CloudflareError::other(Fault::new(FaultClass::Unavailable, "the list changed while it was read"))
-}
-
-fn uncounted() -> CloudflareError {
-    CloudflareError::other(Fault::new(
-        FaultClass::Unexpected,
-        "the list does not contain its number of pages",
-    ))
 }

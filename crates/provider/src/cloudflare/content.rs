@@ -4,9 +4,10 @@
 //! in `data`, and their `content` is read-only. Source: the record models at
 //! <https://developers.cloudflare.com/api/resources/dns/subresources/records/>.
 
+use crate::json_body::JsonBody;
 use dynflare_core::record::RecordType;
 use dynflare_presentation::canonical_rdata;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 /// The fields of a listed record that contain its data.
 #[derive(Clone, Debug)]
@@ -39,42 +40,28 @@ impl ContentFields {
                 Some(parts.trim_end().to_owned())
             }
             RecordType::Mx => Some(format!("{} {}", self.priority?, self.content.as_ref()?)),
-            RecordType::Srv => Some(format!(
-                "{} {} {} {}",
-                number("priority")?,
-                number("weight")?,
-                number("port")?,
-                word("target")?
-            )),
+            RecordType::Srv => {
+                let (priority, weight, port) = (number("priority")?, number("weight")?, number("port")?);
+                Some(format!("{priority} {weight} {port} {}", word("target")?))
+            }
         }
     }
 }
 
-/// The fields for a record's data. Text that is invalid for the type is sent unchanged, so that the API
+/// Sets the fields for a record's data. Text that is invalid for the type is sent unchanged, so that the API
 /// rejects it.
-pub(super) fn fields(rtype: RecordType, text: &str) -> Map<String, Value> {
+pub(super) fn with_data(body: Value, rtype: RecordType, text: &str) -> Value {
     let fields = in_parts(rtype, text).unwrap_or_else(|| json!({ "content": text }));
-    match fields {
-        Value::Object(fields) => fields,
-        _ => Map::new(),
-    }
+    body.with_members_of(&fields, &["content", "data", "priority"])
 }
 
 fn in_parts(rtype: RecordType, text: &str) -> Option<Value> {
-    let mut words = text.splitn(
-        match rtype {
-            RecordType::Srv => 4,
-            RecordType::Mx => 2,
-            RecordType::A
-            | RecordType::Aaaa
-            | RecordType::Caa
-            | RecordType::Cname
-            | RecordType::Https
-            | RecordType::Svcb
-            | RecordType::Txt => 3,
-        },
-        ' ',
-    );
+    let count = match rtype {
+        RecordType::Srv => 4,
+        RecordType::Mx => 2,
+        _ => 3,
+    };
+    let mut words = text.splitn(count, ' ');
     let mut number = || words.next()?.parse::<u16>().ok();
     match rtype {
         RecordType::A | RecordType::Aaaa | RecordType::Cname | RecordType::Txt => None,
@@ -94,10 +81,9 @@ fn in_parts(rtype: RecordType, text: &str) -> Option<Value> {
         }
         RecordType::Srv => {
             let (priority, weight, port) = (number()?, number()?, number()?);
-            let target = words.next()?;
-            Some(
-                json!({ "data": { "priority": priority, "weight": weight, "port": port, "target": target } }),
-            )
+            let data =
+                json!({ "priority": priority, "weight": weight, "port": port, "target": words.next()? });
+            Some(json!({ "data": data }))
         }
     }
 }
@@ -153,13 +139,13 @@ mod tests {
             ),
         ];
         for (rtype, text, expected) in cases {
-            let written = Value::Object(fields(rtype, text));
+            let written = with_data(json!({}), rtype, text);
             assert_eq!(written, expected, "{rtype}");
             assert_eq!(shown(&written).canonical_text(rtype).as_deref(), Some(text), "{rtype}");
         }
         let https = "1 . alpn=\"h2,h3\" ipv4hint=\"192.0.2.1\"";
         let text = canonical_rdata(RecordType::Https, https).expect("valid");
-        let written = Value::Object(fields(RecordType::Https, &text));
+        let written = with_data(json!({}), RecordType::Https, &text);
         assert_eq!(written["data"]["target"], ".");
         assert_eq!(shown(&written).canonical_text(RecordType::Https), Some(text));
     }
@@ -177,7 +163,7 @@ mod tests {
     #[test]
     fn sends_invalid_text_unchanged() {
         for rtype in [RecordType::Caa, RecordType::Https, RecordType::Mx, RecordType::Srv] {
-            assert_eq!(Value::Object(fields(rtype, "what is this")), json!({ "content": "what is this" }));
+            assert_eq!(with_data(json!({}), rtype, "what is this"), json!({ "content": "what is this" }));
         }
     }
 }

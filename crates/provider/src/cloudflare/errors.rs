@@ -11,6 +11,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::record::RrSetKey;
 use dynflare_net::RequestEffect;
 use dynflare_net::http::{HttpResponse, header};
+use itertools::Itertools;
 use std::time::Duration;
 
 /// How long all requests are rejected after more than 1,200 requests in five minutes, if the response does
@@ -134,10 +135,33 @@ pub(super) struct CloudflareError {
     pub(super) code: Option<i64>,
 }
 
+/// An error that the request did not cause.
+impl From<Fault> for CloudflareError {
+    fn from(fault: Fault) -> Self {
+        Self::new(fault, CloudflareErrorKind::Other)
+    }
+}
+
+impl From<CloudflareError> for Fault {
+    fn from(error: CloudflareError) -> Self {
+        *error.fault
+    }
+}
+
 impl CloudflareError {
-    /// An error that the request did not cause.
-    pub(super) fn other(fault: Fault) -> Self {
-        Self { fault: Box::new(fault), kind: CloudflareErrorKind::Other, code: None }
+    fn new(fault: Fault, kind: CloudflareErrorKind) -> Self {
+        Self { fault: Box::new(fault), kind, code: None }
+    }
+
+    /// Adds the status, and the reply without the credentials. If these look like the other kind, the hint says so.
+    fn with_details(self, status: String, reply: &str, credential: &CloudflareCredential) -> Self {
+        let fault = self.fault.with_status(status);
+        let fault = if reply.is_empty() { fault } else { fault.with_reply(credential.mask_text(reply)) };
+        let fault = match credential.wrong_kind_hint() {
+            Some(hint) if fault.class == FaultClass::Denied => fault.with_hint(hint),
+            _ => fault,
+        };
+        Self { fault: Box::new(fault), ..self }
     }
 
     /// Whether the API may require the whole record instead of only the changes. Codes with another known
@@ -168,41 +192,34 @@ pub(super) fn refused(
     let status = status(response.status, &codes);
     let by_table = codes.iter().rev().find_map(|code| lookup(*code, &output));
     let code = by_table.map(|row| row.code).or_else(|| codes.last().copied());
-    let (fault, kind) = match (response.status, by_table) {
-        (429, _) => (limited(response), CloudflareErrorKind::Other),
-        (500.., _) => (outage(effect), CloudflareErrorKind::Other),
+    let error = match (response.status, by_table) {
+        (429, _) => limited(response).into(),
+        (500.., _) => outage(effect).into(),
         (403, Some(row)) if row.code == READ_ONLY.code && effect == RequestEffect::Write => {
-            (by_row(&READ_ONLY, response, context), verdict(row))
+            by_row(&READ_ONLY, response, context)
         }
-        (_, Some(row)) => (by_row(row, response, context), verdict(row)),
+        (_, Some(row)) => by_row(row, response, context),
         (status, None) => by_status(status, effect, context),
     };
-    CloudflareError { fault: Box::new(with_details(fault.with_status(status), &output, context)), kind, code }
+    CloudflareError { code, ..error.with_details(status, &output, context.credential) }
 }
 
-fn by_row(row: &Row, response: &HttpResponse, context: CloudflareErrorContext<'_>) -> Fault {
-    if row.class == FaultClass::RateLimited {
-        return limited(response);
-    }
+fn by_row(row: &Row, response: &HttpResponse, context: CloudflareErrorContext<'_>) -> CloudflareError {
+    let kind = match row.class {
+        FaultClass::RateLimited => return limited(response).into(),
+        FaultClass::Invalid | FaultClass::Unconfirmed => CloudflareErrorKind::Refused,
+        FaultClass::Unexpected => CloudflareErrorKind::Unsupported,
+        _ => CloudflareErrorKind::Other,
+    };
     let fault = Fault::new(row.class, fill(row.description, context));
-    if row.hint.is_empty() { fault } else { fault.with_hint(fill(row.hint, context)) }
+    CloudflareError::new(
+        if row.hint.is_empty() { fault } else { fault.with_hint(fill(row.hint, context)) },
+        kind,
+    )
 }
 
 fn lookup(code: i64, output: &str) -> Option<&'static Row> {
     CODES.iter().find(|row| row.code == code && output.contains(row.message))
-}
-
-fn verdict(row: &Row) -> CloudflareErrorKind {
-    match row.class {
-        FaultClass::Invalid | FaultClass::Unconfirmed => CloudflareErrorKind::Refused,
-        FaultClass::Unexpected => CloudflareErrorKind::Unsupported,
-        FaultClass::Denied
-        | FaultClass::NoSuchZone
-        | FaultClass::NoSuchName
-        | FaultClass::RateLimited
-        | FaultClass::Barred
-        | FaultClass::Unavailable => CloudflareErrorKind::Other,
-    }
 }
 
 /// Interprets a response that is not in the API's envelope, such as a page from Cloudflare's edge or a proxy.
@@ -217,55 +234,44 @@ pub(super) fn unreadable(
         Some(code) => format!("HTTP {}, error {code}", response.status),
         None => format!("HTTP {}", response.status),
     };
-    let (fault, kind) = match (response.status, edge) {
-        (429, _) | (_, Some(1015)) => (limited(response), CloudflareErrorKind::Other),
-        (_, Some(code)) => (by_edge_code(code), CloudflareErrorKind::Other),
-        (500.., None) => (outage(effect), CloudflareErrorKind::Other),
-        (200..=299, None) => {
-            let media = response.headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
-            (not_the_api(media, effect), CloudflareErrorKind::Other)
-        }
+    let error = match (response.status, edge) {
+        (429, _) | (_, Some(1015)) => limited(response).into(),
+        (_, Some(code)) => by_edge_code(code).into(),
+        (500.., None) => outage(effect).into(),
+        (200..=299, None) => not_the_api(response, effect).into(),
         (status, None) => by_status(status, effect, context),
     };
-    CloudflareError {
-        fault: Box::new(with_details(fault.with_status(status), &output, context)),
-        kind,
-        code: None,
-    }
+    error.with_details(status, &output, context.credential)
 }
 
 /// The error for a response in the envelope whose content does not have the documented types.
 pub(super) fn malformed(response: &HttpResponse, reason: &str, effect: RequestEffect) -> CloudflareError {
     let description = format!("unexpected response from the API: {reason}");
-    CloudflareError::other(
-        Fault::new(effect.unclear_class(), description).with_status(format!("HTTP {}", response.status)),
-    )
+    Fault::new(effect.unclear_class(), description).with_status(format!("HTTP {}", response.status)).into()
 }
 
-fn by_status(
-    status: u16,
-    effect: RequestEffect,
-    context: CloudflareErrorContext<'_>,
-) -> (Fault, CloudflareErrorKind) {
+fn by_status(status: u16, effect: RequestEffect, context: CloudflareErrorContext<'_>) -> CloudflareError {
     let wrong_url =
         |description| Fault::new(FaultClass::Unexpected, description).with_hint("check `base_url`");
-    let fault = match status {
-        200..=299 => Fault::new(effect.unclear_class(), "the API reported neither success nor an error"),
-        300..=399 => wrong_url("the API returned a redirect, which is not followed"),
-        401 | 403 => Fault::new(FaultClass::Denied, fill("the API rejected the {who}", context))
-            .with_hint(fill(REPLACE_OR_GIVE_EDIT, context)),
+    match status {
+        200..=299 => {
+            Fault::new(effect.unclear_class(), "the API reported neither success nor an error").into()
+        }
+        300..=399 => wrong_url("the API returned a redirect, which is not followed").into(),
+        401 | 403 => {
+            let fault = Fault::new(FaultClass::Denied, fill("the API rejected the {who}", context));
+            fault.with_hint(fill(REPLACE_OR_GIVE_EDIT, context)).into()
+        }
         404 | 405 => {
-            return (wrong_url("the API does not support this request"), CloudflareErrorKind::Unsupported);
+            let fault = wrong_url("the API does not support this request");
+            CloudflareError::new(fault, CloudflareErrorKind::Unsupported)
         }
-        408 => outage(effect),
+        408 => outage(effect).into(),
         _ => {
-            return (
-                Fault::new(FaultClass::Invalid, "the API rejected the request"),
-                CloudflareErrorKind::Refused,
-            );
+            let fault = Fault::new(FaultClass::Invalid, "the API rejected the request");
+            CloudflareError::new(fault, CloudflareErrorKind::Refused)
         }
-    };
-    (fault, CloudflareErrorKind::Other)
+    }
 }
 
 fn outage(effect: RequestEffect) -> Fault {
@@ -304,23 +310,20 @@ fn wait(response: &HttpResponse) -> Duration {
 ///
 /// Source: <https://developers.cloudflare.com/support/troubleshooting/http-status-codes/cloudflare-1xxx-errors/>.
 fn by_edge_code(code: u32) -> Fault {
-    match code {
-        1006 | 1007 | 1008 | 1009 | 1010 | 1012 | 1020 | 1106 => Fault::new(
+    if matches!(code, 1006..=1010 | 1012 | 1020 | 1106) {
+        let hint =
+            "look up the error code in Cloudflare's documentation, and ask Cloudflare to remove the block";
+        return Fault::new(
             FaultClass::Barred,
             "Cloudflare blocks all requests from this machine's IP address",
         )
-        .with_hint(
-            "look up the error code in Cloudflare's documentation, and ask Cloudflare to remove the block",
-        ),
-        _ => Fault::new(
-            FaultClass::Unavailable,
-            "Cloudflare returned an error page instead of a response of the API",
-        ),
+        .with_hint(hint);
     }
+    Fault::new(FaultClass::Unavailable, "Cloudflare returned an error page instead of a response of the API")
 }
 
-fn not_the_api(media: Option<&str>, effect: RequestEffect) -> Fault {
-    let description = match media {
+fn not_the_api(response: &HttpResponse, effect: RequestEffect) -> Fault {
+    let description = match response.headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()) {
         Some(media) => format!("the response is {media} and does not come from the API"),
         None => "the response does not come from the API".to_owned(),
     };
@@ -355,7 +358,7 @@ fn plain(text: &str) -> String {
             _ => shown.push(c),
         }
     }
-    shown.split_whitespace().collect::<Vec<_>>().join(" ").chars().take(200).collect()
+    shown.split_whitespace().join(" ").chars().take(200).collect()
 }
 
 /// The codes from the most general to the most specific, and all of their messages.
@@ -372,16 +375,10 @@ fn unwind(errors: &[EnvelopeError]) -> (Vec<i64>, String) {
 
 /// The status as text: `HTTP 403, 9109`, or `HTTP 400, 6003/6111` for nested errors.
 fn status(status: u16, codes: &[i64]) -> String {
-    let codes: Vec<String> = codes.iter().map(ToString::to_string).collect();
-    if codes.is_empty() { format!("HTTP {status}") } else { format!("HTTP {status}, {}", codes.join("/")) }
-}
-
-/// Adds the reply without the credentials. If these look like the other kind, the hint says so.
-fn with_details(fault: Fault, reply: &str, context: CloudflareErrorContext<'_>) -> Fault {
-    let fault = if reply.is_empty() { fault } else { fault.with_reply(context.credential.mask_text(reply)) };
-    match context.credential.wrong_kind_hint() {
-        Some(hint) if fault.class == FaultClass::Denied => fault.with_hint(hint),
-        _ => fault,
+    if codes.is_empty() {
+        format!("HTTP {status}")
+    } else {
+        format!("HTTP {status}, {}", codes.iter().join("/"))
     }
 }
 

@@ -4,11 +4,13 @@
 //! exchanges recorded in August 2025.
 
 use super::content::{self, ContentFields};
+use crate::json_body::JsonBody;
 use crate::rest::parse_name;
 use dynflare_core::plan::RecordChange;
 use dynflare_core::record::{Record, RecordAttributes, RrSetKey};
+use itertools::Itertools;
 use serde::{Deserialize, Deserializer};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 /// The envelope of every response.
 #[derive(Debug, Deserialize)]
@@ -91,14 +93,8 @@ impl CloudflareRecord {
         let name = parse_name(&self.name)?;
         let shown = ContentFields { content: self.content, priority: self.priority, data: self.data };
         let content = shown.canonical_text(rtype)?;
-        let mut tags = self.tags;
-        tags.sort();
-        let attributes = RecordAttributes {
-            ttl: self.ttl,
-            proxied: self.proxied,
-            comment: self.comment,
-            tags: Some(tags),
-        };
+        let (ttl, proxied, tags) = (self.ttl, self.proxied, self.tags.into_iter().sorted().collect());
+        let attributes = RecordAttributes { ttl, proxied, comment: self.comment, tags: Some(tags) };
         Some(Record { id: self.id, key: RrSetKey { name, rtype }, content, attributes })
     }
 }
@@ -119,47 +115,28 @@ pub(super) fn update_body(
     changes: &RecordAttributes,
     scope: PatchScope,
 ) -> Value {
-    let mut body = Map::new();
-    if scope == PatchScope::Whole {
-        body.insert("name".to_owned(), json!(record.key.name.as_str()));
-        body.insert("type".to_owned(), json!(record.key.rtype.as_str()));
-        body.extend(content::fields(record.key.rtype, &record.content));
-        // The API accepts the automatic TTL for every record, so it is the default if none was listed.
-        body.insert("ttl".to_owned(), json!(record.attributes.ttl.unwrap_or(1)));
-        write_attributes(&mut body, &record.attributes);
-    }
+    let mut body = match scope {
+        PatchScope::Partial => json!({}),
+        PatchScope::Whole => create_body(&record.key, &record.content, &record.attributes),
+    };
     if let Some(text) = text {
-        body.extend(content::fields(record.key.rtype, text));
+        body = content::with_data(body, record.key.rtype, text);
     }
-    write_attributes(&mut body, changes);
-    Value::Object(body)
+    with_attributes(body, changes)
 }
 
-/// The body of a POST.
+/// The body of a POST, which contains the whole record.
 pub(super) fn create_body(key: &RrSetKey, text: &str, attributes: &RecordAttributes) -> Value {
-    let mut body = Map::new();
-    body.insert("type".to_owned(), json!(key.rtype.as_str()));
-    body.insert("name".to_owned(), json!(key.name.as_str()));
-    body.extend(content::fields(key.rtype, text));
-    // The schema requires a TTL. 1 means automatic, which is the API's default.
-    body.insert("ttl".to_owned(), json!(1));
-    write_attributes(&mut body, attributes);
-    Value::Object(body)
+    // The schema requires a TTL. 1 means automatic, which is the API's default and is accepted for every record.
+    let body = json!({ "type": key.rtype.as_str(), "name": key.name.as_str(), "ttl": 1 });
+    with_attributes(content::with_data(body, key.rtype, text), attributes)
 }
 
-fn write_attributes(body: &mut Map<String, Value>, attributes: &RecordAttributes) {
-    if let Some(ttl) = attributes.ttl {
-        body.insert("ttl".to_owned(), json!(ttl));
-    }
-    if let Some(proxied) = attributes.proxied {
-        body.insert("proxied".to_owned(), json!(proxied));
-    }
-    if let Some(comment) = &attributes.comment {
-        body.insert("comment".to_owned(), json!(comment));
-    }
-    if let Some(tags) = &attributes.tags {
-        body.insert("tags".to_owned(), json!(tags));
-    }
+fn with_attributes(body: Value, attributes: &RecordAttributes) -> Value {
+    body.with_optional("ttl", attributes.ttl)
+        .with_optional("proxied", attributes.proxied)
+        .with_optional("comment", attributes.comment.clone())
+        .with_optional("tags", attributes.tags.clone())
 }
 
 /// The body of a batch request. The API always processes deletes, patches, puts and posts in this order.
@@ -172,22 +149,15 @@ pub(super) fn batch_body<'a>(
         match change {
             RecordChange::Delete { record } => deletes.push(json!({ "id": record.id })),
             RecordChange::Update { record, content, attributes } => {
-                let mut item = update_body(record, content.as_deref(), attributes, scope);
-                item["id"] = json!(record.id);
-                patches.push(item);
+                patches
+                    .push(update_body(record, content.as_deref(), attributes, scope).with("id", &*record.id));
             }
             RecordChange::Create { key, content, attributes } => {
                 posts.push(create_body(key, content, attributes));
             }
         }
     }
-    let mut body = Map::new();
-    for (list, items) in [("deletes", deletes), ("patches", patches), ("posts", posts)] {
-        if !items.is_empty() {
-            body.insert(list.to_owned(), Value::Array(items));
-        }
-    }
-    Value::Object(body)
+    json!({ "deletes": deletes, "patches": patches, "posts": posts }).without(|_, list| *list == json!([]))
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@
 //! to another zone, a new record is created at `www.example.org.example.com`, and the response is a success.
 
 use super::client::{CloudflareClient, CloudflareRequest};
-use super::records::{path, segment};
+use super::records::record_path;
 use crate::ProviderZone;
 use crate::rest::parse_name;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -12,14 +12,8 @@ use dynflare_core::name::DomainName;
 use dynflare_net::http::Method;
 use serde_json::Value;
 
-/// A record at a wrong name.
-struct MisplacedRecord {
-    id: String,
-    name: DomainName,
-}
-
-/// The new records whose name is a requested name with a suffix.
-fn find<'a>(made: impl IntoIterator<Item = &'a Value>, asked: &[&DomainName]) -> Vec<MisplacedRecord> {
+/// The IDs and names of the new records whose name is a requested name with a suffix.
+fn find(made: &[Value], asked: &[&DomainName]) -> Vec<(String, DomainName)> {
     let read = |record: &Value| {
         let name = parse_name(record.get("name")?.as_str()?)?;
         let id = record.get("id")?.as_str()?.to_owned();
@@ -27,38 +21,30 @@ fn find<'a>(made: impl IntoIterator<Item = &'a Value>, asked: &[&DomainName]) ->
             name.as_str().strip_prefix(asked.as_str()).is_some_and(|rest| rest.starts_with('.'))
         };
         let is_misplaced = !asked.contains(&&name) && asked.iter().any(continues);
-        is_misplaced.then_some(MisplacedRecord { id, name })
+        is_misplaced.then_some((id, name))
     };
-    made.into_iter().filter_map(read).collect()
+    made.iter().filter_map(read).collect()
 }
 
-/// Deletes new records at wrong names and returns a fault; `None` if all names are correct.
-pub(super) async fn delete_misplaced<'a>(
+/// Deletes new records at wrong names. It fails if there were any.
+pub(super) async fn delete_misplaced(
     api: &CloudflareClient,
     zone: &ProviderZone,
-    made: impl IntoIterator<Item = &'a Value>,
+    made: &[Value],
     asked: &[&DomainName],
-) -> Option<Fault> {
+) -> Result<(), Fault> {
     let misplaced = find(made, asked);
-    let first = misplaced.first()?;
-    let description =
-        format!("the zone ID {} belongs to another zone: the API created {}", zone.id, first.name);
+    let Some((_, first)) = misplaced.first() else { return Ok(()) };
+    let description = format!("the zone ID {} belongs to another zone: the API created {first}", zone.id);
     let mut remaining = Vec::new();
-    for record in &misplaced {
-        let path = format!("{}/{}", path(zone), segment(&record.id));
-        let request = CloudflareRequest {
-            method: Method::DELETE,
-            path,
-            body: None,
-            zone: Some(zone.name.as_str()),
-            key: None,
-        };
+    for (id, name) in &misplaced {
+        let request = CloudflareRequest::new(Method::DELETE, record_path(zone, id), Some(zone.name.as_str()));
         if api.write(request).await.is_err() {
-            remaining.push(record.name.as_str());
+            remaining.push(name.as_str());
         }
     }
     let fault = Fault::new(FaultClass::Invalid, format!("{description}, which was deleted again"));
-    Some(match remaining.as_slice() {
+    Err(match remaining.as_slice() {
         [] => fault.with_hint(format!("set `zone_id` to the ID on the overview page of {}", zone.name)),
         left => Fault::new(FaultClass::Invalid, description)
             .with_hint(format!("correct `zone_id`, and delete the new record at {}", left.join(", "))),

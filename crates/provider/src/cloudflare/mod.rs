@@ -92,14 +92,9 @@ pub struct Cloudflare {
 }
 
 impl Cloudflare {
-    /// Creates an account with its own request budget. Nothing is sent until the first call.
-    pub fn new(settings: CloudflareSettings, network: &Network) -> Self {
-        Self::with_budgets(settings, network, &RequestBudgets::new())
-    }
-
-    /// Creates an account that uses shared request budgets, because the limits apply to all requests with the
-    /// same credential.
-    pub fn with_budgets(settings: CloudflareSettings, network: &Network, budgets: &RequestBudgets) -> Self {
+    /// Creates an account. Nothing is sent until the first call. The request budgets are shared, because the limits
+    /// apply to all requests with the same credential.
+    pub fn new(settings: CloudflareSettings, network: &Network, budgets: &RequestBudgets) -> Self {
         Self {
             api: client::CloudflareClient::new(settings, network, budgets),
             zones: zones::CloudflareZoneCache::default(),
@@ -140,10 +135,7 @@ impl RecordAdapter for Cloudflare {
     }
 
     async fn list_records(&self, zone: &ProviderZone, scope: RecordFilter<'_>) -> Result<Vec<Record>, Fault> {
-        records::fetch_records(&self.api, zone, scope).await.map_err(|failure| {
-            self.forget_if_stale(&failure.fault);
-            *failure.fault
-        })
+        records::fetch_records(&self.api, zone, scope).await.inspect_err(|fault| self.forget_if_stale(fault))
     }
 
     async fn apply(&self, zone: &ProviderZone, changes: &[RecordChange]) -> Vec<Result<(), Fault>> {

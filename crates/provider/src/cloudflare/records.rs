@@ -1,12 +1,13 @@
 //! Reads records: by name and type, or the whole zone if that needs fewer requests.
 
 use super::client::{CloudflareClient, CloudflareListRequest};
-use super::errors::CloudflareError;
 use super::json::CloudflareRecord;
 use crate::{ProviderZone, RecordFilter};
+use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RecordType, RrSetKey};
 use futures_util::future::join_all;
+use itertools::Itertools;
 use std::collections::BTreeSet;
 
 /// The page size for a whole zone. The API allows up to 5,000,000 (default 100). 5,000 is more than every
@@ -25,7 +26,7 @@ pub(super) async fn fetch_records(
     api: &CloudflareClient,
     zone: &ProviderZone,
     scope: RecordFilter<'_>,
-) -> Result<Vec<Record>, CloudflareError> {
+) -> Result<Vec<Record>, Fault> {
     let RecordFilter::Keys(keys) = scope else { return read(api, zone, None).await };
     let wanted: BTreeSet<&RrSetKey> = keys.iter().collect();
     let names: BTreeSet<&DomainName> = keys.iter().map(|key| &key.name).collect();
@@ -50,12 +51,11 @@ async fn read(
     api: &CloudflareClient,
     zone: &ProviderZone,
     name: Option<&DomainName>,
-) -> Result<Vec<Record>, CloudflareError> {
-    let mut seen = BTreeSet::new();
+) -> Result<Vec<Record>, Fault> {
     let records = api.list::<CloudflareRecord>(&list_request(zone, name)).await?;
     Ok(records
         .into_iter()
-        .filter(|record| seen.insert(record.id.clone()))
+        .unique_by(|record| record.id.clone())
         .filter_map(CloudflareRecord::into_record)
         .collect())
 }
@@ -76,17 +76,9 @@ pub(super) async fn conflicting_record(
     zone: &ProviderZone,
     key: &RrSetKey,
 ) -> Option<String> {
-    let pages = list_request(zone, Some(&key.name));
-    let (found, _) = api.first_page::<CloudflareRecord>(&pages).await.ok()?;
-    let excludes = |rtype: &str| match key.rtype {
-        RecordType::Cname => matches!(rtype, "A" | "AAAA" | "CNAME" | "NS"),
-        RecordType::A | RecordType::Aaaa => matches!(rtype, "CNAME" | "NS"),
-        RecordType::Caa
-        | RecordType::Https
-        | RecordType::Mx
-        | RecordType::Srv
-        | RecordType::Svcb
-        | RecordType::Txt => matches!(rtype, "CNAME" | "NS"),
+    let found = api.page::<CloudflareRecord>(&list_request(zone, Some(&key.name)), 1).await.ok()?.items;
+    let excludes = |rtype: &str| {
+        matches!(rtype, "CNAME" | "NS") || (key.rtype == RecordType::Cname && matches!(rtype, "A" | "AAAA"))
     };
     let other = found.into_iter().find(|record| excludes(&record.rtype))?;
     let article = if other.rtype.starts_with('A') || other.rtype == "NS" { "an" } else { "a" };
@@ -99,6 +91,11 @@ pub(super) async fn conflicting_record(
 /// The path of a zone's records.
 pub(super) fn path(zone: &ProviderZone) -> String {
     format!("/zones/{}/dns_records", segment(&zone.id))
+}
+
+/// The path of one record.
+pub(super) fn record_path(zone: &ProviderZone, id: &str) -> String {
+    format!("{}/{}", path(zone), segment(id))
 }
 
 /// Encodes an ID as a path segment. An invalid ID in the settings must not change the path.

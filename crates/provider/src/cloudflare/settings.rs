@@ -5,7 +5,6 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::http::BaseUrl;
 use dynflare_net::http::header::{AUTHORIZATION, HeaderName, HeaderValue};
 use dynflare_net::secret::Secret;
-use std::fmt;
 
 /// The public base URL of the API.
 pub const DEFAULT_BASE: &str = "https://api.cloudflare.com/client/v4";
@@ -28,26 +27,18 @@ impl CloudflareSettings {
 }
 
 /// A credential of one of the two kinds that the API supports.
-#[derive(Clone)]
+#[derive(Clone, derive_more::Debug)]
 pub enum CloudflareCredential {
     /// An API token of a user or an account, sent as a bearer token.
     Token(Secret),
     /// The global API key together with the e-mail address of its user.
+    #[debug("GlobalKey({key:?})")]
     GlobalKey {
         /// The user's e-mail address.
         email: String,
         /// The key.
         key: Secret,
     },
-}
-
-impl fmt::Debug for CloudflareCredential {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Token(token) => f.debug_tuple("Token").field(token).finish(),
-            Self::GlobalKey { email: _, key } => f.debug_tuple("GlobalKey").field(key).finish(),
-        }
-    }
 }
 
 impl CloudflareCredential {
@@ -93,11 +84,9 @@ impl CloudflareCredential {
 
     fn header_value(&self, text: &str) -> Result<HeaderValue, Fault> {
         let mut value = HeaderValue::from_str(text).map_err(|_| {
-            Fault::new(
-                FaultClass::Denied,
-                format!("the {} contains a character that cannot be sent", self.noun()),
-            )
-            .with_hint("copy it again: it contains a line break or another invisible character")
+            let description = format!("the {} contains a character that cannot be sent", self.noun());
+            Fault::new(FaultClass::Denied, description)
+                .with_hint("copy it again: it contains a line break or another invisible character")
         })?;
         value.set_sensitive(true);
         Ok(value)

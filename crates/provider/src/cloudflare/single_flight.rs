@@ -1,98 +1,71 @@
 //! Fetches a value once for several concurrent callers.
 
-use super::errors::CloudflareError;
-use std::future::Future;
-use std::sync::{Mutex, PoisonError};
+use dynflare_core::fault::Fault;
+use parking_lot::Mutex;
 
 /// Keeps a successful result. A failure is only returned to callers that were already waiting; later callers
 /// fetch again.
+#[derive(Default)]
 pub(super) struct SingleFlight<T> {
     lock: tokio::sync::Mutex<()>,
     state: Mutex<FetchState<T>>,
 }
 
+#[derive(Default)]
 struct FetchState<T> {
     attempts: u64,
-    last: Option<Result<T, CloudflareError>>,
-}
-
-impl<T> Default for SingleFlight<T> {
-    fn default() -> Self {
-        Self {
-            lock: tokio::sync::Mutex::default(),
-            state: Mutex::new(FetchState { attempts: 0, last: None }),
-        }
-    }
+    last: Option<Result<T, Fault>>,
 }
 
 impl<T: Clone> SingleFlight<T> {
-    /// Returns the stored value or that of a running fetch, otherwise runs `fetch`. If the caller drops the
-    /// future during its fetch, the next waiting caller fetches.
-    pub(super) async fn get(
-        &self,
-        fetch: impl Future<Output = Result<T, CloudflareError>>,
-    ) -> Result<T, CloudflareError> {
-        self.share(fetch, |state, before| {
-            state.last.as_ref().is_some_and(Result::is_ok) || state.attempts > before
-        })
-        .await
+    /// Returns the stored value, otherwise that of [`Self::refetch`].
+    pub(super) async fn get(&self, fetch: impl Future<Output = Result<T, Fault>>) -> Result<T, Fault> {
+        match self.peek() {
+            Some(value) => Ok(value),
+            None => self.refetch(fetch).await,
+        }
     }
 
-    /// Returns the value of a running fetch, otherwise runs `fetch`. An earlier value is never returned.
-    pub(super) async fn refetch(
-        &self,
-        fetch: impl Future<Output = Result<T, CloudflareError>>,
-    ) -> Result<T, CloudflareError> {
-        self.share(fetch, |state, before| state.attempts > before).await
-    }
-
-    async fn share(
-        &self,
-        fetch: impl Future<Output = Result<T, CloudflareError>>,
-        serves: impl FnOnce(&FetchState<T>, u64) -> bool,
-    ) -> Result<T, CloudflareError> {
-        let before = self.with(|state| state.attempts);
+    /// Returns the result of a running fetch, otherwise runs `fetch`. An earlier value is never returned. If the caller
+    /// drops the future during its fetch, the next waiting caller fetches.
+    pub(super) async fn refetch(&self, fetch: impl Future<Output = Result<T, Fault>>) -> Result<T, Fault> {
+        let before = self.state.lock().attempts;
         let _guard = self.lock.lock().await;
-        if let Some(shared) = self.with(|state| serves(state, before).then(|| state.last.clone()).flatten()) {
-            return shared;
+        if let FetchState { attempts, last: Some(shared) } = &*self.state.lock()
+            && *attempts > before
+        {
+            return shared.clone();
         }
         let result = fetch.await;
-        self.with(|state| {
-            state.attempts += 1;
-            state.last = Some(result.clone());
-        });
-        result
+        let mut state = self.state.lock();
+        state.attempts += 1;
+        state.last.insert(result).clone()
     }
 
     /// The stored value, if there is one.
     pub(super) fn peek(&self) -> Option<T> {
-        self.with(|state| state.last.as_ref()?.as_ref().ok().cloned())
+        self.state.lock().last.as_ref()?.as_ref().ok().cloned()
     }
 
     /// Stores a value that was fetched elsewhere.
     pub(super) fn store(&self, value: T) {
-        self.with(|state| state.last = Some(Ok(value)));
+        self.state.lock().last = Some(Ok(value));
     }
 
     /// Forgets the value.
     pub(super) fn forget(&self) {
-        self.with(|state| state.last = None);
-    }
-
-    fn with<R>(&self, act: impl FnOnce(&mut FetchState<T>) -> R) -> R {
-        // No closure leaves the state inconsistent, so it stays usable after a panic in another task.
-        act(&mut self.state.lock().unwrap_or_else(PoisonError::into_inner))
+        self.state.lock().last = None;
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{CloudflareError, SingleFlight};
+    use super::SingleFlight;
     use dynflare_core::fault::{Fault, FaultClass};
     use std::cell::Cell;
 
-    fn failure() -> CloudflareError {
-        CloudflareError::other(Fault::new(FaultClass::Unavailable, "down"))
+    fn failure() -> Fault {
+        Fault::new(FaultClass::Unavailable, "down")
     }
 
     #[tokio::test]

@@ -6,18 +6,17 @@
 //! <https://developers.cloudflare.com/api/resources/user/subresources/tokens/methods/verify/>,
 //! <https://developers.cloudflare.com/api/resources/accounts/subresources/tokens/methods/verify/>
 
-use super::client::{CloudflareClient, CloudflareListRequest, CloudflareRequest};
-use super::errors::CloudflareError;
+use super::client::CloudflareClient;
 use super::records::segment;
 use super::settings::CloudflareCredential;
+use super::zones::all_zones;
 use crate::permissions::{CredentialPermissions, CredentialValidity, PermissionScope, ZonePermissions};
 use crate::rest::parse_name;
+use dynflare_core::fault::Fault;
 use jiff::Timestamp;
 use serde::Deserialize;
 use std::collections::BTreeSet;
 
-/// The maximum number of zones per page.
-const PAGE: u64 = 50;
 /// The maximum number of accounts in which a token is verified.
 const MAX_ACCOUNTS: usize = 3;
 
@@ -47,7 +46,7 @@ struct VerifiedToken {
 
 /// Reads the permissions of the credential.
 pub(super) async fn fetch_permissions(api: &CloudflareClient) -> CredentialPermissions {
-    let pages = CloudflareListRequest { path: "/zones?".to_owned(), size: PAGE, zone: None };
+    let pages = all_zones();
     let zones = api.list::<ZoneWithPermissions>(&pages);
     let (zones, validity, scope) = match &api.credential {
         CloudflareCredential::Token(_) => {
@@ -67,10 +66,8 @@ pub(super) async fn fetch_permissions(api: &CloudflareClient) -> CredentialPermi
     CredentialPermissions {
         noun: api.credential.noun(),
         scope,
-        validity: validity.map_err(|failure| *failure.fault),
-        zones: zones
-            .map(|zones| zones.into_iter().filter_map(read).collect())
-            .map_err(|failure| *failure.fault),
+        validity,
+        zones: zones.map(|zones| zones.into_iter().filter_map(read).collect()),
         page_url: api.credential.token_page(),
     }
 }
@@ -79,12 +76,12 @@ pub(super) async fn fetch_permissions(api: &CloudflareClient) -> CredentialPermi
 /// valid even if no endpoint confirms it.
 async fn of_account(
     api: &CloudflareClient,
-    zones: &Result<Vec<ZoneWithPermissions>, CloudflareError>,
-    failure: CloudflareError,
-) -> Result<CredentialValidity, CloudflareError> {
+    zones: &Result<Vec<ZoneWithPermissions>, Fault>,
+    failure: Fault,
+) -> Result<CredentialValidity, Fault> {
     // Both requests fail for the same reason, and the fault of the zone list describes it better.
     let zones = zones.as_ref().map_err(Clone::clone)?;
-    if failure.fault.class.policy().is_temporary() {
+    if failure.class.policy().is_temporary() {
         return Err(failure);
     }
     let accounts = zones.iter().filter_map(|zone| zone.account.as_ref()).map(|account| account.id.as_str());
@@ -98,8 +95,8 @@ async fn of_account(
     Ok(CredentialValidity::Unknown)
 }
 
-async fn verify(api: &CloudflareClient, path: String) -> Result<CredentialValidity, CloudflareError> {
-    let token: Option<VerifiedToken> = api.read(CloudflareRequest::get(path, None)).await?;
+async fn verify(api: &CloudflareClient, path: String) -> Result<CredentialValidity, Fault> {
+    let token: Option<VerifiedToken> = api.read(path).await?;
     let Some(token) = token else { return Ok(CredentialValidity::Unknown) };
     let time = |text: Option<String>| u64::try_from(text?.parse::<Timestamp>().ok()?.as_second()).ok();
     Ok(match token.status.as_str() {

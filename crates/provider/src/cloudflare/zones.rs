@@ -4,16 +4,16 @@
 //! has several zones with the same name (one that moved away, or a pending one), the active one is preferred.
 
 use super::client::{CloudflareClient, CloudflareListRequest};
-use super::errors::CloudflareError;
 use super::json::CloudflareZone;
 use super::single_flight::SingleFlight;
 use crate::ProviderZone;
 use crate::rest::parse_name;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 /// The maximum page size for zones: <https://developers.cloudflare.com/api/resources/zones/methods/list/>.
 const PAGE: u64 = 50;
@@ -65,10 +65,15 @@ impl CloudflareZoneCache {
             return Ok(());
         }
         let listed = self.short_list.get(async {
-            let zones = api.list_if_short::<CloudflareZone>(&all_zones(), expected).await?;
-            Ok(zones.map(|zones| Arc::new(zones.into_iter().filter_map(known).collect())))
+            let first = api.page(&all_zones(), 1).await?;
+            if first.info.is_some_and(|info| info.pages() > expected) {
+                return Ok(None);
+            }
+            Ok(Some(Arc::new(
+                api.complete(&all_zones(), first).await?.into_iter().filter_map(known).collect(),
+            )))
         });
-        if let Some(all) = listed.await.map_err(|failure| *failure.fault)? {
+        if let Some(all) = listed.await? {
             self.all.store(all);
         }
         Ok(())
@@ -84,17 +89,12 @@ impl CloudflareZoneCache {
         if let Some(zone) = self.all.peek().and_then(|all| best(&all, name)) {
             return Ok(zone);
         }
-        let flight = self.flight(name);
+        let flight = Arc::clone(self.by_name.lock().entry(name.clone()).or_default());
         let known = flight.get(async {
             let known = ask(api, name).await?;
-            if known.is_empty() {
-                Err(CloudflareError::other(self.unseen(api, name).await))
-            } else {
-                Ok(known)
-            }
+            if known.is_empty() { Err(self.unseen(api, name).await) } else { Ok(known) }
         });
-        let known = known.await.map_err(|failure| *failure.fault)?;
-        best(&known, name).ok_or_else(|| unseen_beside(api, name, &[], 0))
+        best(&known.await?, name).ok_or_else(|| unseen_beside(api, name, &[], 0))
     }
 
     /// The longest zone that contains this name. If the cached list has no match, it is fetched again,
@@ -107,7 +107,7 @@ impl CloudflareZoneCache {
         if let Some(zone) = self.all.peek().and_then(|all| longest(&all, name)) {
             return Ok(zone);
         }
-        let all = self.all.refetch(ask_all(api)).await.map_err(|failure| *failure.fault)?;
+        let all = self.all.refetch(ask_all(api)).await?;
         longest(&all, name).ok_or_else(|| {
             let names: Vec<String> =
                 all.iter().take(MAX_NAMED_ZONES).map(|known| known.zone.name.to_string()).collect();
@@ -117,14 +117,14 @@ impl CloudflareZoneCache {
 
     /// All zones of the account, without duplicate names.
     pub(super) async fn every(&self, api: &CloudflareClient) -> Result<Vec<ProviderZone>, Fault> {
-        let all = self.all.refetch(ask_all(api)).await.map_err(|failure| *failure.fault)?;
+        let all = self.all.refetch(ask_all(api)).await?;
         let names: BTreeSet<&DomainName> = all.iter().map(|known| &known.zone.name).collect();
         Ok(names.into_iter().filter_map(|name| best(&all, name)).collect())
     }
 
     /// Clears the cache, because a zone may have been deleted and added again with another ID.
     pub(super) fn clear(&self) {
-        self.lock().clear();
+        self.by_name.lock().clear();
         self.all.forget();
         self.short_list.forget();
     }
@@ -132,7 +132,7 @@ impl CloudflareZoneCache {
     /// The maximum length of a comment in this zone, depending on its plan.
     pub(super) fn longest_comment(&self, zone: &ProviderZone) -> usize {
         let free = |known: &[CachedZone]| known.iter().any(|known| known.zone.id == zone.id && known.free);
-        let by_name = self.lock().get(&zone.name).and_then(|flight| flight.peek());
+        let by_name = self.by_name.lock().get(&zone.name).and_then(|flight| flight.peek());
         if by_name.is_some_and(|known| free(&known)) || self.all.peek().is_some_and(|all| free(&all)) {
             MAX_COMMENT_LENGTH.0
         } else {
@@ -143,25 +143,18 @@ impl CloudflareZoneCache {
     /// The fault for a zone that was not found. It lists accessible zones, which needs another request.
     async fn unseen(&self, api: &CloudflareClient, zone: &DomainName) -> Fault {
         let seen = self.accessible_zones.refetch(async {
-            let (zones, total) = api.first_page::<CloudflareZone>(&all_zones()).await?;
-            Ok(Arc::new((zones.into_iter().map(|zone| zone.name).collect(), total)))
+            let first = api.page::<CloudflareZone>(&all_zones(), 1).await?;
+            let total = first.info.map_or(first.items.len() as u64, |info| info.total_count);
+            Ok(Arc::new((first.items.into_iter().map(|zone| zone.name).collect(), total)))
         });
         match seen.await {
             Ok(seen) => unseen_beside(api, zone, &seen.0, seen.1),
             Err(_) => unseen_beside(api, zone, &[], 1),
         }
     }
-
-    fn flight(&self, name: &DomainName) -> Arc<SingleFlight<Vec<CachedZone>>> {
-        Arc::clone(self.lock().entry(name.clone()).or_default())
-    }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<DomainName, Arc<SingleFlight<Vec<CachedZone>>>>> {
-        self.by_name.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
-async fn ask(api: &CloudflareClient, name: &DomainName) -> Result<Vec<CachedZone>, CloudflareError> {
+async fn ask(api: &CloudflareClient, name: &DomainName) -> Result<Vec<CachedZone>, Fault> {
     let path = format!("/zones?name={name}&");
     let pages = CloudflareListRequest { path, size: PAGE, zone: Some(name.as_str()) };
     let zones = api.list::<CloudflareZone>(&pages).await?;
@@ -169,11 +162,11 @@ async fn ask(api: &CloudflareClient, name: &DomainName) -> Result<Vec<CachedZone
     Ok(zones.into_iter().filter_map(known).filter(|known| known.zone.name == *name).collect())
 }
 
-fn all_zones() -> CloudflareListRequest<'static> {
+pub(super) fn all_zones() -> CloudflareListRequest<'static> {
     CloudflareListRequest { path: "/zones?".to_owned(), size: PAGE, zone: None }
 }
 
-async fn ask_all(api: &CloudflareClient) -> Result<Arc<Vec<CachedZone>>, CloudflareError> {
+async fn ask_all(api: &CloudflareClient) -> Result<Arc<Vec<CachedZone>>, Fault> {
     let zones = api.list::<CloudflareZone>(&all_zones()).await?;
     Ok(Arc::new(zones.into_iter().filter_map(known).collect()))
 }
@@ -203,12 +196,9 @@ fn longest(known: &[CachedZone], name: &DomainName) -> Option<ProviderZone> {
 
 /// The fault if no zone contains `name`. `zones` contains the first of the account's `total` zones.
 fn unseen_beside(api: &CloudflareClient, name: &DomainName, zones: &[String], total: u64) -> Fault {
-    let credential = api.credential.noun();
-    let give = format!(
-        "{} Zone.Zone:Read and Zone.DNS:Edit on the zone ({})",
-        api.credential.permission_hint_prefix(),
-        api.credential.token_page()
-    );
+    let (credential, page) = (api.credential.noun(), api.credential.token_page());
+    let prefix = api.credential.permission_hint_prefix();
+    let give = format!("{prefix} Zone.Zone:Read and Zone.DNS:Edit on the zone ({page})");
     let fault = |description: String| Fault::new(FaultClass::NoSuchZone, description);
     if total == 0 {
         return fault(format!("the {credential} has no access to any zone"))

@@ -1,6 +1,6 @@
 //! Sends the requests that the user defined, and interprets the replies.
 
-use super::settings::{CustomApiRequest, CustomApiSettings};
+use super::settings::{CustomApiRequest, CustomApiSettings, SuccessCondition};
 use super::settings_text;
 use super::template::{CustomApiTemplate, ValueEncoding};
 use crate::budgets::{CredentialRequestBudget, short_rate_limit_wait};
@@ -18,9 +18,10 @@ use dynflare_core::record::{RecordType, RrSet, RrSetKey, presentation_form};
 use dynflare_net::http::header::{ACCEPT, CONTENT_TYPE, HeaderName, HeaderValue};
 use dynflare_net::http::{Client, HttpRequest, HttpResponse};
 use dynflare_net::http_date::retry_after;
-use dynflare_net::secret::{SecretMasker, collect_query_values};
+use dynflare_net::secret::{Secret, SecretMasker, collect_query_values};
 use dynflare_net::{ConnectionRoute, Network, RequestEffect};
 use ring::digest::{SHA256, digest};
+use serde_json::Value;
 use std::time::{Duration, SystemTime};
 use tokio::sync::Semaphore;
 
@@ -80,9 +81,7 @@ impl CustomApiAdapter {
 
     fn request(&self, call: &CustomApiRequest, filling: &TemplateValues<'_>) -> Result<HttpRequest, Fault> {
         let of = |word: &str, key: Option<&str>| match key {
-            Some(key) => {
-                self.settings.secrets.get(key).map_or_else(String::new, |secret| secret.expose().to_owned())
-            }
+            Some(key) => self.settings.secrets.get(key).map(Secret::expose).unwrap_or_default().to_owned(),
             None => filling.of(word),
         };
         let unfit = |_| {
@@ -119,39 +118,29 @@ impl CustomApiAdapter {
     /// The fault for a reply that is not a success; `None` for a success.
     fn refusal(&self, answer: &HttpResponse, effect: RequestEffect) -> Option<Fault> {
         let text = String::from_utf8_lossy(&answer.body);
-        let wanted = &self.settings.success;
-        let (status_counts, contains) = match effect {
-            RequestEffect::Write => (wanted.status.as_slice(), wanted.contains.as_deref()),
-            RequestEffect::Read => (&[][..], None),
-        };
-        let status_fits = if status_counts.is_empty() {
-            (200..300).contains(&answer.status)
-        } else {
-            status_counts.contains(&answer.status)
-        };
-        if status_fits && contains.is_none_or(|contains| text.contains(contains)) {
+        // The user's conditions only apply to writes.
+        let usual = SuccessCondition::default();
+        let condition = if effect == RequestEffect::Write { &self.settings.success } else { &usual };
+        if condition.is_met(answer.status, &text) {
             return None;
         }
         let name = &self.settings.name;
-        let (class, what) = match (answer.status, effect) {
-            (401 | 403, _) => {
+        let is_write = effect == RequestEffect::Write;
+        let (class, what) = match answer.status {
+            401 | 403 => {
                 (FaultClass::Denied, format!("`{name}` rejected the credentials, or they lack a permission"))
             }
-            (429, _) => (FaultClass::RateLimited, format!("`{name}` received too many requests")),
-            (408 | 425 | 500.., RequestEffect::Read) => {
-                (FaultClass::Unavailable, format!("`{name}` is temporarily unavailable"))
-            }
-            (408 | 425 | 500.., RequestEffect::Write) => {
+            429 => (FaultClass::RateLimited, format!("`{name}` received too many requests")),
+            408 | 425 | 500.. if is_write => {
                 (FaultClass::Unconfirmed, format!("`{name}` reported a server error during the update"))
             }
-            (400..=499, _) => (FaultClass::Invalid, format!("`{name}` rejected the request as invalid")),
-            (_, RequestEffect::Write) => (
+            408 | 425 | 500.. => (FaultClass::Unavailable, format!("`{name}` is temporarily unavailable")),
+            400..=499 => (FaultClass::Invalid, format!("`{name}` rejected the request as invalid")),
+            _ if is_write => (
                 FaultClass::Unconfirmed,
                 format!("the response from `{name}` does not meet the conditions in `success`"),
             ),
-            (_, RequestEffect::Read) => {
-                (FaultClass::Unexpected, format!("`{name}` returned an unexpected response"))
-            }
+            _ => (FaultClass::Unexpected, format!("`{name}` returned an unexpected response")),
         };
         let wait = retry_after(&answer.headers, SystemTime::now());
         let fault =
@@ -174,19 +163,13 @@ impl CustomApiAdapter {
         let answer = answer.map_err(|error| {
             PushUpdateError::unsent(error.into_fault(&format!("`{}`", self.settings.name)))
         })?;
-        answer.map_err(|error| PushUpdateError {
-            may_have_been_sent: error.may_have_been_sent(),
-            ..PushUpdateError::retryable(self.masker.fault(&error.into_fault(effect)))
-        })
+        answer.map_err(|error| PushUpdateError::unanswered(error, effect).masked(&self.masker))
     }
 
     async fn write(&self, filling: &TemplateValues<'_>) -> Result<(), PushUpdateError> {
         let request = self.request(&self.settings.write, filling).map_err(PushUpdateError::unsent)?;
         let answer = self.send(&self.writer, &request, RequestEffect::Write).await?;
-        match self.refusal(&answer, RequestEffect::Write) {
-            None => Ok(()),
-            Some(fault) => Err(PushUpdateError::retryable(fault)),
-        }
+        self.refusal(&answer, RequestEffect::Write).map(PushUpdateError::retryable).map_or(Ok(()), Err)
     }
 
     async fn read(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
@@ -207,11 +190,10 @@ impl CustomApiAdapter {
         let value = match &read.pointer {
             None => Some(text.trim().to_owned()),
             Some(pointer) => {
-                let json: Result<serde_json::Value, _> = serde_json::from_str(&text);
-                let found = json.as_ref().ok().and_then(|json| json.pointer(pointer));
-                match found {
-                    Some(serde_json::Value::String(text)) => Some(text.trim().to_owned()),
-                    Some(serde_json::Value::Null) => None,
+                let json: Option<Value> = serde_json::from_str(&text).ok();
+                match json.as_ref().and_then(|json| json.pointer(pointer)) {
+                    Some(Value::String(text)) => Some(text.trim().to_owned()),
+                    Some(Value::Null) => None,
                     Some(_) | None => return Err(self.odd(&format!("no string at `{pointer}`"), &text)),
                 }
             }
@@ -224,36 +206,26 @@ impl CustomApiAdapter {
     }
 
     fn odd(&self, what: &str, said: &str) -> Fault {
-        let fault = Fault::new(
-            FaultClass::Unexpected,
-            format!("the response from `{}` has {what}", self.settings.name),
-        );
+        let description = format!("the response from `{}` has {what}", self.settings.name);
+        let fault = Fault::new(FaultClass::Unexpected, description);
         self.masker.fault(&fault.with_reply(said.chars().take(200).collect::<String>()))
     }
 
     async fn push_one(&self, step: &PushUpdate) -> Result<PushOutcome, PushUpdateError> {
         let value = one(&step.values).map_err(PushUpdateError::unsent)?;
         let filling = TemplateValues { key: &step.key, zone: step.zone.as_ref(), value, ttl: TTL };
-        match self.write(&filling).await {
-            Ok(()) => Ok(PushOutcome::Updated),
-            Err(refused) if refused.fault.class == FaultClass::Denied => {
-                Err(PushUpdateError { scope: ReplyScope::Account, ..refused })
-            }
-            Err(refused) => Err(refused),
-        }
+        self.write(&filling).await.map(|()| PushOutcome::Updated)
     }
 }
 
 /// The value to write. The API supports exactly one.
 fn one(values: &[String]) -> Result<&str, Fault> {
-    match values {
-        [value] => Ok(value),
-        [] => Err(Fault::new(FaultClass::Invalid, "this provider has no request that deletes a record")),
-        [..] => Err(Fault::new(
-            FaultClass::Invalid,
-            "this provider supports one value per record, but there are several",
-        )),
-    }
+    let description = match values {
+        [value] => return Ok(value),
+        [] => "this provider has no request that deletes a record",
+        [..] => "this provider supports one value per record, but there are several",
+    };
+    Err(Fault::new(FaultClass::Invalid, description))
 }
 
 impl TemplateValues<'_> {
@@ -282,7 +254,7 @@ impl RrSetAdapter for CustomApiAdapter {
     async fn find_zone(&self, zone: Option<&DomainName>, _name: &DomainName) -> Result<ProviderZone, Fault> {
         let zone =
             zone.ok_or_else(|| Fault::new(FaultClass::Invalid, "the record needs a zone instead of `auto`"))?;
-        Ok(ProviderZone { name: zone.clone(), id: zone.to_string() })
+        Ok(ProviderZone::named(zone))
     }
 
     async fn get(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
@@ -294,10 +266,8 @@ impl RrSetAdapter for CustomApiAdapter {
         let value = one(&step.values)?;
         let _permit = self.permits.acquire().await;
         if self.read(zone, &step.expect.key).await?.values != step.expect.values {
-            return Err(Fault::new(
-                FaultClass::Unconfirmed,
-                "another program changed the record in the meantime",
-            ));
+            let description = "another program changed the record in the meantime";
+            return Err(Fault::new(FaultClass::Unconfirmed, description));
         }
         let filling = TemplateValues { key: &step.expect.key, zone: Some(&zone.name), value, ttl: step.ttl };
         self.write(&filling).await.map_err(|refused| *refused.fault)
@@ -327,16 +297,18 @@ impl PushAdapter for CustomApiAdapter {
     }
 
     async fn push(&self, steps: &[PushUpdate]) -> Vec<Result<PushOutcome, PushUpdateError>> {
-        let mut results: Vec<Result<PushOutcome, PushUpdateError>> = Vec::new();
+        let mut results = Vec::new();
         for step in steps {
-            let ended = results.iter().find_map(|one| {
-                let refused = one.as_ref().err().filter(|refused| refused.scope == ReplyScope::Account)?;
-                Some(PushUpdateError { may_have_been_sent: false, ..refused.clone() })
-            });
-            results.push(match ended {
-                Some(refused) => Err(refused),
-                None => self.push_one(step).await,
-            });
+            match self.push_one(step).await {
+                Err(refused) if refused.fault.class == FaultClass::Denied => {
+                    let refused = PushUpdateError { scope: ReplyScope::Account, ..refused };
+                    results.push(Err(refused.clone()));
+                    results
+                        .resize(steps.len(), Err(PushUpdateError { may_have_been_sent: false, ..refused }));
+                    break;
+                }
+                result => results.push(result),
+            }
         }
         results
     }

@@ -46,6 +46,14 @@ pub struct SuccessCondition {
     pub contains: Option<String>,
 }
 
+impl SuccessCondition {
+    pub(super) fn is_met(&self, status: u16, body: &str) -> bool {
+        let has_status =
+            if self.status.is_empty() { (200..300).contains(&status) } else { self.status.contains(&status) };
+        has_status && self.contains.as_ref().is_none_or(|text| body.contains(text))
+    }
+}
+
 /// How to read the current value.
 #[derive(Clone, Debug)]
 pub struct CustomApiReadRequest {

@@ -63,16 +63,11 @@ impl CustomApiTemplate {
                 (None, Some(known)) => Part::Word(known),
                 _ => return Err(word.to_owned()),
             };
-            if !before.is_empty() {
-                parts.push(Part::Text(std::mem::take(&mut before)));
-            }
-            parts.push(part);
+            parts.extend([Part::Text(std::mem::take(&mut before)), part]);
             rest = after;
         }
-        before.push_str(rest);
-        if !before.is_empty() {
-            parts.push(Part::Text(before));
-        }
+        parts.push(Part::Text(before + rest));
+        parts.retain(|part| *part != Part::Text(String::new()));
         Ok(Self(parts))
     }
 
@@ -87,14 +82,9 @@ impl CustomApiTemplate {
     }
 
     /// The keys of the secrets in it.
-    pub fn secrets(&self) -> BTreeSet<&str> {
-        self.0
-            .iter()
-            .filter_map(|part| match part {
-                Part::Secret(key) => Some(key.as_str()),
-                Part::Text(_) | Part::Word(_) => None,
-            })
-            .collect()
+    pub fn secrets<'t>(&'t self) -> BTreeSet<&'t str> {
+        let key = |part: &'t Part| if let Part::Secret(key) = part { Some(key.as_str()) } else { None };
+        self.0.iter().filter_map(key).collect()
     }
 
     /// Whether it contains any of these placeholders.

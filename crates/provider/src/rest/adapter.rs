@@ -1,6 +1,6 @@
 //! Provides RRsets for every row: reads the current records, plans the edits, and has them written.
 
-use super::api_client::{ApiClient, NotFoundPolicy, RequestSubject};
+use super::api_client::{ApiClient, RequestSubject};
 use super::current_records::CurrentRecords;
 use super::lists::ZoneEntry;
 use super::record_writes::write_records;
@@ -15,7 +15,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
-use dynflare_net::{BoxFuture, RequestEffect};
+use dynflare_net::BoxFuture;
 use futures_util::future::join_all;
 use serde_json::Value;
 
@@ -24,8 +24,8 @@ const MAX_BULK: usize = 20;
 
 /// An account at a provider with its own HTTP API.
 pub(super) struct RestAdapter {
-    client: ApiClient,
-    zones: RestZoneCache,
+    pub(super) client: ApiClient,
+    pub(super) zones: RestZoneCache,
 }
 
 impl RestAdapter {
@@ -46,20 +46,20 @@ impl RestAdapter {
             entries.map_err(|error| self.client.unread(response, &error))
         };
         let (mut records, mut rest) = (Vec::new(), Vec::new());
-        for entry in self.client.fetch_all_pages(NotFoundPolicy::Accept, request, read).await? {
+        for entry in self.client.fetch_all_pages(RequestSubject::Record, request, read).await? {
             match entry {
                 ZoneEntry::Record(record) => records.push(record),
                 ZoneEntry::Other(value) => rest.push(value),
             }
         }
-        Ok((CurrentRecords::new(row, zone, key, records), rest))
+        Ok((CurrentRecords::new(row, &query, records), rest))
     }
 
     /// The minimum TTL of a new RRset in this zone, if it differs between zones.
     async fn min_ttl(&self, zone: &ProviderZone, set: &RrSet) -> Option<u32> {
         let (request, at) = self.client.api.extras.min_ttl_request(zone).filter(|_| set.values.is_empty())?;
         // Without a response, the provider's general minimum applies.
-        self.client.send(request, RequestEffect::Read, RequestSubject::Zone).await.ok()?.json.ttl(at)
+        self.client.read(request).await.ok()?.json.ttl(at)
     }
 
     /// Replaces RRsets with one request. If it is rejected, they are replaced one by one, so that only the cause fails.
@@ -98,7 +98,7 @@ impl RestAdapter {
         let sets: Vec<NewRrSet<'_>> =
             all_edits.iter().flat_map(|(query, edits)| new_sets(self.client.row, query, edits)).collect();
         if !sets.is_empty() {
-            self.client.send(request(&sets), RequestEffect::Write, RequestSubject::Zone).await?;
+            self.client.write(request(&sets), RequestSubject::Zone).await?;
         }
         Ok(())
     }
@@ -107,11 +107,15 @@ impl RestAdapter {
 #[async_trait]
 impl RrSetAdapter for RestAdapter {
     async fn find_zone(&self, zone: Option<&DomainName>, name: &DomainName) -> Result<ProviderZone, Fault> {
-        self.zones.locate(&self.client, zone, name).await
+        match zone {
+            Some(zone) => self.zone_named(zone).await,
+            None => self.longest_zone(name).await,
+        }
     }
 
     fn list_zones(&self) -> Option<BoxFuture<'_, Result<Vec<ProviderZone>, Fault>>> {
-        self.zones.list_zones(&self.client)
+        self.client.row.zones.as_ref()?;
+        Some(Box::pin(self.all_zones()))
     }
 
     async fn get(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
@@ -197,7 +201,7 @@ impl RrSetAdapter for RestAdapter {
     async fn publish(&self, zone: &ProviderZone) -> Result<(), Fault> {
         if let Some(request) = (self.client.api.publish)(zone) {
             let _guard = self.client.write_lock.lock().await;
-            self.client.send(request, RequestEffect::Write, RequestSubject::Zone).await?;
+            self.client.write(request, RequestSubject::Zone).await?;
         }
         Ok(())
     }

@@ -18,8 +18,9 @@ use dynflare_net::http::header::{CONTENT_TYPE, HeaderName, HeaderValue};
 use dynflare_net::http::{Client, HttpRequest};
 use dynflare_net::http_date;
 use dynflare_net::{BaseUrl, ConnectionRoute, Network, RequestEffect};
+use itertools::Itertools;
+use parking_lot::Mutex;
 use std::sync::atomic::{AtomicI64, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
 use tokio::sync::{Mutex as Turn, Semaphore};
 
@@ -48,7 +49,10 @@ const SESSION_MARGIN: u64 = 30;
 const LOGOUT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A response, or the refusal that it contains.
-type ApiResult = Result<ApiResponse, (ApiResponse, ApiRefusal)>;
+type ApiResult = Result<ApiResponse, Refused>;
+type Refused = (ApiResponse, ApiRefusal);
+
+const NO_SUCH_ZONE: &str = "has no such zone, or the credentials cannot access it";
 
 /// The API with the credentials of one account.
 pub(super) struct ApiClient {
@@ -74,15 +78,6 @@ pub(super) struct ApiClient {
 /// long.
 const MAX_PROGRESS_CHECKS: usize = 30;
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
-
-/// How to treat a response that the requested object does not exist.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum NotFoundPolicy {
-    /// It is an error.
-    Error,
-    /// It is a valid result.
-    Accept,
-}
 
 /// What a request is about, which determines the message and class of its fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -111,7 +106,7 @@ impl ApiClient {
         let base = base_url(row, account);
         let account_id = super::text::hex(&account.digest(b""));
         let total = RequestBudget::new(MAX_REQUESTS.0, MAX_REQUESTS.1).with_reserve(RESERVED_FOR_WRITES);
-        let fresh = || CredentialRequestBudget::new(total, account.provider.rates);
+        let fresh = CredentialRequestBudget::new(total, account.provider.rates);
         Self {
             row,
             info: row.info,
@@ -135,52 +130,47 @@ impl ApiClient {
         (self.api.nearest_ttl)(ttl.max(least))
     }
 
-    /// Sends a request and returns the response. A refusal is an error.
-    pub(super) async fn send(
+    /// Sends a request that changes something. A refusal is an error.
+    pub(super) async fn write(&self, request: ApiRequest, subject: RequestSubject) -> Result<(), Fault> {
+        self.send(request, RequestEffect::Write, subject).await.map(drop)
+    }
+
+    /// Sends a request about a zone that changes nothing, and returns the response. A refusal is an error.
+    pub(super) async fn read(&self, request: ApiRequest) -> Result<ApiResponse, Fault> {
+        self.send(request, RequestEffect::Read, RequestSubject::Zone).await
+    }
+
+    /// Sends a request, and waits until the API has processed it.
+    async fn send(
         &self,
-        request: ApiRequest,
+        mut request: ApiRequest,
         effect: RequestEffect,
         subject: RequestSubject,
     ) -> Result<ApiResponse, Fault> {
-        let mut request = request;
-        let mut response = self
-            .ask(request.clone(), effect)
-            .await?
-            .map_err(|(response, refusal)| self.refused(&response, refusal, effect, subject))?;
+        let mut response =
+            self.ask(&request, effect).await?.map_err(|refused| self.fault(refused, effect, subject))?;
         for asked in 0..MAX_PROGRESS_CHECKS {
-            match (self.api.progress)(&self.account, &request, &response) {
-                Some(progress) => request = progress,
-                None => return Ok(response),
-            }
+            let Some(progress) = (self.api.progress)(&self.account, &request, &response) else {
+                return Ok(response);
+            };
+            request = progress;
             if asked > 0 {
                 tokio::time::sleep(PROGRESS_INTERVAL).await;
             }
             // The API has accepted the change, so it may take effect despite any later error.
             let open = |fault: Fault| Fault { class: FaultClass::Unconfirmed, ..fault };
-            let result = self.ask(request.clone(), RequestEffect::Read).await.map_err(open)?;
-            response = result.map_err(|(response, refusal)| {
-                open(self.refused(&response, refusal, RequestEffect::Read, subject))
-            })?;
+            let result = self.ask(&request, RequestEffect::Read).await.map_err(open)?;
+            response = result.map_err(|refused| open(self.fault(refused, RequestEffect::Read, subject)))?;
         }
         let description = format!("{} accepted the change but has not completed it yet", self.info.name);
         Err(Fault::new(FaultClass::Unconfirmed, description))
     }
 
-    /// Like `send`, but it is a valid result if the requested object does not exist.
-    async fn send_if_there(&self, request: ApiRequest) -> Result<ApiResponse, Fault> {
-        match self.ask(request, RequestEffect::Read).await? {
-            Ok(response) => Ok(response),
-            Err((response, refusal)) if refusal.class == FaultClass::NoSuchName => Ok(response),
-            Err((response, refusal)) => {
-                Err(self.refused(&response, refusal, RequestEffect::Read, RequestSubject::Record))
-            }
-        }
-    }
-
-    /// Reads all pages of a list. `request` creates the request for a page, and `read` reads the response.
+    /// Reads all pages of a list. `api_request` creates the request for a page, and `read` reads the response. For
+    /// records, that may also be the response that they do not exist.
     pub(super) async fn fetch_all_pages<T>(
         &self,
-        missing: NotFoundPolicy,
+        subject: RequestSubject,
         api_request: impl Fn(Option<&str>) -> ApiRequest,
         read: impl Fn(&ApiResponse, Option<&str>) -> Result<ListPage<T>, Fault>,
     ) -> Result<Vec<T>, Fault> {
@@ -188,11 +178,14 @@ impl ApiClient {
         let mut page: Option<String> = None;
         for _ in 0..MAX_PAGES {
             let request = api_request(page.as_deref());
-            let response = match missing {
-                NotFoundPolicy::Error => {
-                    self.send(request, RequestEffect::Read, RequestSubject::Zone).await?
-                }
-                NotFoundPolicy::Accept => self.send_if_there(request).await?,
+            let response = match subject {
+                RequestSubject::Zone => self.read(request).await?,
+                RequestSubject::Record => match self.ask(&request, RequestEffect::Read).await? {
+                    Ok(response) | Err((response, ApiRefusal { class: FaultClass::NoSuchName, .. })) => {
+                        response
+                    }
+                    Err(refused) => return Err(self.fault(refused, RequestEffect::Read, subject)),
+                },
             };
             let ListPage { items, next } = read(&response, page.as_deref())?;
             all.extend(items);
@@ -207,36 +200,35 @@ impl ApiClient {
     /// The fault for a list that cannot be read. If the response is a refusal, the zone does not exist.
     pub(super) fn unread(&self, response: &ApiResponse, error: &InvalidResponse) -> Fault {
         if self.refusal(response).is_some() {
-            let description =
-                format!("{} has no such zone, or the credentials cannot access it", self.info.name);
-            let fault =
-                Fault::new(FaultClass::NoSuchZone, description).with_hint(FaultClass::NoSuchZone.remedy());
-            return fault.with_status(format!("HTTP {}", response.status));
+            let fault = Fault::new(FaultClass::NoSuchZone, format!("{} {NO_SUCH_ZONE}", self.info.name));
+            return fault
+                .with_hint(FaultClass::NoSuchZone.remedy())
+                .with_status(format!("HTTP {}", response.status));
         }
-        self.invalid_response_fault(error, RequestEffect::Read)
+        self.invalid_response_fault(error)
     }
 
-    /// The fault for a response with missing or invalid data.
-    pub(super) fn invalid_response_fault(&self, error: &InvalidResponse, effect: RequestEffect) -> Fault {
+    /// The fault for a response with missing or invalid data. Only the responses to reads are examined.
+    pub(super) fn invalid_response_fault(&self, error: &InvalidResponse) -> Fault {
         Fault::new(
-            effect.unclear_class(),
+            FaultClass::Unexpected,
             format!("unexpected response from {}: {}", self.info.name, error.0),
         )
     }
 
-    async fn ask(&self, request: ApiRequest, effect: RequestEffect) -> Result<ApiResult, Fault> {
+    async fn ask(&self, request: &ApiRequest, effect: RequestEffect) -> Result<ApiResult, Fault> {
         // A write must not queue behind reads that wait for the API's rate.
         let _permit = if effect == RequestEffect::Read { self.permits.acquire().await.ok() } else { None };
         if let Some(description) = (self.api.credential_error)(&self.account) {
             return Err(Fault::new(FaultClass::Denied, description).with_hint(self.credentials_hint()));
         }
         let session = self.session(None).await?;
-        let first = self.once(&request, session.as_ref(), effect).await?;
+        let first = self.once(request, session.as_ref(), effect).await?;
         match (first, session) {
             // The session may have ended early. The rejected request had no effect, so it can be repeated.
             (Err((_, refusal)), Some(rejected)) if refusal.class == FaultClass::Denied => {
                 let session = self.session(Some(&rejected)).await?;
-                self.once(&request, session.as_ref(), effect).await
+                self.once(request, session.as_ref(), effect).await
             }
             (first, _) => Ok(first),
         }
@@ -273,9 +265,8 @@ impl ApiClient {
     ) -> Result<ApiResult, Fault> {
         let attempt = || async {
             let request = request(&api_request(), self.api.extras.timeout())?;
-            let response = ApiResponse::new(
-                client.send_with_effect(request, effect).await.map_err(|error| error.into_fault(effect))?,
-            );
+            let response = client.send_with_effect(request, effect).await;
+            let response = ApiResponse::new(response.map_err(|error| error.into_fault(effect))?);
             Ok(match self.refusal(&response) {
                 None => Ok(response),
                 Some(refusal) => Err((response, refusal)),
@@ -310,7 +301,7 @@ impl ApiClient {
     /// itself.
     pub(super) async fn close(&self) {
         let is_limited = |(session, _): &mut (Session, _)| self.api.extras.logout_request(session).is_some();
-        let current = self.session.lock().unwrap_or_else(PoisonError::into_inner).take_if(is_limited);
+        let current = self.session.lock().take_if(is_limited);
         let Some((session, _)) = current else { return };
         let Some(request) = self.api.extras.logout_request(&session) else { return };
         let logout = self.once(&request, Some(&session), RequestEffect::Read);
@@ -339,7 +330,7 @@ impl ApiClient {
             return Ok(Some(session));
         }
         self.close().await;
-        *self.session.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        *self.session.lock() = None;
         let mut started = self.log_in(login, &request, signing).await?;
         // A one-time password only works once, and a run just before this one may have used it.
         if started.is_err() && !*has_waited_in_vain {
@@ -350,7 +341,7 @@ impl ApiClient {
         *has_waited_in_vain = started.is_err();
         let session = started?;
         let until = session.lifetime.map(|lifetime| now + lifetime.saturating_sub(SESSION_MARGIN));
-        *self.session.lock().unwrap_or_else(PoisonError::into_inner) = Some((session.clone(), until));
+        *self.session.lock() = Some((session.clone(), until));
         Ok(Some(session))
     }
 
@@ -361,15 +352,13 @@ impl ApiClient {
         LoginRequest { request, base }: &LoginRequest,
         signing: SigningContext<'_>,
     ) -> Result<Result<Session, Fault>, Fault> {
-        let fault =
-            |(response, refusal)| self.refused(&response, refusal, RequestEffect::Read, RequestSubject::Zone);
+        let fault = |refused| self.fault(refused, RequestEffect::Read, RequestSubject::Zone);
         let other_client =
             base.clone().map(|base| Client::new(&self.network, base, ConnectionRoute::default()));
         let client = other_client.as_ref().unwrap_or(&self.client);
         let response =
             self.exchange(client, || request.clone(), RequestEffect::Read).await?.map_err(fault)?;
-        let session = (login.read)(&response)
-            .map_err(|error| self.invalid_response_fault(&error, RequestEffect::Read))?;
+        let session = (login.read)(&response).map_err(|error| self.invalid_response_fault(&error))?;
         let Some(request) = self.api.extras.second_factor_request(&self.account, &response, &signing) else {
             return Ok(Ok(session));
         };
@@ -384,52 +373,14 @@ impl ApiClient {
     }
 
     fn current(&self, now: u64) -> Option<Session> {
-        let session = self.session.lock().unwrap_or_else(PoisonError::into_inner);
+        let session = self.session.lock();
         let (session, until) = session.as_ref()?;
         until.is_none_or(|until| now < until).then(|| session.clone())
     }
 
-    fn refused(
-        &self,
-        response: &ApiResponse,
-        refusal: ApiRefusal,
-        effect: RequestEffect,
-        subject: RequestSubject,
-    ) -> Fault {
+    fn fault(&self, (response, refusal): Refused, effect: RequestEffect, subject: RequestSubject) -> Fault {
         let ApiRefusal { class, message: output, code, cause, hint } = refusal;
-        let name = self.info.name;
-        let (class, description) = match (class, effect, subject) {
-            (FaultClass::Denied, ..) => {
-                (class, format!("{name} rejected the credentials, or they lack a permission"))
-            }
-            (FaultClass::NoSuchZone, ..) | (FaultClass::NoSuchName, _, RequestSubject::Zone) => (
-                FaultClass::NoSuchZone,
-                format!("{name} has no such zone, or the credentials cannot access it"),
-            ),
-            (FaultClass::NoSuchName, RequestEffect::Read, RequestSubject::Record) => {
-                (FaultClass::NoSuchZone, format!("{name} has no such zone or name"))
-            }
-            // The record existed when it was read. The caller must read it again.
-            (FaultClass::NoSuchName, RequestEffect::Write, RequestSubject::Record) => {
-                (FaultClass::Unconfirmed, "the record no longer exists".to_owned())
-            }
-            (FaultClass::RateLimited, ..) => (class, format!("{name} received too many requests")),
-            (FaultClass::Unavailable, RequestEffect::Write, _) => {
-                (FaultClass::Unconfirmed, format!("{name} reported a server error during the update"))
-            }
-            (FaultClass::Unavailable, RequestEffect::Read, _) => {
-                (class, format!("{name} is temporarily unavailable"))
-            }
-            (FaultClass::Invalid, ..) => (class, format!("{name} rejected the request as invalid")),
-            (FaultClass::Barred, ..) => (class, format!("{name} has blocked this account")),
-            (FaultClass::Unconfirmed, ..) => (class, format!("{name} could not confirm the change")),
-            (FaultClass::Unexpected, RequestEffect::Write, _) => {
-                (FaultClass::Unconfirmed, format!("{name} returned an unexpected response to the update"))
-            }
-            (FaultClass::Unexpected, RequestEffect::Read, _) => {
-                (class, format!("{name} returned an unexpected response"))
-            }
-        };
+        let (class, description) = describe(self.info.name, class, effect, subject);
         let status = format!("HTTP {}", response.status);
         let fault = Fault::new(class, cause.map_or(description, str::to_owned))
             .with_status(code.map_or(status.clone(), |code| format!("{status}, {code}")));
@@ -442,7 +393,7 @@ impl ApiClient {
             _ if class.policy().is_temporary() => fault,
             _ => fault.with_hint(class.remedy()),
         };
-        fault.with_retry_after(self.requested_wait(response, class))
+        fault.with_retry_after(self.requested_wait(&response, class))
     }
 
     /// Describes the credentials that the account needs.
@@ -450,14 +401,45 @@ impl ApiClient {
         let required = |field: &&AccountField| {
             field.requirement == FieldRequirement::Required || self.account.fields.contains_key(field.key)
         };
-        let parts = self
-            .info
-            .fields
-            .iter()
-            .filter(required)
-            .map(|field| format!("`{}` is {}", field.key, field.description));
-        format!("check the credentials: {}", parts.collect::<Vec<_>>().join("; "))
+        let describe = |field: &AccountField| format!("`{}` is {}", field.key, field.description);
+        format!(
+            "check the credentials: {}",
+            self.info.fields.iter().filter(required).map(describe).join("; ")
+        )
     }
+}
+
+/// The class and the description of the fault for a refusal of this class by the provider with this name.
+fn describe(
+    name: &str,
+    class: FaultClass,
+    effect: RequestEffect,
+    subject: RequestSubject,
+) -> (FaultClass, String) {
+    use RequestEffect::{Read, Write};
+    let (class, predicate) = match (class, effect, subject) {
+        (FaultClass::Denied, ..) => (class, "rejected the credentials, or they lack a permission"),
+        (FaultClass::NoSuchZone, ..) => (class, NO_SUCH_ZONE),
+        (FaultClass::NoSuchName, _, RequestSubject::Zone) => (FaultClass::NoSuchZone, NO_SUCH_ZONE),
+        (FaultClass::NoSuchName, Read, _) => (FaultClass::NoSuchZone, "has no such zone or name"),
+        // The record existed when it was read. The caller must read it again.
+        (FaultClass::NoSuchName, Write, _) => {
+            return (FaultClass::Unconfirmed, "the record no longer exists".to_owned());
+        }
+        (FaultClass::RateLimited, ..) => (class, "received too many requests"),
+        (FaultClass::Unavailable, Write, _) => {
+            (FaultClass::Unconfirmed, "reported a server error during the update")
+        }
+        (FaultClass::Unavailable, Read, _) => (class, "is temporarily unavailable"),
+        (FaultClass::Invalid, ..) => (class, "rejected the request as invalid"),
+        (FaultClass::Barred, ..) => (class, "has blocked this account"),
+        (FaultClass::Unconfirmed, ..) => (class, "could not confirm the change"),
+        (FaultClass::Unexpected, Write, _) => {
+            (FaultClass::Unconfirmed, "returned an unexpected response to the update")
+        }
+        (FaultClass::Unexpected, Read, _) => (class, "returned an unexpected response"),
+    };
+    (class, format!("{name} {predicate}"))
 }
 
 /// Converts a request into its HTTP form.
@@ -473,13 +455,6 @@ fn request(request: &ApiRequest, timeout: Duration) -> Result<HttpRequest, Fault
     {
         headers.push((CONTENT_TYPE, HeaderValue::from_static(media)));
     }
-    let body = payload.map(|(_, body)| body);
-    Ok(HttpRequest {
-        method: request.method.clone(),
-        path: request.target(),
-        headers,
-        body,
-        timeout,
-        limit: LIMIT,
-    })
+    let (method, body) = (request.method.clone(), payload.map(|(_, body)| body));
+    Ok(HttpRequest { method, path: request.target(), headers, body, timeout, limit: LIMIT })
 }

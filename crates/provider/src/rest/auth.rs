@@ -50,7 +50,7 @@ impl ApiAuth {
             (Self::Basic(user, password), _) => request.basic(account.value(user), account.value(password)),
             (Self::Header { name, field }, _) => request.header(name, account.value(field)),
             (Self::Scheme { name, field }, _) => {
-                request.header("authorization", format!("{name} {}", account.value(field)))
+                request.header("authorization", format!("{name} {}", account.value(field)));
             }
             (Self::Parameters(parameters), _) => {
                 for (name, field) in parameters {
@@ -58,7 +58,7 @@ impl ApiAuth {
                 }
             }
             (Self::Signature(sign, id, secret), _) => {
-                sign(request, signing, (account.value(id), account.value(secret)))
+                sign(request, signing, (account.value(id), account.value(secret)));
             }
             (Self::SessionBearer, Some(session)) => request.bearer(session.token.expose()),
             (Self::SessionHeader(name), Some(session)) => request.header(name, session.token.expose()),

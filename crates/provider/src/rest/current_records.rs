@@ -13,13 +13,14 @@
 //!   the name has an alias, which allows no other records.
 //! - A record keeps its own TTL, even an inherited one, unless the user enforces another.
 
-use super::records::{ApiRecord, RecordWritability};
+use super::records::{ApiRecord, RecordQuery, RecordWritability};
 use super::row::RestProvider;
 use crate::info::AttributeKind;
-use crate::{ListedRecord, ProviderZone};
+use crate::{ListedRecord, concurrent_change_fault};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{DEFAULT_TTL, RrSetReplacement};
 use dynflare_core::record::{RrSet, RrSetKey, comparison_form};
+use itertools::Itertools;
 
 /// The TTL that represents an inherited one. The rest of the program calls it "automatic".
 const AUTOMATIC_TTL: u32 = 1;
@@ -102,15 +103,14 @@ impl CurrentRecords {
     /// Converts the data of the records from the format of the API.
     pub(super) fn new(
         provider: &'static RestProvider,
-        zone: &ProviderZone,
-        key: &RrSetKey,
+        query: &RecordQuery<'_>,
         records: Vec<ApiRecord>,
     ) -> Self {
         let records = records.into_iter().map(|record| {
-            let value = provider.to_presentation_form(zone, key.rtype, &record.value);
+            let value = provider.to_presentation_form(query.zone, query.key.rtype, &record.value);
             CurrentRecord { record, value }
         });
-        Self { provider, key: key.clone(), records: records.collect() }
+        Self { provider, key: query.key.clone(), records: records.collect() }
     }
 
     /// The RRset that the rest of the program sees. If it is empty, its TTL is that for new records, which is
@@ -125,8 +125,7 @@ impl CurrentRecords {
                 "enable the record at {name}, or delete it so that Dynflare can create a new one"
             )));
         }
-        let mut values: Vec<String> = visible.iter().map(|one| one.value.clone()).collect();
-        values.sort();
+        let mut values = visible.iter().map(|one| one.value.clone()).sorted().collect_vec();
         values.dedup_by_key(|value| self.form(value));
         let ttl_of_empty = || self.first(RecordWritability::EmptyRrSet)?.record.ttl;
         let ttl = self.visible_ttl().or_else(ttl_of_empty).unwrap_or(DEFAULT_TTL.max(min_ttl));
@@ -182,8 +181,7 @@ impl CurrentRecords {
         valid_ttl: impl Fn(u32) -> u32,
     ) -> Result<RecordEdits<'_>, Fault> {
         if self.rrset(0)?.values != step.expect.values {
-            let description = "another program changed the records in the meantime";
-            return Err(Fault::new(FaultClass::Unconfirmed, description));
+            return Err(concurrent_change_fault());
         }
         let visible = self.visible();
         let changes = self.value_changes(&visible, &step.values)?;
@@ -231,12 +229,11 @@ impl CurrentRecords {
     /// Compares the visible values with the new ones.
     fn value_changes(&self, visible: &[&CurrentRecord], values: &[String]) -> Result<ValueChanges, Fault> {
         let wanted: Vec<String> = values.iter().map(|value| self.form(value)).collect();
-        let mut removed: Vec<String> = visible.iter().map(|one| self.form(&one.value)).collect();
-        let mut added: Vec<String> =
-            values.iter().filter(|value| !removed.contains(&self.form(value))).cloned().collect();
-        removed.retain(|form| !wanted.contains(form));
-        removed.sort();
-        removed.dedup();
+        let current: Vec<String> = visible.iter().map(|one| self.form(&one.value)).collect();
+        let mut added =
+            values.iter().filter(|value| !current.contains(&self.form(value))).cloned().collect_vec();
+        let mut removed =
+            current.into_iter().filter(|form| !wanted.contains(form)).sorted().dedup().collect_vec();
         let foreign = || self.records.iter().filter(|one| one.record.state == RecordWritability::Foreign);
         let exists = |value: &&String| foreign().any(|one| self.form(&one.value) == self.form(value));
         if let Some(value) = added.iter().find(exists) {
@@ -292,6 +289,7 @@ impl CurrentRecords {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{ProviderAccount, ProviderZone};
     use dynflare_core::name::DomainName;
     use dynflare_core::record::RecordType;
 
@@ -308,7 +306,9 @@ mod tests {
         let provider = super::super::find("alidns").expect("a provider");
         let zone = ProviderZone { name: name("example.org"), id: "1".to_owned() };
         let key = RrSetKey { name: name("home.example.org"), rtype: RecordType::A };
-        CurrentRecords::new(provider, &zone, &key, records.to_vec())
+        let account = ProviderAccount { provider: provider.info, base: None, fields: [].into() };
+        let query = RecordQuery { account: &account, zone: &zone, key: &key, page: None };
+        CurrentRecords::new(provider, &query, records.to_vec())
     }
 
     /// The edits that replace the visible values with these ones.

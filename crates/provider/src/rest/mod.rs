@@ -19,7 +19,6 @@ mod api_client;
 mod auth;
 mod current_records;
 mod data_format;
-mod json_body;
 mod json_list;
 mod lists;
 mod paging;

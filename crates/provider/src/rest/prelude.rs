@@ -2,7 +2,6 @@
 
 pub(super) use super::auth::{ApiAuth, ApiLogin, LoginRequest, Session, SigningContext};
 pub(super) use super::data_format::{HostNameFormat, TextFormat};
-pub(super) use super::json_body::JsonBody;
 pub(super) use super::json_list::{self, JsonNamePointer, RecordPointers};
 pub(super) use super::lists::{
     PageResult, RecordListReader, ZoneEntry, ZoneList, ZoneListQuery, ZoneListReader, ZoneSearch,
@@ -21,6 +20,7 @@ pub(super) use crate::info::{
     ADDRESSES, ALL_TYPES, AccountField, MinTtlKind, ProviderCapabilities, ProviderInfo, ProviderTestEvidence,
     PublicationKind, TYPES_WITHOUT_SVCB,
 };
+pub(super) use crate::json_body::JsonBody;
 pub(super) use crate::{ProviderAccount, ProviderZone, RequestRate};
 pub(super) use dynflare_core::fault::{Fault, FaultClass};
 pub(super) use dynflare_core::name::DomainName;

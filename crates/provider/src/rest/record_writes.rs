@@ -5,7 +5,6 @@ use super::current_records::{RecordEdit, RecordEdits};
 use super::records::{NewRecord, RecordQuery};
 use super::row::RecordWrites;
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_net::RequestEffect;
 
 /// Changes records in place, or creates the new ones before the old ones are deleted. `done` counts the
 /// requests that have succeeded.
@@ -41,17 +40,16 @@ pub(super) async fn write_records(
                 ((writes.create)(&new), RequestSubject::Zone)
             }
         };
-        client.send(request, RequestEffect::Write, subject).await?;
+        client.write(request, subject).await?;
         *done += 1;
     }
     for value in &edits.additions {
-        let request = (writes.create)(&NewRecord { query: *query, value, ttl: edits.ttl, previous: None });
-        client.send(request, RequestEffect::Write, RequestSubject::Zone).await?;
+        let new = NewRecord { query: *query, value, ttl: edits.ttl, previous: None };
+        client.write((writes.create)(&new), RequestSubject::Zone).await?;
         *done += 1;
     }
     for record in outdated {
-        let request = (writes.delete)(query, record);
-        client.send(request, RequestEffect::Write, RequestSubject::Record).await?;
+        client.write((writes.delete)(query, record), RequestSubject::Record).await?;
         *done += 1;
     }
     obstacle.map_or(Ok(()), Err)

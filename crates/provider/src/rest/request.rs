@@ -3,6 +3,7 @@
 use super::text::{base64, percent_encode};
 use dynflare_net::http::Method;
 use form_urlencoded::Serializer;
+use itertools::Itertools;
 use serde_json::Value;
 
 #[derive(Clone, Debug)]
@@ -132,11 +133,12 @@ impl ApiRequest {
         if self.query.is_empty() {
             return self.path.clone();
         }
-        let pairs = self
-            .query
-            .iter()
-            .map(|(key, value)| format!("{}={}", percent_encode(key), percent_encode(value)));
-        format!("{}?{}", self.path, pairs.collect::<Vec<_>>().join("&"))
+        format!("{}?{}", self.path, self.encoded_query().join("&"))
+    }
+
+    /// The query parameters, each as `key=value` with percent-encoding.
+    pub(super) fn encoded_query(&self) -> impl Iterator<Item = String> {
+        self.query.iter().map(|(key, value)| format!("{}={}", percent_encode(key), percent_encode(value)))
     }
 
     /// The body as it is sent, and its media type.

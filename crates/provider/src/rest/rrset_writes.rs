@@ -6,7 +6,7 @@ use super::records::{NewRrSet, RecordQuery, RecordWritability, RrSetMember};
 use super::request::ApiRequest;
 use super::row::{ApiWrites, PreparedWrite, RestProvider};
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_net::RequestEffect;
+use itertools::Itertools;
 
 /// Writes each RRset that changes with the request that `request` creates. `done` counts the written RRsets.
 pub(super) async fn write_rrsets(
@@ -25,10 +25,10 @@ pub(super) async fn write_rrsets(
         }
         let request = prepared_request(client, &set).await?.unwrap_or_else(|| request(&set));
         let subject = if set.current.is_empty() { RequestSubject::Zone } else { RequestSubject::Record };
-        client.send(request, RequestEffect::Write, subject).await?;
+        client.write(request, subject).await?;
         if let Some(request) = client.api.extras.update_ttl_request(&set).filter(|_| !set.records.is_empty())
         {
-            let written = client.send(request, RequestEffect::Write, RequestSubject::Record).await;
+            let written = client.write(request, RequestSubject::Record).await;
             written.map_err(|fault| Fault { class: FaultClass::Unconfirmed, ..fault })?;
         }
         *done += 1;
@@ -40,10 +40,8 @@ pub(super) async fn write_rrsets(
 async fn prepared_request(client: &ApiClient, set: &NewRrSet<'_>) -> Result<Option<ApiRequest>, Fault> {
     let prepared = (client.api.prepare)(set).filter(|_| !set.records.is_empty());
     let Some(PreparedWrite { request, replace }) = prepared else { return Ok(None) };
-    let response = client.send(request, RequestEffect::Read, RequestSubject::Zone).await?;
-    replace(set, &response)
-        .map(Some)
-        .map_err(|error| client.invalid_response_fault(&error, RequestEffect::Read))
+    let response = client.read(request).await?;
+    replace(set, &response).map(Some).map_err(|error| client.invalid_response_fault(&error))
 }
 
 /// The identifier of the RRset that contains a record. In a whole zone, each name and type has only one.
@@ -72,8 +70,7 @@ pub(super) fn new_sets<'a>(
         if ids[index + 1..].contains(id) {
             continue;
         }
-        let members: Vec<&EditedRecord<'a>> =
-            edits.records.iter().filter(|one| set_id(row, one) == *id).collect();
+        let members = edits.records.iter().filter(|one| set_id(row, one) == *id).collect_vec();
         let additions: &[String] = if *id == default_id { &edits.additions } else { &[] };
         let is_due = if edits.is_changed() {
             !additions.is_empty() || members.iter().any(|one| one.edit != RecordEdit::Keep)
@@ -95,8 +92,7 @@ fn new_set<'a>(
     ttl: Option<u32>,
 ) -> NewRrSet<'a> {
     let current = members.iter().map(|one| one.record).collect();
-    let members: Vec<&EditedRecord<'a>> =
-        members.iter().copied().filter(|one| !is_empty_rrset(one)).collect();
+    let members = members.iter().copied().filter(|one| !is_empty_rrset(one)).collect_vec();
     let mut records = Vec::new();
     for EditedRecord { record, edit, .. } in &members {
         let value = match edit {

@@ -1,15 +1,15 @@
 //! Finds the zone of a name: by its name, with a request, or in the list of all zones.
 
-use super::api_client::{ApiClient, NotFoundPolicy, RequestSubject};
+use super::adapter::RestAdapter;
+use super::api_client::RequestSubject;
 use super::lists::{ZoneList, ZoneListQuery, ZoneSearch};
 use super::paging::ListPage;
 use super::response::ApiResponse;
 use crate::ProviderZone;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
-use dynflare_net::BoxFuture;
-use dynflare_net::RequestEffect;
-use std::sync::{Mutex, PoisonError};
+use itertools::Itertools;
+use parking_lot::Mutex;
 
 /// The maximum number of zones in a message.
 const MAX_NAMED_ZONES: usize = 5;
@@ -30,140 +30,112 @@ struct KnownZones {
 }
 
 impl RestZoneCache {
-    /// Finds the zone that contains `name`: `zone` if given, otherwise the longest match in the account.
-    pub(super) async fn locate(
-        &self,
-        client: &ApiClient,
-        zone: Option<&DomainName>,
-        name: &DomainName,
-    ) -> Result<ProviderZone, Fault> {
-        match zone {
-            Some(zone) => self.exact(client, zone).await,
-            None => self.longest(client, name).await,
-        }
-    }
-
-    /// Every zone in the account; `None` if the API cannot list them.
-    pub(super) fn list_zones<'z>(
-        &'z self,
-        client: &'z ApiClient,
-    ) -> Option<BoxFuture<'z, Result<Vec<ProviderZone>, Fault>>> {
-        client.row.zones.as_ref()?;
-        Some(Box::pin(async move {
-            let _guard = self.listing.lock().await;
-            let seen = list(client).await?;
-            *self.lock() = KnownZones { zones: seen.clone(), is_complete: true };
-            Ok(seen)
-        }))
-    }
-
     /// Clears the cache if the fault may mean that a zone was deleted and created again with another identifier.
     pub(super) fn forget_after(&self, fault: &Fault) {
         if matches!(fault.class, FaultClass::NoSuchZone | FaultClass::Denied) {
-            *self.lock() = KnownZones::default();
+            *self.known.lock() = KnownZones::default();
         }
-    }
-
-    async fn exact(&self, client: &ApiClient, name: &DomainName) -> Result<ProviderZone, Fault> {
-        let named = || ProviderZone { name: name.clone(), id: name.to_string() };
-        let Some(zones) = &client.row.zones else { return Ok(named()) };
-        let first_page = ZoneListQuery { account: &client.account, page: None };
-        let request = match zones.search {
-            ZoneSearch::ByName => return Ok(named()),
-            ZoneSearch::List => None,
-            ZoneSearch::ByAsciiRequest(_) if name.as_str().contains("xn--") => None,
-            ZoneSearch::ByRequest(request) | ZoneSearch::ByAsciiRequest(request) => {
-                Some(request(&client.account, name))
-            }
-            ZoneSearch::ByParent => Some((zones.request)(&first_page)),
-        };
-        let _guard = self.listing.lock().await;
-        if let Some(zone) = self.lock().zones.iter().find(|zone| zone.name == *name).cloned() {
-            return Ok(zone);
-        }
-        let seen = match request {
-            Some(request) => {
-                let response = client.send(request, RequestEffect::Read, RequestSubject::Zone).await?;
-                read(client, zones, &response, None)?.items
-            }
-            None => list(client).await?,
-        };
-        if matches!(zones.search, ZoneSearch::ByParent) && (seen.is_empty() || longest(&seen, name).is_some())
-        {
-            self.learn(&seen);
-            return Ok(named());
-        }
-        let found = seen.iter().find(|zone| zone.name == *name).cloned();
-        self.learn(&seen);
-        found.ok_or_else(|| unseen(client, name, &seen))
-    }
-
-    async fn longest(&self, client: &ApiClient, name: &DomainName) -> Result<ProviderZone, Fault> {
-        let _guard = self.listing.lock().await;
-        if let Some(zone) = self.longest_known(name) {
-            return Ok(zone);
-        }
-        let seen = list(client).await?;
-        *self.lock() = KnownZones { zones: seen.clone(), is_complete: true };
-        longest(&seen, name).ok_or_else(|| unseen(client, name, &seen))
-    }
-
-    fn longest_known(&self, name: &DomainName) -> Option<ProviderZone> {
-        let known = self.lock();
-        longest(&known.zones, name).filter(|_| known.is_complete)
     }
 
     fn learn(&self, seen: &[ProviderZone]) {
-        let mut known = self.lock();
+        let mut known = self.known.lock();
         known.zones.retain(|zone| !seen.iter().any(|other| other.name == zone.name));
         known.zones.extend_from_slice(seen);
     }
+}
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, KnownZones> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+impl RestAdapter {
+    /// The zone with this name.
+    pub(super) async fn zone_named(&self, name: &DomainName) -> Result<ProviderZone, Fault> {
+        let (account, named) = (&self.client.account, ProviderZone::named(name));
+        let Some(list) = &self.client.row.zones else { return Ok(named) };
+        let request = match list.search {
+            ZoneSearch::ByName => return Ok(named),
+            ZoneSearch::List => None,
+            ZoneSearch::ByAsciiRequest(_) if name.as_str().contains("xn--") => None,
+            ZoneSearch::ByRequest(request) | ZoneSearch::ByAsciiRequest(request) => {
+                Some(request(account, name))
+            }
+            ZoneSearch::ByParent => Some((list.request)(&ZoneListQuery { account, page: None })),
+        };
+        let find = |zones: &[ProviderZone]| zones.iter().find(|zone| zone.name == *name).cloned();
+        let _guard = self.zones.listing.lock().await;
+        if let Some(zone) = find(&self.zones.known.lock().zones) {
+            return Ok(zone);
+        }
+        let seen = match request {
+            Some(request) => self.read_zones(list, &self.client.read(request).await?, None)?.items,
+            None => self.fetch_zones().await?,
+        };
+        self.zones.learn(&seen);
+        if matches!(list.search, ZoneSearch::ByParent) && (seen.is_empty() || longest(&seen, name).is_some())
+        {
+            return Ok(named);
+        }
+        find(&seen).ok_or_else(|| self.unseen(name, &seen))
     }
-}
 
-async fn list(client: &ApiClient) -> Result<Vec<ProviderZone>, Fault> {
-    let Some(zones) = &client.row.zones else {
-        let description = format!("{} cannot list zones", client.info.name);
-        return Err(Fault::new(FaultClass::Invalid, description)
-            .with_hint("set the zone in the record instead of `auto`"));
-    };
-    let request = |page: Option<&str>| (zones.request)(&ZoneListQuery { account: &client.account, page });
-    client
-        .fetch_all_pages(NotFoundPolicy::Error, request, |response, page| read(client, zones, response, page))
-        .await
-}
+    /// The longest zone in the account that contains this name.
+    pub(super) async fn longest_zone(&self, name: &DomainName) -> Result<ProviderZone, Fault> {
+        let _guard = self.zones.listing.lock().await;
+        if let KnownZones { zones, is_complete: true } = &*self.zones.known.lock()
+            && let Some(zone) = longest(zones, name)
+        {
+            return Ok(zone);
+        }
+        let seen = self.refresh_zones().await?;
+        longest(&seen, name).ok_or_else(|| self.unseen(name, &seen))
+    }
 
-fn read(
-    client: &ApiClient,
-    zones: &ZoneList,
-    response: &ApiResponse,
-    page: Option<&str>,
-) -> Result<ListPage<ProviderZone>, Fault> {
-    let zones = zones.read.read(&ZoneListQuery { account: &client.account, page }, response);
-    zones.map_err(|error| client.invalid_response_fault(&error, RequestEffect::Read))
+    /// Every zone in the account.
+    pub(super) async fn all_zones(&self) -> Result<Vec<ProviderZone>, Fault> {
+        let _guard = self.zones.listing.lock().await;
+        self.refresh_zones().await
+    }
+
+    async fn refresh_zones(&self) -> Result<Vec<ProviderZone>, Fault> {
+        let seen = self.fetch_zones().await?;
+        *self.zones.known.lock() = KnownZones { zones: seen.clone(), is_complete: true };
+        Ok(seen)
+    }
+
+    async fn fetch_zones(&self) -> Result<Vec<ProviderZone>, Fault> {
+        let client = &self.client;
+        let Some(list) = &client.row.zones else {
+            let fault = Fault::new(FaultClass::Invalid, format!("{} cannot list zones", client.info.name));
+            return Err(fault.with_hint("set the zone in the record instead of `auto`"));
+        };
+        let request = |page: Option<&str>| (list.request)(&ZoneListQuery { account: &client.account, page });
+        let read = |response: &ApiResponse, page: Option<&str>| self.read_zones(list, response, page);
+        client.fetch_all_pages(RequestSubject::Zone, request, read).await
+    }
+
+    fn read_zones(
+        &self,
+        list: &ZoneList,
+        response: &ApiResponse,
+        page: Option<&str>,
+    ) -> Result<ListPage<ProviderZone>, Fault> {
+        let zones = list.read.read(&ZoneListQuery { account: &self.client.account, page }, response);
+        zones.map_err(|error| self.client.invalid_response_fault(&error))
+    }
+
+    fn unseen(&self, name: &DomainName, seen: &[ProviderZone]) -> Fault {
+        let description = format!("the {} account has no zone for {name}", self.client.info.name);
+        let fault = Fault::new(FaultClass::NoSuchZone, description);
+        if seen.is_empty() {
+            return fault.with_hint("check the spelling, and that the credentials have access to the zone");
+        }
+        let more = (seen.len() > MAX_NAMED_ZONES).then(|| format!("{} more", seen.len() - MAX_NAMED_ZONES));
+        let names =
+            seen.iter().take(MAX_NAMED_ZONES).map(|zone| zone.name.to_string()).chain(more).join(", ");
+        fault.with_hint(format!(
+            "available zones: {names}; check the spelling and the permissions of the credentials"
+        ))
+    }
 }
 
 fn longest(zones: &[ProviderZone], name: &DomainName) -> Option<ProviderZone> {
     let found = name.longest_zone(zones.iter().map(|zone| &zone.name))?;
     zones.iter().find(|zone| zone.name == *found).cloned()
-}
-
-fn unseen(client: &ApiClient, name: &DomainName, seen: &[ProviderZone]) -> Fault {
-    let description = format!("the {} account has no zone for {name}", client.info.name);
-    let mut names: Vec<String> =
-        seen.iter().take(MAX_NAMED_ZONES).map(|zone| zone.name.to_string()).collect();
-    if seen.len() > MAX_NAMED_ZONES {
-        names.push(format!("{} more", seen.len() - MAX_NAMED_ZONES));
-    }
-    let fault = Fault::new(FaultClass::NoSuchZone, description);
-    if names.is_empty() {
-        return fault.with_hint("check the spelling, and that the credentials have access to the zone");
-    }
-    fault.with_hint(format!(
-        "available zones: {}; check the spelling and the permissions of the credentials",
-        names.join(", ")
-    ))
 }

@@ -6,7 +6,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::{NetError, RequestEffect};
 
 /// Why there is no valid response.
-#[derive(Debug)]
+#[derive(Debug, derive_more::From)]
 pub(super) enum AttemptError {
     Net(NetError),
     Unverified(TsigVerifyError),

@@ -2,14 +2,11 @@
 //! time.
 
 use super::Rfc2136;
-use super::message::{Rfc2136Request, WireReplacement};
-use crate::ProviderZone;
-use crate::RrSetAdapter;
+use super::message::WireReplacement;
+use crate::{ProviderZone, RrSetAdapter};
 use domain::base::iana::Rcode;
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::RrSetReplacement;
-use dynflare_net::RequestEffect;
-use dynflare_net::dns::encode_name;
 use futures_util::future::join_all;
 
 /// The maximum number of RRsets in a message.
@@ -39,8 +36,7 @@ impl Rfc2136 {
         let each = || join_all(steps.iter().map(|step| self.replace(zone, step)));
         let replacements: Result<Vec<_>, Fault> = steps.iter().map(WireReplacement::encode).collect();
         let (Ok(replacements), true) = (replacements, steps.len() > 1) else { return each().await };
-        let request = Rfc2136Request::replace(&encode_name(&zone.name), &replacements, self.signer.as_ref());
-        match self.send(&request, RequestEffect::Write).await {
+        match self.update(zone, &replacements).await {
             Ok(response) if response.rcode == Rcode::NOERROR => {
                 let sets = steps.iter().zip(&replacements);
                 join_all(sets.map(|(step, new)| self.confirm(zone, &step.expect.key, &new.values))).await

@@ -4,11 +4,11 @@
 use super::Rfc2136;
 use super::attempt_error::AttemptError;
 use super::message::{Rfc2136Request, Rfc2136Response, Rfc2136ResponseMatch};
-use super::settings::Rfc2136Transport;
+use super::settings::{Rfc2136Server, Rfc2136Transport};
 use dynflare_net::dns::exchange::{read_message, write_message};
 use dynflare_net::{ByteStream, Endpoint, NetError, Network, RequestPhase, TransportSecurity};
+use parking_lot::Mutex;
 use std::io;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -27,13 +27,13 @@ pub(super) struct IdleConnections(Mutex<Vec<(Box<dyn ByteStream>, Instant)>>);
 
 impl IdleConnections {
     fn take(&self) -> Option<Box<dyn ByteStream>> {
-        let mut idle = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut idle = self.0.lock();
         idle.retain(|(_, last_used)| last_used.elapsed() < IDLE_TIMEOUT);
         idle.pop().map(|(stream, _)| stream)
     }
 
     fn put(&self, stream: Box<dyn ByteStream>) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).push((stream, Instant::now()));
+        self.0.lock().push((stream, Instant::now()));
     }
 }
 
@@ -58,37 +58,30 @@ impl Rfc2136 {
             }
         }
         network.request_counter().increment();
-        let result = match self.connect().await {
-            Ok(mut stream) => {
-                let result = exchange(network, &mut stream, &to, request).await;
-                if result.is_ok() {
-                    self.connections.put(stream);
-                }
-                result
-            }
-            Err(error) => Err(AttemptError::Net(error)),
+        let result = async {
+            let mut stream = self.connect().await?;
+            let response = exchange(network, &mut stream, &to, request).await?;
+            self.connections.put(stream);
+            Ok(response)
         };
-        match result {
-            // The server may have received the first copy of the request.
-            Err(error) if is_repeated && !error.may_have_been_sent() => {
-                Err(AttemptError::Net(NetError::ConnectionClosed { to }))
+        // The server may have received the first copy of the request.
+        result.await.map_err(|error: AttemptError| {
+            if is_repeated && !error.may_have_been_sent() {
+                NetError::ConnectionClosed { to }.into()
+            } else {
+                error
             }
-            result => result,
-        }
+        })
     }
 
     async fn connect(&self) -> Result<Box<dyn ByteStream>, NetError> {
         let Self { server, transport, network, route, .. } = self;
-        let endpoint = Endpoint {
-            host: server.host.clone(),
-            port: server.port,
-            certificate_name: server.certificate_name.clone(),
-        };
-        let security = match transport {
-            Rfc2136Transport::Tls => TransportSecurity::Tls,
-            Rfc2136Transport::Auto | Rfc2136Transport::Tcp | Rfc2136Transport::Udp => {
-                TransportSecurity::Plain
-            }
+        let Rfc2136Server { host, port, certificate_name } = server.clone();
+        let endpoint = Endpoint { host, port, certificate_name };
+        let security = if *transport == Rfc2136Transport::Tls {
+            TransportSecurity::Tls
+        } else {
+            TransportSecurity::Plain
         };
         let mut phase = RequestPhase::Connect;
         let connected =
@@ -104,12 +97,12 @@ pub(super) async fn exchange(
     to: &str,
     request: &Rfc2136Request,
 ) -> Result<Rfc2136Response, AttemptError> {
-    let cut = |_: io::Error| AttemptError::Net(NetError::ConnectionClosed { to: to.to_owned() });
+    let cut = |_: io::Error| NetError::ConnectionClosed { to: to.to_owned() };
     let exchange = async {
         write_message(stream, request.octets()).await.map_err(|error| match error.kind() {
             io::ErrorKind::InvalidInput => {
                 let reason = "it is longer than 65535 octets".to_owned();
-                AttemptError::Net(NetError::InvalidRequest { to: to.to_owned(), reason })
+                NetError::InvalidRequest { to: to.to_owned(), reason }
             }
             _ => cut(error),
         })?;
@@ -118,16 +111,11 @@ pub(super) async fn exchange(
             match request.match_response(&answer) {
                 Rfc2136ResponseMatch::Answer(response) => return Ok(response),
                 // The server sends no other response on this connection.
-                Rfc2136ResponseMatch::Unverified(explanation) => {
-                    return Err(AttemptError::Unverified(explanation));
-                }
+                Rfc2136ResponseMatch::Unverified(reason) => return Err(reason.into()),
                 Rfc2136ResponseMatch::Unrelated => {}
             }
         }
     };
-    network.timeout(RESPONSE_TIMEOUT, exchange).await.unwrap_or_else(|after| {
-        let to = to.to_owned();
-        let error = NetError::TimedOut { to, phase: RequestPhase::Exchange, after };
-        Err(AttemptError::Net(error))
-    })
+    let late = |after| NetError::TimedOut { to: to.to_owned(), phase: RequestPhase::Exchange, after };
+    network.timeout(RESPONSE_TIMEOUT, exchange).await.map_err(late)?
 }

@@ -29,7 +29,7 @@ pub(super) struct WireReplacement {
     expect: WireRrSet,
     /// The new values.
     pub(super) values: Vec<Vec<u8>>,
-    ttl: u32,
+    ttl: Ttl,
 }
 
 impl WireRrSet {
@@ -53,7 +53,8 @@ impl WireRrSet {
 
 impl WireReplacement {
     pub(super) fn encode(RrSetReplacement { expect, values, ttl }: &RrSetReplacement) -> Result<Self, Fault> {
-        Ok(Self { expect: WireRrSet::encode(expect)?, values: encoded(expect.key.rtype, values)?, ttl: *ttl })
+        let ttl = Ttl::from_secs(*ttl);
+        Ok(Self { expect: WireRrSet::encode(expect)?, values: encoded(expect.key.rtype, values)?, ttl })
     }
 }
 
@@ -156,12 +157,7 @@ impl Rfc2136Request {
                     update.push((&expect.owner, Class::ANY, Ttl::ZERO, data(expect.rtype, &[])))?;
                 }
                 for value in values {
-                    update.push((
-                        &expect.owner,
-                        Class::IN,
-                        Ttl::from_secs(*ttl),
-                        data(expect.rtype, value),
-                    ))?;
+                    update.push((&expect.owner, Class::IN, *ttl, data(expect.rtype, value)))?;
                 }
             }
             Ok(update.additional())
@@ -220,26 +216,23 @@ impl Rfc2136Request {
         }
         let rcode = header.rcode();
         let tsig = tsig_error(&message);
-        let Some(transaction) = &self.transaction else {
-            return Rfc2136ResponseMatch::Answer(Rfc2136Response {
-                message,
-                rcode,
-                tsig,
-                signature: ResponseAuthentication::NoKey,
-            });
-        };
-        let signature = match transaction.answer(&mut message, Time48::now()) {
-            Ok(()) => ResponseAuthentication::Valid,
-            Err(ValidationError::ServerUnsigned) if self.claims_knowledge(rcode) => {
+        let verified =
+            self.transaction.as_ref().map(|transaction| transaction.answer(&mut message, Time48::now()));
+        let signature = match verified {
+            None => ResponseAuthentication::NoKey,
+            Some(Ok(())) => ResponseAuthentication::Valid,
+            Some(Err(ValidationError::ServerUnsigned)) if self.claims_knowledge(rcode) => {
                 return Rfc2136ResponseMatch::Unverified(TsigVerifyError::Unsigned);
             }
             // A server that cannot verify the request's signature cannot sign its response (RFC 8945 §5.3.2).
             // An unsigned refusal is safe to accept, because it causes no change.
-            Err(_) if rcode == Rcode::NOTAUTH && tsig.is_some_and(|error| error != TsigRcode::NOERROR) => {
+            Some(Err(_))
+                if rcode == Rcode::NOTAUTH && tsig.is_some_and(|error| error != TsigRcode::NOERROR) =>
+            {
                 ResponseAuthentication::Missing
             }
-            Err(ValidationError::ServerUnsigned) => ResponseAuthentication::Missing,
-            Err(_) => return Rfc2136ResponseMatch::Unverified(TsigVerifyError::Signature),
+            Some(Err(ValidationError::ServerUnsigned)) => ResponseAuthentication::Missing,
+            Some(Err(_)) => return Rfc2136ResponseMatch::Unverified(TsigVerifyError::Signature),
         };
         Rfc2136ResponseMatch::Answer(Rfc2136Response { message, rcode, tsig, signature })
     }

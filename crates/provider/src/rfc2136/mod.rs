@@ -36,6 +36,7 @@ use dynflare_net::BoxFuture;
 use dynflare_net::dns::answer_values;
 use dynflare_net::dns::{EncodedName, PAYLOAD, delegated_zone, encode_name};
 use dynflare_net::{ConnectionRoute, Network, RequestEffect};
+use itertools::Itertools;
 use message::encoded;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
@@ -88,6 +89,11 @@ impl Rfc2136 {
         self.exchange(request, effect).await
     }
 
+    async fn update(&self, zone: &ProviderZone, sets: &[WireReplacement]) -> Result<Rfc2136Response, Fault> {
+        let request = Rfc2136Request::replace(&encode_name(&zone.name), sets, self.signer.as_ref());
+        self.send(&request, RequestEffect::Write).await
+    }
+
     async fn ask(&self, name: &EncodedName, rtype: Rtype) -> Result<Rfc2136Response, Fault> {
         let query = async |payload| {
             let request = Rfc2136Request::question(name, rtype, payload, self.signer.as_ref());
@@ -113,16 +119,14 @@ impl Rfc2136 {
         let unreadable =
             |_| Fault::new(FaultClass::Unexpected, format!("cannot read the server's response for {key}"));
         let aliases = answer_values(&response.message, &owner, RecordType::Cname).map_err(unreadable)?;
-        let (rtype, mut records) = if aliases.is_empty() {
+        let (rtype, records) = if aliases.is_empty() {
             (key.rtype, answer_values(&response.message, &owner, key.rtype).map_err(unreadable)?)
         } else {
             (RecordType::Cname, aliases)
         };
         let ttl = records.iter().map(|(ttl, _)| *ttl).min();
-        records.sort_by(|a, b| a.1.cmp(&b.1));
-        records.dedup_by(|a, b| a.1 == b.1);
-        let key = RrSetKey { name: key.name.clone(), rtype };
-        Ok(RrSet { key, ttl, values: records.into_iter().map(|(_, text)| text).collect() })
+        let values = records.into_iter().map(|(_, text)| text).sorted().dedup().collect();
+        Ok(RrSet { key: RrSetKey { name: key.name.clone(), rtype }, ttl, values })
     }
 
     /// Checks that a response about `name` comes from `zone`. An update of another zone would fail or have no effect.
@@ -180,19 +184,13 @@ impl Rfc2136 {
             Ok(shown) => shown,
             Err(fault) if fault.class == FaultClass::Invalid => return Err(fault),
             Err(fault) => {
-                let description = format!(
-                    "the server accepted the update, but could not be queried afterwards: {}",
-                    fault.what
-                );
+                let cause = &fault.what;
+                let description =
+                    format!("the server accepted the update, but could not be queried afterwards: {cause}");
                 return Err(Fault { class: FaultClass::Unconfirmed, what: description, ..fault });
             }
         };
-        let mut current = encoded(key.rtype, &shown.values)?;
-        let mut wanted = wanted.to_vec();
-        current.sort_unstable();
-        wanted.sort_unstable();
-        wanted.dedup();
-        if current == wanted {
+        if encoded(key.rtype, &shown.values)?.iter().sorted().eq(wanted.iter().sorted().dedup()) {
             return Ok(());
         }
         Err(unconfirmed("the server accepted the update, but does not return the new values").with_hint(
@@ -223,7 +221,7 @@ fn refused(response: &Rfc2136Response, effect: RequestEffect) -> Fault {
 impl RrSetAdapter for Rfc2136 {
     async fn find_zone(&self, zone: Option<&DomainName>, name: &DomainName) -> Result<ProviderZone, Fault> {
         if let Some(zone) = zone {
-            return Ok(ProviderZone { name: zone.clone(), id: zone.to_string() });
+            return Ok(ProviderZone::named(zone));
         }
         let mut at = Some(name.clone());
         while let Some(asked) = at {
@@ -233,7 +231,7 @@ impl RrSetAdapter for Rfc2136 {
             }
             let owner = response.soa_owner().and_then(|owner| DomainName::parse(&owner.to_string()).ok());
             if let Some(zone) = owner.filter(|zone| name.is_within(zone)) {
-                return Ok(ProviderZone { id: zone.to_string(), name: zone });
+                return Ok(ProviderZone::named(&zone));
             }
             // If the name is an alias, its parent is in the same zone, because an apex cannot be one.
             at = asked.parent();
@@ -269,12 +267,7 @@ impl RrSetAdapter for Rfc2136 {
 
     async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
         let replacement = WireReplacement::encode(step)?;
-        let request = Rfc2136Request::replace(
-            &encode_name(&zone.name),
-            std::slice::from_ref(&replacement),
-            self.signer.as_ref(),
-        );
-        let response = self.send(&request, RequestEffect::Write).await?;
+        let response = self.update(zone, std::slice::from_ref(&replacement)).await?;
         if response.rcode != Rcode::NOERROR {
             return Err(refused(&response, RequestEffect::Write));
         }

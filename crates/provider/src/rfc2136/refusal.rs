@@ -7,6 +7,7 @@
 //! BADSIG, and PowerDNS returns an unsigned REFUSED.
 
 use super::message::ResponseAuthentication;
+use crate::concurrent_change_fault;
 use domain::base::iana::{Rcode, TsigRcode};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::RequestEffect;
@@ -44,11 +45,10 @@ impl Rfc2136Refusal {
 
     /// The codes as text, such as `NOTAUTH (BADSIG)`.
     fn status(self) -> String {
-        let rcode = rcode_name(self.rcode);
-        match self.tsig.filter(|error| *error != TsigRcode::NOERROR) {
-            Some(error) => format!("{rcode} ({})", tsig_name(error)),
-            None => rcode,
-        }
+        let name = |mnemonic: &[u8]| String::from_utf8_lossy(mnemonic).into_owned();
+        let rcode = self.rcode.to_mnemonic().map_or(format!("RCODE {}", self.rcode.to_int()), name);
+        let Some(error) = self.tsig.filter(|error| *error != TsigRcode::NOERROR) else { return rcode };
+        format!("{rcode} ({})", error.to_mnemonic().map_or(format!("TSIG error {}", error.to_int()), name))
     }
 }
 
@@ -100,25 +100,9 @@ fn of_update(rcode: Rcode) -> Fault {
         Rcode::SERVFAIL => Fault::new(FaultClass::Unconfirmed, "the server reported a failure during the update")
             .with_hint("check the server's log; it may be unable to write the zone"),
         Rcode::FORMERR => Fault::new(FaultClass::Invalid, "the server rejected the update as malformed"),
-        Rcode::NXRRSET | Rcode::YXRRSET | Rcode::NXDOMAIN | Rcode::YXDOMAIN => {
-            Fault::new(FaultClass::Unconfirmed, "another program changed the records in the meantime")
-        }
+        Rcode::NXRRSET | Rcode::YXRRSET | Rcode::NXDOMAIN | Rcode::YXDOMAIN => concurrent_change_fault(),
         _ => Fault::new(FaultClass::Unexpected, "the server returned an unexpected response code"),
     }
-}
-
-fn rcode_name(rcode: Rcode) -> String {
-    rcode.to_mnemonic().map_or_else(
-        || format!("RCODE {}", rcode.to_int()),
-        |name| String::from_utf8_lossy(name).into_owned(),
-    )
-}
-
-fn tsig_name(error: TsigRcode) -> String {
-    error.to_mnemonic().map_or_else(
-        || format!("TSIG error {}", error.to_int()),
-        |name| String::from_utf8_lossy(name).into_owned(),
-    )
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ use crate::info::AccountField;
 use domain::base::name::Name;
 use domain::tsig;
 use domain::utils::base64;
+use dynflare_core::name::DomainName;
 use dynflare_net::secret::Secret;
 use dynflare_presentation::TsigAlgorithm;
 use std::fmt;
@@ -51,7 +52,8 @@ pub struct TsigKey {
 }
 
 /// The transport protocol for messages.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, strum::EnumString)]
+#[strum(ascii_case_insensitive, parse_err_ty = Rfc2136SettingsError, parse_err_fn = unknown_transport)]
 pub enum Rfc2136Transport {
     /// UDP first. TCP for large or truncated messages, and if there is no response over UDP.
     #[default]
@@ -67,10 +69,7 @@ pub enum Rfc2136Transport {
 impl Rfc2136Transport {
     /// The port of servers for which none is set.
     pub fn default_port(self) -> u16 {
-        match self {
-            Self::Auto | Self::Udp | Self::Tcp => 53,
-            Self::Tls => 853,
-        }
+        if self == Self::Tls { 853 } else { 53 }
     }
 }
 
@@ -93,18 +92,8 @@ pub enum Rfc2136SettingsError {
     Transport(String),
 }
 
-impl FromStr for Rfc2136Transport {
-    type Err = Rfc2136SettingsError;
-
-    fn from_str(text: &str) -> Result<Self, Rfc2136SettingsError> {
-        match text.to_ascii_lowercase().as_str() {
-            "auto" => Ok(Self::Auto),
-            "udp" => Ok(Self::Udp),
-            "tcp" => Ok(Self::Tcp),
-            "tls" => Ok(Self::Tls),
-            _ => Err(Rfc2136SettingsError::Transport(text.to_owned())),
-        }
-    }
+fn unknown_transport(text: &str) -> Rfc2136SettingsError {
+    Rfc2136SettingsError::Transport(text.to_owned())
 }
 
 impl TsigKey {
@@ -166,7 +155,7 @@ impl Rfc2136Server {
         let refused = || Rfc2136SettingsError::Server(text.to_owned());
         let (text, certificate_name) = match text.split_once('#') {
             Some((text, name)) => {
-                let name = dynflare_core::name::DomainName::parse(name).map_err(|_| refused())?;
+                let name = DomainName::parse(name).map_err(|_| refused())?;
                 (text, Some(name.to_string()))
             }
             None => (text, None),
@@ -183,15 +172,12 @@ impl Rfc2136Server {
             None => (text, default_port),
         };
         // Text that looks like an IP address but is invalid is an error, not a name.
-        let digits = host
-            .trim_end_matches('.')
-            .split('.')
-            .next_back()
-            .is_some_and(|label| !label.is_empty() && label.bytes().all(|b| b.is_ascii_digit()));
+        let last_label = host.trim_end_matches('.').rsplit('.').next().unwrap_or_default();
+        let digits = !last_label.is_empty() && last_label.bytes().all(|b| b.is_ascii_digit());
         if digits || port == 0 {
             return Err(refused());
         }
-        let name = dynflare_core::name::DomainName::parse(host).map_err(|_| refused())?;
+        let name = DomainName::parse(host).map_err(|_| refused())?;
         Ok(Self { host: name.to_string(), port, certificate_name })
     }
 }

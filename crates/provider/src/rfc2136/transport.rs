@@ -8,7 +8,7 @@
 
 use super::Rfc2136;
 use super::attempt_error::AttemptError;
-use super::connections::{self};
+use super::connections;
 use super::message::{Rfc2136Request, Rfc2136Response, Rfc2136ResponseMatch};
 use super::settings::Rfc2136Transport;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -20,6 +20,8 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
+
+type AttemptResult = Result<Rfc2136Response, AttemptError>;
 
 /// Time to wait for a response before the datagram is sent again.
 const RESEND_AFTER: Duration = Duration::from_secs(1);
@@ -69,11 +71,7 @@ impl Rfc2136 {
         Err(failure.expect("resolving yields at least one address").fault(server, effect))
     }
 
-    async fn at(
-        &self,
-        address: SocketAddr,
-        request: &Rfc2136Request,
-    ) -> Result<Rfc2136Response, AttemptError> {
+    async fn at(&self, address: SocketAddr, request: &Rfc2136Request) -> AttemptResult {
         let small = request.octets().len() <= usize::from(PAYLOAD);
         let response = match self.transport {
             Rfc2136Transport::Tcp | Rfc2136Transport::Tls => self.tcp(address, request).await?,
@@ -95,19 +93,14 @@ impl Rfc2136 {
         if response.message.header().tc() { Err(AttemptError::Truncated) } else { Ok(response) }
     }
 
-    async fn udp(
-        &self,
-        address: SocketAddr,
-        request: &Rfc2136Request,
-    ) -> Result<Rfc2136Response, AttemptError> {
-        let failed = |error: io::Error| failed(address, &error);
-        let socket = connect_udp(address, self.route).await.map_err(AttemptError::Net)?;
+    async fn udp(&self, address: SocketAddr, request: &Rfc2136Request) -> AttemptResult {
+        let socket = connect_udp(address, self.route).await?;
         let mut doubt = None;
         let mut buffer = vec![0; usize::from(u16::MAX)];
         for copy in 0..MAX_SENDS {
             // After a copy without response, a later error does not show whether the server processed the
             // first one.
-            let failed = |error| if copy == 0 { failed(error) } else { self.silent(address) };
+            let failed = |error| if copy == 0 { failed(address, &error) } else { self.silent(address) };
             self.network.request_counter().increment();
             socket.send(request.octets()).await.map_err(failed)?;
             let end = Instant::now() + self.udp_time_limit() / MAX_SENDS;
@@ -123,22 +116,12 @@ impl Rfc2136 {
         Err(doubt.map_or_else(|| self.silent(address), AttemptError::Unverified))
     }
 
-    async fn tcp(
-        &self,
-        address: SocketAddr,
-        request: &Rfc2136Request,
-    ) -> Result<Rfc2136Response, AttemptError> {
-        let late = |after| {
-            let to = address.to_string();
-            AttemptError::Net(NetError::TimedOut { to, phase: RequestPhase::Connect, after })
-        };
+    async fn tcp(&self, address: SocketAddr, request: &Rfc2136Request) -> AttemptResult {
+        let late =
+            |after| NetError::TimedOut { to: address.to_string(), phase: RequestPhase::Connect, after };
         self.network.request_counter().increment();
-        let connected = self
-            .network
-            .timeout(CONNECT_TIMEOUT, dial::dial_address(address, self.route))
-            .await
-            .map_err(late)?;
-        let mut stream = connected.map_err(AttemptError::Net)?;
+        let connected = self.network.timeout(CONNECT_TIMEOUT, dial::dial_address(address, self.route)).await;
+        let mut stream = connected.map_err(late)??;
         connections::exchange(&self.network, &mut stream, &address.to_string(), request).await
     }
 
@@ -149,11 +132,7 @@ impl Rfc2136 {
 
     fn silent(&self, address: SocketAddr) -> AttemptError {
         let after = self.udp_time_limit();
-        AttemptError::Net(NetError::TimedOut {
-            to: address.to_string(),
-            phase: RequestPhase::Exchange,
-            after,
-        })
+        NetError::TimedOut { to: address.to_string(), phase: RequestPhase::Exchange, after }.into()
     }
 }
 

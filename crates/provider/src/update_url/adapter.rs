@@ -25,6 +25,7 @@ use dynflare_net::http::header::{AUTHORIZATION, CONTENT_TYPE, HeaderName, Header
 use dynflare_net::http::{BaseUrl, Client, HttpRequest, HttpResponse, Method};
 use dynflare_net::secret::{Secret, SecretMasker};
 use dynflare_net::{ConnectionRoute, Network, RequestEffect, http_date};
+use itertools::Itertools;
 use std::collections::{BTreeMap, VecDeque};
 use std::net::IpAddr;
 use std::time::{Duration, SystemTime};
@@ -49,9 +50,9 @@ const ONE_ADDRESS_HINT: &str = "if this server accepts only one address per requ
 
 /// One account.
 pub struct UpdateUrlAdapter {
-    definition: UpdateUrlDefinition,
+    pub(super) definition: UpdateUrlDefinition,
     /// The variant of the definition that matches the credentials.
-    variant: RequestVariant,
+    pub(super) variant: RequestVariant,
     account: ProviderAccount,
     clients: Vec<Client>,
     budget: CredentialRequestBudget,
@@ -77,12 +78,11 @@ pub enum UpdateUrlAccountError {
 impl UpdateUrlAdapter {
     /// Opens an account. Its base URL, if set, replaces scheme, server and port of every URL.
     pub fn new(
-        definition: UpdateUrlDefinition,
+        mut definition: UpdateUrlDefinition,
         account: &ProviderAccount,
         network: &Network,
     ) -> Result<Self, UpdateUrlAccountError> {
         let fields = &account.fields;
-        let mut definition = definition;
         let mut variant = choose(&definition, fields)?.clone();
         if let Some(granularity) = granularity(account)? {
             definition.per_call = granularity;
@@ -96,13 +96,10 @@ impl UpdateUrlAdapter {
                 clients.push(Client::new(network, base, ConnectionRoute::default()));
             }
         }
-        let secret = |key: &str| definition.fields.iter().all(|field| field.key != key || field.secret);
-        let mut secrets: Vec<String> = fields
-            .iter()
-            .filter(|(key, _)| secret(key))
-            .map(|(_, secret)| secret.expose().to_owned())
-            .collect();
-        secrets.extend(basic(&variant, "", fields));
+        let mut secrets =
+            definition.secrets(account).iter().map(|secret| secret.expose().to_owned()).collect_vec();
+        let values = UpdateUrlValues { fqdn: "", host: None, zone: None, ipv4: None, ipv6: None, fields };
+        secrets.extend(variant.basic.as_ref().and_then(|basic| basic.fill(&values, TemplateTarget::Plain)));
         if definition.id == super::OWN.id {
             // The user's own definition may contain credentials directly. They must be masked, too.
             secrets.extend(variant.literal_texts());
@@ -124,9 +121,8 @@ impl UpdateUrlAdapter {
             && self.definition.label_parameter.is_some()
             && call.zone.as_ref().is_some_and(has_label)
         {
-            return self
-                .send_request(&UpdateUrlCall { kind: UpdateUrlCallKind::UpdateByLabel, ..call.clone() })
-                .await;
+            let by_label = UpdateUrlCall { kind: UpdateUrlCallKind::UpdateByLabel, ..call.clone() };
+            return self.send_request(&by_label).await;
         }
         sent
     }
@@ -140,10 +136,7 @@ impl UpdateUrlAdapter {
         let attempt = || async {
             match client.send(request.clone()).await {
                 Ok(response) => self.read_reply(&response, call),
-                Err(error) => all(PushUpdateError {
-                    may_have_been_sent: error.may_have_been_sent(),
-                    ..PushUpdateError::retryable(error.into_fault(RequestEffect::Write))
-                }),
+                Err(error) => all(PushUpdateError::unanswered(error, RequestEffect::Write)),
             }
         };
         let wait = |(results, _): &(NameResults, _)| short_rate_limit_wait(first_fault(results)?);
@@ -167,7 +160,7 @@ impl UpdateUrlAdapter {
             results[position.expect("invariant: every name is sent")].clone()
         };
         let results = call.names.iter().map(|(name, _)| of_name(name));
-        let results = results.map(|one| one.map_err(|error| self.explained(&error, sent.len()))).collect();
+        let results = results.map(|one| one.map_err(|error| self.explained(error, sent.len()))).collect();
         (results, self.definition.replies.ignored(&body, &sent))
     }
 
@@ -183,17 +176,14 @@ impl UpdateUrlAdapter {
     }
 
     /// Adds a hint to the refusal of a request with two addresses, if the server may accept only one.
-    fn explained(&self, error: &PushUpdateError, addresses: usize) -> PushUpdateError {
-        let mut error = PushUpdateError { fault: Box::new(self.masker.fault(&error.fault)), ..error.clone() };
+    fn explained(&self, error: PushUpdateError, addresses: usize) -> PushUpdateError {
+        let mut error = error.masked(&self.masker);
+        let is_unknown_server = self.definition.has_field(GRANULARITY);
         let may_be_the_cause = matches!(error.fault.class, FaultClass::Invalid | FaultClass::Unexpected);
-        if self.is_unknown_server() && addresses > 1 && may_be_the_cause && error.fault.hint.is_none() {
+        if is_unknown_server && addresses > 1 && may_be_the_cause && error.fault.hint.is_none() {
             error.fault = Box::new((*error.fault).with_hint(ONE_ADDRESS_HINT));
         }
         error
-    }
-
-    fn is_unknown_server(&self) -> bool {
-        self.definition.fields.iter().any(|field| field.key == GRANULARITY)
     }
 
     /// The name in a request.
@@ -206,38 +196,25 @@ impl UpdateUrlAdapter {
 
     /// The names in the request for a call, without duplicates.
     fn sent_names<'c>(&self, call: &'c UpdateUrlCall) -> Vec<&'c str> {
-        let mut names: Vec<&str> = call.names.iter().map(|(name, _)| self.sent_name(name)).collect();
-        names.dedup();
-        names
+        call.names.iter().map(|(name, _)| self.sent_name(name)).dedup().collect()
     }
 
     /// Builds the request for a call, and selects the client for it.
     pub(super) fn request(&self, call: &UpdateUrlCall) -> Result<(&Client, HttpRequest), Fault> {
         let family = *call.families.first().expect("invariant: a call has a family");
         let url = self.variant.urls.get(family).expect("invariant: every family has a URL");
-        let client = match &self.clients[..] {
-            [one] => one,
-            several => {
-                let wanted =
-                    |client: &&Client| matches!(&url.base, UrlBase::Fixed(base) if base == client.base());
-                several.iter().find(wanted).expect("invariant: every URL has a client")
-            }
-        };
+        let base = server(&self.variant, family, &self.account).ok();
+        let client = self.clients.iter().find(|client| Some(client.base()) == base.as_ref());
+        let client = client.expect("invariant: every URL has a client");
         let wildcard = call.names.iter().any(|(name, _)| name.is_wildcard());
-        let bare = wildcard && matches!(self.variant.wildcard, WildcardHandling::Query(_));
         let names = self.sent_names(call);
         let fqdn = names.join(",");
         let host = call.zone.as_ref().map(|zone| {
-            let host =
-                |name: &&str| relative(name, zone.as_str()).unwrap_or(&self.definition.apex).to_owned();
-            names.iter().map(host).collect::<Vec<String>>().join(",")
+            names.iter().map(|name| relative(name, zone.as_str()).unwrap_or(&self.definition.apex)).join(",")
         });
         let zone = call.zone.as_ref().map(DomainName::as_str);
-        let label_parameter = self
-            .definition
-            .label_parameter
-            .as_ref()
-            .filter(|_| call.kind == UpdateUrlCallKind::UpdateByLabel);
+        let is_by_label = call.kind == UpdateUrlCallKind::UpdateByLabel;
+        let label_parameter = self.definition.label_parameter.as_ref().filter(|_| is_by_label);
         let values = UpdateUrlValues {
             fqdn: zone.filter(|_| label_parameter.is_some()).unwrap_or(&fqdn),
             host: host.as_deref(),
@@ -251,7 +228,7 @@ impl UpdateUrlAdapter {
             _ => self.variant.query.iter().collect(),
         };
         if let WildcardHandling::Query(more) = &self.variant.wildcard
-            && bare
+            && wildcard
         {
             entries.retain(|entry| more.iter().all(|other| other.key != entry.key));
             entries.extend(more);
@@ -259,10 +236,8 @@ impl UpdateUrlAdapter {
         let mut query = query(&entries, &call.families, &values);
         query.extend(label_parameter.zip(values.host).map(|(key, label)| format!("&{key}={label}")));
         let path = url.path.fill(&values, TemplateTarget::Url).ok_or_else(|| {
-            Fault::new(
-                FaultClass::Invalid,
-                "the URL contains a placeholder that has no value for this record",
-            )
+            let description = "the URL contains a placeholder that has no value for this record";
+            Fault::new(FaultClass::Invalid, description)
         })?;
         let mut headers = self.headers(&values)?;
         let path = match (self.variant.form, query.is_empty()) {
@@ -279,8 +254,7 @@ impl UpdateUrlAdapter {
     }
 
     fn headers(&self, values: &UpdateUrlValues<'_>) -> Result<Vec<(HeaderName, HeaderValue)>, Fault> {
-        let mut headers = Vec::new();
-        headers.extend(self.user_agent()?);
+        let mut headers = Vec::from_iter(self.user_agent()?);
         if let Some(basic) = &self.variant.basic
             && let Some(text) = basic.fill(values, TemplateTarget::Plain)
         {
@@ -294,30 +268,11 @@ impl UpdateUrlAdapter {
         }
         Ok(headers)
     }
-}
 
-#[cfg(test)]
-impl UpdateUrlAdapter {
-    pub(super) fn variant(&self) -> &RequestVariant {
-        &self.variant
-    }
-
-    /// The path and body of each request for these updates.
-    pub(super) fn requests(&self, steps: &[PushUpdate]) -> Vec<String> {
-        let (calls, _) = call::plan(&self.definition, &self.variant, steps);
-        let text = |call: &UpdateUrlCall| {
-            let (_, request) = self.request(call).expect("a request");
-            request.path + &String::from_utf8(request.body.unwrap_or_default()).expect("a form")
-        };
-        calls.iter().map(text).collect()
-    }
-}
-
-impl UpdateUrlAdapter {
     /// The `User-Agent` header for a provider that requires an e-mail address in it. The project has none, so it
     /// is that of the user: the configured one, or the user name if that is an address.
     pub(super) fn user_agent(&self) -> Result<Option<(HeaderName, HeaderValue)>, Fault> {
-        if self.definition.fields.iter().all(|field| field.key != CONTACT) {
+        if !self.definition.has_field(CONTACT) {
             return Ok(None);
         }
         let user = self.account.find_value("username").filter(|name| name.contains('@'));
@@ -411,7 +366,7 @@ fn known_server(
     definition: &UpdateUrlDefinition,
     account: &ProviderAccount,
 ) -> Option<(PushFamilyScope, Vec<QueryParameter>)> {
-    let is_generic = definition.fields.iter().any(|field| field.key == GRANULARITY);
+    let is_generic = definition.has_field(GRANULARITY);
     if !is_generic || account.base.is_some() || account.find_value("ipv6_parameter").is_some() {
         return None;
     }
@@ -522,10 +477,10 @@ fn choose<'d>(
     definition.variants.iter().find(fits).ok_or_else(|| {
         let missing = |variant: &RequestVariant| {
             let missing = variant.fields().into_iter().filter(|key| !given(key));
-            missing.map(|key| format!("`{key}`")).collect::<Vec<String>>().join(" and ")
+            missing.map(|key| format!("`{key}`")).join(" and ")
         };
-        let alternatives: Vec<String> = definition.variants.iter().map(missing).collect();
-        UpdateUrlAccountError::Missing(format!("{} needs {}", definition.name, alternatives.join(", or ")))
+        let alternatives = definition.variants.iter().map(missing).join(", or ");
+        UpdateUrlAccountError::Missing(format!("{} needs {alternatives}", definition.name))
     })
 }
 
@@ -557,10 +512,4 @@ fn server(
 pub(crate) fn servers(definition: &UpdateUrlDefinition, account: &ProviderAccount) -> Vec<BaseUrl> {
     let Ok(variant) = choose(definition, &account.fields) else { return Vec::new() };
     definition.families.iter().filter_map(|family| server(variant, *family, account).ok()).collect()
-}
-
-/// User name and password for HTTP basic authentication.
-fn basic(variant: &RequestVariant, fqdn: &str, fields: &BTreeMap<&'static str, Secret>) -> Option<String> {
-    let values = UpdateUrlValues { fqdn, host: None, zone: None, ipv4: None, ipv6: None, fields };
-    variant.basic.as_ref()?.fill(&values, TemplateTarget::Plain)
 }

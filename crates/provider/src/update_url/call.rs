@@ -9,6 +9,7 @@ use crate::push::{PushFamilyScope, PushUpdate, PushUpdateError};
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
+use itertools::Itertools;
 use std::collections::BTreeMap;
 
 /// The content of one request.
@@ -98,11 +99,8 @@ fn suits(
     }
     let family = step.key.rtype.family().filter(|family| definition.families.contains(family));
     let family = family.ok_or_else(|| format!("{name} does not support {} records", step.key.rtype))?;
-    if step.values.len() > 1 {
-        return Err(format!(
-            "{name} supports one address per name, but this record has {}",
-            step.values.len()
-        ));
+    if let count @ 2.. = step.values.len() {
+        return Err(format!("{name} supports one address per name, but this record has {count}"));
     }
     if step.key.name.is_wildcard() && matches!(variant.wildcard, WildcardHandling::None) {
         return Err(format!("{name} does not support wildcard names"));
@@ -242,19 +240,14 @@ impl<'a> NameSteps<'a> {
         if let Some(family) = removed.iter().find(|family| !offline.removes(**family)) {
             return Err(format!("{name} cannot remove {family} addresses"));
         }
-        match offline.families {
-            OfflineRequestFamilies::One | OfflineRequestFamilies::Ipv4 => {
-                Ok(removed.iter().map(|family| vec![*family]).collect())
-            }
-            OfflineRequestFamilies::Both => {
-                let left = Family::BOTH.into_iter().find(|family| self.after(*family).is_some());
-                match left {
-                    None => Ok(vec![removed.to_vec()]),
-                    Some(left) => Err(format!(
-                        "{name} can only remove both addresses of a name, and the {left} address is still needed"
-                    )),
-                }
-            }
+        if offline.families != OfflineRequestFamilies::Both {
+            return Ok(removed.iter().map(|family| vec![*family]).collect());
+        }
+        match Family::BOTH.into_iter().find(|family| self.after(*family).is_some()) {
+            None => Ok(vec![removed.to_vec()]),
+            Some(left) => Err(format!(
+                "{name} can only remove both addresses of a name, and the {left} address is still needed"
+            )),
         }
     }
 }
@@ -282,15 +275,10 @@ fn add(
     // the wildcard again.
     let pair = |other: &UpdateUrlCall| {
         matches!(variant.wildcard, WildcardHandling::Query(_))
-            && other
-                .names
-                .iter()
-                .chain(&call.names)
-                .all(|(name, _)| bare_name(name) == bare_name(&call.names[0].0))
+            && other.names.iter().chain(&call.names).map(|(name, _)| bare_name(name)).all_equal()
     };
     let fits = |other: &UpdateUrlCall| same(other) && (pair(other) || (!alone(&call) && room(other)));
-    let found = calls.iter_mut().find(|other| fits(other));
-    match found {
+    match calls.iter_mut().find(|other| fits(other)) {
         Some(other) => other.names.extend(call.names),
         None => calls.push(call),
     }

@@ -67,10 +67,8 @@ fn identity(definition: &UpdateUrlDefinition, errors: &mut DefinitionErrors) {
         errors.add("name", "must not be empty");
     }
     if super::info::parse_evidence(&definition.test_evidence).is_none() {
-        errors.add(
-            "verified",
-            "expected \"documentation\", \"hearsay\", \"recorded YEARS\" or \"server WHICH\"",
-        );
+        let expected = r#"expected "documentation", "hearsay", "recorded YEARS" or "server WHICH""#;
+        errors.add("verified", expected);
     }
     if !definition.docs.starts_with("https://") {
         errors.add("docs", "expected the https URL of the provider's own page");
@@ -105,16 +103,12 @@ fn credentials(definition: &UpdateUrlDefinition, errors: &mut DefinitionErrors) 
             errors.add(&key, "not used in any request");
         }
         if field.description.trim().is_empty() || field.description.chars().count() > MAX_DESCRIPTION_LENGTH {
-            errors.add(
-                &key,
-                format!(
-                    "describe in 1 to {MAX_DESCRIPTION_LENGTH} characters what it is and where to find it"
-                ),
-            );
+            let length = format!("1 to {MAX_DESCRIPTION_LENGTH} characters");
+            errors.add(&key, format!("describe in {length} what it is and where to find it"));
         }
     }
     for key in used {
-        if !definition.fields.iter().any(|field| field.key == key) {
+        if !definition.has_field(key) {
             let words = "fqdn, host, zone, ip, ipv4 and ipv6";
             let credentials = definition.fields.iter().map(|field| field.key.as_str());
             let known =
@@ -134,32 +128,29 @@ fn check_variant(
     at: &str,
     errors: &mut DefinitionErrors,
 ) {
+    let (url_key, query_key) = (format!("{at}url"), format!("{at}query"));
     for url in variant.urls.values() {
         let plain = matches!(&url.base, UrlBase::Fixed(base) if base.scheme() == UrlScheme::Http);
         if plain && definition.insecure.is_none() {
             errors.add(
-                format!("{at}url"),
+                &url_key,
                 "use https; if the provider does not support it, set `insecure` to the reason",
             );
         }
-        let query = url.path.placeholders().count() == 0 && variant.query.is_empty();
-        if query {
-            errors.add(
-                format!("{at}url"),
-                "nothing would be sent: add a placeholder to the path, or set `query`",
-            );
+        if url.path.placeholders().count() == 0 && variant.query.is_empty() {
+            errors.add(&url_key, "nothing would be sent: add a placeholder to the path, or set `query`");
         }
     }
     if matches!(variant.urls, PerFamily::Each { .. }) && definition.per_call != PushFamilyScope::OneFamily {
-        errors.add(format!("{at}url"), "set a single URL, because one request updates both address families");
+        errors.add(&url_key, "set a single URL, because one request updates both address families");
     }
     for family in &definition.families {
         if variant.urls.get(*family).is_none() {
-            errors.add(format!("{at}url"), format!("missing URL for {family}"));
+            errors.add(&url_key, format!("missing URL for {family}"));
         }
         if !sends(variant, *family) {
             errors.add(
-                format!("{at}query"),
+                &query_key,
                 format!("the {family} address is never sent, so the server would use the sender's address"),
             );
         }
@@ -167,7 +158,7 @@ fn check_variant(
     let by_place =
         variant.query.iter().any(|entry| matches!(entry.value, QueryParameterValue::ByApex { .. }));
     if by_place && (definition.names_per_call > 1 || !variant.says_zones()) {
-        errors.add(format!("{at}query"), "`apex` and `below` require a request with one name and its zone");
+        errors.add(&query_key, "`apex` and `below` require a request with one name and its zone");
     }
     if definition.reach == CredentialReach::Record && definition.per_call != PushFamilyScope::OneFamily {
         errors.add("per_call", "expected \"one-family\", because the credentials are for one record");

@@ -10,13 +10,14 @@ use super::stored_definition::{
 };
 pub use super::stored_definition::{CredentialReach, ReplyMeaning};
 use super::template::{UpdateUrlPlaceholder, UpdateUrlTemplate};
-use crate::RequestRate;
 use crate::push::PushFamilyScope;
+use crate::{ProviderAccount, RequestRate};
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_net::http::BaseUrl;
 use dynflare_net::http::header::HeaderName;
-use dynflare_net::secret::collect_query_values;
+use dynflare_net::secret::{Secret, collect_query_values};
+use itertools::Itertools;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -153,7 +154,7 @@ pub(super) enum UrlBase {
     Field(String),
 }
 
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, Deserialize, derive_more::From)]
 #[serde(from = "(String, QueryParameterValue)")]
 pub(super) struct QueryParameter {
     /// The name of the parameter, or an account field in braces that contains it.
@@ -248,12 +249,6 @@ impl<T> PerFamily<T> {
             Self::Each { ipv4, ipv6 } => (ipv4.as_ref(), ipv6.as_ref()),
         };
         first.into_iter().chain(second)
-    }
-}
-
-impl From<(String, QueryParameterValue)> for QueryParameter {
-    fn from((key, value): (String, QueryParameterValue)) -> Self {
-        Self { key, value }
     }
 }
 
@@ -360,10 +355,11 @@ impl UpdateUrlDefinition {
     fn of(form: StoredDefinition, errors: &mut DefinitionErrors) -> Self {
         let dyndns2 = form.like == Some(BaseProtocol::Dyndns2);
         let fields = fields(form.credentials.as_ref(), dyndns2);
-        let families: Vec<Family> = match &form.families {
-            None => Family::BOTH.to_vec(),
-            Some(words) => Family::BOTH.into_iter().filter(|family| words.contains(&word(*family))).collect(),
-        };
+        let has = |word| form.families.as_ref().is_none_or(|words| words.contains(&word));
+        let families =
+            [(Family::V4, StoredDefinitionFamily::Ipv4), (Family::V6, StoredDefinitionFamily::Ipv6)];
+        let families: Vec<Family> =
+            families.into_iter().filter_map(|(family, word)| has(word).then_some(family)).collect();
         let zones = domain_names("zones", &form.zones, errors);
         let main = StoredRequestVariant {
             url: Some(form.url),
@@ -443,6 +439,16 @@ impl UpdateUrlDefinition {
         }
     }
 
+    /// The values of an account's fields, except those that are declared as not secret.
+    pub(crate) fn secrets(&self, account: &ProviderAccount) -> Vec<Secret> {
+        let is_secret = |key: &str| self.fields.iter().all(|field| field.key != key || field.secret);
+        account.fields.iter().filter(|(key, _)| is_secret(key)).map(|(_, value)| value.clone()).collect()
+    }
+
+    pub(super) fn has_field(&self, key: &str) -> bool {
+        self.fields.iter().any(|field| field.key == key)
+    }
+
     /// Whether the address of this family can be removed from a name.
     pub fn can_remove(&self, family: Family) -> bool {
         self.variants.iter().all(|variant| variant.offline.as_ref().is_some_and(|one| one.removes(family)))
@@ -452,8 +458,7 @@ impl UpdateUrlDefinition {
     /// be sent: without its zone, it could match another existing name.
     pub fn unsupported_name_reason(&self, name: &DomainName) -> Option<String> {
         let elsewhere = !self.zones.is_empty() && name.longest_zone(&self.zones).is_none();
-        let zones: Vec<&str> = self.zones.iter().map(DomainName::as_str).collect();
-        elsewhere.then(|| format!("names outside {}", zones.join(", ")))
+        elsewhere.then(|| format!("names outside {}", self.zones.iter().join(", ")))
     }
 
     /// Whether a record must contain its zone, because calls contain the zone or a name relative to it.
@@ -465,10 +470,7 @@ impl UpdateUrlDefinition {
 impl OfflineRequest {
     /// Whether it can remove the address of this family.
     pub(super) fn removes(&self, family: Family) -> bool {
-        match self.families {
-            OfflineRequestFamilies::One | OfflineRequestFamilies::Both => true,
-            OfflineRequestFamilies::Ipv4 => family == Family::V4,
-        }
+        self.families != OfflineRequestFamilies::Ipv4 || family == Family::V4
     }
 }
 
@@ -491,13 +493,6 @@ fn cautious_granularity(families: &[Family], variants: &[RequestVariant], dyndns
         PushFamilyScope::WholeName
     } else {
         PushFamilyScope::OneFamily
-    }
-}
-
-fn word(family: Family) -> StoredDefinitionFamily {
-    match family {
-        Family::V4 => StoredDefinitionFamily::Ipv4,
-        Family::V6 => StoredDefinitionFamily::Ipv6,
     }
 }
 
@@ -557,7 +552,7 @@ fn variant(
 fn url_of(text: &str) -> Result<UrlTemplate, String> {
     let (scheme, rest) =
         text.split_once("://").ok_or("expected a URL such as https://api.example.com/update")?;
-    let (host, path) = rest.split_once('/').map_or((rest, ""), |(host, path)| (host, path));
+    let (host, path) = rest.split_once('/').unwrap_or((rest, ""));
     let path = UpdateUrlTemplate::parse(&format!("/{path}"))?;
     if let Some(field) = host.strip_prefix('{').and_then(|host| host.strip_suffix('}')) {
         if scheme != "https" {

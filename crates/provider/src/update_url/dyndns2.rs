@@ -11,6 +11,7 @@ use super::reply::{ParsedReply, ReplyExample};
 use super::stored_definition::ReplyMeaning;
 use crate::push::ReplyScope;
 use dynflare_core::address::Family;
+use itertools::Itertools;
 use std::net::IpAddr;
 use std::time::Duration;
 
@@ -108,12 +109,9 @@ pub(super) fn read(body: &str, names: usize, sent: &[IpAddr]) -> Option<Vec<Pars
         return Some(replies);
     }
     // It is unclear which names the lines are about, so the result of every name is unknown.
-    let description = format!("the server answered with {} for {names} names", lines_of(lines.len()));
-    Some(vec![ParsedReply::unclear(description, body); names])
-}
-
-fn lines_of(count: usize) -> String {
-    if count == 1 { "1 line".to_owned() } else { format!("{count} lines") }
+    let count = if lines.len() == 1 { "1 line".to_owned() } else { format!("{} lines", lines.len()) };
+    let description = format!("the server answered with {count} for {names} names");
+    Some(vec![ParsedReply::new(None, ReplyScope::Name, &description, body); names])
 }
 
 fn line_of(line: &str, sent: &[IpAddr]) -> Option<ParsedReply> {
@@ -121,28 +119,19 @@ fn line_of(line: &str, sent: &[IpAddr]) -> Option<ParsedReply> {
     // Some servers add punctuation: `good:` or `good;`.
     let code = words.next()?.trim_end_matches([':', ';', ',']).to_ascii_lowercase();
     if let Some(wait) = wait_of(&code) {
+        let (meaning, scope) = (Some(ReplyMeaning::RetryLater), ReplyScope::Account);
         return Some(ParsedReply {
-            meaning: Some(ReplyMeaning::RetryLater),
-            scope: ReplyScope::Account,
             wait: Some(wait),
-            description: "the server asks to wait".to_owned(),
-            message: line.to_owned(),
+            ..ParsedReply::new(meaning, scope, "the server asks to wait", line)
         });
     }
     let Code(_, meaning, scope, description) = CODES.iter().find(|known| known.0 == code)?;
-    let parsed = ParsedReply {
-        meaning: Some(*meaning),
-        scope: *scope,
-        wait: (*meaning == ReplyMeaning::RetryLater).then_some(SERVER_ERROR_WAIT),
-        description: (*description).to_owned(),
-        message: line.to_owned(),
-    };
-    match meaning {
-        ReplyMeaning::Updated | ReplyMeaning::Unchanged => {
-            Some(echoed(parsed, words.collect::<Vec<_>>().join(" ").as_str(), sent))
-        }
-        _ => Some(parsed),
-    }
+    let parsed = ParsedReply::new(Some(*meaning), *scope, description, line);
+    Some(match meaning {
+        ReplyMeaning::Updated | ReplyMeaning::Unchanged => echoed(parsed, &words.join(" "), sent),
+        ReplyMeaning::RetryLater => ParsedReply { wait: Some(SERVER_ERROR_WAIT), ..parsed },
+        _ => parsed,
+    })
 }
 
 /// Checks that a successful reply contains an address that was sent. `good 127.0.0.1` means that the server
@@ -165,11 +154,7 @@ fn echoed(parsed: ParsedReply, rest: &str, sent: &[IpAddr]) -> ParsedReply {
             description: "the server ignored the request".to_owned(),
             ..parsed
         },
-        Some(address) => ParsedReply {
-            meaning: None,
-            description: format!("the server reports that it published {address}"),
-            ..parsed
-        },
+        Some(address) => parsed.doubted(format!("the server reports that it published {address}")),
         None => parsed,
     }
 }

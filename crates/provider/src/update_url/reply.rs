@@ -115,12 +115,10 @@ impl ReplyRules {
         if let Some(rule) = self.rules.iter().find(|rule| rule.fits(reply.status, body)) {
             let scope = rule.about.unwrap_or(usual(rule.means));
             let wait = rule.wait.as_deref().and_then(|wait| duration(wait).ok());
+            let wait = wait.or(reply.retry_after.filter(|_| rule.means == ReplyMeaning::RetryLater));
             let parsed = ParsedReply {
-                meaning: Some(rule.means),
-                scope,
-                wait: wait.or(reply.retry_after.filter(|_| rule.means == ReplyMeaning::RetryLater)),
-                description: words(rule.means, scope).to_owned(),
-                message: body.to_owned(),
+                wait,
+                ..ParsedReply::new(Some(rule.means), scope, words(rule.means, scope), body)
             };
             if rule.means == ReplyMeaning::Denied && self.has_unexplained_refusals {
                 return vec![parsed.unexplained(); names];
@@ -148,11 +146,7 @@ impl ReplyRules {
         }
         let echoed = addresses(&parsed.message);
         match sent.iter().find(|address| !echoed.contains(address)) {
-            Some(address) => ParsedReply {
-                meaning: None,
-                description: format!("the response does not contain {address}"),
-                ..parsed
-            },
+            Some(address) => parsed.doubted(format!("the response does not contain {address}")),
             None => parsed,
         }
     }
@@ -229,33 +223,33 @@ fn words(meaning: ReplyMeaning, scope: ReplyScope) -> &'static str {
 
 /// The meaning of the HTTP status, if the reply contains nothing else that is understood.
 fn by_status(reply: &ProviderReply<'_>) -> ParsedReply {
-    let parsed = |meaning, scope, description: &str| ParsedReply {
-        meaning,
-        scope,
-        wait: reply.retry_after,
-        description: description.to_owned(),
-        message: reply.body.trim().to_owned(),
-    };
-    match reply.status {
-        401 => parsed(Some(ReplyMeaning::Denied), ReplyScope::Account, "the credentials were rejected"),
-        429 => parsed(Some(ReplyMeaning::RetryLater), ReplyScope::Account, "too many requests"),
-        500..=599 => parsed(Some(ReplyMeaning::RetryLater), ReplyScope::Account, "the server has a problem"),
+    let body = reply.body.trim();
+    let (meaning, description) = match reply.status {
+        401 => (Some(ReplyMeaning::Denied), "the credentials were rejected"),
+        429 => (Some(ReplyMeaning::RetryLater), "too many requests"),
+        500..=599 => (Some(ReplyMeaning::RetryLater), "the server has a problem"),
         // A 403 may come from a firewall, so it must not block updates until the user changes something.
-        _ if reply.body.trim().is_empty() => parsed(None, ReplyScope::Name, "the response is empty"),
-        _ => parsed(None, ReplyScope::Name, "the response is not recognized"),
-    }
+        _ if body.is_empty() => (None, "the response is empty"),
+        _ => (None, "the response is not recognized"),
+    };
+    let scope = meaning.map_or(ReplyScope::Name, usual);
+    ParsedReply { wait: reply.retry_after, ..ParsedReply::new(meaning, scope, description, body) }
 }
 
 impl ParsedReply {
-    /// A reply that cannot be interpreted.
-    pub(super) fn unclear(text: String, output: &str) -> Self {
-        Self {
-            meaning: None,
-            scope: ReplyScope::Name,
-            wait: None,
-            description: text,
-            message: output.to_owned(),
-        }
+    /// A reply that does not ask to wait.
+    pub(super) fn new(
+        meaning: Option<ReplyMeaning>,
+        scope: ReplyScope,
+        description: &str,
+        message: &str,
+    ) -> Self {
+        Self { meaning, scope, wait: None, description: description.to_owned(), message: message.to_owned() }
+    }
+
+    /// Makes this a reply that cannot be interpreted, for this reason.
+    pub(super) fn doubted(self, description: String) -> Self {
+        Self { meaning: None, description, ..self }
     }
 
     /// Makes this a refusal without a reason. It may be about one name, so it does not stop the others.
@@ -289,11 +283,6 @@ impl ParsedReply {
         if !self.message.is_empty() {
             fault = fault.with_reply(self.message);
         }
-        Err(PushUpdateError {
-            fault: Box::new(fault),
-            scope: self.scope,
-            suspension: stands,
-            may_have_been_sent: true,
-        })
+        Err(PushUpdateError { scope: self.scope, suspension: stands, ..PushUpdateError::retryable(fault) })
     }
 }

@@ -10,7 +10,8 @@ use serde::Deserialize;
 use std::collections::BTreeMap;
 
 /// A placeholder in a definition.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, strum::EnumString)]
+#[strum(serialize_all = "lowercase")]
 pub(super) enum UpdateUrlPlaceholder {
     /// The full name without the trailing dot. Several names of one call are separated by commas.
     Fqdn,
@@ -25,22 +26,11 @@ pub(super) enum UpdateUrlPlaceholder {
     /// The IPv6 address of the call.
     Ipv6,
     /// A field of the account.
+    #[strum(default)]
     Field(String),
 }
 
 impl UpdateUrlPlaceholder {
-    fn of(word: &str) -> Self {
-        match word {
-            "fqdn" => Self::Fqdn,
-            "host" => Self::Host,
-            "zone" => Self::Zone,
-            "ip" => Self::Ip,
-            "ipv4" => Self::Ipv4,
-            "ipv6" => Self::Ipv6,
-            other => Self::Field(other.to_owned()),
-        }
-    }
-
     /// The key of the account's field, if it stands for one.
     pub(super) fn field(&self) -> Option<&str> {
         if let Self::Field(key) = self { Some(key) } else { None }
@@ -100,7 +90,7 @@ impl From<String> for UpdateUrlTemplate {
         while let Some((before, after)) = rest.split_once('{')
             && let Some((word, after)) = after.split_once('}')
         {
-            parts.extend([Part::Text(before.to_owned()), Part::Placeholder(UpdateUrlPlaceholder::of(word))]);
+            parts.extend([Part::Text(before.to_owned()), Part::Placeholder(word.into())]);
             rest = after;
         }
         parts.push(Part::Text(rest.to_owned()));
@@ -153,14 +143,11 @@ impl UpdateUrlTemplate {
 
     /// The text with all placeholders replaced; `None` if one of them has no value in this call.
     pub(super) fn fill(&self, values: &UpdateUrlValues<'_>, target: TemplateTarget) -> Option<String> {
-        let mut text = String::new();
-        for part in &self.parts {
-            match part {
-                Part::Text(written) => text.push_str(written),
-                Part::Placeholder(placeholder) => text.push_str(&values.of(placeholder, target)?),
-            }
-        }
-        Some(text)
+        let fill = |part: &Part| match part {
+            Part::Text(written) => Some(written.clone()),
+            Part::Placeholder(placeholder) => values.of(placeholder, target),
+        };
+        self.parts.iter().map(fill).collect()
     }
 }
 
@@ -179,10 +166,7 @@ impl UpdateUrlValues<'_> {
             UpdateUrlPlaceholder::Ipv6 => self.ipv6.map(str::to_owned),
             UpdateUrlPlaceholder::Field(key) => {
                 let secret = self.fields.get(key.as_str())?.expose();
-                Some(match target {
-                    TemplateTarget::Url => percent(secret),
-                    TemplateTarget::Plain => secret.to_owned(),
-                })
+                Some(if target == TemplateTarget::Url { percent(secret) } else { secret.to_owned() })
             }
         }
     }

@@ -289,12 +289,7 @@ fn selects_the_variant_whose_credentials_are_given() {
             let get = UpdateUrlAdapter::new(definition.clone(), &account(variant), &network());
             let chosen = get.unwrap_or_else(|error| panic!("{}: {error}", definition.id));
             let expected = super::settings_text::text_for_digest(variant);
-            assert_eq!(
-                super::settings_text::text_for_digest(chosen.variant()),
-                expected,
-                "{}",
-                definition.id
-            );
+            assert_eq!(super::settings_text::text_for_digest(&chosen.variant), expected, "{}", definition.id);
         }
     }
 }
@@ -519,4 +514,16 @@ fn an_empty_basic_disables_dyndns2_authentication() {
     let with = text.replacen("basic = \"\"\n", "", 1);
     let errors = UpdateUrlDefinition::parse(&with).expect_err("user and password are undefined");
     assert!(errors.iter().any(|mistake| mistake.message.contains("`{password}` is neither")), "{errors:?}");
+}
+
+impl UpdateUrlAdapter {
+    /// The path and body of each request for these updates.
+    fn requests(&self, steps: &[PushUpdate]) -> Vec<String> {
+        let (calls, _) = call::plan(&self.definition, &self.variant, steps);
+        let text = |call: &call::UpdateUrlCall| {
+            let (_, request) = self.request(call).expect("a request");
+            request.path + &String::from_utf8(request.body.unwrap_or_default()).expect("a form")
+        };
+        calls.iter().map(text).collect()
+    }
 }

@@ -88,7 +88,7 @@ fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
     let entries = set.records.iter().map(|member| {
         member.previous.map_or(json!({}), |item| item.json["entry"].clone()).with("ip", &*member.value)
     });
-    let changed = |record: Value| record.with("value", Value::from_iter(entries)).with("ttl", set.ttl);
+    let changed = |record: Value| record.with("value", entries.collect::<Value>()).with("ttl", set.ttl);
     let Some(item) = set.first() else {
         let record = json!({ "type": set.rtype(), "name": set.relative_name("@") });
         return ApiRequest::post(records(set.zone), changed(record));

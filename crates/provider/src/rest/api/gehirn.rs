@@ -75,7 +75,7 @@ fn set(set: &NewRrSet<'_>) -> Value {
     let records = set.values().into_iter().map(|value| json!({ member(set.key.rtype): value }));
     let new = json!({ "type": set.rtype(), "name": set.absolute_name(), "enable_alias": false });
     let body = set.first().map_or(new, |item| item.json.clone());
-    body.with("ttl", set.ttl).with("records", Value::from_iter(records))
+    body.with("ttl", set.ttl).with("records", records.collect::<Value>())
 }
 
 fn create_request(new: &NewRrSet<'_>, zones: &ApiResponse) -> Result<ApiRequest, InvalidResponse> {

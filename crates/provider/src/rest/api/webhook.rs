@@ -156,5 +156,5 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
     let include = ["/include", "/filters"].iter().find_map(|at| response.json.pointer(at)?.as_array());
     let names = include.into_iter().flatten().filter_map(Value::as_str);
     let names = names.filter_map(|text| parse_name(text.trim_start_matches(['.', '*'])));
-    Ok(ListPage::last(names.map(|name| ProviderZone { id: name.to_string(), name }).collect()))
+    Ok(ListPage::last(names.map(|name| ProviderZone::named(&name)).collect()))
 }

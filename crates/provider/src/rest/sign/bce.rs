@@ -1,39 +1,33 @@
 //! bce-auth-v1 of Baidu AI Cloud: <https://cloud.baidu.com/doc/Reference/s/Njwvz1wot>.
 
-use super::{canonical_query, format_time, hmac_sha256};
+use super::{canonical_query, format_time, hmac_sha256, signed_headers};
 use crate::rest::auth::SigningContext;
 use crate::rest::request::ApiRequest;
 use crate::rest::text::{hex, percent_encode};
+use itertools::Itertools;
 
 /// How long a signed request is valid, in seconds.
 const LIFETIME: u64 = 1800;
 
 /// Signs the request, including its host and all headers that are already set.
 pub(in crate::rest) fn sign(
-    api_request: &mut ApiRequest,
+    request: &mut ApiRequest,
     signing: &SigningContext<'_>,
     (id, secret): (&str, &str),
 ) {
     let date = format_time(signing.now, "%Y-%m-%dT%H:%M:%SZ");
-    api_request.header("x-bce-date", date.as_str());
-    let host = signing.base.authority();
-    let mut headers: Vec<(String, &str)> =
-        api_request.headers.iter().map(|(name, value)| (name.to_ascii_lowercase(), value.as_str())).collect();
-    headers.push(("host".to_owned(), &host));
-    let mut lines: Vec<String> = headers
-        .iter()
-        .map(|(name, value)| format!("{}:{}", percent_encode(name), percent_encode(value.trim())))
-        .collect();
-    lines.sort();
-    let mut names: Vec<String> = headers.iter().map(|(name, _)| name.clone()).collect();
-    names.sort();
-    let path = format!("{}{}", signing.base.prefix(), api_request.path);
-    let request =
-        format!("{}\n{path}\n{}\n{}", api_request.method, canonical_query(api_request), lines.join("\n"));
+    request.header("x-bce-date", date.as_str());
+    let headers = signed_headers(request, signing.base);
+    let names = headers.iter().map(|(name, _)| name).join(";");
+    let lines =
+        headers.iter().map(|(name, value)| format!("{}:{}", percent_encode(name), percent_encode(value)));
+    let path = format!("{}{}", signing.base.prefix(), request.path);
+    let text =
+        format!("{}\n{path}\n{}\n{}", request.method, canonical_query(request), lines.sorted().join("\n"));
     let scope = format!("bce-auth-v1/{id}/{date}/{LIFETIME}");
     let key = hex(&hmac_sha256(secret.as_bytes(), scope.as_bytes()));
-    let signature = hex(&hmac_sha256(key.as_bytes(), request.as_bytes()));
-    api_request.header("authorization", format!("{scope}/{}/{signature}", names.join(";")));
+    let signature = hex(&hmac_sha256(key.as_bytes(), text.as_bytes()));
+    request.header("authorization", format!("{scope}/{names}/{signature}"));
 }
 
 #[cfg(test)]

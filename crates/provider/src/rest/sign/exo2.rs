@@ -4,6 +4,7 @@ use super::{body_bytes, hmac_sha256};
 use crate::rest::auth::SigningContext;
 use crate::rest::request::ApiRequest;
 use crate::rest::text::base64;
+use itertools::Itertools;
 
 /// How long a signed request is valid, in seconds.
 const LIFETIME: u64 = 10 * 60;
@@ -24,10 +25,8 @@ pub(in crate::rest) fn sign(
 
 /// The text to sign, and the names of the query parameters in it.
 fn text(request: &ApiRequest, prefix: &str, expires: u64) -> (Vec<u8>, String) {
-    let mut query: Vec<(&str, &str)> =
-        request.query.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
-    query.sort_unstable();
-    let (names, values): (Vec<&str>, Vec<&str>) = query.into_iter().unzip();
+    let query = request.query.iter().map(|(key, value)| (key.as_str(), value.as_str()));
+    let (names, values): (Vec<&str>, Vec<&str>) = query.sorted().unzip();
     let mut text = format!("{} {prefix}{}\n", request.method, request.path).into_bytes();
     text.extend(body_bytes(request));
     // The empty line stands for signed headers, which are not used.

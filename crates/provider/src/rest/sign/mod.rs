@@ -15,8 +15,9 @@ pub(super) mod totp;
 pub(super) mod volcengine;
 
 use super::request::ApiRequest;
-use super::text::{hex, percent_encode};
+use super::text::hex;
 use dynflare_net::BaseUrl;
+use itertools::Itertools;
 use jiff::Timestamp;
 use ring::{digest, hmac};
 
@@ -46,13 +47,7 @@ pub(super) fn format_time(now: u64, pattern: &str) -> String {
 
 /// The query string that most schemes sign: sorted, with encoded keys and values.
 pub(super) fn canonical_query(request: &ApiRequest) -> String {
-    let mut pairs: Vec<String> = request
-        .query
-        .iter()
-        .map(|(key, value)| format!("{}={}", percent_encode(key), percent_encode(value)))
-        .collect();
-    pairs.sort();
-    pairs.join("&")
+    request.encoded_query().sorted().join("&")
 }
 
 /// The body as it is sent; empty if there is none.
@@ -68,16 +63,18 @@ pub(super) struct CanonicalRequest {
     pub(super) headers: String,
 }
 
+/// All headers and the host, sorted, with names in lower case.
+fn signed_headers(request: &ApiRequest, base: &BaseUrl) -> Vec<(String, String)> {
+    let lower = |(name, value): &(String, String)| (name.to_ascii_lowercase(), value.trim().to_owned());
+    request.headers.iter().map(lower).chain([("host".to_owned(), base.authority())]).sorted().collect()
+}
+
 /// Creates the canonical request with all headers and the host.
 pub(super) fn canonical_request(request: &ApiRequest, path: &str, base: &BaseUrl) -> CanonicalRequest {
-    let lower = |(name, value): &(String, String)| (name.to_ascii_lowercase(), value.trim().to_owned());
-    let mut headers: Vec<(String, String)> = request.headers.iter().map(lower).collect();
-    headers.push(("host".to_owned(), base.authority()));
-    headers.sort();
-    let names: Vec<&str> = headers.iter().map(|(name, _)| name.as_str()).collect();
-    let names = names.join(";");
-    let lines: Vec<String> = headers.iter().map(|(name, value)| format!("{name}:{value}\n")).collect();
-    let (lines, query, body) = (lines.concat(), canonical_query(request), sha256_hex(&body_bytes(request)));
+    let headers = signed_headers(request, base);
+    let names = headers.iter().map(|(name, _)| name).join(";");
+    let lines = headers.iter().map(|(name, value)| format!("{name}:{value}\n")).join("");
+    let (query, body) = (canonical_query(request), sha256_hex(&body_bytes(request)));
     let text = format!("{}\n{path}\n{query}\n{lines}\n{names}\n{body}", request.method);
     CanonicalRequest { digest: sha256_hex(text.as_bytes()), headers: names }
 }

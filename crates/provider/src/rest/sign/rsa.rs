@@ -55,10 +55,8 @@ pub(in crate::rest) fn parse_private_key(pem: &str) -> Option<RsaKeyPair> {
 /// Signs a text. The signature is empty if the operating system provides no randomness.
 pub(in crate::rest) fn sign(key: &RsaKeyPair, scheme: RsaScheme, text: &[u8]) -> Vec<u8> {
     let mut signature = vec![0; key.public().modulus_len()];
-    match key.sign(scheme.encoding(), &SystemRandom::new(), text, &mut signature) {
-        Ok(()) => signature,
-        Err(_) => Vec::new(),
-    }
+    let signed = key.sign(scheme.encoding(), &SystemRandom::new(), text, &mut signature);
+    if signed.is_ok() { signature } else { Vec::new() }
 }
 
 /// A signed token with these claims. `header` contains its header fields except `alg`.

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 /// Changes the members of a JSON object.
-pub(super) trait JsonBody: Sized {
+pub(crate) trait JsonBody: Sized {
     /// Sets a member.
     fn with(self, member: &str, value: impl Into<Value>) -> Self;
     /// Sets a member, unless the value is `None` or `null`.
