@@ -4,29 +4,24 @@
 //! times out.
 
 use super::{Engine, LIMIT, SourceError, SourceQuestion, one_address};
+use crate::failure::unavailable;
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::Opinion;
 use dynflare_net::BoxFuture;
 use dynflare_net::program::{self, ProgramCommandError};
 use dynflare_net::resource::Resource;
-use std::fmt;
 use std::sync::Arc;
 
 /// The program to run.
-#[derive(Clone)]
+#[derive(Clone, derive_more::Debug)]
 pub(super) struct CommandEngine {
     pub(super) program: String,
+    /// They may contain a password.
+    #[debug(skip)]
     pub(super) arguments: Vec<String>,
     /// Environment variables that are not passed to the program.
     pub(super) hidden_variables: Vec<String>,
-}
-
-/// Omits the arguments, which may contain a password.
-impl fmt::Debug for CommandEngine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("CommandEngine").field("program", &self.program).finish_non_exhaustive()
-    }
 }
 
 impl Engine for CommandEngine {
@@ -44,10 +39,7 @@ impl Engine for CommandEngine {
 
     fn ask<'a>(&'a self, question: SourceQuestion<'a>) -> BoxFuture<'a, Result<Opinion, SourceError>> {
         Box::pin(async move {
-            let digit = match question.family {
-                Family::V4 => "4",
-                Family::V6 => "6",
-            };
+            let digit = if question.family == Family::V4 { "4" } else { "6" };
             let arguments = self.arguments.iter().map(|argument| argument.replace("{family}", digit));
             let argv: Vec<String> = std::iter::once(self.program.clone()).chain(arguments).collect();
             let command = program::ProgramCommand {
@@ -69,13 +61,13 @@ impl Engine for CommandEngine {
                 Fault::new(class, error.sentence(&command))
             })?;
             if !output.status.success() {
-                let fault = Fault::new(FaultClass::Unavailable, format!("{} failed", self.program));
+                let fault = unavailable(format!("{} failed", self.program));
                 let fault = fault.with_status(output.status.to_string());
-                return Err(match output.last_error_line() {
+                let fault = match output.last_error_line() {
                     Some(reply) => fault.with_reply(reply),
                     None => fault,
-                }
-                .into());
+                };
+                return Err(fault.into());
             }
             Ok(Opinion::Address(one_address(&output.stdout, question.family)?))
         })

@@ -6,8 +6,9 @@
 
 use super::refusal::refusal_fault;
 use super::{AnswerDetails, SharedRiskGroup, Source, SourceError, SourceQuestion, time_limits};
+use crate::failure::{unavailable, unexpected};
 use dynflare_core::address::{Family, Prefix};
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_core::quorum::{
     AddressPart, AddressRefusal, Ballot, OperatorGroups, Opinion, Pool, PoolError, QuorumAction, QuorumEvent,
     QuorumOutcome, QuorumRules, QuorumVote, SourceCandidate, Verdict, VotingRight, check_address,
@@ -78,13 +79,17 @@ pub struct SourceAnswer {
     pub details: AnswerDetails,
 }
 
+impl SourceAnswer {
+    fn has_no_route(&self) -> bool {
+        self.result.as_ref().is_err_and(|failure| failure.no_route)
+    }
+}
+
 impl Detection {
     /// Whether detection failed because this machine has no route for the family: every source that was asked
     /// reported that.
     pub fn has_no_route(&self) -> bool {
-        let has_no_route =
-            |answer: &SourceAnswer| answer.result.as_ref().is_err_and(|failure| failure.no_route);
-        !self.answers.is_empty() && self.answers.iter().all(has_no_route)
+        !self.answers.is_empty() && self.answers.iter().all(SourceAnswer::has_no_route)
     }
 
     /// Replaces an address by another one of the same machine, in the result and in all answers.
@@ -121,9 +126,8 @@ impl DetectionContext<'_> {
         parts: &[AddressPart],
         seed: u64,
     ) -> Result<Detection, PoolError> {
-        let (pool, candidates) = self.pool(family)?;
-        let mut vote = QuorumVote::new(pool, *self.rules, seed).with_address_parts(parts);
-        let mut run = DetectionRun::new(*self, family, candidates);
+        let mut vote = QuorumVote::new(self.pool(family)?, *self.rules, seed).with_address_parts(parts);
+        let mut run = DetectionRun::new(*self, family);
         let mut wake = Duration::ZERO;
         let mut event = QuorumEvent::Start;
         loop {
@@ -149,8 +153,7 @@ impl DetectionContext<'_> {
 
     /// Like [`Self::ask_all`], and also counts the votes on these parts of the address.
     pub async fn ask_all_for_parts(&self, family: Family, parts: &[AddressPart]) -> Detection {
-        let candidates = self.serving(family);
-        let mut run = DetectionRun::new(*self, family, candidates);
+        let mut run = DetectionRun::new(*self, family);
         for candidate in 0..run.source_indexes.len() {
             run.ask(candidate);
         }
@@ -172,13 +175,13 @@ impl DetectionContext<'_> {
         (0..self.sources.len()).filter(|index| self.sources[*index].supports_family(family)).collect()
     }
 
-    /// The sources that serve the family as candidates, and their indexes among all sources.
-    fn pool(&self, family: Family) -> Result<(Pool, Vec<usize>), PoolError> {
+    /// The sources that serve the family, as candidates.
+    fn pool(&self, family: Family) -> Result<Pool, PoolError> {
         let source_indexes = self.serving(family);
         let candidates = source_indexes.iter().map(|index| self.candidate(*index)).collect();
         let limits = SharedRiskGroup::ALL.map(|group| group.max_panel_members(self.rules));
         let priorities = source_indexes.iter().map(|index| self.sources[*index].priority(family)).collect();
-        Ok((Pool::new(candidates, &limits, self.rules)?.with_priorities(priorities), source_indexes))
+        Ok(Pool::new(candidates, &limits, self.rules)?.with_priorities(priorities))
     }
 
     fn candidate(&self, index: usize) -> SourceCandidate {
@@ -219,12 +222,12 @@ struct PendingQuestion {
 }
 
 impl<'a> DetectionRun<'a> {
-    fn new(context: DetectionContext<'a>, family: Family, candidates: Vec<usize>) -> Self {
+    fn new(context: DetectionContext<'a>, family: Family) -> Self {
         Self {
             context,
             family,
             route: route(family, context.network.socket_binding()),
-            source_indexes: candidates,
+            source_indexes: context.serving(family),
             start: Instant::now(),
             tasks: JoinSet::new(),
             running: Vec::new(),
@@ -250,16 +253,10 @@ impl<'a> DetectionRun<'a> {
         let timeout = self.context.rules.times().source_timeout;
         let filters = self.context.filters.clone();
         let question = async move {
-            let details = Mutex::default();
-            let question = SourceQuestion {
-                family,
-                route,
-                network: &network,
-                timeout,
-                filters: &filters,
-                details: &details,
-            };
-            let result = source.ask(question).await;
+            let (network, filters, details) = (&network, &filters, Mutex::default());
+            let result = source
+                .ask(SourceQuestion { family, route, network, timeout, filters, details: &details })
+                .await;
             (result, details.into_inner().unwrap_or_else(PoisonError::into_inner))
         };
         let task = self.tasks.spawn(question);
@@ -269,9 +266,8 @@ impl<'a> DetectionRun<'a> {
     /// Whether enough sources for a quorum have answered and all of them found no route. The remaining
     /// sources are then not asked, which saves their DNS lookups.
     fn has_no_route(&self) -> bool {
-        let has_no_route =
-            |answer: &SourceAnswer| answer.result.as_ref().is_err_and(|failure| failure.no_route);
-        self.answers.len() >= self.context.rules.quorum() && self.answers.iter().all(has_no_route)
+        self.answers.len() >= self.context.rules.quorum()
+            && self.answers.iter().all(SourceAnswer::has_no_route)
     }
 
     /// Stops waiting for a candidate.
@@ -287,9 +283,8 @@ impl<'a> DetectionRun<'a> {
     /// Waits for the next answer, at most until `wake`.
     async fn next(&mut self, wake: Duration) -> QuorumEvent {
         if let Some(candidate) = self.unreachable.pop_front() {
-            let description = format!("not asked: no {} route to the Internet", self.family);
-            let failure =
-                SourceError { fault: Fault::new(FaultClass::Unavailable, description), no_route: true };
+            let fault = unavailable(format!("not asked: no {} route to the Internet", self.family));
+            let failure = SourceError::unroutable(fault);
             return self.note_answer((candidate, Instant::now()), Err(failure), AnswerDetails::default());
         }
         let wake = self.start + wake;
@@ -329,39 +324,30 @@ impl<'a> DetectionRun<'a> {
     fn note_answer(
         &mut self,
         (candidate, since): (usize, Instant),
-        result: Result<Opinion, SourceError>,
+        mut result: Result<Opinion, SourceError>,
         mut details: AnswerDetails,
     ) -> QuorumEvent {
         let AddressFilters { allow, deny } = self.context.filters;
-        let result = match result {
-            Ok(Opinion::Address(address)) => match check_address(address, allow, deny) {
-                Ok(()) => result,
-                Err(refusal) => {
-                    details.is_refused = true;
-                    Err(self.refusal_fault(candidate, address, refusal).into())
-                }
-            },
-            Ok(Opinion::NoAddress) | Err(_) => result,
-        };
+        if let Ok(Opinion::Address(address)) = result
+            && let Err(refusal) = check_address(address, allow, deny)
+        {
+            details.is_refused = true;
+            result = Err(self.refusal_fault(candidate, address, refusal).into());
+        }
         let event = match result {
             Ok(opinion) => QuorumEvent::Answered { candidate, opinion },
             Err(_) => QuorumEvent::Failed { candidate },
         };
-        self.answers.push(SourceAnswer {
-            source: self.source_indexes[candidate],
-            result,
-            duration: since.elapsed(),
-            details,
-        });
+        let source = self.source_indexes[candidate];
+        self.answers.push(SourceAnswer { source, result, duration: since.elapsed(), details });
         event
     }
 
     /// The verdict after all sources were asked.
     fn count(&self, parts: &[AddressPart], late: Vec<usize>) -> Verdict {
         let rules = self.context.rules;
-        let index = |answer: &SourceAnswer| {
-            self.source_indexes.iter().position(|candidate_source| *candidate_source == answer.source)
-        };
+        let index =
+            |answer: &SourceAnswer| self.source_indexes.iter().position(|source| *source == answer.source);
         let can_vote = |answer: &&SourceAnswer| self.context.sources[answer.source].vote == VotingRight::Full;
         let ballots: Vec<Ballot> = (self.answers.iter().filter(can_vote))
             .filter_map(|answer| {
@@ -377,7 +363,7 @@ impl<'a> DetectionRun<'a> {
         // The same rules apply as for a panel.
         let pool = self.context.pool(self.family);
         let outcome = |part| match (&pool, count_votes_for_part(&decisive, part, rules)) {
-            (Ok((pool, _)), outcome) => pool.check_independence(outcome, (&decisive, part), rules),
+            (Ok(pool), outcome) => pool.check_independence(outcome, (&decisive, part), rules),
             (Err(_), QuorumOutcome::Agreed(_)) => QuorumOutcome::TooFew,
             (Err(_), outcome) => outcome,
         };
@@ -401,35 +387,27 @@ impl<'a> DetectionRun<'a> {
     /// Adds a failure for each source that timed out, and converts candidate numbers to indexes among all
     /// sources.
     fn finish(mut self, mut verdict: Verdict) -> Detection {
-        for (candidate, duration, unresolved_name) in
-            self.dropped.drain(..).filter(|(candidate, ..)| verdict.late.contains(candidate))
-        {
-            let fault = late_fault(duration, unresolved_name);
-            self.answers.push(SourceAnswer {
-                source: self.source_indexes[candidate],
-                result: Err(fault.into()),
-                duration,
-                details: AnswerDetails::default(),
-            });
+        self.dropped.retain(|(candidate, ..)| verdict.late.contains(candidate));
+        for (candidate, duration, unresolved_name) in self.dropped {
+            let (source, result) =
+                (self.source_indexes[candidate], Err(late_fault(duration, unresolved_name).into()));
+            self.answers.push(SourceAnswer { source, result, duration, details: AnswerDetails::default() });
         }
         // A service that is down must not hide that there is no route.
-        let failures: Option<Vec<&mut SourceError>> =
-            self.answers.iter_mut().map(|answer| answer.result.as_mut().err()).collect();
-        if let Some(failures) = failures
-            && failures.iter().any(|failure| failure.no_route)
+        if self.answers.iter().all(|answer| answer.result.is_err())
+            && self.answers.iter().any(SourceAnswer::has_no_route)
             && !local_address::is_available(self.family, self.route.binding)
         {
-            for failure in failures {
+            for failure in self.answers.iter_mut().filter_map(|answer| answer.result.as_mut().err()) {
                 failure.no_route = true;
             }
         }
         for ballot in &mut verdict.ballots {
             ballot.source = self.source_indexes[ballot.source];
         }
-        for list in [&mut verdict.failed, &mut verdict.late, &mut verdict.dropped] {
-            for candidate in list {
-                *candidate = self.source_indexes[*candidate];
-            }
+        for candidate in [&mut verdict.failed, &mut verdict.late, &mut verdict.dropped].into_iter().flatten()
+        {
+            *candidate = self.source_indexes[*candidate];
         }
         Detection { family: self.family, verdict, answers: self.answers, duration: self.start.elapsed() }
     }
@@ -438,10 +416,8 @@ impl<'a> DetectionRun<'a> {
 /// The route for all questions of a detection. The IPv6 source address is chosen once, because the kernel may
 /// switch to another temporary address between two questions.
 pub fn route(family: Family, binding: SocketBinding) -> ConnectionRoute {
-    let source_address = match family {
-        Family::V4 => None,
-        Family::V6 => local_address::for_internet(family, binding),
-    };
+    let source_address =
+        if family == Family::V6 { local_address::for_internet(family, binding) } else { None };
     ConnectionRoute { source_address, binding, ..ConnectionRoute::for_family(family) }
 }
 
@@ -453,12 +429,12 @@ fn late_fault(duration: Duration, unresolved_name: Option<String>) -> Fault {
         Some(to) => {
             NetError::TimedOut { to, phase: RequestPhase::Resolve, after }.into_fault(RequestEffect::Read)
         }
-        None => Fault::new(FaultClass::Unavailable, "did not answer in time"),
+        None => unavailable("did not answer in time"),
     }
 }
 
 fn panic_fault(error: JoinError) -> Fault {
-    let fault = Fault::new(FaultClass::Unexpected, "internal error while querying this source");
+    let fault = unexpected("internal error while querying this source");
     let Ok(panic) = error.try_into_panic() else { return fault };
     let message = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
     match message.or_else(|| panic.downcast_ref::<String>().cloned()) {
@@ -484,7 +460,8 @@ mod tests {
         let network = Network::new(NetworkSettings::default());
         let context =
             DetectionContext { sources: &sources, rules: &rules, filters: &filters, network: &network };
-        let (pool, candidates) = context.pool(family).expect("a pool");
+        let pool = context.pool(family).expect("a pool");
+        let candidates = context.serving(family);
         let actions = QuorumVote::new(pool, rules, seed).handle_event(Duration::ZERO, QuorumEvent::Start);
         let drawn_sources = actions.into_iter().filter_map(|action| match action {
             QuorumAction::Ask(candidate) => Some(sources[candidates[candidate]].clone()),

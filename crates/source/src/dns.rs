@@ -50,23 +50,16 @@ impl WhoamiEngine {
         self.servers.all().all(|(server, _)| server.is_authenticated())
     }
 
-    /// The names of the servers. For a server that is asked at an IP address, this is the name in its
-    /// certificate.
-    pub(super) fn server_names(&self) -> impl Iterator<Item = &str> {
-        self.servers.all().map(|(server, _)| server.server_name())
-    }
-
-    /// The hosts that the queries are sent to.
-    pub(super) fn server_hosts(&self) -> impl Iterator<Item = &str> {
-        self.servers.all().map(|(server, _)| server.server_host())
+    /// For each server, its name and the host that the queries are sent to. For a server that is asked at an IP address,
+    /// the name is that in its certificate.
+    pub(super) fn names_and_hosts(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.servers.all().map(|(server, _)| (server.server_name(), server.server_host()))
     }
 
     /// The query in canonical spec syntax. If the families differ, the first one is used.
     pub(super) fn spec(&self) -> String {
-        self.servers
-            .all()
-            .next()
-            .map_or_else(String::new, |(server, query)| query::format_spec(server, query))
+        let first = self.servers.all().next();
+        first.map_or_else(String::new, |(server, query)| query::format_spec(server, query))
     }
 }
 
@@ -88,11 +81,7 @@ impl Engine for WhoamiEngine {
     }
 
     fn resources(&self) -> Vec<Resource> {
-        self.server_hosts().map(Resource::host).collect()
-    }
-
-    fn is_remote(&self) -> bool {
-        true
+        self.names_and_hosts().map(|(_, host)| Resource::host(host)).collect()
     }
 
     fn ask<'a>(&'a self, question: SourceQuestion<'a>) -> BoxFuture<'a, Result<Opinion, SourceError>> {

@@ -10,8 +10,9 @@ use super::family_endpoints::{FamilyEndpoints, is_reachable_over};
 use super::http::check_status;
 use super::table::operator_of;
 use super::{Engine, LIMIT, Source, SourceError, SourceQuestion, excerpt, one_address};
+use crate::failure::{unavailable, unexpected};
 use dynflare_core::address::Family;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_core::quorum::{Opinion, VotingRight};
 use dynflare_net::base_url::UrlScheme;
 use dynflare_net::connect_back::{ConnectBackKey, ConnectBackRequest};
@@ -67,10 +68,6 @@ impl Engine for EchoEngine {
         self.urls.all().map(|url| Resource::host(url.host())).collect()
     }
 
-    fn is_remote(&self) -> bool {
-        true
-    }
-
     fn ask<'a>(&'a self, question: SourceQuestion<'a>) -> BoxFuture<'a, Result<Opinion, SourceError>> {
         Box::pin(async move {
             let SourceQuestion { family, route, network, timeout, .. } = question;
@@ -108,7 +105,7 @@ impl ConnectBackServer {
         let response = response.map_err(|error| error.into_fault(RequestEffect::Read))?;
         let answer = String::from_utf8_lossy(&response.body);
         request.read_answer(&answer, &self.key).ok_or_else(|| {
-            Fault::new(FaultClass::Unexpected, "the server returned no signed result")
+            unexpected("the server returned no signed result")
                 .with_status(format!("HTTP {}", response.status))
                 .with_reply(excerpt(answer.trim()))
         })
@@ -128,7 +125,6 @@ fn read(
     verifier: Option<&EchoVerifier>,
     now: u64,
 ) -> Result<IpAddr, Fault> {
-    let unexpected = |description: &str| Fault::new(FaultClass::Unexpected, description);
     let document: Document = serde_json::from_slice(body).map_err(|_| {
         unexpected("the answer is not from an echo server")
             .with_reply(excerpt(&String::from_utf8_lossy(body)))
@@ -153,8 +149,7 @@ fn read(
         let description = format!(
             "this machine's clock and the server's differ by {difference} s; the limit is {WINDOW} s"
         );
-        return Err(Fault::new(FaultClass::Unavailable, description)
-            .with_hint("check both clocks and their time synchronisation"));
+        return Err(unavailable(description).with_hint("check both clocks and their time synchronisation"));
     }
     Ok(address)
 }

@@ -6,6 +6,7 @@
 //! mistaken for "no address".
 
 use super::{Engine, LIMIT, SourceError, SourceQuestion, excerpt};
+use crate::failure::{unavailable, unexpected};
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::Opinion;
@@ -40,11 +41,9 @@ impl Engine for FileEngine {
             let path = self.path.clone();
             // The file may be on a slow network file system, so reading it must not block other tasks.
             let text = tokio::task::spawn_blocking(move || read(&path)).await;
-            let text =
-                text.map_err(|_| Fault::new(FaultClass::Unexpected, "reading the file was interrupted"))?;
+            let text = text.map_err(|_| unexpected("reading the file was interrupted"))?;
             let text = text.map_err(|error| {
-                let description = format!("cannot read {}: {}", self.path.display(), os_error_text(&error));
-                Fault::new(FaultClass::Unavailable, description)
+                unavailable(format!("cannot read {}: {}", self.path.display(), os_error_text(&error)))
             })?;
             Ok(first_address(&text, question.family)?)
         })
@@ -57,8 +56,7 @@ fn read(path: &Path) -> io::Result<String> {
         return Err(io::Error::other("it is not a regular file"));
     }
     let mut text = String::new();
-    let limit = LIMIT as u64 + 1;
-    std::fs::File::open(path)?.take(limit).read_to_string(&mut text)?;
+    std::fs::File::open(path)?.take(LIMIT as u64 + 1).read_to_string(&mut text)?;
     if text.len() > LIMIT {
         return Err(io::Error::other(format!("it is larger than {LIMIT} bytes")));
     }

@@ -8,6 +8,7 @@ use super::family_endpoints::{FamilyEndpoints, is_reachable_over};
 use super::refusal::WARP_HINT;
 use super::text::with_extraction_hint;
 use super::{Engine, LIMIT, LinePattern, SourceError, SourceQuestion, excerpt, not_an_address, one_address};
+use crate::failure::{unavailable, unexpected};
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::Opinion;
@@ -19,9 +20,9 @@ use dynflare_net::http_date;
 use dynflare_net::proxy::Proxy;
 use dynflare_net::resource::Resource;
 use dynflare_net::secret::{SecretMasker, collect_query_values};
+use itertools::Itertools;
 use serde_json::Value;
 use std::borrow::Cow;
-use std::fmt;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::SystemTime;
@@ -55,22 +56,17 @@ pub(super) struct HttpEngine {
     urls: FamilyEndpoints<Url>,
     format: AnswerFormat,
     /// Request headers. Their values are marked as sensitive.
-    headers: Vec<(HeaderName, HeaderValue)>,
-    proxy: Option<Proxy>,
+    pub(super) headers: Vec<(HeaderName, HeaderValue)>,
+    pub(super) proxy: Option<Proxy>,
 }
 
-#[derive(Clone)]
+/// Its debug output omits the query, which may contain a key.
+#[derive(Clone, derive_more::Debug)]
+#[debug("{base}{}", path.split('?').next().unwrap_or_default())]
 struct Url {
     base: BaseUrl,
     /// Path and query.
     path: String,
-}
-
-/// Omits the query, which may contain a key.
-impl fmt::Debug for Url {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}", self.base, self.path.split('?').next().unwrap_or_default())
-    }
 }
 
 impl Url {
@@ -91,16 +87,6 @@ impl HttpEngine {
         let urls = [v4.map(Url::parse).transpose()?, v6.map(Url::parse).transpose()?];
         let urls = FamilyEndpoints::new(urls, |url, family| is_reachable_over(url.base.host(), family));
         Ok(Self { urls, format, headers: Vec::new(), proxy: None })
-    }
-
-    /// Sets the request headers and the proxy.
-    #[must_use]
-    pub(super) fn with_headers_and_proxy(
-        self,
-        headers: Vec<(HeaderName, HeaderValue)>,
-        proxy: Option<Proxy>,
-    ) -> Self {
-        Self { headers, proxy, ..self }
     }
 
     async fn address(&self, url: &Url, question: SourceQuestion<'_>) -> Result<IpAddr, SourceError> {
@@ -139,10 +125,6 @@ impl Engine for HttpEngine {
         hosts.chain(self.proxy.iter().map(Resource::proxy)).collect()
     }
 
-    fn is_remote(&self) -> bool {
-        true
-    }
-
     fn ask<'a>(&'a self, question: SourceQuestion<'a>) -> BoxFuture<'a, Result<Opinion, SourceError>> {
         Box::pin(async move {
             let url = self.urls.get(question.family)?;
@@ -165,22 +147,20 @@ pub(super) fn check_status(response: &HttpResponse) -> Result<(), Fault> {
     let fault = match response.status {
         200 => return Ok(()),
         429 => Fault::new(FaultClass::RateLimited, "too many requests").with_retry_after(wait()),
-        503 => Fault::new(FaultClass::Unavailable, "temporarily unavailable").with_retry_after(wait()),
-        300..=399 => Fault::new(FaultClass::Unexpected, "answered with a redirect, which is not followed")
+        503 => unavailable("temporarily unavailable").with_retry_after(wait()),
+        300..=399 => unexpected("answered with a redirect, which is not followed")
             .with_hint("look for a captive portal or a proxy between this machine and the Internet"),
-        403 => Fault::new(FaultClass::Unavailable, "refuses requests from this machine"),
-        400..=499 => Fault::new(FaultClass::Unexpected, "rejected the request"),
-        500..=599 => Fault::new(FaultClass::Unavailable, "temporarily unavailable"),
-        _ => Fault::new(FaultClass::Unexpected, "answered with an unexpected status"),
+        403 => unavailable("refuses requests from this machine"),
+        400..=499 => unexpected("rejected the request"),
+        500..=599 => unavailable("temporarily unavailable"),
+        _ => unexpected("answered with an unexpected status"),
     };
     Err(fault.with_status(format!("HTTP {}", response.status)))
 }
 
 /// Reads the address from a body. `base` is the URL that was asked.
 fn read(body: &[u8], format: &AnswerFormat, base: &BaseUrl, family: Family) -> Result<IpAddr, Fault> {
-    let text = std::str::from_utf8(body)
-        .map_err(|_| Fault::new(FaultClass::Unexpected, "the answer is not text"))?
-        .trim_ascii();
+    let text = std::str::from_utf8(body).map_err(|_| unexpected("the answer is not text"))?.trim_ascii();
     match format {
         AnswerFormat::Text => one_address(text, family),
         AnswerFormat::OwnText => {
@@ -191,19 +171,15 @@ fn read(body: &[u8], format: &AnswerFormat, base: &BaseUrl, family: Family) -> R
         }
         AnswerFormat::Line(before, after) => one_address(line(text, before, after)?, family),
         AnswerFormat::Match(pattern) => {
-            let found = pattern.find(text).ok_or_else(|| not_an_address(text))?;
-            one_address(found, family)
+            one_address(pattern.find(text).ok_or_else(|| not_an_address(text))?, family)
         }
-        AnswerFormat::Json(pointer) => one_address(&field(&json(text)?, pointer)?, family),
+        AnswerFormat::Json(pointer) => one_address(field(&json(text)?, pointer)?, family),
         AnswerFormat::JsonUnless(pointer, flag) => {
             let document = json(text)?;
             if document.pointer(flag) == Some(&Value::Bool(true)) {
-                return Err(Fault::new(
-                    FaultClass::Unexpected,
-                    "the request came through the operator's own VPN",
-                ));
+                return Err(unexpected("the request came through the operator's own VPN"));
             }
-            one_address(&field(&document, pointer)?, family)
+            one_address(field(&document, pointer)?, family)
         }
         AnswerFormat::Trace => trace(text, base, family),
     }
@@ -212,40 +188,31 @@ fn read(body: &[u8], format: &AnswerFormat, base: &BaseUrl, family: Family) -> R
 /// The text between `before` and `after` on the only line that has this form.
 fn line<'t>(text: &'t str, before: &str, after: &str) -> Result<&'t str, Fault> {
     let find_in = |line: &'t str| line.trim_ascii().strip_prefix(before)?.strip_suffix(after);
-    let mut found = text.lines().filter_map(find_in);
-    match (found.next(), found.next()) {
-        (Some(one), None) => Ok(one),
-        (None, _) => Err(Fault::new(FaultClass::Unexpected, "no line of the answer matches `line`")
-            .with_reply(excerpt(text))),
-        (Some(_), Some(_)) => {
-            Err(Fault::new(FaultClass::Unexpected, "several lines of the answer match `line`"))
-        }
+    match text.lines().filter_map(find_in).at_most_one() {
+        Ok(Some(one)) => Ok(one),
+        Ok(None) => Err(unexpected("no line of the answer matches `line`").with_reply(excerpt(text))),
+        Err(_) => Err(unexpected("several lines of the answer match `line`")),
     }
 }
 
 fn json(text: &str) -> Result<Value, Fault> {
     serde_json::from_str(text).map_err(|_| match not_an_address(text) {
         page if page.hint.is_some() => page,
-        _ => Fault::new(FaultClass::Unexpected, "the answer is not JSON").with_reply(excerpt(text)),
+        _ => unexpected("the answer is not JSON").with_reply(excerpt(text)),
     })
 }
 
-fn field(document: &Value, pointer: &str) -> Result<String, Fault> {
-    match document.pointer(pointer) {
-        Some(Value::String(text)) => Ok(text.clone()),
-        Some(Value::Null | Value::Bool(_) | Value::Number(_) | Value::Array(_) | Value::Object(_)) | None => {
-            let description = format!("the answer has no text at {pointer}");
-            Err(Fault::new(FaultClass::Unexpected, description).with_reply(excerpt(&document.to_string())))
-        }
-    }
+fn field<'d>(document: &'d Value, pointer: &str) -> Result<&'d str, Fault> {
+    document.pointer(pointer).and_then(Value::as_str).ok_or_else(|| {
+        unexpected(format!("the answer has no text at {pointer}")).with_reply(excerpt(&document.to_string()))
+    })
 }
 
 fn trace(text: &str, base: &BaseUrl, family: Family) -> Result<IpAddr, Fault> {
-    let fault =
-        |description: &str| Err(Fault::new(FaultClass::Unexpected, description).with_reply(excerpt(text)));
+    let fault = |description: &str| Err(unexpected(description).with_reply(excerpt(text)));
     let value = |name: &str| {
-        let mut found = text.lines().filter_map(|line| line.split_once('=')).filter(|(key, _)| *key == name);
-        found.next().filter(|_| found.next().is_none()).map(|(_, value)| value.trim_ascii())
+        let found = text.lines().filter_map(|line| line.split_once('=')).filter(|(key, _)| *key == name);
+        found.exactly_one().ok().map(|(_, value)| value.trim_ascii())
     };
     if text.starts_with('<') {
         return Err(not_an_address(text));

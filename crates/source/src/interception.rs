@@ -10,13 +10,12 @@ use super::dns::WhoamiEngine;
 use super::{DnsSpecError, Engine, SourceError, SourceQuestion};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::quorum::Opinion;
-use std::fmt;
 use std::net::IpAddr;
 
 /// The servers to query.
 #[derive(Clone, Debug)]
 pub struct InterceptionProbes {
-    services: [(String, WhoamiEngine); 2],
+    services: [WhoamiEngine; 2],
     unused_address: WhoamiEngine,
 }
 
@@ -55,23 +54,38 @@ pub struct ProbeResults {
 }
 
 /// The conclusion. Displayed as a sentence.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, derive_more::Display)]
 pub enum InterceptionFinding {
     /// The answers match the agreed address.
+    #[display("plain DNS queries are not intercepted")]
     Clear,
     /// An answer came from an address without a server.
+    #[display("{INTERCEPTED}: an address without a server answered{}", with_address(*_0))]
     UnusedAddressAnswered(ProbeAnswer),
     /// Two unrelated services returned the same wrong address.
+    #[display(
+        "{INTERCEPTED}: two unrelated services answered with {_0}, which is not this machine's address"
+    )]
     SameWrongAddress(IpAddr),
     /// Both services sent an answer that the real servers never give.
+    #[display("{INTERCEPTED}: two unrelated services gave answers that neither of them sends")]
     ImplausibleAnswers,
     /// One service sent a wrong answer, or both sent different wrong answers. The other answers do not
     /// confirm interception.
+    #[display("{_0} does not confirm the detected address; plain DNS may be intercepted")]
     Doubtful(String),
     /// There was no answer: port 53 is blocked on the way, which does no harm.
+    #[display("plain DNS queries to other name servers get no answer")]
     Blocked,
     /// There is no agreed address to compare the answers with.
+    #[display("could not determine whether plain DNS is intercepted")]
     Unknown,
+}
+
+const INTERCEPTED: &str = "DNS queries are intercepted on the way";
+
+fn with_address(answer: ProbeAnswer) -> String {
+    if let ProbeAnswer::Address(address) = answer { format!(" with {address}") } else { String::new() }
 }
 
 impl InterceptionProbes {
@@ -84,11 +98,7 @@ impl InterceptionProbes {
     /// `dns:`.
     pub fn new(v4: [&str; 3], v6: [&str; 3]) -> Result<Self, DnsSpecError> {
         let dns = |index: usize| WhoamiEngine::new(Some(v4[index]), Some(v6[index]));
-        let service = |index: usize| -> Result<(String, WhoamiEngine), DnsSpecError> {
-            let dns = dns(index)?;
-            Ok((dns.spec(), dns))
-        };
-        Ok(Self { services: [service(0)?, service(1)?], unused_address: dns(2)? })
+        Ok(Self { services: [dns(0)?, dns(1)?], unused_address: dns(2)? })
     }
 }
 
@@ -107,35 +117,6 @@ impl InterceptionFinding {
     }
 }
 
-impl fmt::Display for InterceptionFinding {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        const INTERCEPTED: &str = "DNS queries are intercepted on the way";
-        match self {
-            Self::Clear => f.write_str("plain DNS queries are not intercepted"),
-            Self::UnusedAddressAnswered(ProbeAnswer::Address(address)) => {
-                write!(f, "{INTERCEPTED}: an address without a server answered with {address}")
-            }
-            Self::UnusedAddressAnswered(ProbeAnswer::Other | ProbeAnswer::Nothing) => {
-                write!(f, "{INTERCEPTED}: an address without a server answered")
-            }
-            Self::SameWrongAddress(address) => {
-                write!(
-                    f,
-                    "{INTERCEPTED}: two unrelated services answered with {address}, which is not this machine's address"
-                )
-            }
-            Self::ImplausibleAnswers => {
-                write!(f, "{INTERCEPTED}: two unrelated services gave answers that neither of them sends")
-            }
-            Self::Doubtful(service) => {
-                write!(f, "{service} does not confirm the detected address; plain DNS may be intercepted")
-            }
-            Self::Blocked => f.write_str("plain DNS queries to other name servers get no answer"),
-            Self::Unknown => f.write_str("could not determine whether plain DNS is intercepted"),
-        }
-    }
-}
-
 /// Sends all three queries in parallel, for the family of the question. `agreed` is the address agreed on
 /// over HTTPS.
 pub async fn observe(
@@ -143,10 +124,10 @@ pub async fn observe(
     agreed: Option<IpAddr>,
     question: SourceQuestion<'_>,
 ) -> ProbeResults {
-    let [(first_id, first), (second_id, second)] = &probes.services;
+    let [first, second] = &probes.services;
     let (one, other, unused_address) =
         tokio::join!(first.ask(question), second.ask(question), probes.unused_address.ask(question));
-    let services = [(first_id.clone(), probe_answer(one)), (second_id.clone(), probe_answer(other))];
+    let services = [(first.spec(), probe_answer(one)), (second.spec(), probe_answer(other))];
     ProbeResults { agreed, services, unused_address: probe_answer(unused_address) }
 }
 
@@ -178,10 +159,8 @@ pub fn judge(observations: &ProbeResults) -> InterceptionFinding {
     match (one, other) {
         (ProbeAnswer::Nothing, ProbeAnswer::Nothing) => InterceptionFinding::Blocked,
         (ProbeAnswer::Other, ProbeAnswer::Other) => InterceptionFinding::ImplausibleAnswers,
-        (ProbeAnswer::Address(one), ProbeAnswer::Address(other))
-            if one == other && is_wrong(ProbeAnswer::Address(*one)) =>
-        {
-            InterceptionFinding::SameWrongAddress(*one)
+        (ProbeAnswer::Address(address), _) if one == other && is_wrong(*one) => {
+            InterceptionFinding::SameWrongAddress(*address)
         }
         _ if is_wrong(*one) => InterceptionFinding::Doubtful(first.clone()),
         _ if is_wrong(*other) => InterceptionFinding::Doubtful(second.clone()),
@@ -214,7 +193,7 @@ mod tests {
         let probes = InterceptionProbes::built_in();
         for family in dynflare_core::address::Family::BOTH {
             assert!(
-                probes.services.iter().all(|(_, dns)| dns.supports_family(family))
+                probes.services.iter().all(|dns| dns.supports_family(family))
                     && probes.unused_address.supports_family(family)
             );
         }

@@ -42,7 +42,6 @@ pub use echo::ConnectBackServer;
 pub use failure::SourceError;
 pub use interface::InterfaceSpecError;
 pub use pattern::{LinePattern, LinePatternError};
-use priority::SourcePriorities;
 pub use settings::SourceSettings;
 pub use spec::SpecError;
 pub use stun::StunSpecError;
@@ -51,11 +50,13 @@ use text::{excerpt, not_an_address, one_address};
 pub use tunnel::TunnelSpecError;
 
 use dynflare_core::address::{Family, Prefix, SpecialPurposeBlock};
+use dynflare_core::breaker::SourcePriority;
 use dynflare_core::fault::Fault;
 use dynflare_core::quorum::{Opinion, VotingRight};
 use dynflare_net::BoxFuture;
 use dynflare_net::resource::Resource;
 use dynflare_net::{BaseUrl, ConnectionRoute, Network};
+use itertools::Itertools;
 use std::fmt;
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -122,8 +123,10 @@ pub trait Engine: fmt::Debug + Send + Sync {
         true
     }
 
-    /// Whether it needs a route for the family.
-    fn is_remote(&self) -> bool;
+    /// Whether it needs a route for the family. By default, it does.
+    fn is_remote(&self) -> bool {
+        true
+    }
 
     /// The servers, files and programs that it uses.
     fn resources(&self) -> Vec<Resource> {
@@ -173,7 +176,8 @@ pub struct Source {
     pub groups: &'static [SharedRiskGroup],
     /// The only family to ask it for, if the user limits it.
     family: Option<Family>,
-    priorities: SourcePriorities,
+    /// Its priorities for IPv4 and IPv6.
+    priorities: [SourcePriority; 2],
     engine: Arc<dyn Engine>,
 }
 
@@ -181,16 +185,8 @@ impl Source {
     /// Creates a source that votes, has no group and is its own operator.
     pub fn new(id: impl Into<String>, engine: impl Engine + 'static) -> Self {
         let id = id.into();
-        let (priorities, engine) = (SourcePriorities::default(), Arc::new(engine));
-        Self {
-            operator: id.clone(),
-            id,
-            vote: VotingRight::Full,
-            groups: &[],
-            family: None,
-            priorities,
-            engine,
-        }
+        let (operator, priorities, engine) = (id.clone(), Default::default(), Arc::new(engine));
+        Self { id, operator, vote: VotingRight::Full, groups: &[], family: None, priorities, engine }
     }
 
     /// The built-in sources that are asked by default.
@@ -200,8 +196,8 @@ impl Source {
 
     /// A source that returns configured addresses.
     pub fn fixed(v4: Option<std::net::Ipv4Addr>, v6: Option<std::net::Ipv6Addr>) -> Self {
-        let fixed = fixed::StaticEngine { v4, v6 };
-        Self::new(format!("static:{fixed}"), fixed)
+        let addresses: Vec<IpAddr> = v4.map(IpAddr::V4).into_iter().chain(v6.map(IpAddr::V6)).collect();
+        Self::new(format!("static:{}", addresses.iter().join(",")), fixed::StaticEngine { addresses })
     }
 
     /// A source that reads a file for each detection.
@@ -223,15 +219,13 @@ impl Source {
         let (program, arguments) = argv.split_first().filter(|(program, _)| !program.is_empty())?;
         let (program, arguments) = (program.clone(), arguments.to_vec());
         let id = format!("command:{program}");
-        let command = command::CommandEngine { program, arguments, hidden_variables: Vec::new() };
-        Some(Self::new(id, command))
+        Some(Self::new(id, command::CommandEngine { program, arguments, hidden_variables: Vec::new() }))
     }
 
     /// Changes the id of the source and keeps its operator.
     #[must_use]
-    pub fn with_id(mut self, id: impl Into<String>) -> Self {
-        self.id = id.into();
-        self
+    pub fn with_id(self, id: impl Into<String>) -> Self {
+        Self { id: id.into(), ..self }
     }
 
     /// Limits the source to one address family.
@@ -242,28 +236,21 @@ impl Source {
 
     /// Changes the operator of the source.
     #[must_use]
-    pub fn with_operator(mut self, operator: impl Into<String>) -> Self {
-        self.operator = operator.into();
-        self
+    pub fn with_operator(self, operator: impl Into<String>) -> Self {
+        Self { operator: operator.into(), ..self }
     }
 
     /// Removes these environment variables from the program that the source runs, if it runs one.
     #[must_use]
-    pub fn without_environment_variables(mut self, names: &dyn Fn() -> Vec<String>) -> Self {
-        if let Some(engine) = self.engine.without_environment_variables(names) {
-            self.engine = engine;
-        }
-        self
+    pub fn without_environment_variables(self, names: &dyn Fn() -> Vec<String>) -> Self {
+        Self { engine: self.engine.without_environment_variables(names).unwrap_or(self.engine), ..self }
     }
 
     /// Sets the addresses in the records. A source that can choose between several addresses keeps one of
     /// these as long as it is valid.
     #[must_use]
-    pub fn with_published_addresses(mut self, published: &[IpAddr]) -> Self {
-        if let Some(engine) = self.engine.with_published_addresses(published) {
-            self.engine = engine;
-        }
-        self
+    pub fn with_published_addresses(self, published: &[IpAddr]) -> Self {
+        Self { engine: self.engine.with_published_addresses(published).unwrap_or(self.engine), ..self }
     }
 
     /// Replaces the base URL for these families and keeps the paths. `None` if the source has no URL.

@@ -3,6 +3,7 @@
 //! It never matches a part of a line, and there is no result if two lines match. Matching takes time linear
 //! in the length of the answer for any pattern, because back-references and look-around are not supported.
 
+use itertools::Itertools;
 use regex_lite::Regex;
 
 /// A pattern with exactly one group.
@@ -49,8 +50,7 @@ impl std::str::FromStr for LinePattern {
 impl LinePattern {
     /// The content of the group in the line that matches. `None` if no line or several lines match.
     pub fn find<'t>(&self, text: &'t str) -> Option<&'t str> {
-        let mut found = text.lines().filter_map(|line| self.0.captures(line.trim()));
-        let one = found.next().filter(|_| found.next().is_none())?;
+        let one = text.lines().filter_map(|line| self.0.captures(line.trim())).exactly_one().ok()?;
         one.get(1).map(|group| group.as_str())
     }
 }

@@ -1,7 +1,8 @@
 //! Explains why the address in an answer is not accepted, and what the user can do.
 
+use crate::failure::unexpected;
 use dynflare_core::address::SpecialPurposeBlock;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_core::quorum::AddressRefusal;
 use std::net::IpAddr;
 
@@ -34,5 +35,5 @@ pub(super) fn refusal_fault(address: IpAddr, refusal: AddressRefusal) -> Fault {
         AddressRefusal::Denied(block) => format!("to publish this address anyway, remove {block} from `deny`"),
     };
     let description = format!("answered with {address}, which is not accepted: {refusal}");
-    Fault::new(FaultClass::Unexpected, description).with_hint(hint)
+    unexpected(description).with_hint(hint)
 }

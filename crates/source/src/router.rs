@@ -28,6 +28,7 @@ pub(super) mod fuzzing {
 }
 
 use super::{Engine, Source, SourceError, SourceQuestion};
+use crate::failure::{unavailable, unexpected};
 use dynflare_core::address::{Family, SpecialPurposeBlock};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::{Opinion, VotingRight};
@@ -36,8 +37,8 @@ use dynflare_net::http::{BaseUrl, BaseUrlError};
 use dynflare_net::resource::Resource;
 use dynflare_net::udp::RetransmitTiming;
 use dynflare_net::{ConnectionRoute, Network, SocketBinding};
+use parking_lot::Mutex;
 use std::net::{IpAddr, Ipv4Addr};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -102,8 +103,7 @@ pub async fn query_router(network: &Network, route: ConnectionRoute, timeout: Du
     };
     report.gateway = Some(IpAddr::V4(gateway));
     let (endpoint, errors) = (&RouterEndpoint::Gateway(gateway), Mutex::new(Vec::new()));
-    let note_error =
-        |protocol, error| errors.lock().unwrap_or_else(PoisonError::into_inner).push((protocol, error));
+    let note_error = |protocol, error| errors.lock().push((protocol, error));
     let attempt = |protocol| async move {
         // The future is large, and exists three times.
         let answer = Box::pin(client.ask(protocol, endpoint)).await;
@@ -116,7 +116,7 @@ pub async fn query_router(network: &Network, route: ConnectionRoute, timeout: Du
         Ok(found) = attempt(RouterProtocol::Upnp) => Some(found),
         else => None,
     };
-    let errors: Vec<(_, RouterError)> = errors.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let errors: Vec<(_, RouterError)> = errors.into_inner();
     let found =
         found.or_else(|| errors.iter().find_map(|(protocol, error)| Some((*protocol, error.external?))));
     (report.protocol, report.external) =
@@ -234,10 +234,8 @@ impl Engine for RouterEngine {
     }
 
     fn explain_address_refusal(&self, address: IpAddr, special: SpecialPurposeBlock) -> Option<Fault> {
-        match address {
-            IpAddr::V4(address) => Some(private_address_fault(address, special)),
-            IpAddr::V6(_) => None,
-        }
+        let IpAddr::V4(address) = address else { return None };
+        Some(private_address_fault(address, special))
     }
 }
 
@@ -248,12 +246,11 @@ fn external_address(report: RouterReport) -> Result<IpAddr, RouterError> {
         return Err(faults.into_iter().next().map_or_else(no_gateway, |(_, fault)| fault.into()).into());
     };
     // If the address came with a fault, that fault explains why it is unusable.
-    let explaining_fault =
-        faults.iter().find(|(protocol, _)| Some(*protocol) == answered_by).map(|(_, fault)| fault.clone());
-    match (external, explaining_fault) {
-        (Some(external), None) => return Ok(external),
-        (_, Some(fault)) => return Err(fault.into()),
-        (None, None) => {}
+    if let Some((_, fault)) = faults.iter().find(|(protocol, _)| Some(*protocol) == answered_by) {
+        return Err(fault.clone().into());
+    }
+    if let Some(external) = external {
+        return Ok(external);
     }
     let is_answer = |fault: &&Fault| fault.class != FaultClass::Unavailable || fault.status.is_some();
     let informative = faults.iter().map(|(_, fault)| fault).find(is_answer).cloned();
@@ -261,20 +258,17 @@ fn external_address(report: RouterReport) -> Result<IpAddr, RouterError> {
 }
 
 fn no_answer(gateway: IpAddr) -> Fault {
-    let description = format!("{gateway} does not respond to PCP, NAT-PMP or UPnP");
-    Fault::new(FaultClass::Unavailable, description)
+    unavailable(format!("{gateway} does not respond to PCP, NAT-PMP or UPnP"))
         .with_hint("enable one of them on the router, or remove this source")
 }
 
 fn no_gateway() -> SourceError {
-    let fault =
-        Fault::new(FaultClass::Unavailable, "no IPv4 router found: there is no default route with a gateway");
-    SourceError { fault, no_route: true }
+    SourceError::unroutable(unavailable("no IPv4 routerfound: there is no default route with a gateway"))
 }
 
 /// The fault of a router without an external address. `status` is the UPnP connection status, or empty.
 fn no_address(status: &str) -> Fault {
-    let fault = Fault::new(FaultClass::Unavailable, "the router reports no external address");
+    let fault = unavailable("the router reports no external address");
     if status.is_empty() { fault } else { fault.with_status(format!("UPnP status {status}")) }
 }
 
@@ -288,7 +282,7 @@ fn private_address_fault(address: Ipv4Addr, special: SpecialPurposeBlock) -> Fau
     } else {
         "to publish this address anyway, add a prefix that contains it to `allow`"
     };
-    Fault::new(FaultClass::Unexpected, description).with_hint(hint)
+    unexpected(description).with_hint(hint)
 }
 
 /// Parses `router`, `pcp[:GATEWAY]`, `nat-pmp[:GATEWAY]` and `upnp[:URL]`. `None` for any other text.
@@ -314,9 +308,7 @@ pub(super) fn parse_spec(text: &str) -> Option<Result<Source, RouterSpecError>> 
 fn source(id: &str, router: RouterEngine) -> Source {
     // The id omits the query, which may contain a key.
     let id = id.split('?').next().unwrap_or_default();
-    let mut source = Source::new(id, router).with_operator(OPERATOR);
-    source.vote = VotingRight::Witness;
-    source
+    Source { vote: VotingRight::Witness, ..Source::new(id, router).with_operator(OPERATOR) }
 }
 
 /// Why the spec of a router source is invalid.

@@ -46,6 +46,9 @@ pub(super) enum ServerResponseMatch {
     Answer(Result<IpAddr, Fault>),
 }
 
+/// The address that a server has reported, or why there is none.
+pub(super) type AddressResult = Result<IpAddr, SourceError>;
+
 /// A request for the client's address, which can be sent several times.
 pub(super) trait AddressRequest {
     /// The wait before the first retransmission over UDP. It doubles each time.
@@ -60,11 +63,7 @@ pub(super) trait AddressRequest {
     fn match_response(&self, octets: &[u8]) -> ServerResponseMatch;
 
     /// Sends the request once over a connection to `server`, and reads the answer.
-    async fn over_stream(
-        &self,
-        stream: Box<dyn ByteStream>,
-        server: &Endpoint,
-    ) -> Result<IpAddr, SourceError>;
+    async fn over_stream(&self, stream: Box<dyn ByteStream>, server: &Endpoint) -> AddressResult;
 }
 
 /// A server and the transport to it.
@@ -101,7 +100,7 @@ impl SourceServer {
         &self,
         request: &impl AddressRequest,
         question: SourceQuestion<'_>,
-    ) -> Result<IpAddr, SourceError> {
+    ) -> AddressResult {
         let SourceQuestion { network, route, timeout, .. } = question;
         let mut phase = RequestPhase::Resolve;
         let exchange = async {
@@ -124,10 +123,8 @@ impl SourceServer {
             phase = RequestPhase::Exchange;
             request.over_stream(stream, &self.endpoint).await
         };
-        match network.timeout(timeout, exchange).await {
-            Ok(result) => result,
-            Err(after) => Err(route.timeout_error(self.endpoint.to_string(), phase, after).into()),
-        }
+        let result = network.timeout(timeout, exchange).await;
+        result.map_err(|after| route.timeout_error(self.endpoint.to_string(), phase, after))?
     }
 }
 

@@ -150,16 +150,12 @@ fn of_url(text: &str, settings: &SourceSettings) -> Result<Source, SpecError> {
         (None, None, None) => AnswerFormat::OwnText,
     };
     let (v4, v6) = (settings.ipv4.as_deref().unwrap_or(url), settings.ipv6.as_deref().unwrap_or(url));
-    let http = HttpEngine::new(Some(v4), Some(v6), format)
-        .map_err(SpecError::Url)?
-        .with_headers_and_proxy(settings.headers.clone(), settings.proxy.clone());
+    let mut http = HttpEngine::new(Some(v4), Some(v6), format).map_err(SpecError::Url)?;
+    (http.headers, http.proxy) = (settings.headers.clone(), settings.proxy.clone());
     // The id omits the query, which may contain a key.
     let path = path.split('?').next().unwrap_or_default().trim_end_matches('/');
     let host_name = canonical_host(base.host());
-    let operator = match path {
-        TRACE => "cloudflare",
-        _ => operator_of(&host_name).unwrap_or(&host_name),
-    };
+    let operator = if path == TRACE { "cloudflare" } else { operator_of(&host_name).unwrap_or(&host_name) };
     Ok(Source::new(format!("{}{path}", base.authority()), http).with_operator(operator))
 }
 
@@ -180,15 +176,13 @@ fn of_echo_server(text: &str, settings: &SourceSettings) -> Result<Source, SpecE
         Some(digits) => Some(EchoVerifier::from_public_key(digits).map_err(SpecError::PublicKey)?),
         None => settings.verifier.clone(),
     };
-    let base = |other: &Option<String>| -> Result<BaseUrl, SpecError> {
-        other.as_deref().unwrap_or(url).parse().map_err(SpecError::Url)
-    };
+    let base = |other: &Option<String>| other.as_deref().unwrap_or(url).parse().map_err(SpecError::Url);
     Ok(Source::echo(base(&settings.ipv4)?, base(&settings.ipv6)?, verifier))
 }
 
 fn of_question(text: &str) -> Result<Source, SpecError> {
     let dns = WhoamiEngine::new(Some(text), Some(text))?;
-    let operator = operator_of_either(dns.server_names().next(), dns.server_hosts().next());
+    let operator = operator_of_either(dns.names_and_hosts().next().unwrap_or_default());
     let vote = default_voting_right(dns.is_authenticated());
     Ok(Source { operator, vote, ..Source::new(dns.spec(), dns) })
 }
@@ -196,16 +190,15 @@ fn of_question(text: &str) -> Result<Source, SpecError> {
 fn of_stun(text: &str) -> Result<Source, SpecError> {
     let stun = StunEngine::parse(text)?;
     let server = &stun.server.endpoint;
-    let operator = operator_of_either(Some(server.certificate_name()), Some(&server.host));
+    let operator = operator_of_either((server.certificate_name(), &server.host));
     let vote = default_voting_right(stun.server.is_authenticated());
     Ok(Source { operator, vote, ..Source::new(stun.spec(), stun) })
 }
 
 /// The operator of a server, by the name in its certificate or by its address. An unknown server is its own
 /// operator.
-fn operator_of_either(name: Option<&str>, server_host: Option<&str>) -> String {
-    let (name, server_host) =
-        (canonical_host(name.unwrap_or_default()), canonical_host(server_host.unwrap_or_default()));
+fn operator_of_either((name, server_host): (&str, &str)) -> String {
+    let (name, server_host) = (canonical_host(name), canonical_host(server_host));
     operator_of(&name).or_else(|| operator_of(&server_host)).unwrap_or(&name).to_owned()
 }
 

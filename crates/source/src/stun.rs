@@ -80,10 +80,6 @@ impl Engine for StunEngine {
         vec![Resource::host(&self.server.endpoint.host)]
     }
 
-    fn is_remote(&self) -> bool {
-        true
-    }
-
     fn ask<'a>(&'a self, question: SourceQuestion<'a>) -> BoxFuture<'a, Result<Opinion, SourceError>> {
         Box::pin(async move {
             self.server.ask(&StunRequest::new(question.family), question).await.map(Opinion::Address)

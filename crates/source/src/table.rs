@@ -47,7 +47,7 @@ pub struct BuiltInSource {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SourceKind {
     /// A web service, with the location of the address in the body.
-    Web(AnswerFormat),
+    Web(&'static AnswerFormat),
     /// A name server that answers a "who am I" query.
     Dns,
     /// A STUN server, the same for both families.
@@ -96,7 +96,8 @@ impl BuiltInSource {
         let valid = "invariant: a test reads every row of the table";
         let (is_authenticated, source) = match &self.kind {
             SourceKind::Web(format) => {
-                (true, Source::new(self.id, HttpEngine::new(self.v4, self.v6, format.clone()).expect(valid)))
+                let http = HttpEngine::new(self.v4, self.v6, (*format).clone()).expect(valid);
+                (true, Source::new(self.id, http))
             }
             SourceKind::Dns => {
                 let dns = WhoamiEngine::new(self.v4, self.v6).expect(valid);

@@ -1,7 +1,9 @@
 //! Parses texts that must contain one address and nothing else.
 
+use crate::failure::unexpected;
 use dynflare_core::address::Family;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
+use itertools::Itertools;
 use serde_json::Value;
 use std::net::IpAddr;
 
@@ -18,21 +20,21 @@ pub(super) fn one_address(text: &str, family: Family) -> Result<IpAddr, Fault> {
 pub(super) fn require_family(address: IpAddr, family: Family) -> Result<IpAddr, Fault> {
     if Family::of(address) != family {
         let description = format!("answered with an {} address instead of {family}", Family::of(address));
-        return Err(Fault::new(FaultClass::Unexpected, description).with_reply(address.to_string()));
+        return Err(unexpected(description).with_reply(address.to_string()));
     }
     Ok(address)
 }
 
 pub(super) fn not_an_address(text: &str) -> Fault {
     if text.is_empty() {
-        return Fault::new(FaultClass::Unexpected, "the response is empty");
+        return unexpected("the response is empty");
     }
     if text.starts_with('<') {
-        return Fault::new(FaultClass::Unexpected, "answered with a web page instead of an address")
+        return unexpected("answered with a web page instead of an address")
             .with_reply(excerpt(text))
             .with_hint("look for a captive portal or a proxy between this machine and the Internet");
     }
-    Fault::new(FaultClass::Unexpected, "the answer is not an IP address").with_reply(excerpt(text))
+    unexpected("the answer is not an IP address").with_reply(excerpt(text))
 }
 
 /// The beginning of a text, for error messages.
@@ -54,8 +56,8 @@ pub(super) fn with_extraction_hint(fault: Fault, text: &str, family: Family) -> 
 fn extraction_hint(text: &str, family: Family) -> Option<String> {
     let is_address = |word: &str| word.parse().is_ok_and(|address| Family::of(address) == family);
     if let Ok(Value::Object(fields)) = serde_json::from_str(text) {
-        let mut fields = fields.iter().filter(|(_, value)| value.as_str().is_some_and(is_address));
-        let (name, _) = fields.next().filter(|_| fields.next().is_none())?;
+        let fields = fields.iter().filter(|(_, value)| value.as_str().is_some_and(is_address));
+        let (name, _) = fields.exactly_one().ok()?;
         return Some(format!("append `#/{name}` to the URL of this source"));
     }
     let is_separator = |c: char| match family {
@@ -63,8 +65,7 @@ fn extraction_hint(text: &str, family: Family) -> Option<String> {
         Family::V6 => !c.is_ascii_hexdigit() && !matches!(c, '.' | ':'),
     };
     let words = text.split(is_separator).map(|word| word.trim_end_matches('.'));
-    let mut addresses = words.filter(|word| is_address(word));
-    let address = addresses.next().filter(|_| addresses.next().is_none())?;
+    let address = words.filter(|word| is_address(word)).exactly_one().ok()?;
     let line = text.lines().find(|line| line.contains(address))?.trim_ascii().replacen(address, "{ip}", 1);
     let is_short = line.len() <= MAX_SUGGESTED_LINE && !line.contains(char::is_control);
     let setting = if is_short { format!("`line = {line:?}`") } else { "`line` or `match`".to_owned() };

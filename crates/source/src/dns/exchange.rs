@@ -2,10 +2,11 @@
 //! (RFC 8484).
 
 use super::message::WhoamiQuery;
+use crate::failure::unexpected;
 use crate::http::check_status;
-use crate::server::{AddressRequest, ServerResponseMatch};
-use crate::{LIMIT, SourceError, SourceQuestion};
-use dynflare_core::fault::{Fault, FaultClass};
+use crate::server::{AddressRequest, AddressResult, ServerResponseMatch};
+use crate::{LIMIT, SourceQuestion};
+use dynflare_core::fault::Fault;
 use dynflare_net::dns::DnsResponseMatch;
 use dynflare_net::dns::exchange::{read_message, write_message};
 use dynflare_net::http::header::{self, HeaderValue};
@@ -17,8 +18,6 @@ use std::time::Duration;
 
 /// The media type of a DNS message (RFC 8484 §6).
 const MEDIA_TYPE: &str = "application/dns-message";
-
-type AddressResult = Result<IpAddr, SourceError>;
 
 impl AddressRequest for WhoamiQuery {
     const FIRST_WAIT: Duration = Duration::from_secs(1);
@@ -70,9 +69,7 @@ pub(super) async fn https(
         response.headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let media_type = media_type.split(';').next().unwrap_or_default().trim();
     if !media_type.eq_ignore_ascii_case(MEDIA_TYPE) {
-        return Err(
-            Fault::new(FaultClass::Unexpected, "answered with something other than a DNS message").into()
-        );
+        return Err(unexpected("answered with something other than a DNS message").into());
     }
     Ok(expect_answer(query.match_response(&response.body))?)
 }
@@ -81,9 +78,7 @@ pub(super) async fn https(
 fn expect_answer(response_match: ServerResponseMatch) -> Result<IpAddr, Fault> {
     match response_match {
         ServerResponseMatch::Answer(result) => result,
-        ServerResponseMatch::Truncated => Err(Fault::new(FaultClass::Unexpected, "the answer is truncated")),
-        ServerResponseMatch::Foreign => {
-            Err(Fault::new(FaultClass::Unexpected, "the answer does not match the query"))
-        }
+        ServerResponseMatch::Truncated => Err(unexpected("the answer is truncated")),
+        ServerResponseMatch::Foreign => Err(unexpected("the answer does not match the query")),
     }
 }

@@ -3,6 +3,7 @@
 //! No I/O. [`dns::DnsQuery`] decides whether a message answers the query.
 
 use super::query::WhoamiQuestion;
+use crate::failure::{unavailable, unexpected};
 use crate::server::{AddressRequest, ServerResponseMatch};
 use crate::{excerpt, one_address};
 use domain::base::iana::{Rcode, Rtype};
@@ -10,8 +11,9 @@ use domain::base::name::ToName;
 use domain::base::{Message, ParsedRecord};
 use domain::rdata::{A, Aaaa, Txt};
 use dynflare_core::address::Family;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_net::dns::{self, CaseMatching, DnsLookup, Recursion};
+use itertools::Itertools;
 use std::net::IpAddr;
 
 /// An encoded query, which can be sent several times.
@@ -39,20 +41,20 @@ impl WhoamiQuery {
         check_rcode(message.header().rcode())?;
         let count = message.header_counts().ancount();
         if count == 0 {
-            return Err(Fault::new(FaultClass::Unexpected, "answered without a record"));
+            return Err(unexpected("answered without a record"));
         }
         if count > 1 {
             let description = format!("answered with {count} records instead of one address");
-            return Err(Fault::new(FaultClass::Unexpected, description).with_hint(INTERCEPTION_HINT));
+            return Err(unexpected(description).with_hint(INTERCEPTION_HINT));
         }
-        let malformed = || Fault::new(FaultClass::Unexpected, "the answer is incomplete or malformed");
+        let malformed = || unexpected("the answer is incomplete or malformed");
         let mut records = message.answer().map_err(|_| malformed())?;
         let record = records.next().ok_or_else(malformed)?.map_err(|_| malformed())?;
         let (rtype, class) = (self.query.rtype(self.family), self.query.class);
         if !record.owner().name_eq(&self.query.name) || record.rtype() != rtype || record.class() != class {
             let description = "answered with a record that was not requested";
             let record_text = format!("{} {} {}", record.owner(), record.class(), record.rtype());
-            return Err(Fault::new(FaultClass::Unexpected, description).with_reply(excerpt(&record_text)));
+            return Err(unexpected(description).with_reply(excerpt(&record_text)));
         }
         self.record_address(&record)?.ok_or_else(malformed)
     }
@@ -62,13 +64,11 @@ impl WhoamiQuery {
         match record.rtype() {
             Rtype::TXT => {
                 let Ok(Some(record)) = record.to_record::<Txt<_>>() else { return Ok(None) };
-                let mut strings = record.data().iter();
-                let (Some(text), None) = (strings.next(), strings.next()) else {
+                let Ok(text) = record.data().iter().exactly_one() else {
                     let description = "answered with several texts instead of one address";
-                    return Err(Fault::new(FaultClass::Unexpected, description).with_hint(INTERCEPTION_HINT));
+                    return Err(unexpected(description).with_hint(INTERCEPTION_HINT));
                 };
-                let text = String::from_utf8_lossy(text);
-                one_address(&text, self.family).map(Some)
+                one_address(&String::from_utf8_lossy(text), self.family).map(Some)
             }
             Rtype::A => Ok(record.to_record::<A>().ok().flatten().map(|a| a.data().addr().into())),
             _ => Ok(record.to_record::<Aaaa>().ok().flatten().map(|a| a.data().addr().into())),
@@ -95,11 +95,10 @@ const INTERCEPTION_HINT: &str = "check whether your router or Internet provider 
 fn check_rcode(rcode: Rcode) -> Result<(), Fault> {
     let fault = match rcode {
         Rcode::NOERROR => return Ok(()),
-        Rcode::NXDOMAIN => Fault::new(FaultClass::Unexpected, "answered that the name does not exist")
-            .with_hint(INTERCEPTION_HINT),
-        Rcode::REFUSED | Rcode::NOTAUTH => Fault::new(FaultClass::Unavailable, "refused the query"),
-        Rcode::SERVFAIL => Fault::new(FaultClass::Unavailable, "temporarily unavailable"),
-        _ => Fault::new(FaultClass::Unexpected, "rejected the request"),
+        Rcode::NXDOMAIN => unexpected("answered that the name does not exist").with_hint(INTERCEPTION_HINT),
+        Rcode::REFUSED | Rcode::NOTAUTH => unavailable("refused the query"),
+        Rcode::SERVFAIL => unavailable("temporarily unavailable"),
+        _ => unexpected("rejected the request"),
     };
     Err(fault.with_status(rcode.to_string()))
 }
@@ -110,26 +109,20 @@ pub fn fuzz(octets: &[u8]) {
     let questions = ["whoami.example.org", "whoami.example.org/TXT", "whoami.example/TXT/CH"];
     let mut random = [0; 34];
     random[..2].copy_from_slice(octets.first_chunk::<2>().unwrap_or(&[0; 2]));
-    let whoami_query = |query: &WhoamiQuestion, family, case, random: &[u8; 34]| WhoamiQuery {
-        question: dns::DnsQuery::with_random_bytes(&dns_lookup(query, family, case), random),
-        query: query.clone(),
-        family,
-    };
+    let mut other = random;
+    other[1] ^= 1;
     for question in questions {
         let parsed = super::query::parse_spec(&format!("udp://192.0.2.53/{question}"));
         let (_, query) = parsed.expect("invariant: the constants are valid queries");
         for (family, case) in [(Family::V4, CaseMatching::Exact), (Family::V6, CaseMatching::Any)] {
-            if let ServerResponseMatch::Answer(Ok(address)) =
-                whoami_query(&query, family, case, &random).match_response(octets)
-            {
+            let response_to = |random: &[u8; 34]| {
+                let question = dns::DnsQuery::with_random_bytes(&dns_lookup(&query, family, case), random);
+                WhoamiQuery { question, query: query.clone(), family }.match_response(octets)
+            };
+            if let ServerResponseMatch::Answer(Ok(address)) = response_to(&random) {
                 assert_eq!(Family::of(address), family);
             }
-            let mut other = random;
-            other[1] ^= 1;
-            assert_eq!(
-                whoami_query(&query, family, case, &other).match_response(octets),
-                ServerResponseMatch::Foreign
-            );
+            assert_eq!(response_to(&other), ServerResponseMatch::Foreign);
         }
     }
 }

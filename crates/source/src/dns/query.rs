@@ -76,10 +76,8 @@ impl WhoamiQuestion {
         if name.is_empty() || !name.chars().all(is_allowed) {
             return Err(invalid());
         }
-        let encoded_name = EncodedName::from_str(&name.to_ascii_lowercase()).map_err(|_| invalid())?;
-        if encoded_name.is_root() {
-            return Err(invalid());
-        }
+        let encoded_name = EncodedName::from_str(&name.to_ascii_lowercase()).ok();
+        let encoded_name = encoded_name.filter(|name| !name.is_root()).ok_or_else(invalid)?;
         let record_type = match record_type.map(str::to_ascii_uppercase).as_deref() {
             None => None,
             Some("A") => Some(Rtype::A),
@@ -146,13 +144,10 @@ pub(super) fn parse_spec(text: &str) -> Result<(WhoamiServer, WhoamiQuestion), D
     let (server, question) = rest.split_once('/').ok_or(DnsSpecError::Parts)?;
     let server = SourceServer::parse(transport, server, PORTS)?;
     let parts: Vec<&str> = question.split('/').collect();
-    let query = match parts[..] {
-        [""] => return Err(DnsSpecError::Parts),
-        [name] => WhoamiQuestion::new(name, None, None)?,
-        [name, record_type] => WhoamiQuestion::new(name, Some(record_type), None)?,
-        [name, record_type, class] => WhoamiQuestion::new(name, Some(record_type), Some(class))?,
-        _ => return Err(DnsSpecError::Parts),
-    };
+    if question.is_empty() || parts.len() > 3 {
+        return Err(DnsSpecError::Parts);
+    }
+    let query = WhoamiQuestion::new(parts[0], parts.get(1).copied(), parts.get(2).copied())?;
     if server.endpoint.certificate_name.is_some() && !server.is_authenticated() {
         return Err(DnsSpecError::Certificate);
     }

@@ -8,16 +8,16 @@ pub mod selection;
 pub mod stale_prefix;
 
 use super::refusal::allow_hint;
-use super::{Engine, SourceError, SourceQuestion};
+use super::{AddressFilters, Engine, SourceError, SourceQuestion};
+use crate::failure::{unavailable, unexpected};
 use dynflare_core::address::{Family, Prefix};
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_core::quorum::{AddressRefusal, Opinion};
 use dynflare_net::BoxFuture;
 use dynflare_net::interfaces::{InterfaceAddress, NetworkLink, NetworkSnapshot};
 use dynflare_net::socket_binding::InterfaceName;
-use selection::{
-    AddressCriteria, AddressSelection, NoInterface, SelectionMode, TemporaryAddresses, UnselectedReason,
-};
+use itertools::Itertools;
+use selection::{AddressCriteria, AddressSelection, NoInterface, UnselectedReason};
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -60,13 +60,13 @@ impl InterfaceEngine {
         let mut criteria = AddressCriteria { name, ..AddressCriteria::default() };
         for option in options.into_iter().flat_map(|options| options.split('&')) {
             match option.split_once('=') {
-                None if option == "all" => criteria.mode = SelectionMode::All,
+                None if option == "all" => criteria.selects_all = true,
                 Some(("prefix", value)) => {
                     let prefix: Result<Prefix, _> = value.parse();
                     criteria.prefixes.push(prefix.map_err(|_| InterfaceSpecError::Prefix(short(value)))?);
                 }
-                Some(("temporary", "allow")) => criteria.temporary = TemporaryAddresses::Allow,
-                Some(("temporary", "skip")) => criteria.temporary = TemporaryAddresses::Skip,
+                Some(("temporary", "allow")) => criteria.allows_temporary = true,
+                Some(("temporary", "skip")) => criteria.allows_temporary = false,
                 Some(("temporary", other)) => return Err(InterfaceSpecError::Temporary(short(other))),
                 Some(_) | None => return Err(InterfaceSpecError::Option(short(option))),
             }
@@ -95,9 +95,8 @@ impl Engine for InterfaceEngine {
     }
 
     fn with_published_addresses(&self, published: &[IpAddr]) -> Option<Arc<dyn Engine>> {
-        Some(Arc::new(Self {
-            criteria: AddressCriteria { published: published.to_vec(), ..self.criteria.clone() },
-        }))
+        let criteria = AddressCriteria { published: published.to_vec(), ..self.criteria.clone() };
+        Some(Arc::new(Self { criteria }))
     }
 
     fn ask<'a>(&'a self, question: SourceQuestion<'a>) -> BoxFuture<'a, Result<Opinion, SourceError>> {
@@ -132,13 +131,12 @@ impl Engine for InterfaceEngine {
 impl From<NoInterface> for SourceError {
     fn from(error: NoInterface) -> Self {
         match error {
-            NoInterface::NoDefaultRoute(family) => SourceError {
-                fault: Fault::new(FaultClass::Unavailable, format!("there is no {family} default route"))
+            NoInterface::NoDefaultRoute(family) => Self::unroutable(
+                unavailable(format!("there is no {family} default route"))
                     .with_hint("name the interface, as in interface:eth0"),
-                no_route: true,
-            },
+            ),
             NoInterface::NotFound(name, existing) => {
-                let fault = Fault::new(FaultClass::Unavailable, format!("interface {name} does not exist"));
+                let fault = unavailable(format!("interface {name} does not exist"));
                 let others = if existing.is_empty() {
                     String::new()
                 } else {
@@ -146,11 +144,10 @@ impl From<NoInterface> for SourceError {
                 };
                 fault.with_hint(format!("start the connection that creates {name}{others}")).into()
             }
-            NoInterface::Down(name) => SourceError {
-                fault: Fault::new(FaultClass::Unavailable, format!("{name} is down"))
+            NoInterface::Down(name) => Self::unroutable(
+                unavailable(format!("{name} is down"))
                     .with_hint(format!("start the connection of {name}, and check its cable")),
-                no_route: true,
-            },
+            ),
         }
     }
 }
@@ -168,10 +165,7 @@ pub async fn default_interface_addresses(family: Family) -> Vec<(IpAddr, u8)> {
 
 /// Evaluates the addresses of the interface with the family's default route. `None` if they cannot be
 /// determined.
-pub async fn judge_default_interface(
-    family: Family,
-    filters: &super::AddressFilters,
-) -> Option<AddressSelection> {
+pub async fn judge_default_interface(family: Family, filters: &AddressFilters) -> Option<AddressSelection> {
     let snapshot = snapshot().await.ok()?;
     AddressCriteria::default().judge(&snapshot, family, filters).ok()
 }
@@ -179,11 +173,8 @@ pub async fn judge_default_interface(
 async fn snapshot() -> Result<NetworkSnapshot, Fault> {
     // The system call is fast unless the kernel's tables are locked. It must not block other tasks.
     let result = tokio::task::spawn_blocking(dynflare_net::interfaces::network_snapshot).await;
-    let result = result
-        .map_err(|_| Fault::new(FaultClass::Unexpected, "reading the network interfaces was interrupted"))?;
-    result.map_err(|error| {
-        Fault::new(FaultClass::Unavailable, format!("cannot read the network interfaces: {error}"))
-    })
+    let result = result.map_err(|_| unexpected("reading the network interfaces was interrupted"))?;
+    result.map_err(|error| unavailable(format!("cannot read the network interfaces: {error}")))
 }
 
 /// One line for each address with the reason for or against it.
@@ -194,39 +185,28 @@ fn notes(selection: &AddressSelection) -> Vec<String> {
     };
     let chosen = selection.chosen.iter().map(|candidate| selected("selected", candidate));
     let additional = selection.additional.iter().map(|candidate| selected("also selected", candidate));
-    let unselected = selection
-        .unselected
-        .iter()
-        .map(|(candidate, reason)| format!("{link}: {} skipped: {reason}", candidate.address));
+    let skipped = selection.unselected.iter();
+    let unselected =
+        skipped.map(|(candidate, reason)| format!("{link}: {} skipped: {reason}", candidate.address));
     chosen.chain(additional).chain(unselected).collect()
 }
 
 fn no_address_fault(selection: &AddressSelection, family: Family) -> Fault {
-    let reasons: Vec<String> = selection
-        .unselected
-        .iter()
-        .map(|(candidate, reason)| format!("{}: {reason}", candidate.address))
-        .collect();
-    let description =
-        format!("{} has no {family} address to publish: {}", selection.link, reasons.join("; "));
-    let fault = Fault::new(FaultClass::Unavailable, description);
-    if selection.unselected.iter().any(|(_, reason)| matches!(reason, UnselectedReason::Temporary)) {
-        fault.with_hint("to allow temporary addresses, append `?temporary=allow` to this source")
-    } else {
-        let special = selection.unselected.iter().find_map(|(candidate, reason)| match reason {
-            UnselectedReason::Refused(AddressRefusal::Special(special)) => {
-                Some((candidate.address, *special))
-            }
-            _ => None,
-        });
-        let router_hint = (family == Family::V4)
-            .then(|| "behind NAT, use the router or an external service as the source".to_owned());
-        let allow_hint = special.map(|(address, special)| {
-            format!("to publish {address} anyway, {}", allow_hint(address, special))
-        });
-        let hints: Vec<String> = router_hint.into_iter().chain(allow_hint).collect();
-        if hints.is_empty() { fault } else { fault.with_hint(hints.join("; ")) }
+    let AddressSelection { link, unselected, .. } = selection;
+    let reasons =
+        unselected.iter().map(|(candidate, reason)| format!("{}: {reason}", candidate.address)).join("; ");
+    let fault = unavailable(format!("{link} has no {family} address to publish: {reasons}"));
+    if unselected.iter().any(|(_, reason)| *reason == UnselectedReason::Temporary) {
+        return fault.with_hint("to allow temporary addresses, append `?temporary=allow` to this source");
     }
+    let router_hint = (family == Family::V4)
+        .then(|| "behind NAT, use the router or an external service as the source".to_owned());
+    let allow_hint = unselected.iter().find_map(|(InterfaceAddress { address, .. }, reason)| {
+        let UnselectedReason::Refused(AddressRefusal::Special(special)) = reason else { return None };
+        Some(format!("to publish {address} anyway, {}", allow_hint(*address, *special)))
+    });
+    let hints = router_hint.into_iter().chain(allow_hint).join("; ");
+    if hints.is_empty() { fault } else { fault.with_hint(hints) }
 }
 
 #[cfg(test)]

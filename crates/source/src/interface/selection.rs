@@ -12,7 +12,6 @@ use dynflare_core::address::{Family, Prefix, SpecialPurposeBlock};
 use dynflare_core::quorum::{AddressRefusal, check_address};
 use dynflare_net::interfaces::{AddressLifetime, InterfaceAddress, NetworkLink, NetworkSnapshot};
 use std::cmp::Reverse;
-use std::fmt;
 use std::net::IpAddr;
 
 /// The user's criteria for the address.
@@ -22,79 +21,49 @@ pub struct AddressCriteria {
     pub name: Option<String>,
     /// Only addresses in one of these prefixes qualify, if the list has any for the family.
     pub prefixes: Vec<Prefix>,
-    /// Whether temporary addresses qualify.
-    pub temporary: TemporaryAddresses,
-    /// How many of the qualifying addresses are selected.
-    pub mode: SelectionMode,
+    /// Whether temporary addresses qualify. They are used after all others.
+    pub allows_temporary: bool,
+    /// Whether all qualifying addresses are selected, the best one first. Otherwise, only the best one is.
+    pub selects_all: bool,
     /// The addresses in the records. The first one that qualifies stays selected.
     pub published: Vec<IpAddr>,
 }
 
-/// How many of the qualifying addresses are selected.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum SelectionMode {
-    /// Only the best one.
-    #[default]
-    Best,
-    /// All of them, the best one first.
-    All,
-}
-
-/// Whether temporary addresses qualify.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum TemporaryAddresses {
-    /// They are skipped.
-    #[default]
-    Skip,
-    /// They are used after all others.
-    Allow,
-}
-
 /// Why an address is not selected.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
 pub enum UnselectedReason {
     /// Another machine on the link uses it.
+    #[display("another machine on this network uses it, too (duplicate)")]
     Duplicate,
     /// Duplicate address detection is not finished.
+    #[display("still being checked for duplicates (tentative)")]
     Tentative,
     /// It is in `deny`, or not public.
     Refused(AddressRefusal),
     /// It is in none of the requested prefixes.
+    #[display("not in the configured prefix")]
     OutsidePrefixes,
     /// It is deprecated: no new connections should use it.
+    #[display("deprecated")]
     Deprecated,
     /// It is temporary and will be replaced soon.
+    #[display("temporary")]
     Temporary,
     /// The router no longer advertises its prefix, but that of another address.
+    #[display("the router no longer advertises its prefix")]
     StalePrefix,
     /// This stable or non-secondary address comes first.
+    #[display("{_0} comes first because it is stable")]
     AfterStable(IpAddr),
     /// This address is published already.
+    #[display("{_0} is already published and still valid")]
     AfterPublished(IpAddr),
     /// Another address has a longer preferred lifetime.
+    #[display("preferred for {_0}, but {_1} for {_2}")]
     ShorterLifetime(AddressLifetime, IpAddr, AddressLifetime),
     /// This address is lower and otherwise equal.
+    #[display("{_0} comes first because it is lower")]
     HigherAddress(IpAddr),
-}
-
-impl fmt::Display for UnselectedReason {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Duplicate => f.write_str("another machine on this network uses it, too (duplicate)"),
-            Self::Tentative => f.write_str("still being checked for duplicates (tentative)"),
-            Self::Refused(refusal) => fmt::Display::fmt(refusal, f),
-            Self::OutsidePrefixes => f.write_str("not in the configured prefix"),
-            Self::Deprecated => f.write_str("deprecated"),
-            Self::Temporary => f.write_str("temporary"),
-            Self::StalePrefix => f.write_str("the router no longer advertises its prefix"),
-            Self::AfterStable(other) => write!(f, "{other} comes first because it is stable"),
-            Self::AfterPublished(other) => write!(f, "{other} is already published and still valid"),
-            Self::ShorterLifetime(lifetime, other, other_lifetime) => {
-                write!(f, "preferred for {lifetime}, but {other} for {other_lifetime}")
-            }
-            Self::HigherAddress(other) => write!(f, "{other} comes first because it is lower"),
-        }
-    }
 }
 
 /// The evaluation of all addresses of one family on one interface.
@@ -130,15 +99,7 @@ impl AddressSelection {
             UnselectedReason::Refused(AddressRefusal::Special(special)) => {
                 Family::of(candidate.address) == Family::V6 || is_link_local(special)
             }
-            UnselectedReason::Duplicate
-            | UnselectedReason::Tentative
-            | UnselectedReason::Deprecated
-            | UnselectedReason::Temporary
-            | UnselectedReason::StalePrefix
-            | UnselectedReason::AfterStable(_)
-            | UnselectedReason::AfterPublished(_)
-            | UnselectedReason::ShorterLifetime(..)
-            | UnselectedReason::HigherAddress(_) => false,
+            _ => false,
         };
         self.chosen.is_none() && self.unselected.iter().all(is_permanent)
     }
@@ -182,18 +143,13 @@ impl AddressCriteria {
                 candidate.address,
             )
         });
-        let chosen = usable.first().copied();
-        let additional = match self.mode {
-            SelectionMode::Best => Vec::new(),
-            SelectionMode::All => usable.iter().skip(1).copied().collect(),
-        };
-        if let (Some(chosen), SelectionMode::Best) = (chosen, self.mode) {
-            unselected.extend(
-                usable
-                    .iter()
-                    .skip(1)
-                    .map(|candidate| (*candidate, self.comparison_reason(candidate, &chosen))),
-            );
+        let chosen = (!usable.is_empty()).then(|| usable.remove(0));
+        let mut additional = usable;
+        if let Some(chosen) = chosen
+            && !self.selects_all
+        {
+            unselected
+                .extend(additional.drain(..).map(|other| (other, self.comparison_reason(&other, &chosen))));
         }
         unselected.sort_by_key(|(candidate, _)| candidate.address);
         Ok(AddressSelection { link: link.name.clone(), chosen, additional, unselected })
@@ -204,16 +160,13 @@ impl AddressCriteria {
         snapshot: &'a NetworkSnapshot,
         family: Family,
     ) -> Result<&'a NetworkLink, NoInterface> {
-        match &self.name {
-            Some(name) => snapshot.link(name).ok_or_else(|| {
-                let existing = snapshot.links.iter().filter(|link| !link.is_loopback());
-                NoInterface::NotFound(name.clone(), existing.map(|link| link.name.clone()).collect())
-            }),
-            None => snapshot
-                .default_route(family)
-                .map(|(link, _)| link)
-                .ok_or(NoInterface::NoDefaultRoute(family)),
-        }
+        let Some(name) = &self.name else {
+            return Ok(snapshot.default_route(family).ok_or(NoInterface::NoDefaultRoute(family))?.0);
+        };
+        snapshot.link(name).ok_or_else(|| {
+            let existing = snapshot.links.iter().filter(|link| !link.is_loopback());
+            NoInterface::NotFound(name.clone(), existing.map(|link| link.name.clone()).collect())
+        })
     }
 
     /// The reason why an address does not qualify, if any. Permanent reasons come before temporary ones.
@@ -240,8 +193,7 @@ impl AddressCriteria {
         if candidate.flags.is_deprecated() || candidate.preferred.is_over() {
             return Some(UnselectedReason::Deprecated);
         }
-        (candidate.flags.is_temporary() && self.temporary == TemporaryAddresses::Skip)
-            .then_some(UnselectedReason::Temporary)
+        (candidate.flags.is_temporary() && !self.allows_temporary).then_some(UnselectedReason::Temporary)
     }
 
     /// Splits the addresses into those to choose from and those with stale prefixes. If all prefixes are stale, the

@@ -19,12 +19,12 @@ fn parses_name_and_options() {
     let expected = AddressCriteria {
         name: Some("eth0".to_owned()),
         prefixes,
-        temporary: TemporaryAddresses::Allow,
+        allows_temporary: true,
         ..AddressCriteria::default()
     };
     assert_eq!(choice(":eth0?prefix=2001:db8::/32&temporary=allow"), expected);
     assert_eq!(choice("?prefix=2001:db8::/32&temporary=allow"), AddressCriteria { name: None, ..expected });
-    assert_eq!(choice("?all"), AddressCriteria { mode: SelectionMode::All, ..AddressCriteria::default() });
+    assert_eq!(choice("?all"), AddressCriteria { selects_all: true, ..AddressCriteria::default() });
 }
 
 #[test]

@@ -40,11 +40,8 @@ pub fn read(message: &[u8]) -> Option<RouterAnnouncement> {
             let is_success = [*high, *low] == [0, 0];
             let external = Ipv4Addr::new(*a, *b, *c, *d);
             let external = Some(external).filter(|address| is_success && !address.is_unspecified());
-            Some(RouterAnnouncement {
-                protocol: RouterProtocol::NatPmp,
-                epoch: number(message, 4)?,
-                external,
-            })
+            let epoch = number(message, 4)?;
+            Some(RouterAnnouncement { protocol: RouterProtocol::NatPmp, epoch, external })
         }
         // RFC 6887 §7.2: version 2, response to opcode 0, success. Options may follow the header.
         [2, 0x80, _, 0, ..] => {

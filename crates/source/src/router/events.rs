@@ -8,11 +8,13 @@ use super::ssdp::DescriptionUrl;
 use super::xml::{leaves, single_text};
 use super::{RouterClient, RouterEndpoint, gateway, upnp};
 use crate::Source;
+use crate::failure::{unavailable, unexpected};
 use dynflare_core::address::Family;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_net::http::header::{HeaderName, HeaderValue};
 use dynflare_net::http::{HttpRequest, HttpResponse, Method};
 use dynflare_net::{ConnectionRoute, Network};
+use itertools::Itertools;
 use std::fmt;
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -106,8 +108,7 @@ pub async fn event_services(
         services.map_err(|error| error.failure.fault)?.into_iter().filter_map(|service| service.events);
     let found: Vec<_> = urls.map(|url| UpnpEventService { url, network: network.clone() }).collect();
     if found.is_empty() {
-        let reason = "the router does not offer UPnP change notifications";
-        return Err(Fault::new(FaultClass::Unavailable, reason));
+        return Err(unavailable("the router does not offer UPnP change notifications"));
     }
     Ok(found)
 }
@@ -142,12 +143,11 @@ impl UpnpEventService {
         headers: &[(&'static str, String)],
         timeout: Duration,
     ) -> Result<HttpResponse, Fault> {
-        let fault = |description: &str| Fault::new(FaultClass::Unexpected, description);
-        let method = Method::from_bytes(method).map_err(|_| fault("invalid HTTP method"))?;
+        let method = Method::from_bytes(method).map_err(|_| unexpected("invalid HTTP method"))?;
         let mut header_map = Vec::new();
         for (name, value) in headers {
             let value = HeaderValue::from_str(value)
-                .map_err(|_| fault("the router's answer contains an invalid header value"))?;
+                .map_err(|_| unexpected("the router's answer contains an invalid header value"))?;
             header_map.push((HeaderName::from_static(name), value));
         }
         let (base, path) = &self.url;
@@ -160,16 +160,12 @@ impl UpnpEventService {
 
 /// Parses the response to a subscription or a renewal (§4.1.2, §4.1.3).
 fn parse_subscription(response: &HttpResponse, renewed: Option<&str>) -> Result<UpnpSubscription, Fault> {
-    let fault = |description: &str| {
-        Fault::new(FaultClass::Unavailable, description).with_status(format!("HTTP {}", response.status))
-    };
+    let fault = |description: &str| unavailable(description).with_status(format!("HTTP {}", response.status));
     if response.status != 200 {
         return Err(fault("the router refuses UPnP change notifications"));
     }
-    let single_header = |name: &str| {
-        let mut found = response.headers.get_all(name).iter();
-        found.next().filter(|_| found.next().is_none()).and_then(|value| value.to_str().ok()).map(str::trim)
-    };
+    let single_header =
+        |name: &str| Some(response.headers.get_all(name).iter().exactly_one().ok()?.to_str().ok()?.trim());
     let is_valid =
         |id: &&str| (1..=200).contains(&id.len()) && id.bytes().all(|byte| byte.is_ascii_graphic());
     // The response to a renewal should repeat the ID, but some routers omit it.

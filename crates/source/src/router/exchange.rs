@@ -2,7 +2,8 @@
 
 use super::RouterError;
 use super::announce::LARGEST;
-use dynflare_core::fault::{Fault, FaultClass};
+use crate::failure::{unavailable, unexpected};
+use dynflare_core::fault::Fault;
 use dynflare_net::udp::{self, RetransmitTiming, connect_udp, udp_error};
 use dynflare_net::{ConnectionRoute, NetError};
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
@@ -22,7 +23,7 @@ impl RouterSocket {
     pub(super) async fn connect(to: (Ipv4Addr, u16), route: ConnectionRoute) -> Result<Self, RouterError> {
         let socket = connect_udp(to.into(), route).await?;
         let SocketAddr::V4(local) = socket.local_addr().map_err(|error| socket_fault(&error))? else {
-            return Err(Fault::new(FaultClass::Unexpected, "an IPv4 socket has no IPv4 address").into());
+            return Err(unexpected("an IPv4 socket has no IPv4 address").into());
         };
         Ok(Self { socket, local, to: to.into(), route })
     }
@@ -45,11 +46,11 @@ impl RouterSocket {
             Err(NetError::Refused { .. }) => "does not support",
             Err(error) => return Err(error.into()),
         };
-        Err(Fault::new(FaultClass::Unavailable, format!("{} {problem} {protocol}", self.to.ip())).into())
+        Err(unavailable(format!("{} {problem} {protocol}", self.to.ip())).into())
     }
 }
 
 /// The fault if a socket cannot be prepared.
 pub(super) fn socket_fault(error: &std::io::Error) -> Fault {
-    Fault::new(FaultClass::Unavailable, format!("cannot use a socket: {}", error.kind()))
+    unavailable(format!("cannot use a socket: {}", error.kind()))
 }

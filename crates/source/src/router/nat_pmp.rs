@@ -5,7 +5,8 @@
 
 use super::exchange::RouterSocket;
 use super::{PORT, RouterClient, RouterError};
-use dynflare_core::fault::{Fault, FaultClass};
+use crate::failure::{unavailable, unexpected};
+use dynflare_core::fault::Fault;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
@@ -40,23 +41,20 @@ fn read(message: &[u8]) -> Option<Result<Ipv4Addr, RouterError>> {
     // The epoch in seconds, then the address, and nothing else.
     let [_, _, _, _, a, b, c, d] = rest else { return None };
     let address = Ipv4Addr::new(*a, *b, *c, *d);
-    if address.is_unspecified() {
-        return Some(Err(super::no_address("").into()));
-    }
-    Some(Ok(address))
+    Some(if address.is_unspecified() { Err(super::no_address("").into()) } else { Ok(address) })
 }
 
 /// Result codes (RFC 6886 §3.5).
 fn refusal(code: u16) -> Fault {
-    let (class, description) = match code {
-        1 => (FaultClass::Unavailable, "the router does not support NAT-PMP version 0"),
-        2 => (FaultClass::Unavailable, "the router refuses NAT-PMP"),
-        3 => (FaultClass::Unavailable, "the router has no public address or no connection"),
-        4 => (FaultClass::Unavailable, "the router is temporarily out of resources"),
-        5 => (FaultClass::Unavailable, "the router does not support address requests over NAT-PMP"),
-        _ => (FaultClass::Unexpected, "the router answered with an unknown NAT-PMP result"),
+    let fault = match code {
+        1 => unavailable("the router does not support NAT-PMP version 0"),
+        2 => unavailable("the router refuses NAT-PMP"),
+        3 => unavailable("the router has no public address or no connection"),
+        4 => unavailable("the router is temporarily out of resources"),
+        5 => unavailable("the router does not support address requests over NAT-PMP"),
+        _ => unexpected("the router answered with an unknown NAT-PMP result"),
     };
-    Fault::new(class, description).with_status(format!("NAT-PMP result {code}"))
+    fault.with_status(format!("NAT-PMP result {code}"))
 }
 
 /// Entry point of the fuzz target. It checks that only a message of twelve bytes with version 0 yields an

@@ -10,8 +10,9 @@
 
 use super::exchange::{RouterSocket, socket_fault};
 use super::{PORT, RouterClient, RouterError, private_address_fault};
+use crate::failure::{unavailable, unexpected};
 use dynflare_core::address::check_publishable;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use socket2::{SockRef, Socket};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
@@ -40,9 +41,8 @@ struct Mapping {
 pub(super) async fn ask(gateway: Ipv4Addr, client: RouterClient<'_>) -> Result<Ipv4Addr, RouterError> {
     let router = RouterSocket::connect((gateway, PORT), client.route).await?;
     let mut nonce = [0; 12];
-    getrandom::fill(&mut nonce).map_err(|_| {
-        Fault::new(FaultClass::Unavailable, "cannot get random numbers from the operating system")
-    })?;
+    getrandom::fill(&mut nonce)
+        .map_err(|_| unavailable("cannot get random numbers from the operating system"))?;
     let mapping = Mapping { client: *router.local.ip(), port: router.local.port(), nonce };
     let sending_socket = SockRef::from(&router.socket).try_clone().map_err(|error| socket_fault(&error))?;
     // Created before the first request, so that the mapping is deleted even if the question is dropped early.
@@ -106,38 +106,35 @@ impl Mapping {
         let mut octets = [0; 16];
         octets.copy_from_slice(&message[44..60]);
         let external = Ipv6Addr::from(octets).to_ipv4_mapped().filter(|address| !address.is_unspecified());
-        match (result, external) {
-            (0, Some(external)) => Some(Ok(external)),
-            (0, None) => Some(Err(super::no_address("").into())),
-            // Some routers add their external address to a refusal, which explains it.
-            (code, Some(external)) => match check_publishable(IpAddr::V4(external)) {
-                Err(special) => {
-                    let fault =
-                        private_address_fault(external, special).with_status(format!("PCP result {code}"));
-                    Some(Err(RouterError { external: Some(external), ..fault.into() }))
-                }
-                Ok(()) => Some(Err(refusal(*code).into())),
-            },
-            (code, None) => Some(Err(refusal(*code).into())),
+        if *result == 0 {
+            return Some(external.ok_or_else(|| super::no_address("").into()));
         }
+        // Some routers add their external address to a refusal, which explains it.
+        if let Some(address) = external
+            && let Err(special) = check_publishable(IpAddr::V4(address))
+        {
+            let fault = private_address_fault(address, special).with_status(format!("PCP result {result}"));
+            return Some(Err(RouterError { external, ..fault.into() }));
+        }
+        Some(Err(refusal(*result).into()))
     }
 }
 
 /// Result codes (RFC 6887 §7.4).
 fn refusal(code: u8) -> Fault {
-    let (class, description) = match code {
-        1 => (FaultClass::Unavailable, "the router does not support PCP version 2"),
-        2 => (FaultClass::Unavailable, "the router does not allow this machine to use PCP"),
-        3 | 6 => (FaultClass::Unexpected, "the router rejected the request as malformed"),
-        4 | 5 | 9 => (FaultClass::Unavailable, "the router does not support port mappings over PCP"),
-        7 => (FaultClass::Unavailable, "the router has no public address or no connection"),
-        8 | 10 => (FaultClass::Unavailable, "the router has no free port mappings"),
-        11 => (FaultClass::Unavailable, "the router cannot provide the requested external address"),
-        12 => (FaultClass::Unexpected, "there is another NAT device between this machine and the router"),
-        13 => (FaultClass::Unexpected, "the router rejected the request because of too many remote peers"),
-        _ => (FaultClass::Unexpected, "the router answered with an unknown PCP result"),
+    let fault = match code {
+        1 => unavailable("the router does not support PCP version 2"),
+        2 => unavailable("the router does not allow this machine to use PCP"),
+        3 | 6 => unexpected("the router rejected the request as malformed"),
+        4 | 5 | 9 => unavailable("the router does not support port mappings over PCP"),
+        7 => unavailable("the router has no public address or no connection"),
+        8 | 10 => unavailable("the router has no free port mappings"),
+        11 => unavailable("the router cannot provide the requested external address"),
+        12 => unexpected("there is another NAT device between this machine and the router"),
+        13 => unexpected("the router rejected the request because of too many remote peers"),
+        _ => unexpected("the router answered with an unknown PCP result"),
     };
-    Fault::new(class, description).with_status(format!("PCP result {code}"))
+    fault.with_status(format!("PCP result {code}"))
 }
 
 /// Entry point of the fuzz target. It checks that an address is only accepted with the nonce and port of the

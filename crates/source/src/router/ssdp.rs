@@ -3,10 +3,12 @@
 
 use super::exchange::{RouterSocket, socket_fault};
 use super::{RouterClient, RouterError};
+use crate::failure::{unavailable, unexpected};
 use dynflare_core::address::Family;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_net::SocketBinding;
 use dynflare_net::http::BaseUrl;
+use itertools::Itertools;
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
@@ -74,9 +76,9 @@ impl IgnoredReplies {
         if self.other_host {
             let description =
                 format!("{gateway} has its UPnP description on another host, which is not allowed");
-            return Fault::new(FaultClass::Unexpected, description);
+            return unexpected(description);
         }
-        let fault = Fault::new(FaultClass::Unavailable, format!("{gateway} does not respond to UPnP"));
+        let fault = unavailable(format!("{gateway} does not respond to UPnP"));
         match self.stranger {
             Some(stranger) => fault.with_hint(format!(
                 "{stranger} responds as a router, but is not the gateway; if it is yours, set the URL of its description: upnp:http://{stranger}…"
@@ -123,14 +125,11 @@ fn location(message: &[u8]) -> Option<DescriptionUrl> {
     if !status.next()?.starts_with("HTTP/1.") || status.next()? != "200" {
         return None;
     }
-    let mut fields: Vec<(&str, &str)> = Vec::new();
-    for line in lines.take_while(|line| !line.is_empty()) {
-        let (name, value) = line.split_once(':')?;
-        fields.push((name.trim_ascii(), value.trim_ascii()));
-    }
+    let fields = lines.take_while(|line| !line.is_empty()).map(|line| line.split_once(':'));
+    let fields: Vec<(&str, &str)> = fields.collect::<Option<_>>()?;
     let single_field = |wanted: &str| {
-        let mut found = fields.iter().filter(|(name, _)| name.eq_ignore_ascii_case(wanted));
-        found.next().filter(|_| found.next().is_none()).map(|(_, value)| *value)
+        let found = fields.iter().filter(|(name, _)| name.trim_ascii().eq_ignore_ascii_case(wanted));
+        found.exactly_one().ok().map(|(_, value)| value.trim_ascii())
     };
     single_field("ST").filter(|target| target.starts_with(TARGET))?;
     BaseUrl::split(single_field("LOCATION")?).ok()

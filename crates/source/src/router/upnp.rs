@@ -8,7 +8,9 @@
 use super::ssdp::{DescriptionUrl, is_url_at, search};
 use super::xml::{XmlLeaf, leaves, single_text};
 use super::{RouterClient, RouterEndpoint, RouterError, no_address};
-use dynflare_core::fault::{Fault, FaultClass};
+use crate::excerpt;
+use crate::failure::{unavailable, unexpected};
+use dynflare_core::fault::Fault;
 use dynflare_net::header_spelling::HeaderSpelling;
 use dynflare_net::http::header::{self, HeaderName, HeaderValue};
 use dynflare_net::http::{BaseUrl, Client, HttpRequest, HttpResponse, Method};
@@ -33,8 +35,7 @@ pub(super) async fn ask(
     endpoint: &RouterEndpoint,
     client: RouterClient<'_>,
 ) -> Result<Ipv4Addr, RouterError> {
-    let mut last =
-        Fault::new(FaultClass::Unavailable, "the router's UPnP description lists no Internet connection");
+    let mut last = unavailable("the router's UPnP description lists no Internet connection");
     for service in describe(endpoint, client).await? {
         match service.external_address(client).await {
             Ok(address) => return Ok(address),
@@ -56,7 +57,7 @@ pub(super) async fn describe(
     };
     let response = send(client, &base, HttpRequest::get(&path, client.remaining(), LIMIT)).await?;
     if response.status != 200 {
-        let fault = Fault::new(FaultClass::Unexpected, "the router does not provide its UPnP description");
+        let fault = unexpected("the router does not provide its UPnP description");
         return Err(fault.with_status(format!("HTTP {}", response.status)).into());
     }
     let mut found = services(&response.body, &base, &path)?;
@@ -98,12 +99,8 @@ impl UpnpService {
              s:encodingStyle=\"http://schemas.xmlsoap.org/soap/encoding/\"><s:Body><u:{action} xmlns:u=\"{kind}\">\
              {arguments}</u:{action}></s:Body></s:Envelope>\r\n"
         );
-        let action = HeaderValue::from_str(&format!("\"{kind}#{action}\"")).map_err(|_| {
-            Fault::new(
-                FaultClass::Unexpected,
-                "the router's UPnP description contains an invalid service type",
-            )
-        })?;
+        let action = HeaderValue::from_str(&format!("\"{kind}#{action}\""))
+            .map_err(|_| unexpected("the router's UPnP description contains an invalid service type"))?;
         let request = HttpRequest {
             method: Method::POST,
             headers: vec![
@@ -152,9 +149,8 @@ impl UpnpService {
 /// The WAN connections in a description (UPnP Device Architecture 2.0 §2.3) that was fetched from `base` and
 /// `path`.
 fn services(description: &[u8], base: &BaseUrl, path: &str) -> Result<Vec<UpnpService>, Fault> {
-    let fault = |reason: &str| Fault::new(FaultClass::Unexpected, reason);
-    let leaves =
-        leaves(description).ok_or_else(|| fault("the router's UPnP description is not well-formed XML"))?;
+    let leaves = leaves(description)
+        .ok_or_else(|| unexpected("the router's UPnP description is not well-formed XML"))?;
     let mut found = Vec::new();
     for leaf in leaves.iter().filter(|leaf| leaf.name == "serviceType") {
         let kind = SERVICE_TYPES
@@ -163,21 +159,22 @@ fn services(description: &[u8], base: &BaseUrl, path: &str) -> Result<Vec<UpnpSe
         let siblings: Vec<XmlLeaf> =
             leaves.iter().filter(|other| other.parent == leaf.parent).cloned().collect();
         let Some(control) = single_text(&siblings, "controlURL").filter(|_| kind) else { continue };
-        let description_url =
-            match single_text(&leaves, "URLBase").filter(|description_url| !description_url.is_empty()) {
-                Some(description_url) => BaseUrl::split(description_url)
-                    .map_err(|_| fault("the router's UPnP description contains an invalid URLBase"))?,
-                None => (base.clone(), path.to_owned()),
-            };
+        let description_url = match single_text(&leaves, "URLBase").filter(|url| !url.is_empty()) {
+            Some(url) => BaseUrl::split(url)
+                .map_err(|_| unexpected("the router's UPnP description contains an invalid URLBase"))?,
+            None => (base.clone(), path.to_owned()),
+        };
         let (at, path) = resolve(&description_url, control)
-            .ok_or_else(|| fault("the router's UPnP description contains an invalid control URL"))?;
+            .ok_or_else(|| unexpected("the router's UPnP description contains an invalid control URL"))?;
         // The port may differ, but not the host.
         let is_same_host = |at: &BaseUrl| match base.host().parse() {
             Ok(address) => is_url_at(at, address),
             Err(_) => at.host() == base.host(),
         };
         if !is_same_host(&at) {
-            return Err(fault("the router's UPnP description points to another host, which is not allowed"));
+            return Err(unexpected(
+                "the router's UPnP description points to another host, which is not allowed",
+            ));
         }
         let events = single_text(&siblings, "eventSubURL").filter(|text| !text.is_empty());
         let events =
@@ -206,9 +203,7 @@ fn resolve(description_url: &DescriptionUrl, reference: &str) -> Option<Descript
 
 /// Parses the response to `GetExternalIPAddress`. `None` if the router has no external address.
 fn external(status: u16, body: &[u8]) -> Result<Option<Ipv4Addr>, Fault> {
-    let fault = |description: &str| {
-        Fault::new(FaultClass::Unexpected, description).with_status(format!("HTTP {status}"))
-    };
+    let fault = |description: &str| unexpected(description).with_status(format!("HTTP {status}"));
     let leaves = leaves(body).ok_or_else(|| fault("the router's UPnP answer is not well-formed XML"))?;
     if status != 200 {
         let code =
@@ -221,9 +216,8 @@ fn external(status: u16, body: &[u8]) -> Result<Option<Ipv4Addr>, Fault> {
     if text.is_empty() {
         return Ok(None);
     }
-    let address: Ipv4Addr = text.parse().map_err(|_| {
-        fault("the answer is not an IPv4 address").with_reply(text.chars().take(200).collect::<String>())
-    })?;
+    let address: Ipv4Addr =
+        text.parse().map_err(|_| fault("the answer is not an IPv4 address").with_reply(excerpt(text)))?;
     Ok(Some(address).filter(|address| !address.is_unspecified()))
 }
 

@@ -2,6 +2,7 @@
 //! and parent.
 
 use dynflare_net::xml::Element;
+use itertools::Itertools;
 
 /// An element that only contains text.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,8 +38,7 @@ fn gather(element: &Element, number: &mut usize, leaves: &mut Vec<XmlLeaf>) {
 
 /// The text of the only leaf with this name. `None` if there is none or more than one.
 pub(super) fn single_text<'l>(leaves: &'l [XmlLeaf], name: &str) -> Option<&'l str> {
-    let mut found = leaves.iter().filter(|leaf| leaf.name == name);
-    found.next().filter(|_| found.next().is_none()).map(|leaf| leaf.text.as_str())
+    leaves.iter().filter(|leaf| leaf.name == name).exactly_one().ok().map(|leaf| leaf.text.as_str())
 }
 
 #[cfg(test)]

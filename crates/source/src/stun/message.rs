@@ -3,11 +3,12 @@
 //! A [`StunRequest`] only accepts a message with its magic cookie and transaction ID. Only
 //! XOR-MAPPED-ADDRESS is read, because some routers rewrite the address in MAPPED-ADDRESS (§14.2).
 
-use crate::server::{AddressRequest, ServerResponseMatch};
+use crate::LIMIT;
+use crate::failure::{unavailable, unexpected};
+use crate::server::{AddressRequest, AddressResult, ServerResponseMatch};
 use crate::text::require_family;
-use crate::{LIMIT, SourceError};
 use dynflare_core::address::Family;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_net::stun::{
     self, COOKIE, ERROR, ERROR_CODE, FINGERPRINT, HEADER, MESSAGE_INTEGRITY, MESSAGE_INTEGRITY_SHA256,
     REQUEST, SUCCESS, XOR_MAPPED_ADDRESS, body_length,
@@ -43,26 +44,20 @@ impl StunRequest {
     fn mapped(&self, attributes: &Attributes<'_>) -> Result<IpAddr, Fault> {
         // §6.3.3: a response with an unknown mandatory attribute must be ignored.
         if let Some(unknown) = attributes.unknown {
-            let description = "answered with an unknown mandatory attribute";
-            return Err(Fault::new(FaultClass::Unexpected, description)
-                .with_status(format!("attribute {unknown:#06x}")));
+            let fault = unexpected("answered with an unknown mandatory attribute");
+            return Err(fault.with_status(format!("attribute {unknown:#06x}")));
         }
-        let Some(value) = attributes.mapped else {
-            let description = "answered without XOR-MAPPED-ADDRESS";
-            return Err(Fault::new(FaultClass::Unexpected, description));
-        };
-        let malformed = || Fault::new(FaultClass::Unexpected, "the XOR-MAPPED-ADDRESS is invalid");
-        let address = self.unxor(value).ok_or_else(malformed)?;
+        let value = attributes.mapped.ok_or_else(|| unexpected("answered without XOR-MAPPED-ADDRESS"))?;
+        let address = self.unxor(value).ok_or_else(|| unexpected("the XOR-MAPPED-ADDRESS is invalid"))?;
         require_family(address, self.family)
     }
 
     /// Decodes XOR-MAPPED-ADDRESS (§14.2): an IPv4 address is combined with the magic cookie, an IPv6 address
     /// also with the transaction ID.
     fn unxor(&self, value: &[u8]) -> Option<IpAddr> {
-        let mut key = self.octets[4..].iter();
-        let mut decode = |octet: &u8| key.next().map(|key| octet ^ key);
         let (head, address) = value.split_first_chunk::<4>()?;
-        let address: Vec<u8> = address.iter().map_while(&mut decode).collect();
+        let address: Vec<u8> =
+            address.iter().zip(&self.octets[4..]).map(|(octet, key)| octet ^ key).collect();
         // The first byte is reserved, the second is the address family.
         match (head[1], value.len()) {
             (0x01, 8) => Some(Ipv4Addr::from(<[u8; 4]>::try_from(address).ok()?).into()),
@@ -93,26 +88,22 @@ impl AddressRequest for StunRequest {
             return ServerResponseMatch::Foreign;
         }
         let Some(attributes) = Attributes::read(octets) else { return ServerResponseMatch::Foreign };
-        ServerResponseMatch::Answer(match kind {
-            ERROR => Err(attributes.error()),
-            _ => self.mapped(&attributes),
+        ServerResponseMatch::Answer(if kind == ERROR {
+            Err(attributes.error())
+        } else {
+            self.mapped(&attributes)
         })
     }
 
     /// There are no retransmissions on a connection (§6.2.2).
-    async fn over_stream(
-        &self,
-        mut stream: Box<dyn ByteStream>,
-        server: &Endpoint,
-    ) -> Result<IpAddr, SourceError> {
+    async fn over_stream(&self, mut stream: Box<dyn ByteStream>, server: &Endpoint) -> AddressResult {
         let to_cut_error = |_| NetError::ConnectionClosed { to: server.to_string() };
         stream.write_all(&self.octets).await.map_err(to_cut_error)?;
         stream.flush().await.map_err(to_cut_error)?;
         let mut header = [0; HEADER];
         stream.read_exact(&mut header).await.map_err(to_cut_error)?;
-        let Some(length) = body_length(&header) else {
-            return Err(Fault::new(FaultClass::Unexpected, "answered with something other than STUN").into());
-        };
+        let length =
+            body_length(&header).ok_or_else(|| unexpected("answered with something other than STUN"))?;
         if length > LIMIT {
             return Err(NetError::TooLarge { to: server.to_string(), limit: LIMIT }.into());
         }
@@ -120,7 +111,7 @@ impl AddressRequest for StunRequest {
         message.resize(HEADER + length, 0);
         stream.read_exact(&mut message[HEADER..]).await.map_err(to_cut_error)?;
         let ServerResponseMatch::Answer(result) = self.match_response(&message) else {
-            return Err(Fault::new(FaultClass::Unexpected, "the answer does not match the request").into());
+            return Err(unexpected("the answer does not match the request").into());
         };
         Ok(result?)
     }
@@ -162,17 +153,15 @@ impl<'a> Attributes<'a> {
     /// Converts an error response to a fault (§14.8).
     fn error(&self) -> Fault {
         let Some((head, reason)) = self.error.and_then(|value| value.split_first_chunk::<4>()) else {
-            return Fault::new(FaultClass::Unexpected, "answered with an error without a code");
+            return unexpected("answered with an error without a code");
         };
         let code = u16::from(head[2] & 0x07) * 100 + u16::from(head[3].min(99));
         let fault = match code {
             // The alternate server was not chosen by the user.
-            300..=399 => {
-                Fault::new(FaultClass::Unavailable, "answered with a redirect, which is not followed")
-            }
-            401 | 438 => Fault::new(FaultClass::Unavailable, "requires authentication"),
-            500..=599 => Fault::new(FaultClass::Unavailable, "temporarily unavailable"),
-            _ => Fault::new(FaultClass::Unexpected, "rejected the request"),
+            300..=399 => unavailable("answered with a redirect, which is not followed"),
+            401 | 438 => unavailable("requires authentication"),
+            500..=599 => unavailable("temporarily unavailable"),
+            _ => unexpected("rejected the request"),
         };
         let fault = fault.with_status(format!("STUN {code}"));
         let reason: String = String::from_utf8_lossy(reason).chars().take(128).collect();

@@ -13,7 +13,7 @@ fn hosts(row: &BuiltInSource) -> Vec<String> {
         }
         SourceKind::Dns => {
             let dns = WhoamiEngine::new(row.v4, row.v6).expect("every query in the table is valid");
-            dns.server_names().chain(dns.server_hosts()).map(str::to_owned).collect()
+            dns.names_and_hosts().flat_map(|(name, host)| [name, host]).map(str::to_owned).collect()
         }
         SourceKind::Stun => {
             let stun =

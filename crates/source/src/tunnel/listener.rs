@@ -1,8 +1,10 @@
 //! The local end of a tunnel: a listener on the loopback interface that waits for one-time paths and stores
 //! the client address that the edge server forwarded.
 
-use super::{TunnelSettings, TunnelUrlSource, ngrok, program};
+use super::program::{TunnelCommand, TunnelProcess, start_and_find_url};
+use super::{TunnelSettings, TunnelUrlSource, ngrok};
 use crate::SourceQuestion;
+use crate::failure::unavailable;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::echo_signature::Nonce;
 use dynflare_net::error::os_error_text;
@@ -10,9 +12,10 @@ use dynflare_net::http::BaseUrl;
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::http_server::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpListener;
 
@@ -23,21 +26,15 @@ pub(super) struct TunnelListener {
     pub(super) url: BaseUrl,
     expected: ExpectedPaths,
     // Declared before the server, so that the program ends before the listener closes.
-    _program: Option<program::TunnelProcess>,
+    _program: Option<TunnelProcess>,
     _server: HttpServer,
 }
 
-/// A request that arrived through the tunnel.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct ReceivedRequest {
-    /// The addresses that the request passed, as the tunnel reports them. The edge server adds its entry on
-    /// the right.
-    pub(super) hops: Vec<Option<IpAddr>>,
-}
+/// The addresses that a request has passed, as the tunnel reports them. The edge server adds its entry on the right.
+pub(super) type ForwardedHops = Vec<Option<IpAddr>>;
 
-/// The expected one-time paths, and the requests that arrived for them.
-#[derive(Clone, Debug, Default)]
-struct ExpectedPaths(Arc<Mutex<BTreeMap<String, Option<ReceivedRequest>>>>);
+/// The expected one-time paths, and the hops of the requests that arrived for them.
+type ExpectedPaths = Arc<Mutex<BTreeMap<String, Option<ForwardedHops>>>>;
 
 /// An expected path. Dropping it removes the path.
 pub(super) struct OneTimePath {
@@ -51,8 +48,8 @@ impl OneTimePath {
         format!("/{}", self.nonce.as_str())
     }
 
-    /// The request, if it has arrived.
-    pub(super) fn received_request(&self) -> Option<ReceivedRequest> {
+    /// The hops of the request, if it has arrived.
+    pub(super) fn received_hops(&self) -> Option<ForwardedHops> {
         self.expected.lock().get(self.nonce.as_str()).cloned().flatten()
     }
 }
@@ -60,12 +57,6 @@ impl OneTimePath {
 impl Drop for OneTimePath {
     fn drop(&mut self) {
         self.expected.lock().remove(self.nonce.as_str());
-    }
-}
-
-impl ExpectedPaths {
-    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<String, Option<ReceivedRequest>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -81,7 +72,7 @@ impl HttpService for OneTimePathService {
         match request.path.rsplit('/').next().and_then(|nonce| expected.get_mut(nonce)) {
             // Only the first request for a path counts. Later ones cannot change the result.
             Some(slot @ None) => {
-                *slot = Some(ReceivedRequest { hops: self.method.hops(request) });
+                *slot = Some(self.method.hops(request));
                 ServerResponse::text(200, "seen").into()
             }
             Some(Some(_)) | None => ServerResponse::text(404, "not found").into(),
@@ -132,26 +123,23 @@ impl TunnelListener {
                 tokio::task::yield_now().await;
                 bound = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await;
             }
-            let listener = bound?;
-            HttpServer::start(listener, None, LIMITS, Arc::new(service))
+            HttpServer::start(bound?, None, LIMITS, Arc::new(service))
         };
         let server = listening.await.map_err(|error| {
             let reason = os_error_text(&error);
-            Fault::new(FaultClass::Unavailable, format!("cannot listen on 127.0.0.1:{port}: {reason}"))
+            unavailable(format!("cannot listen on 127.0.0.1:{port}: {reason}"))
                 .with_hint("keep the local port of the tunnel free for Dynflare")
         })?;
         let port = server.address().port();
-        let tunnel_command = settings.command.as_deref().map(|command| program::TunnelCommand {
-            command,
-            port,
-            hidden_variables: &settings.hidden_variables,
-        });
-        let (program, url) = match (tunnel_command, &settings.url_source) {
+        let hidden_variables = &settings.hidden_variables;
+        let command =
+            settings.command.as_deref().map(|command| TunnelCommand { command, port, hidden_variables });
+        let (program, url) = match (command, &settings.url_source) {
             (Some(command), TunnelUrlSource::CommandOutput(url_part)) => {
-                let (process, url) = program::start_and_find_url(&command, url_part).await?;
+                let (process, url) = start_and_find_url(&command, url_part).await?;
                 (Some(process), Some(url))
             }
-            (command, _) => (command.as_ref().map(program::TunnelProcess::start).transpose()?, known_url),
+            (command, _) => (command.as_ref().map(TunnelProcess::start).transpose()?, known_url),
         };
         let url = url.ok_or_else(|| Fault::new(FaultClass::Invalid, "a tunnel needs a URL or a command"))?;
         Ok(Self { url, expected, _program: program, _server: server })

@@ -20,6 +20,7 @@ pub(super) use spec::parse_tunnel_source;
 
 use super::family_endpoints::is_reachable_over;
 use super::{Engine, SourceError, SourceQuestion};
+use crate::failure::{unavailable, unexpected};
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::Opinion;
@@ -28,7 +29,7 @@ use dynflare_net::http::header::{HeaderName, HeaderValue};
 use dynflare_net::http::{BaseUrl, Client, HttpRequest};
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_net::resource::Resource;
-use listener::{ReceivedRequest, TunnelListener};
+use listener::{ForwardedHops, TunnelListener};
 use std::net::IpAddr;
 use std::num::NonZeroUsize;
 use std::sync::{Arc, Weak};
@@ -112,43 +113,36 @@ impl TunnelEngine {
         }
     }
 
-    /// Sends one request through the tunnel and returns it as received by the listener.
+    /// Sends one request through the tunnel and returns the hops that the listener has read from it.
     async fn ask_once(
         &self,
         client: &Client,
         listener: &TunnelListener,
         timeout: Duration,
-    ) -> Result<ReceivedRequest, SourceError> {
+    ) -> Result<ForwardedHops, SourceError> {
         let one_time_path = listener.expect()?;
         let headers =
             SKIP_PAGE_HEADERS.map(|name| (HeaderName::from_static(name), HeaderValue::from_static("1")));
         let request = HttpRequest::get(&one_time_path.path(), timeout, super::LIMIT);
         let response = client.send(HttpRequest { headers: headers.to_vec(), ..request }).await;
-        if let Some(received) = one_time_path.received_request() {
+        if let Some(received) = one_time_path.received_hops() {
             return Ok(received);
         }
-        Err(match response {
-            Err(error) => error.into(),
-            Ok(response) => {
-                Fault::new(FaultClass::Unavailable, "the tunnel responds, but does not forward to Dynflare")
-                    .with_status(format!("HTTP {}", response.status))
-                    .into()
-            }
-        })
+        let fault = unavailable("the tunnel responds, but does not forward to Dynflare");
+        Err(fault.with_status(format!("HTTP {}", response?.status)).into())
     }
 
     /// The client address that the edge server added.
-    fn read(&self, received: &ReceivedRequest, family: Family) -> Result<IpAddr, Fault> {
+    fn read(&self, received: &[Option<IpAddr>], family: Family) -> Result<IpAddr, Fault> {
         let TunnelSettings { method, hops, .. } = &self.settings;
-        let unexpected = |description: String| Fault::new(FaultClass::Unexpected, description);
-        let Some(index) = received.hops.len().checked_sub(hops.get()) else {
-            return Err(unexpected(match received.hops.len() {
+        let Some(index) = received.len().checked_sub(hops.get()) else {
+            return Err(unexpected(match received.len() {
                 0 => format!("the tunnel does not send the client's address in `{}`", method.as_str()),
                 count => format!("too few addresses in `{}`: {count}, but `hops` is {hops}", method.as_str()),
             })
             .with_hint("set `client` and `hops` of this source to match what the tunnel service sends"));
         };
-        let Some(address) = received.hops[index] else {
+        let Some(address) = received[index] else {
             return Err(unexpected(format!("the entry in `{}` is not an address", method.as_str())));
         };
         if Family::of(address) != family {
@@ -184,10 +178,6 @@ impl Engine for TunnelEngine {
         resources
     }
 
-    fn is_remote(&self) -> bool {
-        true
-    }
-
     fn without_environment_variables(&self, names: &dyn Fn() -> Vec<String>) -> Option<Arc<dyn Engine>> {
         let hidden_variables = [self.settings.hidden_variables.clone(), names()].concat();
         Some(Arc::new(Self::new(TunnelSettings { hidden_variables, ..self.settings.clone() })))
@@ -196,11 +186,8 @@ impl Engine for TunnelEngine {
     fn ask<'a>(&'a self, question: SourceQuestion<'a>) -> BoxFuture<'a, Result<Opinion, SourceError>> {
         Box::pin(async move {
             let result = question.network.timeout(question.timeout, self.detect(&question)).await;
-            let Ok(result) = result else {
-                let description = format!("the tunnel was not open within {:?}", question.timeout);
-                return Err(Fault::new(FaultClass::Unavailable, description).into());
-            };
-            result.map(Opinion::Address)
+            let late = |_| unavailable(format!("the tunnel was not open within {:?}", question.timeout));
+            result.map_err(late)?.map(Opinion::Address)
         })
     }
 }

@@ -3,6 +3,7 @@
 //! Source: ngrok's Agent API, `GET /api/tunnels` (ngrok.com/docs/agent/api). Only an HTTPS tunnel to a port
 //! of this machine qualifies.
 
+use crate::failure::{unavailable, unexpected};
 use crate::http::check_status;
 use crate::{SourceQuestion, excerpt};
 use dynflare_core::fault::{Fault, FaultClass};
@@ -47,9 +48,8 @@ pub(super) async fn find(
     let client = Client::new(question.network, agent.clone(), ConnectionRoute::default());
     let request = HttpRequest::get("/api/tunnels", question.timeout, LIMIT);
     let response = client.send(request).await.map_err(|error| {
-        error
-            .into_fault(RequestEffect::Read)
-            .with_hint("start the ngrok agent on this machine, or set its URL with `agent`")
+        let hint = "start the ngrok agent on this machine, or set its URL with `agent`";
+        error.into_fault(RequestEffect::Read).with_hint(hint)
     })?;
     check_status(&response)?;
     choose(&response.body, port)
@@ -57,7 +57,7 @@ pub(super) async fn find(
 
 fn choose(body: &[u8], wanted: Option<u16>) -> Result<NgrokTunnel, Fault> {
     let listing: Listing = serde_json::from_slice(body).map_err(|_| {
-        Fault::new(FaultClass::Unexpected, "the answer is not from the ngrok agent")
+        unexpected("the answer is not from the ngrok agent")
             .with_reply(excerpt(&String::from_utf8_lossy(body)))
     })?;
     let found: Vec<NgrokTunnel> = listing.tunnels.iter().filter_map(Entry::usable).collect();
@@ -70,15 +70,10 @@ fn choose(body: &[u8], wanted: Option<u16>) -> Result<NgrokTunnel, Fault> {
             Err(Fault::new(FaultClass::Invalid, description)
                 .with_hint("select one with `port` of this source"))
         }
-        (None, _, Some(port)) => {
-            let description = format!("the ngrok agent has no HTTPS tunnel to port {port} of this machine");
-            Err(Fault::new(FaultClass::Unavailable, description)
-                .with_hint(format!("start one with `ngrok http {port}`")))
-        }
-        (None, _, None) => {
-            let description = "the ngrok agent has no HTTPS tunnel to this machine";
-            Err(Fault::new(FaultClass::Unavailable, description)
-                .with_hint("start one with `ngrok http 8053`"))
+        (None, ..) => {
+            let place = wanted.map_or(String::new(), |port| format!("port {port} of "));
+            let fault = unavailable(format!("the ngrok agent has no HTTPS tunnel to {place}this machine"));
+            Err(fault.with_hint(format!("start one with `ngrok http {}`", wanted.unwrap_or(8053))))
         }
     }
 }

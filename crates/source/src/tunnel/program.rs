@@ -2,6 +2,7 @@
 //! until it prints the URL of the tunnel, and ends it with all of its child processes.
 
 use crate::excerpt;
+use crate::failure::unavailable;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::error::os_error_text;
 use dynflare_net::http::BaseUrl;
@@ -73,7 +74,7 @@ pub(super) async fn start_and_find_url(
         }
     }
     let description = format!("{} did not print the URL of the tunnel", program(tunnel_command.command));
-    let fault = Fault::new(FaultClass::Unavailable, description);
+    let fault = unavailable(description);
     Err(if last.is_empty() { fault } else { fault.with_reply(excerpt(last.trim())) })
 }
 

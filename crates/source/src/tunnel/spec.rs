@@ -50,11 +50,8 @@ pub(crate) fn parse_tunnel_source(text: &str, settings: &SourceSettings) -> Resu
         let program = text.split_whitespace().next().ok_or(TunnelSpecError::Empty)?;
         let program = program.rsplit('/').next().unwrap_or(program).to_owned();
         command = Some(words(text));
-        (
-            TunnelUrlSource::CommandOutput(settings.url_contains.clone().unwrap_or_default()),
-            program.clone(),
-            program,
-        )
+        let url_part = settings.url_contains.clone().unwrap_or_default();
+        (TunnelUrlSource::CommandOutput(url_part), program.clone(), program)
     };
     let has_port = match &command {
         Some(command) => port.is_some() || command.iter().any(|word| word.contains("{port}")),
@@ -73,13 +70,8 @@ pub(crate) fn parse_tunnel_source(text: &str, settings: &SourceSettings) -> Resu
     let is_plain = matches!(&url_source, TunnelUrlSource::Fixed(url) if url.scheme() == UrlScheme::Http);
     let vote = default_voting_right(!is_plain);
     name.insert_str(0, "tunnel:");
-    let tunnel_settings = TunnelSettings {
-        url_source,
-        port,
-        command,
-        hidden_variables: Vec::new(),
-        method,
-        hops: settings.hops.unwrap_or(NonZeroUsize::MIN),
-    };
+    let hops = settings.hops.unwrap_or(NonZeroUsize::MIN);
+    let tunnel_settings =
+        TunnelSettings { url_source, port, command, hidden_variables: Vec::new(), method, hops };
     Ok(Source { vote, ..Source::new(name, TunnelEngine::new(tunnel_settings)).with_operator(operator) })
 }

@@ -145,7 +145,7 @@ fn a_published_address_is_replaced_if_the_router_advertises_another_prefix() {
     }
     let fixed = select(&published("2001:db8:1::50"));
     assert_eq!(address(&fixed).as_deref(), Some("2001:db8:1::50"), "static and published");
-    let all = select(&AddressCriteria { mode: SelectionMode::All, ..published("2001:db8:1::5") });
+    let all = select(&AddressCriteria { selects_all: true, ..published("2001:db8:1::5") });
     assert_eq!((address(&all).as_deref(), all.additional), (Some("2001:db8:2::5"), Vec::new()));
     // If the user only accepts the stale prefix, its address is better than none.
     let prefixes = vec!["2001:db8:1::/48".parse().expect("a prefix")];
@@ -157,7 +157,7 @@ fn a_published_address_is_replaced_if_the_router_advertises_another_prefix() {
 fn temporary_addresses_come_last_and_only_if_allowed() {
     let temporary = ("2001:db8::7e57/64", TEMPORARY, 9000);
     let stable = ("2001:db8::50/64", 0, 10);
-    let criteria = AddressCriteria { temporary: TemporaryAddresses::Allow, ..AddressCriteria::default() };
+    let criteria = AddressCriteria { allows_temporary: true, ..AddressCriteria::default() };
     assert_eq!(chosen(&AddressCriteria::default(), &[temporary]), None);
     assert_eq!(chosen(&criteria, &[temporary]).as_deref(), Some("2001:db8::7e57"));
     assert_eq!(chosen(&criteria, &[temporary, stable]).as_deref(), Some("2001:db8::50"));
