@@ -4,12 +4,12 @@
 //! server, so [`Network::timeout`] adds this time to the limit of the request.
 
 use super::resolve::resolve;
-use super::{ConnectionRoute, NetError, Network, RequestPhase, dial};
+use super::{NetError, Network};
 use dynflare_core::address::Family;
+use parking_lot::Mutex;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
-use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
 
 /// The log of one request. Clones share it.
@@ -34,25 +34,21 @@ impl ConnectionLog {
         Self { entries: Arc::default(), max_extra_time }
     }
 
-    fn entries(&self) -> MutexGuard<'_, LogEntries> {
-        self.entries.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The time of name resolution so far that is added to time limits.
     pub fn extra_time(&self) -> Duration {
-        let entries = self.entries();
+        let entries = self.entries.lock();
         let running = entries.lookup.as_ref().map_or(Duration::ZERO, |(_, since)| since.elapsed());
         (entries.lookup_time + running).min(self.max_extra_time)
     }
 
     /// The name that is being resolved.
     pub fn unresolved_name(&self) -> Option<String> {
-        self.entries().lookup.as_ref().map(|(name, _)| name.clone())
+        self.entries.lock().lookup.as_ref().map(|(name, _)| name.clone())
     }
 
     /// The address of the server or proxy that was contacted last.
     pub fn server(&self) -> Option<IpAddr> {
-        self.entries().server
+        self.entries.lock().server
     }
 }
 
@@ -62,14 +58,14 @@ impl Network {
         if let Some(log) = &self.connection_log
             && name.parse::<IpAddr>().is_err()
         {
-            log.entries().lookup = Some((name.to_owned(), Instant::now()));
+            log.entries.lock().lookup = Some((name.to_owned(), Instant::now()));
         }
     }
 
     /// Notes that the resolution of a name has ended.
     pub fn note_lookup_end(&self) {
         if let Some(log) = &self.connection_log {
-            let mut entries = log.entries();
+            let mut entries = log.entries.lock();
             if let Some((_, since)) = entries.lookup.take() {
                 entries.lookup_time += since.elapsed();
             }
@@ -79,7 +75,7 @@ impl Network {
     /// Notes the address of the server. Code that uses UDP must call this.
     pub fn note_server(&self, server: IpAddr) {
         if let Some(log) = &self.connection_log {
-            log.entries().server = Some(server);
+            log.entries.lock().server = Some(server);
         }
     }
 
@@ -94,30 +90,6 @@ impl Network {
         let addresses = resolve(host, port, family).await;
         self.note_lookup_end();
         addresses
-    }
-
-    /// Like [`dial::dial_with_progress`], and notes the time of name resolution and the server.
-    pub(super) async fn dial(
-        &self,
-        (host, port): (&str, u16),
-        route: ConnectionRoute,
-        mut begin: impl FnMut(RequestPhase),
-    ) -> Result<TcpStream, NetError> {
-        let begin = |phase| {
-            if phase == RequestPhase::Resolve {
-                self.note_lookup(host);
-            } else {
-                self.note_lookup_end();
-            }
-            begin(phase);
-        };
-        let stream = dial::dial_with_progress(host, port, route, begin).await;
-        self.note_lookup_end();
-        let stream = stream?;
-        if let Ok(server) = stream.peer_addr() {
-            self.note_server(server.ip());
-        }
-        Ok(stream)
     }
 
     /// Waits for a request until [`Network::time_limit`], plus the extra time of the log if there is one. The error is

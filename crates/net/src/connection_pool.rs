@@ -14,8 +14,7 @@ use hyper::body::{Body as _, Bytes, Incoming};
 use hyper::client::conn::{http1, http2};
 use hyper::{Request, Response};
 use hyper_util::rt::{TokioExecutor, TokioIo};
-use std::sync::atomic::{AtomicU8, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use parking_lot::Mutex;
 use std::time::Duration;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::Instant;
@@ -31,22 +30,7 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 pub(super) type Body = Full<Bytes>;
 
 /// The phase of an exchange, for the message after a timeout.
-#[derive(Debug, Default)]
-pub(super) struct ExchangeProgress(AtomicU8);
-
-impl ExchangeProgress {
-    pub(super) fn set_phase(&self, phase: RequestPhase) {
-        self.0.store(phase as u8, Ordering::Relaxed);
-    }
-
-    pub(super) fn phase(&self) -> RequestPhase {
-        let phase_number = self.0.load(Ordering::Relaxed);
-        [RequestPhase::Exchange, RequestPhase::TlsHandshake, RequestPhase::Resolve]
-            .into_iter()
-            .find(|phase| *phase as u8 == phase_number)
-            .unwrap_or(RequestPhase::Connect)
-    }
-}
+pub(super) type ExchangeProgress = Mutex<RequestPhase>;
 
 /// A connection for one request.
 pub(super) struct PooledConnection<'a> {
@@ -119,31 +103,30 @@ struct PoolState {
 }
 
 /// The server and how to connect to it.
-pub(super) struct ConnectionTarget<'a> {
-    pub(super) network: &'a Network,
-    pub(super) base: &'a BaseUrl,
+pub(super) struct ConnectionTarget {
+    pub(super) network: Network,
+    pub(super) base: BaseUrl,
     pub(super) route: ConnectionRoute,
-    pub(super) proxy: Option<&'a Proxy>,
+    pub(super) proxy: Option<Proxy>,
     pub(super) header_spelling: HeaderSpelling,
 }
 
 impl ConnectionPool {
     pub(super) fn new() -> Self {
-        let (state, open_lock) = (Mutex::default(), tokio::sync::Mutex::new(()));
-        Self { state, opening: open_lock, permits: Semaphore::new(MAX_CONNECTIONS) }
-    }
-
-    fn state(&self) -> MutexGuard<'_, PoolState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        Self {
+            state: Mutex::default(),
+            opening: tokio::sync::Mutex::new(()),
+            permits: Semaphore::new(MAX_CONNECTIONS),
+        }
     }
 
     /// An existing or new connection.
     pub(super) async fn take_or_open(
         &self,
-        target: &ConnectionTarget<'_>,
+        target: &ConnectionTarget,
         progress: &ExchangeProgress,
     ) -> Result<PooledConnection<'_>, NetError> {
-        progress.set_phase(RequestPhase::Connect);
+        *progress.lock() = RequestPhase::Connect;
         if let Some(connection) = self.take_shared() {
             return Ok(connection);
         }
@@ -152,27 +135,29 @@ impl ConnectionPool {
         if let Some(connection) = self.take_shared() {
             return Ok(connection);
         }
-        if self.state().is_http1 {
+        if self.state.lock().is_http1 {
             drop(open_lock);
             return self.take_http1(target, progress).await;
         }
-        let sender = open(target, progress).await?;
-        let mut state = self.state();
-        let permit = match &sender {
-            Sender::Http2(shared) => {
-                state.shared = Some((shared.clone(), Instant::now()));
-                None
-            }
-            Sender::Http1(_) => {
-                state.is_http1 = true;
-                self.permits.try_acquire().ok()
-            }
-        };
-        Ok(PooledConnection { sender, is_reused: false, _permit: permit })
+        let connection = self.add(open(target, progress).await?);
+        if connection.is_http2() {
+            return Ok(connection);
+        }
+        self.state.lock().is_http1 = true;
+        Ok(PooledConnection { _permit: self.permits.try_acquire().ok(), ..connection })
+    }
+
+    /// Shares a new connection if it uses HTTP/2, even if the server has not supported that before.
+    fn add(&self, sender: Sender) -> PooledConnection<'_> {
+        if let Sender::Http2(shared) = &sender {
+            let mut state = self.state.lock();
+            (state.shared, state.is_http1) = (Some((shared.clone(), Instant::now())), false);
+        }
+        PooledConnection { sender, is_reused: false, _permit: None }
     }
 
     fn take_shared(&self) -> Option<PooledConnection<'static>> {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let (sender, last_used) = state.shared.as_mut()?;
         if !sender.is_ready() || last_used.elapsed() > IDLE_TIMEOUT {
             state.shared = None;
@@ -183,39 +168,29 @@ impl ConnectionPool {
 
     async fn take_http1(
         &self,
-        target: &ConnectionTarget<'_>,
+        target: &ConnectionTarget,
         progress: &ExchangeProgress,
     ) -> Result<PooledConnection<'_>, NetError> {
         let permit = self.permits.acquire().await.ok();
-        while let Some((mut connection, last_used)) = { self.state().idle.pop() } {
+        while let Some((mut connection, last_used)) = { self.state.lock().idle.pop() } {
             // Completes when the previous response has been read. Fails if the connection has closed.
             if last_used.elapsed() <= IDLE_TIMEOUT && connection.sender.ready().await.is_ok() {
-                return Ok(PooledConnection {
-                    sender: Sender::Http1(connection),
-                    is_reused: true,
-                    _permit: permit,
-                });
+                let sender = Sender::Http1(connection);
+                return Ok(PooledConnection { sender, is_reused: true, _permit: permit });
             }
         }
-        let sender = open(target, progress).await?;
-        if let Sender::Http2(shared) = &sender {
-            // The server supports HTTP/2 now.
-            let mut state = self.state();
-            state.is_http1 = false;
-            state.shared = Some((shared.clone(), Instant::now()));
-        }
-        Ok(PooledConnection { sender, is_reused: false, _permit: permit })
+        Ok(PooledConnection { _permit: permit, ..self.add(open(target, progress).await?) })
     }
 
     /// Removes the shared connection, because it has closed or did not respond in time. Requests that are
     /// waiting on it continue.
     pub(super) fn forget_shared(&self) {
-        self.state().shared = None;
+        self.state.lock().shared = None;
     }
 
     /// Returns a connection to the pool after its response was read completely, or if it was not used.
     pub(super) fn release(&self, connection: PooledConnection<'_>) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         match connection.sender {
             Sender::Http1(connection)
                 if !connection.sender.is_closed() && state.idle.len() < MAX_CONNECTIONS =>
@@ -235,15 +210,15 @@ impl ConnectionPool {
 /// Opens a connection. The future is boxed so that the program contains the code of the HTTP library only once.
 #[inline(never)]
 fn open<'a>(
-    target: &'a ConnectionTarget<'_>,
+    target: &'a ConnectionTarget,
     progress: &'a ExchangeProgress,
 ) -> BoxFuture<'a, Result<Sender, NetError>> {
     Box::pin(connect(target, progress))
 }
 
-async fn connect(target: &ConnectionTarget<'_>, progress: &ExchangeProgress) -> Result<Sender, NetError> {
+async fn connect(target: &ConnectionTarget, progress: &ExchangeProgress) -> Result<Sender, NetError> {
     let ConnectionTarget { network, base, route, proxy, header_spelling } = target;
-    let begin = |phase| progress.set_phase(phase);
+    let begin = |phase| *progress.lock() = phase;
     let to_error = |error| convert_hyper_error(&base.authority(), &error);
     let dial = async || {
         if let Some(proxy) = proxy {
@@ -258,10 +233,9 @@ async fn connect(target: &ConnectionTarget<'_>, progress: &ExchangeProgress) -> 
             let mut is_forwarded = false;
             // Many proxies only connect to the port of https://, but forward unencrypted requests.
             if let Err(NetError::Proxy { reason: ProxyError::NotAllowed { .. }, .. }) = &result
-                && let Some(proxy) = proxy
-                && let Some(connection) = proxy.connect_for_forwarding(network, *route).await
+                && let Some(proxy) = proxy.as_ref().filter(|proxy| proxy.is_http())
             {
-                (result, is_forwarded) = (connection, true);
+                (result, is_forwarded) = (proxy.connect_to_proxy(network, *route).await, true);
             }
             let mut stream = result?;
             if !header_spelling.is_empty() {
@@ -274,7 +248,7 @@ async fn connect(target: &ConnectionTarget<'_>, progress: &ExchangeProgress) -> 
             // The CA certificates are loaded during the TCP handshake.
             network.trust_store().start_loading();
             let tcp = dial().await?;
-            progress.set_phase(RequestPhase::TlsHandshake);
+            *progress.lock() = RequestPhase::TlsHandshake;
             let stream = network.trust_store().handshake(tcp, base.host(), tls::HTTP).await?;
             if stream.get_ref().1.alpn_protocol() != Some(b"h2") {
                 let sender = start_http1(Box::new(stream)).await.map_err(to_error)?;

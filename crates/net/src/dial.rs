@@ -2,9 +2,9 @@
 //! families in parallel (RFC 8305).
 
 use super::error::{host_and_port, os_error_text};
-use super::resolve::resolve;
-use super::{ConnectionRoute, NetError, RequestPhase, SocketBinding, local_address};
+use super::{ConnectionRoute, NetError, Network, RequestPhase, SocketBinding, local_address};
 use dynflare_core::address::Family;
+use itertools::Itertools;
 use socket2::SockRef;
 use std::collections::VecDeque;
 use std::io;
@@ -17,39 +17,39 @@ use tokio::time::Instant;
 /// The delay before the next address is tried in parallel (RFC 8305 §8 recommends 250 ms).
 const STAGGER: Duration = Duration::from_millis(250);
 
-/// Connects to `host`, a name or an IP address without brackets.
-///
-/// Returns the first successful connection and drops the other attempts. The caller sets a time limit.
-pub async fn dial(host: &str, port: u16, route: ConnectionRoute) -> Result<TcpStream, NetError> {
-    dial_with_progress(host, port, route, |_| {}).await
-}
-
-/// Like [`dial`], and reports each phase when it begins.
-pub async fn dial_with_progress(
-    host: &str,
-    port: u16,
-    route: ConnectionRoute,
-    mut begin: impl FnMut(RequestPhase),
-) -> Result<TcpStream, NetError> {
-    let family = route.family.or_else(|| route.binding.only_family());
-    if let Some(family) = family {
-        // Check the socket binding first, so that an invalid one is reported without a DNS query.
-        route.binding.probe(family).map_err(|error| connect_error(host, port, route, &error))?;
-    }
-    begin(RequestPhase::Resolve);
-    let addresses = resolve(host, port, family).await.map_err(|error| match error {
-        // The resolver may leave out AAAA records because IPv6 does not work here.
-        NetError::NoAddress { family: Some(family), .. }
-            if host.parse::<IpAddr>().is_err() && !local_address::is_available(family, route.binding) =>
-        {
-            NetError::NoRoute { to: format!("{host}:{port}"), family: Some(family) }
+impl Network {
+    /// Connects to `host`, a name or an IP address without brackets, and reports each phase when it begins.
+    ///
+    /// Returns the first successful connection and drops the other attempts. The caller sets a time limit.
+    pub(super) async fn dial(
+        &self,
+        (host, port): (&str, u16),
+        route: ConnectionRoute,
+        mut begin: impl FnMut(RequestPhase),
+    ) -> Result<TcpStream, NetError> {
+        let to_error = |error| connect_error(host, port, route, &error);
+        let family = route.family.or_else(|| route.binding.only_family());
+        if let Some(family) = family {
+            // Check the socket binding first, so that an invalid one is reported without a DNS query.
+            route.binding.probe(family).map_err(to_error)?;
         }
-        error => error,
-    })?;
-    begin(RequestPhase::Connect);
-    connect_first(interleave(addresses), route)
-        .await
-        .map_err(|error| connect_error(host, port, route, &error))
+        begin(RequestPhase::Resolve);
+        let addresses = self.resolve(host, port, family).await.map_err(|error| match error {
+            // The resolver may leave out AAAA records because IPv6 does not work here.
+            NetError::NoAddress { family: Some(family), .. }
+                if host.parse::<IpAddr>().is_err() && !local_address::is_available(family, route.binding) =>
+            {
+                NetError::NoRoute { to: format!("{host}:{port}"), family: Some(family) }
+            }
+            error => error,
+        })?;
+        begin(RequestPhase::Connect);
+        let stream = connect_first(interleave(addresses), route).await.map_err(to_error)?;
+        if let Ok(server) = stream.peer_addr() {
+            self.note_server(server.ip());
+        }
+        Ok(stream)
+    }
 }
 
 /// Connects to one address.
@@ -61,14 +61,9 @@ pub async fn dial_address(address: SocketAddr, route: ConnectionRoute) -> Result
 /// Alternates the address families, starting with the one that the system prefers (RFC 8305 §4).
 pub(super) fn interleave(addresses: Vec<SocketAddr>) -> VecDeque<SocketAddr> {
     let first = addresses.first().map(|address| Family::of(address.ip()));
-    let (mut preferred, mut other): (VecDeque<_>, VecDeque<_>) =
+    let (preferred, other): (Vec<_>, Vec<_>) =
         addresses.into_iter().partition(|address| Some(Family::of(address.ip())) == first);
-    let mut order = VecDeque::new();
-    while !preferred.is_empty() || !other.is_empty() {
-        order.extend(preferred.pop_front());
-        order.extend(other.pop_front());
-    }
-    order
+    preferred.into_iter().interleave(other).collect()
 }
 
 async fn connect_first(mut waiting: VecDeque<SocketAddr>, route: ConnectionRoute) -> io::Result<TcpStream> {

@@ -30,11 +30,7 @@ type Message = hyper::Request<Full<Bytes>>;
 /// A client for one base URL. It uses the network's proxy for this URL, and the network's socket binding unless the
 /// route has its own. Connections are reused, so all callers should share one client for each base URL.
 pub struct Client {
-    network: Network,
-    base: BaseUrl,
-    route: ConnectionRoute,
-    proxy: Option<Proxy>,
-    header_spelling: HeaderSpelling,
+    target: ConnectionTarget,
     pool: ConnectionPool,
 }
 
@@ -79,36 +75,38 @@ impl Client {
         let binding =
             if route.binding == SocketBinding::default() { network.socket_binding() } else { route.binding };
         let route = ConnectionRoute { binding, ..route };
-        let pool = ConnectionPool::new();
+
         let proxy = network.proxies().for_url(base.scheme(), base.host()).cloned();
-        Self { network: network.clone(), base, route, proxy, header_spelling: &[], pool }
+        let target = ConnectionTarget { network: network.clone(), base, route, proxy, header_spelling: &[] };
+        Self { target, pool: ConnectionPool::new() }
     }
 
     /// Uses another proxy, if there is one. Must be called before the first connection.
     #[must_use]
-    pub fn with_proxy(self, proxy: Option<Proxy>) -> Self {
-        Self { proxy: proxy.or(self.proxy), ..self }
+    pub fn with_proxy(mut self, proxy: Option<Proxy>) -> Self {
+        self.target.proxy = proxy.or(self.target.proxy);
+        self
     }
 
     /// Spells these header names in unencrypted requests like this, for servers that compare them literally. Must be
     /// called before the first connection.
     #[must_use]
-    pub fn with_header_spelling(self, header_spelling: HeaderSpelling) -> Self {
-        Self { header_spelling, ..self }
+    pub fn with_header_spelling(mut self, header_spelling: HeaderSpelling) -> Self {
+        self.target.header_spelling = header_spelling;
+        self
     }
 
     /// The base URL.
     pub fn base(&self) -> &BaseUrl {
-        &self.base
+        &self.target.base
     }
 
     /// Opens the connection for the next request, unless there is one. Errors are ignored, because the
     /// request will report them.
     pub async fn preconnect(&self) {
-        let progress = ExchangeProgress::default();
-        if let Ok(Ok(connection)) =
-            self.network.timeout(PRECONNECT_TIMEOUT, self.pool.take_or_open(&self.target(), &progress)).await
-        {
+        let progress = ExchangeProgress::new(RequestPhase::Resolve);
+        let connecting = self.pool.take_or_open(&self.target, &progress);
+        if let Ok(Ok(connection)) = self.target.network.timeout(PRECONNECT_TIMEOUT, connecting).await {
             self.pool.release(connection);
         }
     }
@@ -127,15 +125,15 @@ impl Client {
         effect: RequestEffect,
     ) -> BoxFuture<'_, Result<HttpResponse, NetError>> {
         Box::pin(async move {
-            let progress = ExchangeProgress::default();
+            let progress = ExchangeProgress::new(RequestPhase::Resolve);
             let response =
-                self.network.timeout(request.timeout, self.exchange(request, effect, &progress)).await;
+                self.target.network.timeout(request.timeout, self.exchange(request, effect, &progress)).await;
             let response = response.unwrap_or_else(|after| {
                 // The connection may be dead, so the next request opens a new one.
                 self.pool.forget_shared();
-                Err(match (&self.proxy, progress.phase()) {
-                    (Some(proxy), RequestPhase::Connect) => proxy.timeout_error(self.base.authority(), after),
-                    (_, phase) => self.route.timeout_error(self.base.authority(), phase, after),
+                Err(match (&self.target.proxy, *progress.lock()) {
+                    (Some(proxy), RequestPhase::Connect) => proxy.timeout_error(self.server(), after),
+                    (_, phase) => self.target.route.timeout_error(self.server(), phase, after),
                 })
             });
             response.map_err(|error| self.with_proxy_hint(error))
@@ -144,26 +142,18 @@ impl Client {
 
     /// Adds the configured proxy to an error that the proxy could have prevented.
     fn with_proxy_hint(&self, error: NetError) -> NetError {
-        let is_outside = self.proxy.is_none() && self.base.host().parse::<IpAddr>().is_err();
-        match (self.network.unused_proxy.filter(|_| is_outside), &error) {
-            (
-                Some(proxy),
-                NetError::Resolve { .. }
+        let ConnectionTarget { network, base, proxy, .. } = &self.target;
+        let is_outside = proxy.is_none() && base.host().parse::<IpAddr>().is_err();
+        let is_unreachable = matches!(
+            error,
+            NetError::Resolve { .. }
                 | NetError::NoRoute { .. }
                 | NetError::Connect { .. }
-                | NetError::TimedOut { phase: RequestPhase::Resolve | RequestPhase::Connect, .. },
-            ) => NetError::ProxyNotUsed { error: Box::new(error), proxy },
-            _ => error,
-        }
-    }
-
-    fn target(&self) -> ConnectionTarget<'_> {
-        ConnectionTarget {
-            network: &self.network,
-            base: &self.base,
-            route: self.route,
-            proxy: self.proxy.as_ref(),
-            header_spelling: self.header_spelling,
+                | NetError::TimedOut { phase: RequestPhase::Resolve | RequestPhase::Connect, .. }
+        );
+        match network.unused_proxy.filter(|_| is_outside && is_unreachable) {
+            Some(proxy) => NetError::ProxyNotUsed { error: Box::new(error), proxy },
+            None => error,
         }
     }
 
@@ -176,21 +166,20 @@ impl Client {
         let limit = request.limit;
         let mut message = self.message(request)?;
         loop {
-            let mut connection = self.pool.take_or_open(&self.target(), progress).await?;
+            let mut connection = self.pool.take_or_open(&self.target, progress).await?;
             self.address(&mut message, &connection)?;
-            progress.set_phase(RequestPhase::Exchange);
-            self.network.request_counter().increment();
+            *progress.lock() = RequestPhase::Exchange;
+            self.target.network.request_counter().increment();
             let retry = connection.is_reused.then(|| message.clone());
             let error = match connection.send(message).await {
                 Ok(response) => {
-                    if let (Some(proxy), true, 407) =
-                        (&self.proxy, connection.is_forwarded(), response.status().as_u16())
-                    {
+                    let needs_login = connection.is_forwarded() && response.status() == 407;
+                    if needs_login && let Some(proxy) = &self.target.proxy {
                         return Err(proxy.login_error());
                     }
-                    self.network.server_clocks.note(self.base.authority(), response.headers());
+                    self.target.network.server_clocks.note(self.server(), response.headers());
                     let (head, body) = response.into_parts();
-                    let body = read_body(body, &self.base.authority(), limit).await?;
+                    let body = read_body(body, &self.server(), limit).await?;
                     self.pool.release(connection);
                     return Ok(HttpResponse { status: head.status.as_u16(), headers: head.headers, body });
                 }
@@ -215,12 +204,12 @@ impl Client {
             (RequestError::Refused, Some(retry)) => Ok(retry),
             (RequestError::Unsent(_) | RequestError::Refused, None) => {
                 let reason = "it accepts connections but no requests".to_owned();
-                Err(NetError::Connect { to: self.base.authority(), reason })
+                Err(NetError::Connect { to: self.server(), reason })
             }
             // A request that changes nothing can be repeated (RFC 9110 §9.2.2). For any other, the caller
             // must find out whether it was processed.
             (RequestError::Broken(error), retry) => {
-                match (convert_hyper_error(&self.base.authority(), &error), retry) {
+                match (convert_hyper_error(&self.server(), &error), retry) {
                     (NetError::ConnectionClosed { .. }, Some(retry))
                         if effect == RequestEffect::Read && retry.method().is_safe() =>
                     {
@@ -234,7 +223,7 @@ impl Client {
 
     /// Converts the request, except for the parts that depend on the HTTP version.
     fn message(&self, request: HttpRequest) -> Result<Message, NetError> {
-        let uri = format!("{}{}", self.base, request.path);
+        let uri = format!("{}{}", self.target.base, request.path);
         let uri: Uri = uri.parse().map_err(|_| self.invalid_request("the path is invalid"))?;
         let body = request.body.unwrap_or_default();
         // hyper omits the length of an empty body, but servers may require it for these methods (RFC 9110 §8.6).
@@ -247,7 +236,7 @@ impl Client {
         if needs_length {
             headers.insert(CONTENT_LENGTH, HeaderValue::from(0));
         }
-        if let Ok(agent) = HeaderValue::from_str(&self.network.user_agent)
+        if let Ok(agent) = HeaderValue::from_str(&self.target.network.user_agent)
             && !agent.is_empty()
         {
             headers.insert(USER_AGENT, agent);
@@ -265,19 +254,17 @@ impl Client {
         if connection.is_http2() {
             message.headers_mut().remove(HOST);
         } else {
-            let host = HeaderValue::from_str(&self.base.authority());
-            message
-                .headers_mut()
-                .insert(HOST, host.map_err(|_| self.invalid_request("the host name is invalid"))?);
+            let host = self.server().parse().map_err(|_| self.invalid_request("the host name is invalid"))?;
+            message.headers_mut().insert(HOST, host);
         }
         message.headers_mut().remove(PROXY_AUTHORIZATION);
         if connection.is_forwarded()
-            && let Some(login) = self.proxy.as_ref().and_then(Proxy::authorization)
+            && let Some(login) = self.target.proxy.as_ref().and_then(Proxy::authorization)
         {
             message.headers_mut().insert(PROXY_AUTHORIZATION, login);
         }
         let url = if connection.is_http2() || connection.is_forwarded() {
-            format!("{}://{}{path}", self.base.scheme().as_str(), self.base.authority())
+            format!("{}://{}{path}", self.target.base.scheme().as_str(), self.server())
         } else {
             path
         };
@@ -285,7 +272,12 @@ impl Client {
         Ok(())
     }
 
+    /// Host and port, as in the `Host` header and in messages.
+    fn server(&self) -> String {
+        self.target.base.authority()
+    }
+
     fn invalid_request(&self, reason: &str) -> NetError {
-        NetError::InvalidRequest { to: self.base.authority(), reason: reason.to_owned() }
+        NetError::InvalidRequest { to: self.server(), reason: reason.to_owned() }
     }
 }

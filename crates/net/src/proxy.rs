@@ -34,7 +34,8 @@ pub struct Proxy {
 }
 
 /// The protocol of a proxy.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display, strum::EnumString)]
+#[strum(serialize_all = "lowercase", ascii_case_insensitive)]
 enum ProxyProtocol {
     /// HTTP CONNECT (RFC 9110 §9.3.6).
     Http,
@@ -66,12 +67,11 @@ impl FromStr for Proxy {
     fn from_str(text: &str) -> Result<Self, ProxyUrlError> {
         // Many programs accept proxies without a scheme.
         let (scheme, rest) = text.trim().split_once("://").unwrap_or(("http", text.trim()));
-        let (protocol, default_port) = match scheme.to_ascii_lowercase().as_str() {
-            "http" => (ProxyProtocol::Http, 80),
-            "https" => (ProxyProtocol::Https, 443),
-            "socks5" => (ProxyProtocol::Socks5, 1080),
-            "socks5h" => (ProxyProtocol::Socks5h, 1080),
-            _ => return Err(ProxyUrlError),
+        let protocol = scheme.parse().map_err(|_| ProxyUrlError)?;
+        let default_port = match protocol {
+            ProxyProtocol::Http => 80,
+            ProxyProtocol::Https => 443,
+            ProxyProtocol::Socks5 | ProxyProtocol::Socks5h => 1080,
         };
         // A password may contain any character, even if it should be encoded.
         let (login, server) = match rest.rsplit_once('@') {
@@ -122,13 +122,7 @@ impl fmt::Display for Proxy {
 impl Proxy {
     /// The URL without user name and password.
     pub fn url(&self) -> String {
-        let scheme = match self.protocol {
-            ProxyProtocol::Http => "http",
-            ProxyProtocol::Https => "https",
-            ProxyProtocol::Socks5 => "socks5",
-            ProxyProtocol::Socks5h => "socks5h",
-        };
-        format!("{scheme}://{}", host_and_port(self.server.host(), self.server.port()))
+        format!("{}://{}", self.protocol, host_and_port(self.server.host(), self.server.port()))
     }
 
     /// The name or the address of its server.
@@ -201,20 +195,17 @@ impl Proxy {
     ) -> Result<Box<dyn ByteStream>, NetError> {
         let mut stream = self.connect_to_proxy(network, route).await?;
         let to = handshake::Destination { host, port };
-        let result = match self.protocol {
-            ProxyProtocol::Http | ProxyProtocol::Https => {
-                handshake::http(&mut stream, to, self.login.as_ref()).await
-            }
-            ProxyProtocol::Socks5 | ProxyProtocol::Socks5h => {
-                handshake::socks5(&mut stream, to, self.login.as_ref()).await
-            }
+        let result = if self.is_http() {
+            handshake::http(&mut stream, to, self.login.as_ref()).await
+        } else {
+            handshake::socks5(&mut stream, to, self.login.as_ref()).await
         };
         result.map_err(|reason| self.error(reason))?;
         Ok(stream)
     }
 
     /// Connects to the proxy itself.
-    async fn connect_to_proxy(
+    pub(super) async fn connect_to_proxy(
         &self,
         network: &Network,
         route: ConnectionRoute,
@@ -232,16 +223,9 @@ impl Proxy {
         Ok(Box::new(tls))
     }
 
-    /// Connects to a proxy that sends unencrypted requests itself. `None` if it cannot do this.
-    pub(super) async fn connect_for_forwarding(
-        &self,
-        network: &Network,
-        route: ConnectionRoute,
-    ) -> Option<Result<Box<dyn ByteStream>, NetError>> {
-        match self.protocol {
-            ProxyProtocol::Http | ProxyProtocol::Https => Some(self.connect_to_proxy(network, route).await),
-            ProxyProtocol::Socks5 | ProxyProtocol::Socks5h => None,
-        }
+    /// Whether it is an HTTP proxy, which can also send unencrypted requests itself.
+    pub(super) fn is_http(&self) -> bool {
+        matches!(self.protocol, ProxyProtocol::Http | ProxyProtocol::Https)
     }
 
     /// The header with the login for forwarded requests.

@@ -3,6 +3,7 @@
 
 use super::NetError;
 use dynflare_core::address::Family;
+use itertools::Itertools;
 use std::net::SocketAddr;
 
 /// The addresses of `host`, a name or an IP address without brackets, in the system's order of preference.
@@ -12,13 +13,8 @@ pub async fn resolve(host: &str, port: u16, family: Option<Family>) -> Result<Ve
     let found = tokio::net::lookup_host((host, port))
         .await
         .map_err(|error| NetError::Resolve { name: host.to_owned(), reason: reason(&error) })?;
-    let mut addresses: Vec<SocketAddr> = Vec::new();
-    for address in found {
-        let has_family = family.is_none_or(|family| Family::of(address.ip()) == family);
-        if has_family && !addresses.contains(&address) {
-            addresses.push(address);
-        }
-    }
+    let has_family = |address: &SocketAddr| family.is_none_or(|family| Family::of(address.ip()) == family);
+    let addresses: Vec<SocketAddr> = found.filter(has_family).unique().collect();
     if addresses.is_empty() {
         return Err(NetError::NoAddress { name: host.to_owned(), family });
     }

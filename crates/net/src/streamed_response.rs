@@ -6,12 +6,11 @@
 use crate::base_url::{BaseUrl, BaseUrlError, UrlScheme};
 use crate::connection_pool::{Body, convert_hyper_error, read_body, read_part, start_http1};
 use crate::error::os_error_text;
-use crate::{ByteStream, ConnectionRoute, NetError, Network, dial};
-use hyper::body::{Bytes, Incoming};
+use crate::{ByteStream, ConnectionRoute, NetError, Network};
+use hyper::body::Incoming;
 use hyper::client::conn::http1::SendRequest;
 use hyper::header::{HOST, HeaderMap, HeaderName, HeaderValue, USER_AGENT};
 use hyper::{Request, Uri};
-use std::fmt;
 use std::path::PathBuf;
 use std::str::FromStr;
 
@@ -19,21 +18,13 @@ use std::str::FromStr;
 const HTTP1: &[&[u8]] = &[b"http/1.1"];
 
 /// The address of a server.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, derive_more::Display)]
 pub enum ServerAddress {
     /// `http://HOST:PORT` or `https://HOST`.
     Url(BaseUrl),
     /// `unix:///PATH`.
+    #[display("unix://{}", _0.display())]
     Socket(PathBuf),
-}
-
-impl fmt::Display for ServerAddress {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Url(base) => base.fmt(f),
-            Self::Socket(path) => write!(f, "unix://{}", path.display()),
-        }
-    }
 }
 
 impl FromStr for ServerAddress {
@@ -64,11 +55,6 @@ pub struct StreamedResponse {
 }
 
 impl StreamedResponse {
-    /// The next part of the body, or `None` at its end.
-    async fn next(&mut self) -> Result<Option<Bytes>, NetError> {
-        read_part(&mut self.body, &self.server).await
-    }
-
     /// The next line of the body, or `None` at its end. `limit` is the maximum size of a line in bytes.
     pub async fn next_line(&mut self, limit: usize) -> Result<Option<Vec<u8>>, NetError> {
         let mut searched = 0;
@@ -80,7 +66,7 @@ impl StreamedResponse {
             if searched > limit {
                 return Err(NetError::TooLarge { to: self.server.clone(), limit });
             }
-            let Some(part) = self.next().await? else { return Ok(None) };
+            let Some(part) = read_part(&mut self.body, &self.server).await? else { return Ok(None) };
             self.buffer.extend_from_slice(&part);
         }
     }
@@ -129,7 +115,7 @@ async fn connect(network: &Network, address: &ServerAddress) -> Result<Box<dyn B
     match address {
         ServerAddress::Url(base) => {
             let route = ConnectionRoute { binding: network.socket_binding(), ..ConnectionRoute::default() };
-            let tcp = Box::new(dial::dial(base.host(), base.port(), route).await?);
+            let tcp = Box::new(network.dial((base.host(), base.port()), route, |_| {}).await?);
             match base.scheme() {
                 UrlScheme::Http => Ok(tcp),
                 UrlScheme::Https => {

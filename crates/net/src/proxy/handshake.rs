@@ -3,7 +3,6 @@
 use super::ProxyLogin;
 use crate::ByteStream;
 use crate::error::{ProxyError, host_and_port, os_error_text};
-use std::fmt;
 use std::io;
 use std::net::IpAddr;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -12,17 +11,12 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 const MAX_HEAD_SIZE: usize = 8 * 1024;
 
 /// The server to connect to.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, derive_more::Display)]
+#[display("{}", host_and_port(host, *port))]
 pub(super) struct Destination<'a> {
     /// A name, or an IP address without brackets.
     pub(super) host: &'a str,
     pub(super) port: u16,
-}
-
-impl fmt::Display for Destination<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&host_and_port(self.host, self.port))
-    }
 }
 
 impl Destination<'_> {
@@ -36,16 +30,16 @@ impl Destination<'_> {
 }
 
 /// The error if the connection to the proxy ends during the exchange.
-fn closed(error: &io::Error) -> ProxyError {
-    ProxyError::Invalid(match error.kind() {
-        io::ErrorKind::UnexpectedEof => "it closed the connection".to_owned(),
-        _ => os_error_text(error),
-    })
+impl From<io::Error> for ProxyError {
+    fn from(error: io::Error) -> Self {
+        let is_closed = error.kind() == io::ErrorKind::UnexpectedEof;
+        Self::Invalid(if is_closed { "it closed the connection".to_owned() } else { os_error_text(&error) })
+    }
 }
 
-async fn send(stream: &mut impl ByteStream, request: &[u8]) -> Result<(), ProxyError> {
-    stream.write_all(request).await.map_err(|error| closed(&error))?;
-    stream.flush().await.map_err(|error| closed(&error))
+async fn send(stream: &mut impl ByteStream, request: &[u8]) -> io::Result<()> {
+    stream.write_all(request).await?;
+    stream.flush().await
 }
 
 fn invalid(reason: &str) -> ProxyError {
@@ -76,7 +70,7 @@ pub(super) async fn http(
         if head.len() == MAX_HEAD_SIZE {
             return Err(invalid("its answer is too long"));
         }
-        head.push(stream.read_u8().await.map_err(|error| closed(&error))?);
+        head.push(stream.read_u8().await?);
     }
     let head = String::from_utf8_lossy(&head);
     let mut words = head.split_ascii_whitespace();
@@ -113,7 +107,7 @@ pub(super) async fn socks5(
     let greeting: &[u8] = if login.is_some() { &[5, 2, 0, 2] } else { &[5, 1, 0] };
     send(stream, greeting).await?;
     let mut answer = [0; 2];
-    stream.read_exact(&mut answer).await.map_err(|error| closed(&error))?;
+    stream.read_exact(&mut answer).await?;
     match (answer, login) {
         ([5, 0], _) => {}
         ([5, 2], Some(login)) => log_in(stream, login).await?,
@@ -132,7 +126,7 @@ pub(super) async fn socks5(
     let request = [&[5, 1, 0], address.as_slice(), &to.port.to_be_bytes()].concat();
     send(stream, &request).await?;
     let mut head = [0; 4];
-    stream.read_exact(&mut head).await.map_err(|error| closed(&error))?;
+    stream.read_exact(&mut head).await?;
     let [5, reply, _, kind] = head else { return Err(invalid("its answer is not SOCKS 5")) };
     if reply != 0 {
         return Err(refusal(to, reply));
@@ -141,10 +135,10 @@ pub(super) async fn socks5(
     let rest = match kind {
         1 => 4,
         4 => 16,
-        3 => usize::from(stream.read_u8().await.map_err(|error| closed(&error))?),
+        3 => usize::from(stream.read_u8().await?),
         _ => return Err(invalid("its answer is not SOCKS 5")),
     };
-    stream.read_exact(&mut vec![0; rest + 2]).await.map_err(|error| closed(&error))?;
+    stream.read_exact(&mut vec![0; rest + 2]).await?;
     Ok(())
 }
 
@@ -162,7 +156,7 @@ async fn log_in(stream: &mut impl ByteStream, login: &ProxyLogin) -> Result<(), 
         Ok(_) if answer[1] == 0 => Ok(()),
         Ok(_) => Err(ProxyError::LoginRejected),
         Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Err(ProxyError::LoginRejected),
-        Err(error) => Err(closed(&error)),
+        Err(error) => Err(error.into()),
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::Proxy;
 use crate::base_url::UrlScheme;
+use crate::local_address::is_in_local_network;
 use dynflare_core::address::{Family, Prefix};
 use std::net::IpAddr;
 
@@ -129,10 +130,7 @@ impl Exception {
 /// Whether a proxy on the way to the Internet cannot reach a server, because it is in the own network.
 fn is_in_own_network(host: &str, address: Option<IpAddr>) -> bool {
     match address {
-        Some(IpAddr::V4(address)) => address.is_loopback() || address.is_private() || address.is_link_local(),
-        Some(IpAddr::V6(address)) => {
-            address.is_loopback() || address.is_unique_local() || address.is_unicast_link_local()
-        }
+        Some(address) => is_in_local_network(address),
         None => !host.contains('.') || LOCAL_SUFFIXES.iter().any(|suffix| host.ends_with(suffix)),
     }
 }
