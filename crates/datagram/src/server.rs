@@ -29,11 +29,6 @@ pub struct IncomingDatagram<'a> {
 }
 
 impl IncomingDatagram<'_> {
-    /// The address to which it was sent, if the system reports it.
-    pub fn to(&self) -> Option<IpAddr> {
-        self.addresses.local.map(|address| address.to_canonical())
-    }
-
     /// A handle for sending the answer later.
     pub fn later(&self) -> ReplyHandle {
         ReplyHandle { socket: Arc::clone(self.socket), addresses: self.addresses }

@@ -144,21 +144,14 @@ pub fn make_directory(directory: &Path) -> io::Result<()> {
 fn create_private(path: &Path, options: &mut OpenOptions) -> io::Result<File> {
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(options, 0o600);
-    options.create_new(true).open(path).inspect(|file| give_to_foreign_owner(file, path))
-}
-
-/// Lets the other user read a new file.
-#[cfg(unix)]
-fn give_to_foreign_owner(file: &File, path: &Path) {
+    let file = options.create_new(true).open(path)?;
+    #[cfg(unix)]
     if let Some((user, group)) = foreign_owner(path) {
-        // Without the necessary privilege, the file still belongs to root.
-        std::os::unix::fs::fchown(file, Some(user), Some(group)).ok();
+        // Lets the other user read the file. Without the necessary privilege, it still belongs to root.
+        std::os::unix::fs::fchown(&file, Some(user), Some(group)).ok();
     }
+    Ok(file)
 }
-
-/// On this system, no files are given away.
-#[cfg(not(unix))]
-fn give_to_foreign_owner(_: &File, _: &Path) {}
 
 /// The owner of a file's directory, if root writes to the directory of another user. A command that runs next to the
 /// service does that, and must not create files that the service cannot read.

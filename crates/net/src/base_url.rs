@@ -1,14 +1,14 @@
 //! The part of a URL that is the same for several requests: scheme, host, port and path prefix.
 
 use hyper::Uri;
-use std::fmt;
 use std::str::FromStr;
 
 /// A base URL such as `https://api.example.com/client/v4`.
 ///
 /// It is stored without a trailing slash, because the path of a request starts with one. Query, fragment and
 /// user information are rejected: a password in a URL would appear in messages.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, derive_more::Display)]
+#[display("{}://{}{prefix}", scheme.as_str(), self.authority())]
 pub struct BaseUrl {
     scheme: UrlScheme,
     /// In lower case and without brackets.
@@ -95,10 +95,8 @@ impl BaseUrl {
             return Err(BaseUrlError::Form);
         }
         let after = authority.as_str().rsplit_once(']').map_or(authority.as_str(), |(_, after)| after);
-        let port = match after.rsplit_once(':') {
-            Some((_, digits)) => Some(digits.parse().map_err(|_| BaseUrlError::Form)?),
-            None => None,
-        };
+        let port = after.rsplit_once(':').map(|(_, digits)| digits.parse());
+        let port = port.transpose().map_err(|_| BaseUrlError::Form)?;
         let path = uri.path_and_query().map_or_else(|| "/".to_owned(), ToString::to_string);
         let port = port.filter(|port| *port != scheme.port());
         Ok((Self { scheme, host, port, prefix: String::new() }, path))
@@ -170,12 +168,6 @@ impl FromStr for BaseUrl {
             return Err(BaseUrlError::Query);
         }
         Ok(Self { prefix: path.trim_end_matches('/').to_owned(), ..base })
-    }
-}
-
-impl fmt::Display for BaseUrl {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}://{}{}", self.scheme.as_str(), self.authority(), self.prefix)
     }
 }
 

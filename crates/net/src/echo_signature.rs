@@ -7,11 +7,9 @@
 
 use crate::encoding::{from_hex, hex};
 use crate::secret::Secret;
-use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
+use ring::hmac;
 use ring::signature::{ED25519, Ed25519KeyPair, KeyPair, UnparsedPublicKey};
-use ring::{hmac, signature};
-use std::fmt;
 use std::net::IpAddr;
 
 /// The first line of every signed text, so that a signature is not valid for any other purpose.
@@ -30,7 +28,8 @@ const ED25519_PREFIX: &str = "ed25519:";
 const MIN_KEY_LENGTH: usize = 32;
 
 /// The kind of key that a server signs with.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display, strum::EnumString)]
+#[strum(serialize_all = "kebab-case")]
 pub enum SigningKeyKind {
     /// HMAC-SHA-256 (RFC 2104, FIPS 180-4) with a secret that both sides hold.
     HmacSha256,
@@ -80,10 +79,7 @@ impl EchoStatement<'_> {
     /// The five lines that are signed. Each part has only one notation, so that two statements never have the
     /// same text.
     fn text(&self) -> String {
-        let family = match Family::of(self.address) {
-            Family::V4 => "ipv4",
-            Family::V6 => "ipv6",
-        };
+        let family = if self.address.is_ipv4() { "ipv4" } else { "ipv6" };
         format!("{LABEL}\n{}\n{family}\n{}\n{}\n", self.nonce.as_str(), self.address, self.time)
     }
 }
@@ -102,18 +98,13 @@ pub enum SigningKeyError {
     PrivateKey,
 }
 
-/// The key that a server signs with.
+/// The key that a server signs with. The library omits the secret parts from the debug output.
+#[derive(Debug)]
 pub enum EchoSigner {
     /// A shared secret.
     HmacSha256(hmac::Key),
     /// A private key.
     Ed25519(Ed25519KeyPair),
-}
-
-impl fmt::Debug for EchoSigner {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Signer({:?})", self.key_kind())
-    }
 }
 
 impl EchoSigner {
@@ -145,18 +136,12 @@ impl EchoSigner {
 }
 
 /// The key that a client verifies signatures with.
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 pub enum EchoVerifier {
     /// The shared secret.
     HmacSha256(hmac::Key),
     /// The public key of the server.
     Ed25519([u8; 32]),
-}
-
-impl fmt::Debug for EchoVerifier {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Verifier({:?})", self.key_kind())
-    }
 }
 
 impl EchoVerifier {
@@ -196,10 +181,8 @@ impl EchoVerifier {
             Self::HmacSha256(key) => {
                 from_hex::<32>(signature).is_some_and(|tag| hmac::verify(key, text.as_bytes(), &tag).is_ok())
             }
-            Self::Ed25519(key) => from_hex::<64>(signature).is_some_and(|signature: [u8; 64]| {
-                UnparsedPublicKey::new(&ED25519 as &dyn signature::VerificationAlgorithm, key)
-                    .verify(text.as_bytes(), &signature)
-                    .is_ok()
+            Self::Ed25519(key) => from_hex::<64>(signature).is_some_and(|signature| {
+                UnparsedPublicKey::new(&ED25519, key).verify(text.as_bytes(), &signature).is_ok()
             }),
         }
     }

@@ -3,12 +3,12 @@
 
 use super::error::host_and_port;
 use super::{ByteStream, ConnectionRoute, NetError, Network, RequestPhase};
-use std::fmt;
 use std::net::{IpAddr, Ipv6Addr};
 use std::time::Duration;
 
 /// A server address with the expected certificate name.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, derive_more::Display)]
+#[display("{}", host_and_port(host, *port))]
 pub struct Endpoint {
     /// A name in lower case, or an IP address without brackets.
     pub host: String,
@@ -70,13 +70,8 @@ impl Endpoint {
     /// The address as users write it, without the port if it is `default_port`.
     pub fn format_with_default_port(&self, default_port: u16) -> String {
         let name = self.certificate_name.as_ref().map_or_else(String::new, |name| format!("#{name}"));
-        let host = &self.host;
-        match (self.port == default_port, host.contains(':')) {
-            (true, false) => format!("{host}{name}"),
-            (true, true) => format!("[{host}]{name}"),
-            (false, false) => format!("{host}:{}{name}", self.port),
-            (false, true) => format!("[{host}]:{}{name}", self.port),
-        }
+        let server = self.to_string();
+        format!("{}{name}", server.strip_suffix(&format!(":{default_port}")).unwrap_or(&server))
     }
 
     /// The error for a server that did not respond in time.
@@ -111,12 +106,6 @@ impl Endpoint {
                 Ok(Box::new(network.trust_store().handshake(tcp, self.certificate_name(), &[]).await?))
             }
         }
-    }
-}
-
-impl fmt::Display for Endpoint {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&host_and_port(&self.host, self.port))
     }
 }
 

@@ -244,20 +244,7 @@ impl NetError {
         match self {
             Self::NoRoute { family, .. } => *family,
             Self::ProxyNotUsed { error, .. } => error.unroutable_family(),
-            Self::BindingFailed { .. }
-            | Self::CaFile { .. }
-            | Self::Resolve { .. }
-            | Self::NoAddress { .. }
-            | Self::Refused { .. }
-            | Self::Connect { .. }
-            | Self::Certificate { .. }
-            | Self::Tls { .. }
-            | Self::TimedOut { .. }
-            | Self::TooLarge { .. }
-            | Self::ConnectionClosed { .. }
-            | Self::Proxy { .. }
-            | Self::InvalidRequest { .. }
-            | Self::Protocol { .. } => None,
+            _ => None,
         }
     }
 
@@ -324,18 +311,7 @@ impl NetError {
                 ServerCertificateError::Other(_) => None,
             },
             Self::Proxy { reason, .. } => Some(reason.hint()),
-            Self::Resolve { .. }
-            | Self::NoAddress { .. }
-            | Self::NoRoute { .. }
-            | Self::Refused { .. }
-            | Self::Connect { .. }
-            | Self::Tls { .. }
-            | Self::TimedOut { .. }
-            | Self::TooLarge { .. }
-            | Self::ConnectionClosed { .. }
-            | Self::ProxyNotUsed { .. }
-            | Self::InvalidRequest { .. }
-            | Self::Protocol { .. } => None,
+            _ => None,
         }
     }
 }

@@ -78,7 +78,7 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> ByteStream for T {}
 /// The common settings of connections: trust store, user agent and socket binding.
 ///
 /// Cheap to clone. The trust store is loaded once, for the first TLS connection.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Network {
     trust_store: Arc<tls::TrustStore>,
     user_agent: Arc<str>,
@@ -104,17 +104,8 @@ pub struct NetworkSettings {
 impl Network {
     /// Creates a network. Nothing is loaded yet.
     pub fn new(settings: NetworkSettings) -> Self {
-        Self {
-            trust_store: Arc::new(tls::TrustStore::new(settings.ca_files)),
-            user_agent: settings.user_agent.into(),
-            binding: SocketBinding::default(),
-            request_counter: RequestCounter::default(),
-            proxies: Arc::default(),
-            unused_proxy: None,
-            server_clocks: server_clocks::ServerClocks::default(),
-            connection_log: None,
-            extra_time: Duration::ZERO,
-        }
+        let trust_store = Arc::new(tls::TrustStore::new(settings.ca_files));
+        Self { trust_store, user_agent: settings.user_agent.into(), ..Self::default() }
     }
 
     /// Uses another socket binding.
@@ -232,12 +223,10 @@ impl ConnectionRoute {
     /// it. A failed connection then means that there is no route, even if no router reports that.
     pub fn timeout_error(&self, to: String, phase: RequestPhase, after: Duration) -> NetError {
         let local = matches!(self.source_address, Some(IpAddr::V6(from)) if from.is_unique_local() || from.is_unicast_link_local());
-        match phase {
-            RequestPhase::Connect if local => NetError::NoRoute { to, family: self.family },
-            RequestPhase::Resolve
-            | RequestPhase::Connect
-            | RequestPhase::TlsHandshake
-            | RequestPhase::Exchange => NetError::TimedOut { to, phase, after },
+        if local && phase == RequestPhase::Connect {
+            NetError::NoRoute { to, family: self.family }
+        } else {
+            NetError::TimedOut { to, phase, after }
         }
     }
 }

@@ -4,7 +4,7 @@
 //! `name` is the current file, and `name.1` the latest rotated one. The caller determines the content of the
 //! lines.
 
-use crate::atomic_file::{make_directory, open_or_create};
+use crate::atomic_file::{lock_file, make_directory, open_or_create};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
@@ -40,7 +40,8 @@ pub fn append(path: &Path, policy: &FileRotationPolicy, text: &[u8]) -> io::Resu
 fn open_and_lock(path: &Path) -> io::Result<(File, bool)> {
     loop {
         let file = open_private(path)?;
-        let has_lock = lock(&file);
+        // On Windows, a lock would also stop readers, so the file is treated as locked.
+        let has_lock = !cfg!(unix) || lock_file(&file);
         // Another process may have rotated the file before it was locked.
         if !has_lock || is_at(&file, path) {
             return Ok((file, has_lock));
@@ -65,17 +66,6 @@ fn write_lines(file: &mut File, text: &[u8], has_lock: bool) -> io::Result<()> {
 
 fn open_private(path: &Path) -> io::Result<File> {
     open_or_create(path, OpenOptions::new().read(true).append(true))
-}
-
-#[cfg(unix)]
-fn lock(file: &File) -> bool {
-    crate::atomic_file::lock_file(file)
-}
-
-/// On Windows, a lock would also stop readers, so the file is treated as locked.
-#[cfg(not(unix))]
-fn lock(_: &File) -> bool {
-    true
 }
 
 /// Whether this file is still at the path.
@@ -174,7 +164,7 @@ mod tests {
         let old = "old.\n".repeat(20);
         fs::write(&path, &old).expect("written");
         let other = open_private(&path).expect("the file");
-        assert!(lock(&other));
+        assert!(lock_file(&other));
         std::thread::scope(|scope| {
             let writer = scope.spawn(|| append(&path, &POLICY, b"new.\n"));
             // The writer has opened the file when it waits for the lock.

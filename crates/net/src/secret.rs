@@ -6,10 +6,10 @@ mod scrub;
 pub use scrub::{SecretMasker, collect_query_values};
 
 use secrecy::{ExposeSecret, SecretString};
-use std::fmt;
 
 /// A credential or a part of one.
-#[derive(Clone)]
+#[derive(Clone, derive_more::Debug)]
+#[debug("***")]
 pub struct Secret(SecretString);
 
 impl Secret {
@@ -21,11 +21,5 @@ impl Secret {
     /// The text, for code that sends it or signs with it.
     pub fn expose(&self) -> &str {
         self.0.expose_secret()
-    }
-}
-
-impl fmt::Debug for Secret {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("***")
     }
 }

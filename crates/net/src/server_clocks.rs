@@ -3,8 +3,9 @@
 use super::http_date;
 use hyper::HeaderMap;
 use hyper::header::AGE;
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 /// How far the servers' clocks are ahead of this machine's. Clones share the collected times. The default
@@ -22,23 +23,16 @@ impl ServerClocks {
     pub(super) fn note(&self, server: String, headers: &HeaderMap) {
         let Some(offsets) = &self.0 else { return };
         let age = headers.get(AGE).and_then(|age| age.to_str().ok()?.trim().parse::<i64>().ok()).unwrap_or(0);
+        let Some(server_time) = http_date::of_server(headers) else { return };
         let local_time = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
-        let (Some(server_time), Ok(local_time)) = (http_date::of_server(headers), i64::try_from(local_time))
-        else {
-            return;
-        };
-        let Ok(server_time) = i64::try_from(server_time) else { return };
-        let offset = server_time.saturating_add(age).saturating_sub(local_time);
-        let mut offsets = offsets.lock().unwrap_or_else(PoisonError::into_inner);
+        let offset = age.saturating_add_unsigned(server_time).saturating_sub_unsigned(local_time);
         // A delayed response makes the clock appear slow, so the latest time is the most accurate.
-        offsets.entry(server).and_modify(|known| *known = offset.max(*known)).or_insert(offset);
+        offsets.lock().entry(server).and_modify(|known| *known = offset.max(*known)).or_insert(offset);
     }
 
     /// For each server (host and port), how many seconds its clock is ahead of this machine's.
     pub fn offsets(&self) -> Vec<(String, i64)> {
-        let Some(offsets) = &self.0 else { return Vec::new() };
-        let offsets = offsets.lock().unwrap_or_else(PoisonError::into_inner);
-        offsets.iter().map(|(server, offset)| (server.clone(), *offset)).collect()
+        self.0.iter().flat_map(|offsets| offsets.lock().clone()).collect()
     }
 }
 

@@ -22,11 +22,8 @@ impl InterfaceName {
     /// Returns `None` if the text cannot be an interface name.
     pub fn new(name: &str) -> Option<Self> {
         let is_allowed = |byte: u8| byte.is_ascii_graphic() && !matches!(byte, b'/' | b':');
-        if name.is_empty()
-            || name.len() > MAX_LENGTH
-            || matches!(name, "." | "..")
-            || !name.bytes().all(is_allowed)
-        {
+        let has_valid_length = (1..=MAX_LENGTH).contains(&name.len());
+        if !has_valid_length || matches!(name, "." | "..") || !name.bytes().all(is_allowed) {
             return None;
         }
         let mut bytes = [0; MAX_LENGTH];
@@ -96,18 +93,13 @@ impl SocketBinding {
     /// The error contains a [`NetError::BindingFailed`], which `extract_binding_error` extracts.
     pub fn bind(&self, socket: &SockRef<'_>, family: Family) -> io::Result<()> {
         if !self.supports_family(family) {
-            let reason = format!("it has no {family} address");
-            return Err(io::Error::other(NetError::BindingFailed {
-                binding: self.to_string(),
-                reason,
-                hint: None,
-            }));
+            let (binding, reason) = (self.to_string(), format!("it has no {family} address"));
+            return Err(io::Error::other(NetError::BindingFailed { binding, reason, hint: None }));
         }
-        let source = |socket: &SockRef<'_>| match self.source(family) {
-            Some(source) => socket.bind(&SocketAddr::new(source, 0).into()),
-            None => Ok(()),
-        };
-        let result = self.device(socket).and_then(|()| self.mark(socket)).and_then(|()| source(socket));
+        let source = self.source(family).map(|source| SocketAddr::new(source, 0).into());
+        let result = self
+            .set_device_and_mark(socket)
+            .and_then(|()| source.map_or(Ok(()), |source| socket.bind(&source)));
         result.map_err(|error| io::Error::other(self.binding_failure(&error)))
     }
 
@@ -129,23 +121,20 @@ impl SocketBinding {
     }
 
     #[cfg(target_os = "linux")]
-    fn device(&self, socket: &SockRef<'_>) -> io::Result<()> {
-        self.device.as_ref().map_or(Ok(()), |device| socket.bind_device(Some(device.name().as_bytes())))
-    }
-
-    #[cfg(target_os = "linux")]
-    fn mark(&self, socket: &SockRef<'_>) -> io::Result<()> {
+    fn set_device_and_mark(&self, socket: &SockRef<'_>) -> io::Result<()> {
+        if let Some(device) = &self.device {
+            socket.bind_device(Some(device.name().as_bytes()))?;
+        }
         self.mark.map_or(Ok(()), |mark| socket.set_mark(mark))
     }
 
     #[cfg(not(target_os = "linux"))]
-    fn device(&self, _socket: &SockRef<'_>) -> io::Result<()> {
-        self.device.as_ref().map_or(Ok(()), |_| Err(io::ErrorKind::Unsupported.into()))
-    }
-
-    #[cfg(not(target_os = "linux"))]
-    fn mark(&self, _socket: &SockRef<'_>) -> io::Result<()> {
-        self.mark.map_or(Ok(()), |_| Err(io::ErrorKind::Unsupported.into()))
+    fn set_device_and_mark(&self, _socket: &SockRef<'_>) -> io::Result<()> {
+        if self.device.is_none() && self.mark.is_none() {
+            Ok(())
+        } else {
+            Err(io::ErrorKind::Unsupported.into())
+        }
     }
 
     fn binding_failure(&self, error: &io::Error) -> NetError {

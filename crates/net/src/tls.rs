@@ -52,7 +52,7 @@ const BUNDLES: [&str; 8] = [
 const DIRECTORIES: [&str; 3] = ["/etc/ssl/certs", "/etc/pki/tls/certs", "/usr/local/share/certs"];
 
 /// The CA certificates, loaded when they are first used.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct TrustStore {
     ca_files: Vec<PathBuf>,
     loaded: OnceLock<watch::Receiver<Option<LoadResult>>>,
@@ -86,10 +86,7 @@ impl TrustStore {
     /// The TLS configuration that offers `alpn`. Fails if a CA file is invalid.
     pub async fn config(&self, alpn: Alpn) -> Result<Arc<ClientConfig>, NetError> {
         let mut loading = self.start_loading();
-        let loaded = match loading.wait_for(Option::is_some).await {
-            Ok(loaded) => loaded.clone(),
-            Err(_) => None,
-        };
+        let loaded = loading.wait_for(Option::is_some).await.ok().and_then(|loaded| loaded.clone());
         let Some(base) = loaded else {
             let reason = "reading the system's certificates was interrupted".to_owned();
             return Err(NetError::Tls { to: "any server".to_owned(), reason });

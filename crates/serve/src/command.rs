@@ -80,13 +80,8 @@ fn parse_forwarding_method(text: &str) -> Result<ForwardingMethod, String> {
 }
 
 fn parse_key_kind(text: &str) -> Result<SigningKeyKind, String> {
-    match text {
-        "ed25519" => Ok(SigningKeyKind::Ed25519),
-        "hmac-sha256" => Ok(SigningKeyKind::HmacSha256),
-        _ => {
-            Err(format!("expected ed25519 or hmac-sha256{}", did_you_mean(text, ["ed25519", "hmac-sha256"])))
-        }
-    }
+    let suggestion = || did_you_mean(text, ["ed25519", "hmac-sha256"]);
+    text.parse().map_err(|_| format!("expected ed25519 or hmac-sha256{}", suggestion()))
 }
 
 impl Args {

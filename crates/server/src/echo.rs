@@ -9,7 +9,7 @@ use crate::connect_back::ConnectBackService;
 use crate::options::DEFAULT_LISTEN;
 use crate::sockets::{InheritedSockets, open_each};
 use dynflare_net::connect_back;
-use dynflare_net::echo_signature::{EchoSigner, EchoStatement, Nonce, SigningKeyKind};
+use dynflare_net::echo_signature::{EchoSigner, EchoStatement, Nonce};
 use dynflare_net::http_server::client_address::{ForwardingMethod, TrustedProxies};
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::http_server::tls::TlsIdentity;
@@ -85,11 +85,8 @@ impl EchoService {
             document["time"] = time.into();
             document["nonce"] = nonce.as_str().into();
             if let Some(signer) = &self.signer {
-                let name = match signer.key_kind() {
-                    SigningKeyKind::HmacSha256 => "hmac-sha256",
-                    SigningKeyKind::Ed25519 => "ed25519",
-                };
-                document[name] = signer.sign(&EchoStatement { nonce: &nonce, address, time }).into();
+                let signature = signer.sign(&EchoStatement { nonce: &nonce, address, time });
+                document[signer.key_kind().to_string()] = signature.into();
             }
         }
         ServerResponse::new(200, "application/json", format!("{document}\n"))

@@ -17,7 +17,6 @@ use dynflare_net::http_server::{
 };
 use serde_json::{Value, json};
 use std::io;
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::net::TcpListener;
@@ -90,10 +89,6 @@ impl HttpService for HealthService {
             return ServerResponse::text(421, "unknown host name: use the IP address or localhost").into();
         }
         self.pages.page(request.path).into()
-    }
-
-    fn begins_with_proxy_header(&self, _: SocketAddr) -> bool {
-        false
     }
 }
 

@@ -3,10 +3,11 @@
 //!
 //! An IPv6 client usually has at least a /64 (RFC 6177), so IPv6 addresses are counted by /64.
 
+use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::net::{IpAddr, Ipv6Addr};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::Notify;
 
 /// Identifies a client: an IPv4 address, or the /64 of an IPv6 address.
@@ -21,7 +22,7 @@ pub fn client_prefix(address: IpAddr) -> IpAddr {
 #[derive(Clone, Debug)]
 pub struct ConnectionSlots(Arc<SlotTable>);
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct SlotTable {
     max_total: usize,
     max_per_client: usize,
@@ -59,10 +60,6 @@ pub struct ConnectionSlot {
 }
 
 impl SlotTable {
-    fn by_client(&self) -> MutexGuard<'_, HashMap<IpAddr, Vec<Arc<SlotState>>>> {
-        self.by_client.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// How many connections above its limit a client can have. They only get an error. One client can never occupy
     /// all slots.
     fn max_excess(&self) -> usize {
@@ -73,13 +70,7 @@ impl SlotTable {
 impl ConnectionSlots {
     /// Creates `max_total` slots, of which each client can use at most `max_per_client`.
     pub fn new(max_total: usize, max_per_client: usize) -> Self {
-        Self(Arc::new(SlotTable {
-            max_total,
-            max_per_client,
-            used: AtomicUsize::new(0),
-            released: Notify::new(),
-            by_client: Mutex::default(),
-        }))
+        Self(Arc::new(SlotTable { max_total, max_per_client, ..SlotTable::default() }))
     }
 
     /// Occupies a slot for a client. `None` as address means a proxy, which has no limit of its own. If the client has
@@ -105,7 +96,7 @@ impl ConnectionSlots {
     }
 
     fn add_slot(&self, client: IpAddr) -> Option<Arc<SlotState>> {
-        let mut by_client = self.0.by_client();
+        let mut by_client = self.0.by_client.lock();
         let slots = by_client.entry(client).or_default();
         let count = |slots: &[Arc<SlotState>], is_excess| {
             slots.iter().filter(|slot| slot.is_excess == is_excess).count()
@@ -131,7 +122,7 @@ impl ConnectionSlots {
             }
             if !has_evicted {
                 let idle = |slots: &Vec<Arc<SlotState>>| slots.iter().filter(|slot| slot.is_idle()).count();
-                if let Some(slots) = self.0.by_client().values_mut().max_by_key(|slots| idle(slots)) {
+                if let Some(slots) = self.0.by_client.lock().values_mut().max_by_key(|slots| idle(slots)) {
                     evict_idle(slots);
                 }
                 has_evicted = true;
@@ -202,7 +193,7 @@ impl Drop for ConnectionSlot {
         self.table.used.fetch_sub(1, Ordering::Relaxed);
         self.table.released.notify_one();
         let Some((client, state)) = &self.state else { return };
-        let mut by_address = self.table.by_client();
+        let mut by_address = self.table.by_client.lock();
         if let Some(client_slots) = by_address.get_mut(client) {
             client_slots.retain(|slot| !Arc::ptr_eq(slot, state));
             if client_slots.is_empty() {
@@ -264,7 +255,7 @@ mod tests {
         second.evicted().await;
         assert!(!third.is_excess());
         drop((first, second, third));
-        assert!(slots.0.by_client.lock().expect("not poisoned").is_empty());
+        assert!(slots.0.by_client.lock().is_empty());
     }
 
     #[tokio::test]
@@ -305,7 +296,7 @@ mod tests {
         );
         assert!(through_proxy("192.0.2.2").is_some_and(|slot| !slot.is_excess()));
         drop(occupied);
-        assert!(slots.0.by_client.lock().expect("not poisoned").is_empty());
+        assert!(slots.0.by_client.lock().is_empty());
     }
 
     #[tokio::test]
@@ -334,6 +325,6 @@ mod tests {
         assert!(slots.is_nearly_full());
         drop((proxies, last));
         assert!(!slots.is_nearly_full());
-        assert!(slots.0.by_client.lock().expect("not poisoned").is_empty());
+        assert!(slots.0.by_client.lock().is_empty());
     }
 }

@@ -29,6 +29,7 @@ use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinSet;
+use tokio::time::timeout;
 use tokio_io_timeout::TimeoutWriter;
 
 /// The limits of a server.
@@ -113,10 +114,8 @@ impl HttpServer {
         let handler = ConnectionHandler { identity, limits, service, slots, closed: closed.clone() };
         let serve_client = move |stream, peer| {
             let handler = handler.clone();
-            async move {
-                // An error only concerns this client.
-                let _ended = handler.serve(stream, peer).await;
-            }
+            // An error only concerns this client.
+            async move { drop(handler.serve(stream, peer).await) }
         };
         // The last connection waits for a free slot.
         let accept_limits =
@@ -133,9 +132,9 @@ impl HttpServer {
 
     /// Shuts down gracefully: accepts no more connections or requests, and waits for pending responses for at
     /// most this time.
-    pub async fn finish(mut self, timeout: Duration) {
+    pub async fn finish(mut self, limit: Duration) {
         self.closing.send_replace(true);
-        let _all_or_late = tokio::time::timeout(timeout, self.task.join_next()).await;
+        let _all_or_late = timeout(limit, self.task.join_next()).await;
     }
 }
 
@@ -180,7 +179,7 @@ impl ConnectionHandler {
             return Ok(());
         }
         tokio::select! {
-            result = self.accept(stream, Caller { peer, proxy_header }, &slot) => result,
+            result = self.serve_requests(stream, Caller { peer, proxy_header }, &slot) => result,
             () = slot.evicted() => Ok(()),
         }
     }
@@ -193,28 +192,20 @@ impl ConnectionHandler {
         if !self.service.begins_with_proxy_header(peer) {
             return Ok(None);
         }
-        tokio::time::timeout(self.limits.step_timeout, proxy_protocol::read(stream)).await?.map(Some)
+        timeout(self.limits.step_timeout, proxy_protocol::read(stream)).await?.map(Some)
     }
 
-    async fn accept(&self, stream: TcpStream, caller: Caller, slot: &ConnectionSlot) -> io::Result<()> {
-        match &self.identity {
-            None => self.serve_http(Box::new(stream), caller, slot).await,
-            Some(identity) => {
-                let accepted = tokio::time::timeout(self.limits.step_timeout, identity.accept(stream));
-                match accepted.await?? {
-                    Some(stream) => self.serve_http(stream, caller, slot).await,
-                    None => Ok(()),
-                }
-            }
-        }
-    }
-
-    async fn serve_http(
+    async fn serve_requests(
         &self,
-        stream: Box<dyn ByteStream>,
+        stream: TcpStream,
         caller: Caller,
         slot: &ConnectionSlot,
     ) -> io::Result<()> {
+        let stream = match &self.identity {
+            None => Some(Box::new(stream) as Box<dyn ByteStream>),
+            Some(identity) => timeout(self.limits.step_timeout, identity.accept(stream)).await??,
+        };
+        let Some(stream) = stream else { return Ok(()) };
         let (count, first_request) = (AtomicU32::new(0), Notify::new());
         let service = service_fn(|request: Request<Incoming>| {
             let count = count.fetch_add(1, Ordering::Relaxed) + 1;
@@ -257,13 +248,11 @@ impl ConnectionHandler {
             (&Method::GET | &Method::HEAD, _) => Bytes::new(),
             (&Method::POST, Some(max_size)) => {
                 let collected = Limited::new(body, max_size).collect();
-                match tokio::time::timeout(self.limits.step_timeout, collected).await {
+                match timeout(self.limits.step_timeout, collected).await {
                     Ok(Ok(collected)) => collected.to_bytes(),
                     Ok(Err(error)) if error.is::<http_body_util::LengthLimitError>() => {
-                        return ServerResponse::text(
-                            413,
-                            format_args!("the form is larger than {max_size} bytes"),
-                        );
+                        let text = format!("the form is larger than {max_size} bytes");
+                        return ServerResponse::text(413, text);
                     }
                     Ok(Err(_)) => return ServerResponse::text(400, "the form is incomplete"),
                     Err(_) => return ServerResponse::text(408, "the form took too long"),
@@ -298,20 +287,17 @@ impl ConnectionHandler {
         };
         match self.service.answer(&incoming) {
             EventualResponse::Now(response) => response,
-            EventualResponse::Later(response) => {
-                let response = tokio::time::timeout(self.limits.response_timeout, response).await;
-                response.unwrap_or_else(|_| {
-                    ServerResponse::text(503, "the request took too long; try again later")
-                })
-            }
+            EventualResponse::Later(response) => timeout(self.limits.response_timeout, response)
+                .await
+                .unwrap_or_else(|_| ServerResponse::text(503, "the request took too long; try again later")),
         }
     }
 }
 
 /// Ends a connection whose client does not read the response for this long.
-fn with_write_timeout(stream: impl ByteStream, timeout: Duration) -> impl ByteStream {
+fn with_write_timeout(stream: impl ByteStream, limit: Duration) -> impl ByteStream {
     let mut stream = TimeoutWriter::new(stream);
-    stream.set_timeout(Some(timeout));
+    stream.set_timeout(Some(limit));
     Box::pin(stream)
 }
 

@@ -87,7 +87,9 @@ pub trait HttpService: Send + Sync + 'static {
     fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a>;
 
     /// Whether connections from this peer start with a PROXY protocol header.
-    fn begins_with_proxy_header(&self, peer: SocketAddr) -> bool;
+    fn begins_with_proxy_header(&self, _peer: SocketAddr) -> bool {
+        false
+    }
 
     /// Whether this peer is a trusted proxy, which connects on behalf of many clients.
     fn is_proxy(&self, _peer: SocketAddr) -> bool {

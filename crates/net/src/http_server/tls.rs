@@ -4,6 +4,7 @@
 use crate::error::os_error_text;
 use crate::tls::read_certificates;
 use crate::{BoxFuture, ByteStream};
+use parking_lot::Mutex;
 use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject;
 use rustls::server::{Acceptor, ClientHello, ResolvesServerCert};
@@ -11,7 +12,7 @@ use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{NamedGroup, ServerConfig};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::SystemTime;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
@@ -68,7 +69,7 @@ impl FileCertificate {
     /// The configuration for the next handshake. If changed files are invalid, the previous certificate stays
     /// in use.
     pub fn config(&self) -> Arc<ServerConfig> {
-        let mut current = self.current.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut current = self.current.lock();
         let changed = changed(&self.chain);
         if changed != current.0
             && let Ok(config) = config(&self.chain, &self.key)

@@ -1,19 +1,17 @@
 //! Receives the kernel's notifications about changes of interfaces, addresses, routes and routing rules.
 
+use super::socket::{MAX_DATAGRAM_SIZE, receive};
 use super::wire::{NetworkChange, parse_network_changes};
 use crate::descriptor::Descriptor;
 use rustix::io::Errno;
 use rustix::net::netlink::SocketAddrNetlink;
-use rustix::net::{AddressFamily, RecvFlags, SocketFlags, SocketType, bind, recvfrom, socket_with};
+use rustix::net::{AddressFamily, SocketFlags, SocketType, bind, socket_with};
 use std::io;
 use std::os::fd::OwnedFd;
 
 /// `RTMGRP_LINK`, `RTMGRP_IPV4_IFADDR`, `RTMGRP_IPV4_ROUTE`, `RTMGRP_IPV6_IFADDR`, `RTMGRP_IPV6_ROUTE`,
 /// `RTMGRP_IPV4_RULE` and the bit of `RTNLGRP_IPV6_RULE` (rtnetlink(7), linux/rtnetlink.h).
 const GROUPS: u32 = 0x1 | 0x10 | 0x40 | 0x100 | 0x400 | 0x80 | 0x4_0000;
-
-/// The largest datagram, as for the answers to requests.
-const MAX_DATAGRAM_SIZE: usize = 32 * 1024;
 
 /// The maximum number of datagrams read at once, so that other tasks are not blocked.
 const MAX_DATAGRAMS: usize = 64;
@@ -53,20 +51,14 @@ fn receive_changes(socket: &OwnedFd) -> io::Result<NetworkChangeReport> {
     let mut found = Vec::new();
     let mut buffer = vec![0; MAX_DATAGRAM_SIZE];
     for count in 0..MAX_DATAGRAMS {
-        let (length, from) = match recvfrom(socket, &mut buffer, RecvFlags::TRUNC) {
-            Ok((_, length, from)) => (length, from),
-            Err(Errno::INTR) => continue,
+        let length = match receive(socket, &mut buffer) {
+            Ok(Some(length)) => length,
+            Ok(None) | Err(Errno::INTR) => continue,
             Err(Errno::AGAIN) if count > 0 => break,
             // netlink(7): the queue has overflowed.
             Err(Errno::NOBUFS) => return Ok(NetworkChangeReport::Missed),
             Err(error) => return Err(error.into()),
         };
-        // Any process may send to this socket. The kernel has the number 0.
-        let is_from_kernel =
-            from.and_then(|from| SocketAddrNetlink::try_from(from).ok()).is_some_and(|from| from.pid() == 0);
-        if !is_from_kernel {
-            continue;
-        }
         match buffer.get(..length).and_then(parse_network_changes) {
             Some(parsed) => found.extend(parsed),
             None => return Ok(NetworkChangeReport::Missed),

@@ -15,31 +15,24 @@ use std::time::Duration;
 const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The largest datagram of the kernel (`NLMSG_GOODSIZE` and the reader's buffer, at most 32 KiB).
-const MAX_DATAGRAM_SIZE: usize = 32 * 1024;
+pub(super) const MAX_DATAGRAM_SIZE: usize = 32 * 1024;
 
 /// How often a table is requested if it changes while it is read.
 const MAX_ATTEMPTS: u32 = 5;
 
-/// A table of the kernel.
+/// A table of the kernel: the type of its request (`RTM_GET…`), and the size of the fixed part of its messages.
 #[derive(Clone, Copy)]
-enum KernelTable {
-    Links,
-    Addresses,
-    Routes,
-}
+struct KernelTable(u16, usize);
 
 impl KernelTable {
-    /// All tables. A table comes before those that refer to it.
-    const ALL: [Self; 3] = [Self::Links, Self::Addresses, Self::Routes];
+    const LINKS: Self = Self(18, wire::LINK_HEADER);
+    const ADDRESSES: Self = Self(22, wire::ADDRESS_HEADER);
+    const ROUTES: Self = Self(26, wire::ROUTE_HEADER);
 
-    /// The request for the complete table: a header with `RTM_GET…` and `NLM_F_REQUEST | NLM_F_DUMP`, then the fixed
-    /// part of the table's messages, with zeros.
+    /// The request for the complete table: a header with `NLM_F_REQUEST | NLM_F_DUMP`, then the fixed part of the
+    /// table's messages, with zeros.
     fn request(self, sequence: u32) -> Vec<u8> {
-        let (request_type, fixed) = match self {
-            Self::Links => (18_u16, wire::LINK_HEADER),
-            Self::Addresses => (22, wire::ADDRESS_HEADER),
-            Self::Routes => (26, wire::ROUTE_HEADER),
-        };
+        let Self(request_type, fixed) = self;
         let length = wire::HEADER + fixed;
         let mut bytes = Vec::with_capacity(length);
         bytes.extend(u32::try_from(length).unwrap_or_default().to_ne_bytes());
@@ -56,13 +49,11 @@ pub fn network_snapshot() -> io::Result<NetworkSnapshot> {
     // NETLINK_ROUTE is protocol 0, the default.
     let socket = socket_with(AddressFamily::NETLINK, SocketType::RAW, SocketFlags::CLOEXEC, None)?;
     set_socket_timeout(&socket, Timeout::Recv, Some(TIMEOUT))?;
-    let mut snapshot = NetworkSnapshot::default();
-    for (number, table) in (1_u32..).zip(KernelTable::ALL) {
-        let part = dump(&socket, table, number * MAX_ATTEMPTS)?;
-        snapshot.links.extend(part.links);
-        snapshot.addresses.extend(part.addresses);
-        snapshot.routes.extend(part.routes);
-    }
+    // A table comes before those that refer to it.
+    let links = dump(&socket, KernelTable::LINKS, MAX_ATTEMPTS)?.links;
+    let addresses = dump(&socket, KernelTable::ADDRESSES, 2 * MAX_ATTEMPTS)?.addresses;
+    let routes = dump(&socket, KernelTable::ROUTES, 3 * MAX_ATTEMPTS)?.routes;
+    let mut snapshot = NetworkSnapshot { links, addresses, routes, interrupted: false };
     if !has_comparable_times(rustix::system::uname().machine().to_bytes()) {
         snapshot.addresses.iter_mut().for_each(|address| address.times = None);
     }
@@ -78,6 +69,14 @@ fn has_comparable_times(machine: &[u8]) -> bool {
     machine.ends_with(b"64") || [&b"armv8l"[..], b"ppc64le", b"s390x"].contains(&machine)
 }
 
+/// Receives a datagram, and returns its length, which may exceed the buffer. `None` if it is not from the kernel.
+pub(super) fn receive(socket: &OwnedFd, buffer: &mut [u8]) -> rustix::io::Result<Option<usize>> {
+    let (_, length, from) = recvfrom(socket, buffer, RecvFlags::TRUNC)?;
+    // Any process may send to this socket. The kernel has the number 0.
+    let sender = from.and_then(|from| SocketAddrNetlink::try_from(from).ok());
+    Ok(sender.is_some_and(|sender| sender.pid() == 0).then_some(length))
+}
+
 /// Reads one table. `first` is the sequence number of the first request.
 fn dump(socket: &OwnedFd, table: KernelTable, first: u32) -> io::Result<NetworkSnapshot> {
     for sequence in first..first + MAX_ATTEMPTS {
@@ -85,14 +84,7 @@ fn dump(socket: &OwnedFd, table: KernelTable, first: u32) -> io::Result<NetworkS
         sendto(socket, &table.request(sequence), SendFlags::empty(), &SocketAddrNetlink::new(0, 0))?;
         loop {
             let mut buffer = vec![0; MAX_DATAGRAM_SIZE];
-            let (_, length, from) = recvfrom(socket, &mut buffer, RecvFlags::TRUNC)?;
-            // Any process may send to this socket. The kernel has the number 0.
-            let is_from_kernel = from
-                .and_then(|from| SocketAddrNetlink::try_from(from).ok())
-                .is_some_and(|from| from.pid() == 0);
-            if !is_from_kernel {
-                continue;
-            }
+            let Some(length) = receive(socket, &mut buffer)? else { continue };
             let datagram =
                 buffer.get(..length).ok_or_else(|| io::Error::other("the kernel's answer is too long"))?;
             match wire::parse_dump(datagram, sequence, &mut part) {
@@ -114,9 +106,9 @@ mod tests {
     #[test]
     fn a_request_is_a_header_and_zeros() {
         for (table, kind, length) in [
-            (KernelTable::Links, 18_u16, 32_u32),
-            (KernelTable::Addresses, 22, 24),
-            (KernelTable::Routes, 26, 28),
+            (KernelTable::LINKS, 18_u16, 32_u32),
+            (KernelTable::ADDRESSES, 22, 24),
+            (KernelTable::ROUTES, 26, 28),
         ] {
             let header = [
                 &length.to_ne_bytes()[..],

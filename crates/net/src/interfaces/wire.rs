@@ -7,7 +7,7 @@ use super::{
     NetworkSnapshot, RouterPreference, vpn,
 };
 use dynflare_core::address::Family;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::net::IpAddr;
 
 /// The progress of reading a table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,17 +47,16 @@ const CLONED: u32 = 0x200;
 
 /// Parses one datagram of the answer to the request with this sequence number.
 pub fn parse_dump(mut datagram: &[u8], sequence: u32, snapshot: &mut NetworkSnapshot) -> DumpProgress {
-    let mut interrupted = false;
     while !datagram.is_empty() {
-        let Some(message) = Message::first(datagram) else { return DumpProgress::Broken };
-        datagram = datagram.get(aligned(message.length)..).unwrap_or_default();
+        let Some(message) = Message::take(&mut datagram) else { return DumpProgress::Broken };
+
         // The rest of an answer to an earlier request that was abandoned.
         if message.sequence != sequence {
             continue;
         }
-        interrupted |= message.flags & DUMP_INTERRUPTED != 0;
+        snapshot.interrupted |= message.flags & DUMP_INTERRUPTED != 0;
         match message.kind {
-            DONE if interrupted || snapshot.interrupted => return DumpProgress::Interrupted,
+            DONE if snapshot.interrupted => return DumpProgress::Interrupted,
             DONE => return DumpProgress::Done,
             ERROR => {
                 let code = number(message.body, 0).map(u32::cast_signed);
@@ -70,7 +69,7 @@ pub fn parse_dump(mut datagram: &[u8], sequence: u32, snapshot: &mut NetworkSnap
             _ => {}
         }
     }
-    snapshot.interrupted |= interrupted;
+
     DumpProgress::More
 }
 
@@ -99,8 +98,8 @@ pub fn parse_network_changes(mut datagram: &[u8]) -> Option<Vec<NetworkChange>> 
     const ROUTE_GONE: u16 = NEW_ROUTE + GONE;
     let mut found = Vec::new();
     while !datagram.is_empty() {
-        let message = Message::first(datagram)?;
-        datagram = datagram.get(aligned(message.length)..).unwrap_or_default();
+        let message = Message::take(&mut datagram)?;
+
         match message.kind {
             NEW_LINK => found.extend(link(message.body).map(NetworkChange::Link)),
             LINK_GONE => found.push(NetworkChange::LinkGone(number(message.body, 4)?)),
@@ -115,7 +114,6 @@ pub fn parse_network_changes(mut datagram: &[u8]) -> Option<Vec<NetworkChange>> 
 }
 
 struct Message<'a> {
-    length: usize,
     kind: u16,
     flags: u16,
     sequence: u32,
@@ -123,15 +121,12 @@ struct Message<'a> {
 }
 
 impl<'a> Message<'a> {
-    fn first(bytes: &'a [u8]) -> Option<Self> {
-        let length = usize::try_from(number(bytes, 0)?).ok()?;
-        Some(Self {
-            length,
-            kind: short(bytes, 4)?,
-            flags: short(bytes, 6)?,
-            sequence: number(bytes, 8)?,
-            body: bytes.get(HEADER..length)?,
-        })
+    /// Reads the message at the start of `rest`, and skips it.
+    fn take(rest: &mut &'a [u8]) -> Option<Self> {
+        let (bytes, length) = (*rest, usize::try_from(number(rest, 0)?).ok()?);
+        *rest = bytes.get(aligned(length)..).unwrap_or_default();
+        let body = bytes.get(HEADER..length)?;
+        Some(Self { kind: short(bytes, 4)?, flags: short(bytes, 6)?, sequence: number(bytes, 8)?, body })
     }
 }
 
@@ -161,10 +156,8 @@ fn attributes(mut bytes: &[u8]) -> impl Iterator<Item = (u16, &[u8])> {
 }
 
 fn ip(value: &[u8]) -> Option<IpAddr> {
-    if let Ok(octets) = <[u8; 4]>::try_from(value) {
-        return Some(IpAddr::V4(Ipv4Addr::from(octets)));
-    }
-    <[u8; 16]>::try_from(value).ok().map(|octets| IpAddr::V6(Ipv6Addr::from(octets)))
+    let v4 = <[u8; 4]>::try_from(value).map(IpAddr::from);
+    v4.or_else(|_| <[u8; 16]>::try_from(value).map(IpAddr::from)).ok()
 }
 
 /// `AF_INET`, `AF_INET6`.
@@ -285,7 +278,7 @@ fn next_hops(mut bytes: &[u8]) -> Vec<(u32, Option<IpAddr>)> {
     let mut found = Vec::new();
     while let Some((length, index)) = short(bytes, 0).map(usize::from).zip(number(bytes, 4)) {
         let Some(inner) = bytes.get(8..length) else { break };
-        let gateway = attributes(inner).find(|(kind, _)| *kind == 5).and_then(|(_, value)| ip(value));
+        let gateway = find_attribute(inner, 5).and_then(ip);
         found.push((index, gateway));
         bytes = bytes.get(aligned(length)..).unwrap_or_default();
     }

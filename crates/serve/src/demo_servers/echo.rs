@@ -7,7 +7,7 @@ use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::http_server::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
 use parking_lot::Mutex;
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 use tokio::net::TcpListener;
 
@@ -27,10 +27,6 @@ impl DemoAddress {
 impl HttpService for DemoAddress {
     fn answer<'a>(&'a self, _: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
         ServerResponse::text(200, self.0.lock()).into()
-    }
-
-    fn begins_with_proxy_header(&self, _: SocketAddr) -> bool {
-        false
     }
 }
 

@@ -28,7 +28,7 @@ use hyper::Method;
 use hyper::header::{ALLOW, HeaderValue};
 use parking_lot::{Mutex, RwLock};
 use std::collections::HashSet;
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 use tokio::time::Instant;
@@ -486,10 +486,6 @@ impl Page {
 impl HttpService for UpdateEndpoint {
     fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
         EventualResponse::Later(Box::pin(self.reply(request)))
-    }
-
-    fn begins_with_proxy_header(&self, _: SocketAddr) -> bool {
-        false
     }
 
     fn max_form_size(&self, path: &str) -> Option<usize> {
