@@ -121,7 +121,6 @@ impl EncodedRrSetChange {
             let values = current.into_iter().flat_map(RrSetRef::records).map(text).collect();
             return Err(ChangeError::Unexpected { rrset: self.rrset.key.to_string(), values });
         }
-
         // The TTL is an unsigned number below 2^31 (RFC 2181 §8).
         let ttl = self.rrset.ttl.unwrap_or(TTL).min(u32::MAX >> 1);
         draft.replace_rrset(&self.key, rtype, ttl, &self.values)?;

@@ -50,7 +50,6 @@ impl ZoneDelegation {
             let Some(key) = name::relative(&set.key, parent) else { continue };
             // A CNAME record excludes all others. Queries for this name do not reach it any more.
             draft.replace_rrset(key, code::CNAME, 0, &[])?;
-
             draft.replace_rrset(key, set.rtype, set.ttl, &set.data)?;
         }
         Ok(())

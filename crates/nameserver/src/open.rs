@@ -165,7 +165,6 @@ fn prepare(
     draft.replace_rrset(&[], code::SOA, settings.soa.ttl, &[soa]).map_err(|_| too_much("SOA"))?;
     let servers: Vec<Vec<u8>> =
         settings.servers.iter().map(|name| WireName::from_name(name).to_vec()).collect();
-
     draft.replace_rrset(&[], code::NS, settings.soa.ttl, &servers).map_err(|_| too_much("NS"))?;
     // Before the settings, which may define the same addresses.
     for delegation in &inner.removed {

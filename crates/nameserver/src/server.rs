@@ -286,7 +286,6 @@ impl RequestContext<'_> {
     ) -> DnsRequestOutcome {
         let start = out.len();
         let mut writer = AnswerWriter::answering(&self.request, out);
-
         let rcode = fill(&mut writer);
         if writer.len() > self.room() {
             // Truncated before signing. The client repeats the query over TCP.

@@ -251,7 +251,6 @@ impl TsigSigner {
         push(out, &self.fields.encode());
         let count = u16::from_be_bytes([out[start + 10], out[start + 11]]) + 1;
         out[start + 10..start + HEADER_SIZE].copy_from_slice(&count.to_be_bytes());
-
         self.first = false;
     }
 }

@@ -250,7 +250,6 @@ impl DnsUpdateGrant {
 impl NameMatcher {
     fn is_match(&self, name: &WireName) -> bool {
         let key = NameKey::from_wire(name);
-
         match self {
             Self::Exactly(one) => *key == *NameKey::from_name(one),
             Self::Below { above, except } => {

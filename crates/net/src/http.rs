@@ -75,7 +75,6 @@ impl Client {
         let binding =
             if route.binding == SocketBinding::default() { network.socket_binding() } else { route.binding };
         let route = ConnectionRoute { binding, ..route };
-
         let proxy = network.proxies().for_url(base.scheme(), base.host()).cloned();
         let target = ConnectionTarget { network: network.clone(), base, route, proxy, header_spelling: &[] };
         Self { target, pool: ConnectionPool::new() }

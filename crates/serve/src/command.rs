@@ -111,7 +111,7 @@ pub async fn run_without_configuration(
     result.err().unwrap_or(Exit::Success)
 }
 
-/// Only reads secrets if the account belongs into a database.
+/// Creates an account. Reads the secrets of the configuration only if the server has a database.
 async fn add_account(
     arguments: &AddAccountArgs,
     invocation: &Invocation,

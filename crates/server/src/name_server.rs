@@ -78,6 +78,7 @@ impl NameServerService {
         // Sockets come first, because opening them is the most likely step to fail.
         let sockets = sockets(options, &self.sockets, inherited)?;
         if settings.store != self.settings.store {
+            // The zones move to another file.
             self.server.store(Arc::new(open(&settings).map_err(|error| error.text)?));
         } else if settings != self.settings {
             let result =

@@ -21,7 +21,6 @@ use crate::update::handler::ZoneWriter;
 use crate::update::permissions::UpdatePermissions;
 use arc_swap::ArcSwap;
 use dynflare_net::echo_signature::EchoSigner;
-
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use std::collections::BTreeMap;
 use std::io;
@@ -101,12 +100,9 @@ impl Server {
         let audit_log =
             directory.map(|directory| open_audit_log(directory, &counters, &event_sink)).transpose()?;
         let weak_audit_log = audit_log.as_ref().map(Arc::downgrade).unwrap_or_default();
-        let endpoint = UpdateEndpoint::new(
-            options.endpoint_settings(None)?,
-            writer.clone(),
-            audit_log,
-            counters.clone(),
-        );
+        // `apply` adds the database.
+        let settings = options.endpoint_settings(None)?;
+        let endpoint = UpdateEndpoint::new(settings, writer.clone(), audit_log, counters.clone());
         let mut server = Self {
             inherited,
             event_sink,
@@ -153,6 +149,7 @@ impl Server {
         options: &ServerOptions,
         configure_writer: impl FnOnce(ZoneWriterInputs),
     ) -> Result<Vec<String>, String> {
+        // The steps that can fail are first, and they change nothing.
         let parts = self.prepare(options)?;
         match &mut self.name_server {
             Some(service) if !options.dns.is_empty() => {

@@ -39,7 +39,6 @@ impl Default for TcpLimits {
     fn default() -> Self {
         Self {
             connections: 256,
-
             idle: Duration::from_secs(10),
             progress_timeout: Duration::from_secs(5),
             transfer_timeout: Duration::from_secs(60),

@@ -49,7 +49,6 @@ const CLONED: u32 = 0x200;
 pub fn parse_dump(mut datagram: &[u8], sequence: u32, snapshot: &mut NetworkSnapshot) -> DumpProgress {
     while !datagram.is_empty() {
         let Some(message) = Message::take(&mut datagram) else { return DumpProgress::Broken };
-
         // The rest of an answer to an earlier request that was abandoned.
         if message.sequence != sequence {
             continue;
@@ -69,7 +68,6 @@ pub fn parse_dump(mut datagram: &[u8], sequence: u32, snapshot: &mut NetworkSnap
             _ => {}
         }
     }
-
     DumpProgress::More
 }
 
@@ -99,7 +97,6 @@ pub fn parse_network_changes(mut datagram: &[u8]) -> Option<Vec<NetworkChange>> 
     let mut found = Vec::new();
     while !datagram.is_empty() {
         let message = Message::take(&mut datagram)?;
-
         match message.kind {
             NEW_LINK => found.extend(link(message.body).map(NetworkChange::Link)),
             LINK_GONE => found.push(NetworkChange::LinkGone(number(message.body, 4)?)),

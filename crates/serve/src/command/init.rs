@@ -19,7 +19,6 @@ use dynflare_report::words::join_and;
 use dynflare_server::update::password::SecretKind;
 use itertools::Itertools;
 use serde_json::json;
-
 use std::fs::OpenOptions;
 use std::io::Write as _;
 use std::net::{IpAddr, SocketAddr, UdpSocket};
