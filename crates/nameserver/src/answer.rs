@@ -38,7 +38,8 @@ impl<'o> AnswerWriter<'o> {
         out.extend_from_slice(&request.question.name);
         out.extend_from_slice(&request.question.rtype.to_be_bytes());
         out.extend_from_slice(&request.question.class.to_be_bytes());
-        let (records_start, flags) = (out.len(), reply_flags(request.header.flags));
+        let records_start = out.len();
+        let flags = reply_flags(request.header.flags);
         Self { out, start, records_start, anchor: None, counts: [1, 0, 0, 0], flags }
     }
 

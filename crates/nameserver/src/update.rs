@@ -191,12 +191,12 @@ impl Entry {
             ANY if !stays(key, rtype) => draft.replace_rrset(key, rtype, 0, &[]),
             NONE if rtype != code::SOA => {
                 let Some(set) = draft.rrset(key, rtype) else { return Ok(()) };
-                let (ttl, remaining) = (set.ttl, self.others(set));
+                let remaining = self.others(set);
                 // The last NS record of the zone is not deleted (§3.4.2.4).
                 if remaining.is_empty() && stays(key, rtype) {
                     return Ok(());
                 }
-                draft.replace_rrset(key, rtype, ttl, &remaining)
+                draft.replace_rrset(key, rtype, set.ttl, &remaining)
             }
             _ => Ok(()),
         }

@@ -151,7 +151,8 @@ impl ConnectionPool {
     fn add(&self, sender: Sender) -> PooledConnection<'_> {
         if let Sender::Http2(shared) = &sender {
             let mut state = self.state.lock();
-            (state.shared, state.is_http1) = (Some((shared.clone(), Instant::now())), false);
+            state.is_http1 = false;
+            state.shared = Some((shared.clone(), Instant::now()));
         }
         PooledConnection { sender, is_reused: false, _permit: None }
     }

@@ -93,7 +93,8 @@ impl SocketBinding {
     /// The error contains a [`NetError::BindingFailed`], which `extract_binding_error` extracts.
     pub fn bind(&self, socket: &SockRef<'_>, family: Family) -> io::Result<()> {
         if !self.supports_family(family) {
-            let (binding, reason) = (self.to_string(), format!("it has no {family} address"));
+            let binding = self.to_string();
+            let reason = format!("it has no {family} address");
             return Err(io::Error::other(NetError::BindingFailed { binding, reason, hint: None }));
         }
         let source = self.source(family).map(|source| SocketAddr::new(source, 0).into());

@@ -62,7 +62,8 @@ impl HealthPages {
     }
 
     fn page(&self, path: &str) -> ServerResponse {
-        let (inputs, zones) = (self.inputs.load(), self.writer.status());
+        let inputs = self.inputs.load();
+        let zones = self.writer.status();
         let certificate = inputs.certificate.as_ref().map(|status| status.borrow().clone());
         match path {
             "/healthz" => {

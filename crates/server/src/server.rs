@@ -211,7 +211,8 @@ impl Server {
         parts: NewParts,
         configure_writer: impl FnOnce(ZoneWriterInputs),
     ) -> Vec<String> {
-        (self.identity, self.database) = (parts.identity, parts.database);
+        self.identity = parts.identity;
+        self.database = parts.database;
         configure_writer(ZoneWriterInputs {
             name_server: self.name_server.as_ref().map(|service| Arc::clone(&service.server)),
             database: self.database.clone(),

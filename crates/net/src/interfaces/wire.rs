@@ -120,7 +120,8 @@ struct Message<'a> {
 impl<'a> Message<'a> {
     /// Reads the message at the start of `rest`, and skips it.
     fn take(rest: &mut &'a [u8]) -> Option<Self> {
-        let (bytes, length) = (*rest, usize::try_from(number(rest, 0)?).ok()?);
+        let bytes = *rest;
+        let length = usize::try_from(number(bytes, 0)?).ok()?;
         *rest = bytes.get(aligned(length)..).unwrap_or_default();
         let body = bytes.get(HEADER..length)?;
         Some(Self { kind: short(bytes, 4)?, flags: short(bytes, 6)?, sequence: number(bytes, 8)?, body })

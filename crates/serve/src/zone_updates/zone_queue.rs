@@ -153,7 +153,8 @@ impl ZoneQueue {
     /// Whether a record is known to have the wanted value. This is unknown while another update of the record
     /// is queued or pending.
     pub(super) fn is_record_up_to_date(&self, key: &RrSetKey, address: Option<IpAddr>) -> bool {
-        let (context, records) = (self.context(), self.records.lock());
+        let context = self.context();
+        let records = self.records.lock();
         // Another instance may have changed a record in a shared database.
         if context.database.is_some() || records.pending_keys.contains(key) {
             return false;

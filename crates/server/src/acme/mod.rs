@@ -80,7 +80,8 @@ pub fn start(settings: AcmeSettings, dependencies: AcmeDependencies) -> Result<M
     let identity = AcmeTlsIdentity::default();
     let retry = Arc::new(Notify::new());
     let (sender, status) = watch::channel(CertificateStatus::default());
-    let (folder, event_sink) = (settings.folder.clone(), Arc::clone(&dependencies.event_sink));
+    let folder = settings.folder.clone();
+    let event_sink = Arc::clone(&dependencies.event_sink);
     let shared = identity.clone();
     let open = move || {
         CertificateRenewer::open(settings.clone(), dependencies.clone(), shared.clone(), sender.clone())
