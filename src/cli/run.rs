@@ -13,8 +13,7 @@ use dynflare_config::{
     SecretsToRead, Settings,
 };
 use dynflare_daemon::service::ServiceManager;
-use dynflare_daemon::status_server;
-use dynflare_daemon::status_server::status_pages::StatusPageData;
+use dynflare_daemon::status_server::status_pages::{self, AllowedHostHeaders, StatusPageData};
 use dynflare_daemon::trigger::TriggerWatchers;
 use dynflare_daemon::{self as daemon, ConfigLoadError, ConfigLoadResult, DaemonDependencies, Replica};
 use dynflare_engine::confirm;
@@ -111,7 +110,7 @@ pub(super) async fn run(
     let data = StatusPageData {
         status: status.clone(),
         recent_events,
-        allowed_hosts: status_server::status_pages::AllowedHostHeaders::default(),
+        allowed_hosts: AllowedHostHeaders::default(),
         #[cfg(feature = "setup")]
         tasks: Some(Arc::new(BrowserTasks::new(
             settings,
@@ -167,10 +166,7 @@ fn open_inherited_listeners(
 ) -> Vec<http_server::listen::HttpServer> {
     let open = |listener: std::net::TcpListener| {
         listener.set_nonblocking(true)?;
-        status_server::status_pages::serve_on_listener(
-            tokio::net::TcpListener::from_std(listener)?,
-            data.clone(),
-        )
+        status_pages::serve_on_listener(tokio::net::TcpListener::from_std(listener)?, data.clone())
     };
     let mut pages = Vec::new();
     for (name, socket) in config::inherited(environment) {

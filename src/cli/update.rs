@@ -14,8 +14,8 @@ use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::LoadedState;
 use dynflare_provider::RequestBudgets;
 use dynflare_report::event::{OutcomeSeverity, RecordEvent};
-use dynflare_report::history::{self, History};
-use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
+use dynflare_report::history::History;
+use dynflare_report::history_event::{HistoryEventDetails, RecordIdentity};
 use dynflare_report::human::DetailLevel;
 use dynflare_report::round_text::{self, RoundResults};
 use dynflare_report::{breakers, json};
@@ -113,20 +113,15 @@ pub(super) async fn run(
     }
     let mut recovered = Vec::new();
     if let Some(notifications) = &notifications {
-        let outcomes: Vec<bool> = outcome.records.iter().map(is_up_to_date).collect();
-        let is_done = |record: usize| outcomes.get(record) == Some(&true);
+        let is_done = |record: usize| outcome.records.get(record).is_some_and(is_up_to_date);
         let (now, mut saved_state) = (dynflare_engine::now(), state.lock());
         discovery::forget_deleted_names(settings, &mut saved_state, is_done);
-        let SingleRunOutcome { events, status } = daemon::evaluate_single_run(
-            settings,
-            &setup,
-            &outcome.records,
-            &mut saved_state,
-            now,
-            &output.cleaner,
-        );
+        let (records, cleaner) = (&outcome.records, &output.cleaner);
+        let SingleRunOutcome { events, status } =
+            daemon::evaluate_single_run(settings, &setup, records, &mut saved_state, now, cleaner);
         // The state contains which changes are in the history, so the history is written first.
-        let history_warning = append_to_history(settings, &events);
+        let history_warning =
+            settings.state_dir.value.as_deref().and_then(|folder| History::open(folder).extend(&events));
         drop(saved_state);
         let warning = state.finish_run(now);
         notes.extend(warning.iter().map(|warning| note(warning)));
@@ -142,12 +137,9 @@ pub(super) async fn run(
         RoundCommand::Plan => Exit::for_plan(&outcome.records),
     };
     if output.detail >= DetailLevel::All {
-        notes.extend(
-            outcome
-                .open_breakers
-                .iter()
-                .map(|breaker| note(&breakers::describe_open_breaker(breaker, &output.cleaner))),
-        );
+        for breaker in &outcome.open_breakers {
+            notes.push(note(&breakers::describe_open_breaker(breaker, &output.cleaner)));
+        }
     }
     let paused: Vec<RecordIdentity> =
         settings.paused.iter().map(|record| RecordIdentity::from(&record.account_rrset_key())).collect();
@@ -189,11 +181,6 @@ pub(super) async fn run(
 
 fn is_up_to_date(record: &RecordEvent) -> bool {
     matches!(record.outcome.severity(), OutcomeSeverity::UpToDate | OutcomeSeverity::Updated)
-}
-
-/// Adds the news to the history.
-fn append_to_history(settings: &Settings, events: &[HistoryEvent]) -> Option<history::HistoryWarning> {
-    History::open(settings.state_dir.value.as_deref()?).extend(events)
 }
 
 fn value(outcome: &RoundOutcome, paused: &[RecordSettings], exit: Exit, output: &Output) -> Value {

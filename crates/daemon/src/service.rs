@@ -57,22 +57,18 @@ pub struct ServiceManager {
 impl ServiceManager {
     /// Reads `NOTIFY_SOCKET`, `WATCHDOG_USEC` and `WATCHDOG_PID` (`sd_notify(3)`, `sd_watchdog_enabled(3)`).
     pub fn from_environment(environment: &Environment) -> Self {
-        let mut service = Self::default();
-        match environment.get("NOTIFY_SOCKET").map(NotifySocket::open) {
-            None => return service,
-            Some(Ok(channel)) => service.channel = Some(channel),
+        let channel = match environment.get("NOTIFY_SOCKET").map(NotifySocket::open) {
+            None => return Self::default(),
+            Some(Ok(channel)) => Some(channel),
             Some(Err(reason)) => {
-                service.warning =
-                    Some(format!("cannot notify the service manager: $NOTIFY_SOCKET: {reason}"));
-                return service;
+                let warning = Some(format!("cannot notify the service manager: $NOTIFY_SOCKET: {reason}"));
+                return Self { warning, ..Self::default() };
             }
-        }
-        let is_own = |pid: &str| pid.parse() == Ok(std::process::id());
+        };
+        let is_own = environment.get("WATCHDOG_PID").is_none_or(|pid| pid.parse() == Ok(std::process::id()));
         let microseconds = environment.get("WATCHDOG_USEC").and_then(|text| text.parse().ok());
-        service.watchdog = microseconds
-            .filter(|microseconds| *microseconds > 0 && environment.get("WATCHDOG_PID").is_none_or(is_own))
-            .map(Duration::from_micros);
-        service
+        let watchdog = microseconds.filter(|limit| *limit > 0 && is_own).map(Duration::from_micros);
+        Self { channel, watchdog, ..Self::default() }
     }
 
     /// Why the service manager cannot be notified, although it has requested that.

@@ -1,7 +1,7 @@
 //! Formats and parses times: in the local time zone, or relative to now.
 
 use dynflare_core::quantity::{format_rounded_duration, parse_duration};
-use jiff::civil::{Date, DateTime};
+use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, fmt::strtime};
 
@@ -47,22 +47,13 @@ impl TimeFormatter {
         if let Some(duration) = parse_duration(text) {
             return Ok(now.saturating_sub(duration.as_secs()));
         }
-        let at = match text.parse::<Timestamp>() {
-            Ok(timestamp) => Some(timestamp),
-            Err(_) => self.parse_local(text),
-        };
+        // A date alone stands for its beginning.
+        let local = |_| self.0.to_timestamp(text.parse::<DateTime>()?);
+        let at = text.parse::<Timestamp>().or_else(local).ok();
         let seconds = at.and_then(|at| u64::try_from(at.as_second()).ok());
         seconds.ok_or_else(|| {
             format!("expected a time such as `2h`, `7d`, `2026-11-23` or `2026-11-23 05:49`, found `{text}`")
         })
-    }
-
-    fn parse_local(&self, text: &str) -> Option<Timestamp> {
-        let datetime = match text.parse::<DateTime>() {
-            Ok(datetime) => datetime,
-            Err(_) => text.parse::<Date>().ok()?.at(0, 0, 0, 0),
-        };
-        self.0.to_timestamp(datetime).ok()
     }
 }
 

@@ -91,14 +91,13 @@ pub(super) fn render_overview(
 
 /// What happens until the first check has ended.
 fn render_start(status: &DaemonStatus) -> Markup {
-    let names: Vec<String> = status.records.iter().map(records::format_name).collect();
     html! {
         section.card.overview #starting aria-labelledby="starting-title" {
             div {
                 h2 #starting-title { "Dynflare is starting" }
                 p.state.waiting { (StatusIcon::Waiting.render()) "Checking the public address" }
                 p.last-change { "Dynflare asks several services for the address of this connection. This usually takes a few seconds." }
-                @if !names.is_empty() { p.quiet { "Then it updates " (records::shorten_list(&names)) "." } }
+                @if !status.records.is_empty() { p.quiet { "Then it updates " (records::list_names(&status.records)) "." } }
             }
         }
     }
@@ -131,43 +130,27 @@ fn summarize(
     state: OverallStatus,
     problems: &[PageProblem<'_>],
 ) -> (StatusIcon, String) {
-    let conditions = status.name_conditions().into_iter();
-    let active: Vec<_> = conditions
-        .filter(|condition| !matches!(condition, RecordCondition::Skipped | RecordCondition::Paused))
-        .collect();
+    let mut active = status.name_conditions();
+    active.retain(|condition| !matches!(condition, RecordCondition::Skipped | RecordCondition::Paused));
     let total = active.len();
-    let count = |is_counted: fn(&RecordCondition) -> bool| {
-        active.iter().filter(|condition| is_counted(condition)).count()
+    let failing = active.iter().filter(|condition| condition.is_problem()).count();
+    let waiting = active.iter().filter(|condition| **condition != RecordCondition::UpToDate).count();
+    let names = |number: usize, singular: &str, plural: &str| match (number, total) {
+        (_, 1) => format!("The name {singular}"),
+        (1, _) => format!("1 of {total} names {singular}"),
+        _ => format!("{number} of {total} names {plural}"),
     };
-    let not_up_to_date = |icon, number: usize| {
-        let text = match (number, total) {
-            (_, 1) => "The name is not up to date".to_owned(),
-            (1, _) => format!("1 of {total} names is not up to date"),
-            _ => format!("{number} of {total} names are not up to date"),
-        };
-        (icon, text)
-    };
-    let failing = count(|condition| condition.is_problem());
-    if failing > 0 {
-        return not_up_to_date(StatusIcon::Bad, failing);
-    }
-    if let Some(problem) = problems.first() {
-        return (StatusIcon::Bad, problem.title.to_owned());
-    }
-    match (count(|condition| *condition != RecordCondition::UpToDate), total) {
-        (0, 0) => (StatusIcon::Waiting, "No names to update".to_owned()),
-        (0, 1) => (StatusIcon::Good, "The name is up to date".to_owned()),
-        (0, _) => (StatusIcon::Good, format!("All {total} names are up to date")),
-        (_, 1) if state == OverallStatus::AddressGone => {
-            (StatusIcon::Waiting, "The name has lost its address".to_owned())
+    let not_up_to_date = |number| names(number, "is not up to date", "are not up to date");
+    match (problems.first(), waiting, total) {
+        _ if failing > 0 => (StatusIcon::Bad, not_up_to_date(failing)),
+        (Some(problem), ..) => (StatusIcon::Bad, problem.title.to_owned()),
+        (None, 0, 0) => (StatusIcon::Waiting, "No names to update".to_owned()),
+        (None, 0, 1) => (StatusIcon::Good, "The name is up to date".to_owned()),
+        (None, 0, _) => (StatusIcon::Good, format!("All {total} names are up to date")),
+        (None, ..) if state == OverallStatus::AddressGone => {
+            (StatusIcon::Waiting, names(waiting, "has lost its address", "have lost their address"))
         }
-        (1, _) if state == OverallStatus::AddressGone => {
-            (StatusIcon::Waiting, format!("1 of {total} names has lost its address"))
-        }
-        (gone, _) if state == OverallStatus::AddressGone => {
-            (StatusIcon::Waiting, format!("{gone} of {total} names have lost their address"))
-        }
-        (waiting, _) => not_up_to_date(StatusIcon::Waiting, waiting),
+        (None, ..) => (StatusIcon::Waiting, not_up_to_date(waiting)),
     }
 }
 

@@ -3,13 +3,13 @@
 use super::icon::StatusIcon;
 use super::{PageContent, ago, capitalize, detection, prose, records, text};
 use dynflare_core::quantity::pluralize;
-use dynflare_report::status::RecordStatus;
 use dynflare_report::status::text::next_attempt;
+use dynflare_report::status::{LeaseStatus, RecordStatus};
 use dynflare_report::words::group;
 use maud::{Markup, html};
 
 /// A problem. Records that fail for the same reason share one.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Debug)]
 pub(super) struct PageProblem<'a> {
     /// The headline of the page, unless a record is not up to date.
     pub(super) title: &'static str,
@@ -23,52 +23,37 @@ pub(super) struct PageProblem<'a> {
 /// All problems, with the most general first.
 pub(super) fn find_problems(page: PageContent<'_>) -> Vec<PageProblem<'_>> {
     let status = page.status;
-    let mut problems: Vec<PageProblem<'_>> = Vec::new();
-    if let Some((lease, cause)) = status.lease.as_ref().and_then(|lease| Some((lease, lease.cause.as_ref()?)))
-    {
-        problems.push(PageProblem {
-            title: "This replica cannot update the records",
-            cause: format!("it cannot use the lease {}: {cause}", lease.name),
-            ..PageProblem::default()
-        });
+    let general = |title, cause: &str, solution: Option<&str>| PageProblem {
+        title,
+        records: Vec::new(),
+        cause: cause.to_owned(),
+        solution: solution.map(str::to_owned),
+    };
+    let mut problems = Vec::new();
+    if let Some(LeaseStatus { name, cause: Some(cause), .. }) = &status.lease {
+        let cause = format!("it cannot use the lease {name}: {cause}");
+        problems.push(general("This replica cannot update the records", &cause, None));
     }
-    if !status.addresses.is_empty()
-        && status.addresses.iter().all(|address| detection::is_missing(status, address))
-    {
-        problems.push(PageProblem {
-            title: "No public address",
-            cause: "this machine has no public address, or cannot reach the Internet".to_owned(),
-            solution: Some("check the connection; Dynflare continues when it is back".to_owned()),
-            ..PageProblem::default()
-        });
+    let is_missing = |address| detection::is_missing(status, address);
+    if !status.addresses.is_empty() && status.addresses.iter().all(is_missing) {
+        let cause = "this machine has no public address, or cannot reach the Internet";
+        let solution = "check the connection; Dynflare continues when it is back";
+        problems.push(general("No public address", cause, Some(solution)));
     }
     let of_records = status.records.iter().flat_map(|record| {
         record.problems().map(move |(cause, hint)| ((&record.record.account, cause, hint), record))
     });
-    problems.extend(group(of_records).into_iter().map(|((_, cause, hint), records)| PageProblem {
-        title: "Updated with a warning",
-        records,
-        cause: cause.to_owned(),
-        solution: hint.map(str::to_owned),
-    }));
+    for ((_, cause, hint), records) in group(of_records) {
+        problems.push(PageProblem { records, ..general("Updated with a warning", cause, hint) });
+    }
     if let (true, Err(reason)) = (problems.is_empty(), status.health(page.now)) {
-        problems.push(PageProblem {
-            title: "The records have not been checked recently",
-            cause: reason,
-            solution: Some("run `dynflare doctor` to find the cause".to_owned()),
-            ..PageProblem::default()
-        });
+        let solution = "run `dynflare doctor` to find the cause";
+        problems.push(general("The records have not been checked recently", &reason, Some(solution)));
     }
     if let Some(reason) = &status.config_mistake {
         let hint = status.config_hint.as_deref().unwrap_or("correct the file");
         let solution = format!("{hint}; until then, the previous configuration stays active");
-        let problem = PageProblem {
-            title: "The new configuration is invalid",
-            cause: reason.clone(),
-            solution: Some(solution),
-            ..PageProblem::default()
-        };
-        problems.insert(0, problem);
+        problems.insert(0, general("The new configuration is invalid", reason, Some(&solution)));
     }
     problems
 }
@@ -109,11 +94,8 @@ fn render_title(problem: &PageProblem<'_>) -> Markup {
         [] => html! { (problem.title) },
         [record] => html! { (records::format_name(record)) " at " (text(&record.record.account)) },
         [first, ..] => {
-            let names: Vec<String> =
-                problem.records.iter().map(|record| records::format_name(record)).collect();
-            html! {
-                (pluralize(names.len(), "record")) " at " (text(&first.record.account)) ": " (records::shorten_list(&names))
-            }
+            let (count, account) = (pluralize(problem.records.len(), "record"), text(&first.record.account));
+            html! { (count) " at " (account) ": " (records::list_names(problem.records.iter().copied())) }
         }
     }
 }

@@ -3,18 +3,14 @@
 use super::icon::StatusIcon;
 use super::{PageContent, ago, capitalize, table, text, value};
 use dynflare_net::encoding::percent;
-use dynflare_report::status::confirmation_text;
-use dynflare_report::status::{RecordCondition, RecordStatus};
+use dynflare_report::status::{RecordCondition, RecordStatus, confirmation_text};
 use dynflare_report::words;
 use maud::{Markup, html};
 
 /// The complete section. `has_links` leads from each name to the page that changes it.
 pub(super) fn render_records(page: PageContent<'_>, has_links: bool) -> Markup {
-    let (skipped, active): (Vec<_>, Vec<_>) = page
-        .status
-        .shown_records()
-        .into_iter()
-        .partition(|record| record.condition() == RecordCondition::Skipped);
+    let is_skipped = |record: &&RecordStatus| record.condition() == RecordCondition::Skipped;
+    let (skipped, active): (Vec<_>, Vec<_>) = page.status.shown_records().into_iter().partition(is_skipped);
     // The account is only useful if there are several.
     let account = active.first().map(|first| &first.record.account);
     let has_one_account = active.iter().all(|record| Some(&record.record.account) == account);
@@ -31,7 +27,7 @@ pub(super) fn render_records(page: PageContent<'_>, has_links: bool) -> Markup {
             @if !active.is_empty() { (table("records-title", &columns, &rows)) }
             @if page.status.records.is_empty() { p.quiet { "There are no names yet." } }
             @if !skipped.is_empty() {
-                p.quiet { "Skipped (no address): " (shorten_list(&skipped.into_iter().map(format_name).collect::<Vec<_>>())) }
+                p.quiet { "Skipped (no address): " (list_names(skipped)) }
             }
         }
     }
@@ -93,9 +89,10 @@ pub(super) fn format_name(record: &RecordStatus) -> String {
     format!("{} {}", text(&record.record.name), text(&record.record.rtype))
 }
 
-/// Shortens a list of names: `a, b and 3 more`.
-pub(super) fn shorten_list(names: &[String]) -> String {
-    match names {
+/// Lists the names and types of the first records: `a, b and 3 more`.
+pub(super) fn list_names<'r>(records: impl IntoIterator<Item = &'r RecordStatus>) -> String {
+    let names: Vec<String> = records.into_iter().map(format_name).collect();
+    match names.as_slice() {
         [first, second, _, others @ ..] if !others.is_empty() => {
             format!("{first}, {second} and {} more", others.len() + 1)
         }

@@ -54,11 +54,26 @@ impl ExpectedValues {
         Ok(Self { zone, key, values, removed })
     }
 
-    fn matches(&self, found: &BTreeSet<String>) -> bool {
-        if self.values.is_empty() && self.removed.is_empty() {
-            return found.is_empty();
+    /// Checks that an answer contains the values. The error continues a sentence that begins with the server.
+    fn check(&self, message: &Message<Vec<u8>>) -> Result<(), String> {
+        let (header, RrSetKey { name, rtype }) = (message.header(), &self.key);
+        if !matches!(header.rcode(), Rcode::NOERROR | Rcode::NXDOMAIN) {
+            return Err(format!("refused the query ({})", header.rcode()));
         }
-        self.values.is_subset(found) && self.removed.is_disjoint(found)
+        // The server does not serve the zone, or another device has answered in its place.
+        if !header.aa() {
+            return Err("is not authoritative for the zone".to_owned());
+        }
+        let values = answer_values(message, &encode_name(name), *rtype).ok();
+        let found =
+            values.and_then(|all| all.iter().map(|(_, text)| canonical_rdata(*rtype, text).ok()).collect());
+        let found: BTreeSet<String> = found.ok_or("returned an invalid response")?;
+        let is_expected = if self.values.is_empty() && self.removed.is_empty() {
+            found.is_empty()
+        } else {
+            self.values.is_subset(&found) && self.removed.is_disjoint(&found)
+        };
+        if is_expected { Ok(()) } else { Err("does not return the new values".to_owned()) }
     }
 }
 
@@ -67,19 +82,8 @@ impl ExpectedValues {
 pub(super) enum ConfirmationAnswer {
     /// It returns the new values.
     Confirmed,
-    /// It is authoritative, but does not return the new values.
-    Different,
-    /// The zone delegates this part, which contains the name, so its own records of the name are never returned.
-    Delegated(DomainName),
-    /// Its answer is not authoritative: the server does not serve the zone, or another device has answered in
-    /// its place.
-    NotAuthoritative,
-    /// It has returned this error code.
-    Refused(String),
-    /// Its answer is invalid.
-    Invalid,
-    /// It has not answered, for this reason.
-    Failed(String),
+    /// It does not. The reason continues a sentence that begins with the server.
+    Unconfirmed(String),
     /// This machine cannot ask it, because there is no route for its address family, or because it only
     /// answers signed queries.
     Unreachable,
@@ -118,39 +122,25 @@ impl ConfirmationProbe {
     /// Sends one query.
     pub(super) async fn ask(&self) -> ConfirmationAnswer {
         let family = Family::of(self.server.ip());
-        match query_server(self.server, self.binding, &self.expected.key).await {
-            Ok(message) => match self.read(&message) {
-                ConfirmationAnswer::Confirmed => ConfirmationAnswer::Confirmed,
-                answer => delegated_zone(&message, &self.expected.zone, &self.expected.key.name)
-                    .map_or(answer, ConfirmationAnswer::Delegated),
-            },
+        let ExpectedValues { zone, key, .. } = &*self.expected;
+        let message = match query_server(self.server, self.binding, key).await {
+            Ok(message) => message,
             // The route may also be missing because the server is down. Only a machine without any route for
             // this address family cannot ask it.
             Err(NetError::NoRoute { .. }) if for_internet(family, self.binding).is_none() => {
+                return ConfirmationAnswer::Unreachable;
+            }
+            Err(error) => return ConfirmationAnswer::Unconfirmed(format!("cannot be queried: {error}")),
+        };
+        match (self.expected.check(&message), delegated_zone(&message, zone, &key.name)) {
+            (Ok(()), _) => ConfirmationAnswer::Confirmed,
+            (Err(_), Some(part)) => ConfirmationAnswer::Unconfirmed(format!(
+                "delegates {part}, so this record has no effect; update the zone {part} itself, or delete its NS records"
+            )),
+            (Err(_), None) if self.extra && message.header().rcode() == Rcode::REFUSED => {
                 ConfirmationAnswer::Unreachable
             }
-            Err(error) => ConfirmationAnswer::Failed(error.to_string()),
-        }
-    }
-
-    fn read(&self, message: &Message<Vec<u8>>) -> ConfirmationAnswer {
-        let ExpectedValues { key, .. } = &*self.expected;
-        let header = message.header();
-        match header.rcode() {
-            Rcode::NOERROR | Rcode::NXDOMAIN if !header.aa() => return ConfirmationAnswer::NotAuthoritative,
-            Rcode::NOERROR | Rcode::NXDOMAIN => {}
-            Rcode::REFUSED if self.extra => return ConfirmationAnswer::Unreachable,
-            rcode => return ConfirmationAnswer::Refused(rcode.to_string()),
-        }
-        let Ok(values) = answer_values(message, &encode_name(&key.name), key.rtype) else {
-            return ConfirmationAnswer::Invalid;
-        };
-        let found: Result<BTreeSet<String>, _> =
-            values.iter().map(|(_, text)| canonical_rdata(key.rtype, text)).collect();
-        match found {
-            Ok(found) if self.expected.matches(&found) => ConfirmationAnswer::Confirmed,
-            Ok(_) => ConfirmationAnswer::Different,
-            Err(_) => ConfirmationAnswer::Invalid,
+            (Err(reason), None) => ConfirmationAnswer::Unconfirmed(reason),
         }
     }
 }

@@ -46,7 +46,6 @@ impl ServerConfirmations {
     pub(super) fn is_complete(&self) -> bool {
         match self.search {
             None | Some(ServerSearchOutcome::Failed(_)) => false,
-            Some(ServerSearchOutcome::NoServers(_)) if self.servers.is_empty() => true,
             Some(ServerSearchOutcome::NoServers(_) | ServerSearchOutcome::Found(_)) => {
                 self.relevant_servers().all(|server| server.confirmed_at.is_some())
             }
@@ -120,19 +119,12 @@ impl CountedServer {
         }
     }
 
-    fn reason(&self) -> String {
+    fn reason(&self) -> &str {
         match &self.answer {
-            None => "has not answered yet".to_owned(),
-            Some(ConfirmationAnswer::Confirmed) => "returns the new values".to_owned(),
-            Some(ConfirmationAnswer::Different) => "does not return the new values".to_owned(),
-            Some(ConfirmationAnswer::Delegated(zone)) => format!(
-                "delegates {zone}, so this record has no effect; update the zone {zone} itself, or delete its NS records"
-            ),
-            Some(ConfirmationAnswer::NotAuthoritative) => "is not authoritative for the zone".to_owned(),
-            Some(ConfirmationAnswer::Refused(code)) => format!("refused the query ({code})"),
-            Some(ConfirmationAnswer::Invalid) => "returned an invalid response".to_owned(),
-            Some(ConfirmationAnswer::Failed(reason)) => format!("cannot be queried: {reason}"),
-            Some(ConfirmationAnswer::Unreachable) => "cannot be reached from this machine".to_owned(),
+            None => "has not answered yet",
+            Some(ConfirmationAnswer::Confirmed) => "returns the new values",
+            Some(ConfirmationAnswer::Unconfirmed(reason)) => reason,
+            Some(ConfirmationAnswer::Unreachable) => "cannot be reached from this machine",
         }
     }
 }

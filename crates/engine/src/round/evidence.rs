@@ -89,14 +89,16 @@ impl UplinkSelector<'_> {
             }
         };
         for one in &reports {
-            let position = one.uplink.as_ref().and_then(|uplink| match &self.managed.uplink_selection {
-                UplinkSelection::All(names) => names.iter().position(|name| name == uplink),
+            // Only a record with the addresses of all its uplinks has an entry for each.
+            let position = match &self.managed.uplink_selection {
+                UplinkSelection::All(names) => {
+                    names.iter().position(|name| Some(name) == one.uplink.as_ref())
+                }
                 UplinkSelection::Default | UplinkSelection::InTurn(_) => None,
-            });
+            };
             let base = all_addresses[position.unwrap_or(0)].clone();
-            let additional =
-                one.additional_addresses().into_iter().map(|address| base.for_additional_address(address));
-            all_addresses.extend(additional);
+            let additional = one.additional_addresses().into_iter();
+            all_addresses.extend(additional.map(|address| base.for_additional_address(address)));
         }
         Some(KnownAddresses { addresses: all_addresses, reports })
     }

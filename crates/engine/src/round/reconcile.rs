@@ -307,18 +307,14 @@ impl ZoneReconciler<'_> {
     fn check_result(&self, listing: &ExistingRecords, open: Vec<PendingRecord>) -> AttemptResults {
         let mut results = AttemptResults::default();
         for pending in open {
-            let index = pending.target.index;
             let decision = self.decide(listing, &pending.target, pending.last_change());
-            match (decision, pending.failed_attempt.as_deref()) {
-                (
-                    Ok(UpdateDecision::Change(_) | UpdateDecision::DeleteLater(_) | UpdateDecision::Block(_)),
-                    Some((_, fault)),
-                ) => {
-                    results
-                        .events
-                        .insert(index, self.event(index, RecordOutcome::Unconfirmed(fault.clone())));
+            let is_final = matches!(decision, Ok(UpdateDecision::Keep(_) | UpdateDecision::Refuse(_)));
+            match pending.failed_attempt.as_deref() {
+                Some((_, fault)) if !is_final => {
+                    let event = self.event(pending.target.index, RecordOutcome::Unconfirmed(fault.clone()));
+                    results.events.insert(pending.target.index, event);
                 }
-                (decision, _) => self.note_read(pending, decision, &mut results),
+                Some(_) | None => self.note_read(pending, decision, &mut results),
             }
         }
         results
@@ -474,10 +470,9 @@ impl ZoneReconciler<'_> {
         let is_first_return =
             !self.is_requested(index) && !safety::has_returned(desired.key.rtype, recent, limits.flap_window);
         let flap_window = if in_turn || is_first_return { 0 } else { limits.flap_window };
+        let accepted = records[index].named_source().into_iter().flat_map(named_source::accepted_blocks);
         let mut limits = SafetyLimits { flap_window, ..limits.clone() };
-        limits
-            .allow
-            .extend(records[index].named_source().into_iter().flat_map(named_source::accepted_blocks));
+        limits.allow.extend(accepted);
         if desired.values.is_empty() {
             limits.for_record_deletion(records[index].value_count())
         } else {

@@ -27,11 +27,8 @@ pub fn ends_with_invalid_config(folder: &Path) -> bool {
     struct Line {
         kind: String,
     }
-    for mut file in open_files(folder).unwrap_or_default() {
-        let mut text = Vec::new();
-        if file.by_ref().take(MAX_READ_SIZE).read_to_end(&mut text).is_err() {
-            return false;
-        }
+    for file in open_files(folder).unwrap_or_default() {
+        let Ok(text) = read_file(file) else { return false };
         let lines = text.rsplit(|byte| *byte == b'\n');
         let mut kinds =
             lines.filter_map(|line| serde_json::from_slice::<Line>(line).ok()).map(|line| line.kind);
@@ -49,9 +46,7 @@ pub fn read(folder: &Path) -> io::Result<HistoryContents> {
     let mut history = HistoryContents::default();
     let (mut changes, mut last_written) = (BTreeSet::new(), BTreeMap::new());
     for file in files.into_iter().rev() {
-        let mut text = Vec::new();
-        file.take(MAX_READ_SIZE).read_to_end(&mut text)?;
-        for line in text.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {
+        for line in read_file(file)?.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {
             let Ok(event) = serde_json::from_slice::<HistoryEvent>(line) else {
                 history.skipped += 1;
                 continue;
@@ -71,6 +66,11 @@ pub fn read(folder: &Path) -> io::Result<HistoryContents> {
         }
     }
     Ok(history)
+}
+
+fn read_file(file: File) -> io::Result<Vec<u8>> {
+    let mut text = Vec::new();
+    file.take(MAX_READ_SIZE).read_to_end(&mut text).map(|_| text)
 }
 
 /// Opens the files of the history, the newest first.

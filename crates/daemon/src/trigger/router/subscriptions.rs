@@ -9,10 +9,11 @@ use dynflare_net::Network;
 use dynflare_source::router::events::{
     LocalGateway, UpnpEventService, UpnpSubscription, event_services, read_external_address,
 };
+use std::convert::Infallible;
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep_until};
 
 /// The time limit for finding the router and for each of its responses.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -58,9 +59,13 @@ pub(super) async fn keep_subscribed(
         };
         let end = match result {
             Ok(mut subscriptions) => {
-                let end = subscriptions
-                    .process_events(reporter, &mut last_address, &mut network_changes, &mut stop)
-                    .await;
+                let events = subscriptions.process_events(
+                    reporter,
+                    &mut last_address,
+                    &mut network_changes,
+                    &mut stop,
+                );
+                let Err(end) = events.await;
                 subscriptions.unsubscribe_all(&end).await;
                 end
             }
@@ -73,9 +78,8 @@ pub(super) async fn keep_subscribed(
             SubscriptionEnd::Stop => return,
             SubscriptionEnd::NetworkChanged => wait = FIRST_WAIT,
             SubscriptionEnd::Router(reason) => {
-                reporter.report_not_watching(format!(
-                    "no UPnP events: {reason}; announcements are still received"
-                ));
+                let reason = format!("no UPnP events: {reason}; announcements are still received");
+                reporter.report_not_watching(reason);
                 let changed = tokio::select! {
                     () = tokio::time::sleep(wait) => false,
                     _ = network_changes.changed() => true,
@@ -141,7 +145,7 @@ impl<'a> Subscriptions<'a> {
         last_address: &mut Option<Ipv4Addr>,
         network_changes: &mut watch::Receiver<()>,
         stop: &mut watch::Receiver<bool>,
-    ) -> SubscriptionEnd {
+    ) -> Result<Infallible, SubscriptionEnd> {
         // The router sends a first event with the current values immediately (UPnP Device Architecture 2.0
         // §4.3.2). Until it arrives, events may be blocked by a firewall. Some routers also forget changes
         // that happen before it.
@@ -149,31 +153,25 @@ impl<'a> Subscriptions<'a> {
         loop {
             let due = self.subscriptions.iter().map(|subscription| subscription.due).min();
             let due = due.unwrap_or_else(Instant::now);
-            let result = tokio::select! {
-                event = self.listener.events.recv() => match event {
-                    Some(event) => {
-                        first_event_due = None;
-                        reporter.report_watching();
-                        self.handle_event(reporter, last_address, &event).await
-                    }
-                    None => Err(SubscriptionEnd::Router("the listener ended".to_owned())),
-                },
-                () = tokio::time::sleep_until(first_event_due.unwrap_or(due)), if first_event_due.is_some() => {
+            tokio::select! {
+                event = self.listener.events.recv() => {
+                    let event = event.ok_or(SubscriptionEnd::Router("the listener ended".to_owned()))?;
+                    first_event_due = None;
+                    reporter.report_watching();
+                    self.handle_event(reporter, last_address, &event).await?;
+                }
+                () = sleep_until(first_event_due.unwrap_or(due)), if first_event_due.is_some() => {
                     first_event_due = None;
                     reporter.report_not_watching(NO_EVENTS_WARNING.to_owned());
-                    Ok(())
                 }
-                () = tokio::time::sleep_until(due) => self.renew(|subscription| subscription.due <= due).await,
+                () = sleep_until(due) => self.renew(|subscription| subscription.due <= due).await?,
                 _ = network_changes.changed() => match LocalGateway::find(self.network).await {
                     // The router may have restarted. Renewing the subscriptions shows whether it still knows
                     // them.
-                    Ok(gateway) if gateway == self.gateway => self.renew(|_| true).await,
-                    Ok(_) | Err(_) => Err(SubscriptionEnd::NetworkChanged),
+                    Ok(gateway) if gateway == self.gateway => self.renew(|_| true).await?,
+                    Ok(_) | Err(_) => return Err(SubscriptionEnd::NetworkChanged),
                 },
-                () = wait_for_stop(stop) => Err(SubscriptionEnd::Stop),
-            };
-            if let Err(end) = result {
-                return end;
+                () = wait_for_stop(stop) => return Err(SubscriptionEnd::Stop),
             }
         }
     }
