@@ -16,7 +16,7 @@ fn the_document_is_small_in_every_state() {
     for (name, status) in all_states(now) {
         let past = if name == "starting" { Vec::new() } else { past(now) };
         let page =
-            document(PageContent { status: &status, events: &past, now, clock: &TimeFormatter::utc() });
+            document(PageContent { status: &status, events: &past, now, clock: &TimeFormatter::utc() }, None);
         std::fs::write(folder.join(format!("{name}.html")), &page).expect("the folder is writable");
         assert!(page.len() < 40_000, "{name}: {} bytes", page.len());
     }

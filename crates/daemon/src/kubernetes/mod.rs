@@ -60,18 +60,14 @@ pub(crate) enum ApiError {
 
 impl ApiError {
     fn refused(status: u16, body: &[u8]) -> Self {
-        let message = serde_json::from_slice::<Value>(body).ok();
-        let message = message.and_then(|json| json["message"].as_str().map(str::to_owned));
-        let message = message.unwrap_or_else(|| String::from_utf8_lossy(body).into_owned());
+        let json: Value = serde_json::from_slice(body).unwrap_or_default();
+        let message = json["message"].as_str().map_or_else(|| String::from_utf8_lossy(body), Into::into);
         Self::Refused { status, message: Cleaner::default().excerpt(&message) }
     }
 
     /// The HTTP status with which the server refused the request.
     pub(crate) fn status(&self) -> Option<u16> {
-        match self {
-            Self::Refused { status, .. } => Some(*status),
-            Self::Net(_) | Self::Token { .. } | Self::Response(_) | Self::Syntax(_) => None,
-        }
+        if let Self::Refused { status, .. } = self { Some(*status) } else { None }
     }
 }
 

@@ -70,13 +70,8 @@ pub struct PageContent<'a> {
     pub clock: &'a TimeFormatter,
 }
 
-/// The HTML document.
-pub fn document(page: PageContent<'_>) -> String {
-    document_with_tasks(page, None)
-}
-
-/// The same for a user who may change the configuration, if there is a `toolbar` with the links to the tasks.
-pub(crate) fn document_with_tasks(page: PageContent<'_>, toolbar: Option<&Markup>) -> String {
+/// The HTML document. A user who may change the configuration gets a `toolbar` with the links to the tasks.
+pub fn document(page: PageContent<'_>, toolbar: Option<&Markup>) -> String {
     let problems = problems::find_problems(page);
     let state = OverallStatus::new(page.status, problems.len());
     let markup = html! {

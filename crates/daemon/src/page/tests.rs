@@ -92,7 +92,7 @@ fn hostile() -> (DaemonStatus, Vec<HistoryEvent>) {
 }
 
 fn shown(status: &DaemonStatus, events: &[HistoryEvent]) -> String {
-    document(PageContent { status, events, now: 100, clock: &TimeFormatter::utc() })
+    document(PageContent { status, events, now: 100, clock: &TimeFormatter::utc() }, None)
 }
 
 #[test]

@@ -173,13 +173,13 @@ fn status_page(
     toolbar: Option<&Markup>,
     now: u64,
 ) -> ServerResponse {
-    use crate::page::{POLICY, PageContent, TimeFormatter, document_with_tasks};
+    use crate::page::{POLICY, PageContent, TimeFormatter, document};
     use hyper::header::{CONTENT_SECURITY_POLICY, HeaderName, HeaderValue, REFERRER_POLICY};
     let events = data.recent_events.to_vec();
     let mut status = status.clone();
     status.add_earlier_changes(&events);
     let page = PageContent { status: &status, events: &events, now, clock: &TimeFormatter::local() };
-    let text = document_with_tasks(page, toolbar);
+    let text = document(page, toolbar);
     let policy = toolbar
         .map_or_else(|| POLICY.clone(), |_| POLICY.replace("form-action 'none'", "form-action 'self'"));
     let policy = HeaderValue::from_str(&policy).expect("invariant: the policy is ASCII");

@@ -1,6 +1,6 @@
 //! Runs a round: detects the addresses, compares them with the records and updates them.
 //!
-//! Detecting addresses and listing records start at the same time. Each zone runs in a separate task and only
+//! Detecting addresses and listing records start at the same time. Each zone runs independently and only
 //! waits for the address families that its records need. Problems with IPv4 therefore never affect AAAA
 //! records, and a panic in a provider's adapter only affects its own records. This module coordinates the
 //! steps. All decisions about addresses and records are in `dynflare_core`.

@@ -104,10 +104,8 @@ fn open(path: &Path) -> io::Result<File> {
 #[cfg(unix)]
 fn is_same(file: &File, other: &File) -> bool {
     use std::os::unix::fs::MetadataExt;
-    match (file.metadata(), other.metadata()) {
-        (Ok(file), Ok(other)) => (file.dev(), file.ino()) == (other.dev(), other.ino()),
-        (Err(_), Ok(_)) | (_, Err(_)) => false,
-    }
+    let identity = |file: &File| file.metadata().ok().map(|metadata| (metadata.dev(), metadata.ino()));
+    identity(file).is_some_and(|first| Some(first) == identity(other))
 }
 
 #[cfg(not(unix))]

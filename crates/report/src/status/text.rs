@@ -143,13 +143,9 @@ fn daemon_problems(status: &DaemonStatus, now: u64) -> impl Iterator<Item = Stri
 
 /// Which replica writes the records.
 fn lease_text(lease: &LeaseStatus) -> String {
-    match &lease.cause {
-        Some(cause) => {
-            let head = format!("cannot use the lease {}", clean(&lease.name));
-            error_text(&head, &clean(cause), None, "this replica changes no records")
-        }
-        None => clean(lease.description()),
-    }
+    let Some(cause) = &lease.cause else { return clean(lease.description()) };
+    let head = format!("cannot use the lease {}", clean(&lease.name));
+    error_text(&head, &clean(cause), None, "this replica changes no records")
 }
 
 /// Errors and warnings about records. Records with the same problem share one message.

@@ -6,7 +6,7 @@ use dynflare_net::descriptor::Descriptor;
 use dynflare_net::error::os_error_text;
 use rustix::fs::inotify::{CreateFlags, WatchFlags, add_watch, init, remove_watch};
 use rustix::io::Errno;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::io;
 use std::os::fd::{AsFd, OwnedFd};
@@ -32,7 +32,7 @@ pub(super) async fn watch_files(mut changes: FileChanges, files: &[PathBuf]) -> 
     // A second handle to the same instance, for adding folders.
     let handle = descriptor.try_clone()?;
     let descriptor = Descriptor::new(descriptor)?;
-    let mut watched = BTreeMap::new();
+    let mut watched = BTreeSet::new();
     watch_folders(&handle, files, &mut watched)?;
     let mut last = fingerprints(files);
     if changes.reporter.report_watching() {
@@ -66,20 +66,16 @@ fn fingerprint(file: &Path) -> FileFingerprint {
 const MAX_ATTEMPTS: u32 = 8;
 
 /// Watches all folders that the files depend on, and stops watching the others.
-fn watch_folders(
-    handle: &OwnedFd,
-    files: &[PathBuf],
-    watched: &mut BTreeMap<i32, PathBuf>,
-) -> io::Result<()> {
+fn watch_folders(handle: &OwnedFd, files: &[PathBuf], watched: &mut BTreeSet<i32>) -> io::Result<()> {
     let folders = || files.iter().flat_map(|file| find_watch_folders(file)).collect();
     let mut folders_to_watch: BTreeSet<PathBuf> = folders();
-    let mut current = BTreeMap::new();
+    let mut current = BTreeSet::new();
     for _ in 0..MAX_ATTEMPTS {
         current.clear();
         for folder in &folders_to_watch {
             // A folder that is watched already keeps its number.
             match add_watch(handle, folder, EVENTS) {
-                Ok(descriptor) => drop(current.insert(descriptor, folder.clone())),
+                Ok(descriptor) => drop(current.insert(descriptor)),
                 // The folder was removed in the meantime.
                 Err(Errno::NOENT | Errno::NOTDIR) => {}
                 Err(error) => return Err(watch_error(folder, error)),
@@ -92,7 +88,7 @@ fn watch_folders(
         }
         folders_to_watch = latest;
     }
-    for descriptor in watched.keys().filter(|descriptor| !current.contains_key(descriptor)) {
+    for descriptor in watched.difference(&current) {
         // The watch of a removed folder has already ended.
         let _gone = remove_watch(handle.as_fd(), *descriptor);
     }
