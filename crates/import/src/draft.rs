@@ -1,8 +1,10 @@
 //! The intermediate result of an import, before it is written as a configuration: records, accounts, sources,
 //! targets, settings and findings.
+//!
+//! Each line number in it [identifies its file](crate::files) as well, except in the findings.
 
 use crate::error::ImportError;
-use crate::files::{InputFiles, locate};
+use crate::files::{InputFiles, line_of_file, locate};
 use crate::finding::{ImportFinding, ImportFindingKind, ImportRemark};
 use crate::ledger::{KnownSettings, Ledger};
 use crate::target::DraftTarget;
@@ -26,8 +28,6 @@ pub(crate) struct DraftAccount {
     pub(crate) values: TomlValues,
     /// The line from which it was read.
     pub(crate) line: usize,
-    /// The index of its file.
-    pub(crate) file: usize,
 }
 
 /// The address families of a record.
@@ -95,8 +95,6 @@ pub(crate) struct DraftRecord {
     pub(crate) sections: [usize; 2],
     /// The name and line of the setting from which it was read.
     pub(crate) label: NamedScalar,
-    /// The index of its file.
-    pub(crate) file: usize,
 }
 
 impl DraftRecord {
@@ -119,8 +117,6 @@ pub(crate) struct ImportedSource {
     pub(crate) source: AddressSource,
     /// The setting that names it.
     pub(crate) scalar: NamedScalar,
-    /// The index of its file.
-    pub(crate) file: usize,
     /// The section whose records use it.
     pub(crate) section: usize,
 }
@@ -149,8 +145,6 @@ pub(crate) struct DraftSetting {
     pub(crate) value: Value,
     /// The name and line of the setting from which it was read.
     pub(crate) label: NamedScalar,
-    /// The index of its file.
-    pub(crate) file: usize,
 }
 
 /// Account, zone, name and options of a record.
@@ -210,6 +204,17 @@ impl ImportDraft {
         Self { zones, files, ..Self::default() }
     }
 
+    /// The number that identifies a line of the current file among those of all files.
+    pub(crate) fn unique_line(&self, line: usize) -> usize {
+        let (file, line) = locate(self.file, line);
+        line_of_file(file, line)
+    }
+
+    /// The name and the unique line of a setting, without its value.
+    pub(crate) fn unique_label(&self, scalar: &NamedScalar) -> NamedScalar {
+        NamedScalar::new(&scalar.key, self.unique_line(scalar.line), "")
+    }
+
     /// Begins a section.
     pub(crate) fn begin_input_section(&mut self) {
         self.sections += 1;
@@ -256,6 +261,14 @@ impl ImportDraft {
         self.report(ImportRemark::Lost, scalar, reason);
     }
 
+    /// Passes a value on. If there is none, the setting is reported as lost for this reason.
+    pub(crate) fn require<T>(&mut self, value: Option<T>, scalar: &NamedScalar, reason: &str) -> Option<T> {
+        if value.is_none() {
+            self.report_lost(scalar, reason);
+        }
+        value
+    }
+
     /// Reports a setting that Dynflare does not support, and that affects neither records nor addresses.
     pub(crate) fn report_ignored(&mut self, scalar: &NamedScalar, reason: impl Into<String>) {
         self.report(ImportRemark::Ignored, scalar, reason);
@@ -281,20 +294,18 @@ impl ImportDraft {
                 let reason = format!("`{key}` applies to all records and is already set ({origin})");
                 self.report_ignored(scalar, reason);
             }
-            None => {
-                self.settings.push(DraftSetting { key, value, label: scalar.with_text(""), file: self.file });
-            }
+            None => self.settings.push(DraftSetting { key, value, label: self.unique_label(scalar) }),
         }
     }
 
     /// Where a global setting was read: "line 3: daemon".
     pub(crate) fn origin_of_setting(&self, setting: &DraftSetting) -> String {
-        format!("{}: {}", self.position_text(setting.file, setting.label.line), setting.label.key)
+        format!("{}: {}", self.position_text(setting.label.line), setting.label.key)
     }
 
     /// The position in a file: the line, and the file name if there are several files.
-    pub(crate) fn position_text(&self, file: usize, line: usize) -> String {
-        let (file, line) = locate(file, line);
+    pub(crate) fn position_text(&self, line: usize) -> String {
+        let (file, line) = locate(self.file, line);
         match self.files.list.as_slice() {
             [_] | [] => format!("line {line}"),
             several => format!("{}:{line}", several[file].name),
@@ -306,26 +317,31 @@ impl ImportDraft {
         &mut self,
         (provider, line): (&'static ProviderInfo, usize),
         values: TomlValues,
-        entries: Vec<DraftEntry>,
+        mut entries: Vec<DraftEntry>,
     ) -> usize {
         let definition = values.iter().map(|(key, value)| assignment(key, value)).collect();
-        let account = DraftAccount { provider, entries, values, line, file: self.file };
-        let entries = account.entries.iter().map(|entry| (entry.key.clone(), entry.value.clone()));
-        let key = (provider.id, definition, entries.collect());
+        let contents = entries.iter().map(|entry| (entry.key.clone(), entry.value.clone()));
+        let key = (provider.id, definition, contents.collect());
         if let Some(index) = self.account_indexes.get(&key) {
             return *index;
         }
-        let values = account.entries.iter().filter_map(|entry| entry.value.literal());
-        if !self.ledger.count_copy(line, values.map(str::len).sum()) && !self.accounts.is_empty() {
+        let texts = entries.iter().filter_map(|entry| entry.value.literal());
+        if !self.ledger.count_copy(line, texts.map(str::len).sum()) && !self.accounts.is_empty() {
             return 0;
         }
-        self.accounts.push(account);
+        for entry in &mut entries {
+            entry.line = self.unique_line(entry.line);
+        }
+        self.accounts.push(DraftAccount { provider, entries, values, line: self.unique_line(line) });
         self.account_indexes.insert(key, self.accounts.len() - 1);
         self.accounts.len() - 1
     }
 
     /// Adds a notification target that was read in this line.
-    pub(crate) fn add_target(&mut self, line: usize, target: DraftTarget) {
-        self.targets.push(DraftTarget { line, file: self.file, ..target });
+    pub(crate) fn add_target(&mut self, line: usize, mut target: DraftTarget) {
+        for entry in &mut target.entries {
+            entry.line = self.unique_line(entry.line);
+        }
+        self.targets.push(DraftTarget { line: self.unique_line(line), ..target });
     }
 }

@@ -239,7 +239,6 @@ impl ImportDraft {
                 assignment("pool", &Value::from_iter(pool.names))
             ),
         };
-        self.file = record.file;
         self.report_lost(&record.label, reason);
     }
 
@@ -309,7 +308,6 @@ impl ImportDraft {
         if let Some(source) =
             [families, Families::Both].into_iter().flat_map(|families| self.of_records(families)).next()
         {
-            self.file = source.file;
             self.report_changed(&source.scalar, reason);
         }
     }
@@ -323,7 +321,6 @@ impl ImportDraft {
                 ),
                 _ => "instead of this web service and the public one next to it, Dynflare asks several independent services".to_owned(),
             };
-            self.file = source.file;
             self.report_changed(&source.scalar, reason);
         }
     }

@@ -127,8 +127,8 @@ impl ImportDraft {
                 Err(reason) => self.report_lost(&scalar, reason),
             }
         }
-        let (sections, file) = ([self.section; 2], self.file);
-        let record = DraftRecord { account, zone, name, families, options, sections, label, file };
+        let (sections, label) = ([self.section; 2], self.unique_label(&label));
+        let record = DraftRecord { account, zone, name, families, options, sections, label };
         let parts = match families {
             Families::Both if provider.needs_account_per_record() => vec![Families::V4, Families::V6],
             _ => vec![families],
@@ -177,7 +177,7 @@ impl ImportDraft {
             return *known;
         }
         let mut copy = self.accounts[account].clone();
-        (copy.line, copy.file) = (record.label.line, record.file);
+        copy.line = record.label.line;
         let mut keys = Vec::new();
         for entry in copy.entries.iter_mut().filter(|entry| entry.visibility == FieldVisibility::Secret) {
             let field = account_fields(provider).iter().find(|field| field.key == entry.key);

@@ -1,7 +1,7 @@
 //! Writes the configuration and the report. Secrets are kept separate from the configuration.
 
 use crate::draft::{DraftEntry, DraftRecord, DraftValue, ImportDraft, VERBATIM_OPTION};
-use crate::files::locate;
+use crate::files::{line_of_file, locate};
 use crate::finding::{ImportFinding, ImportFindingKind, ImportRemark, report_sections, single_line};
 use crate::numbering::NameCounts;
 use crate::provider::{address_types, finds_zones};
@@ -120,8 +120,7 @@ pub(crate) fn render_draft(mut draft: ImportDraft) -> ImportedConfig {
     let pool = draft.choose_pool();
     let files: Vec<String> = draft.files.list.iter().map(|file| file.name.clone()).collect();
     if draft.records.is_empty() && !draft.findings.iter().any(|finding| finding.affects_records) {
-        draft.file = 0;
-        let label = NamedScalar::new(files.first().map_or("", String::as_str), 1, "");
+        let label = NamedScalar::new(files.first().map_or("", String::as_str), line_of_file(0, 1), "");
         draft.report_lost(&label, "it contains no names to update");
     }
     let mut findings = std::mem::take(&mut draft.findings);
@@ -137,22 +136,20 @@ pub(crate) fn render_draft(mut draft: ImportDraft) -> ImportedConfig {
     writer.line("version = 1");
     writer.line("");
     for setting in &draft.settings {
-        writer.begin(setting.file, setting.label.line);
+        writer.begin(setting.label.line);
         writer.commented(&(assignment(setting.key, &setting.value) + " "), &draft.origin_of_setting(setting));
     }
-    let (source_file, source_line) =
-        draft.sources.first().map_or((0, 1), |source| (source.file, source.scalar.line));
-    writer.begin(source_file, source_line);
+    let source_line = draft.sources.first().map_or(line_of_file(0, 1), |source| source.scalar.line);
+    writer.begin(source_line);
     writer.values(&pool.settings);
     let accounts = account_names(&draft);
     writer.records(&draft.records, &accounts);
     for (index, name) in &accounts {
         let account = &draft.accounts[*index];
         let kind = Some(account.provider.id).filter(|id| id != name);
-        let (table, origin) = (format!("providers.{name}"), (account.file, account.line));
-        writer.table((&table, kind), origin, &account.values, &account.entries);
+        writer.table(&format!("providers.{name}"), account.line, kind, (&account.values, &account.entries));
     }
-    writer.begin(source_file, source_line);
+    writer.begin(source_line);
     for (table, values) in &pool.tables {
         writer.line("");
         writer.line(&format!("[{table}]"));
@@ -160,8 +157,8 @@ pub(crate) fn render_draft(mut draft: ImportDraft) -> ImportedConfig {
     }
     let mut kinds = NameCounts::default();
     for target in &draft.targets {
-        let (table, origin) = (format!("notify.{}", kinds.next(target.kind)), (target.file, target.line));
-        writer.table((&table, Some(target.kind)), origin, &target.values, &target.entries);
+        let table = format!("notify.{}", kinds.next(target.kind));
+        writer.table(&table, target.line, Some(target.kind), (&target.values, &target.entries));
     }
     writer.left_out();
     writer.config
@@ -189,8 +186,8 @@ struct Writer<'d> {
 
 impl Writer<'_> {
     /// Notes where the values of the next lines were read.
-    fn begin(&mut self, file: usize, line: usize) {
-        self.origin = locate(file, line);
+    fn begin(&mut self, line: usize) {
+        self.origin = locate(0, line);
     }
 
     /// Writes a line whose strings are quoted, so that it contains no line break.
@@ -213,20 +210,20 @@ impl Writer<'_> {
     /// Writes the table of an account or a notification target, with its `type` if it needs one.
     fn table(
         &mut self,
-        (table, kind): (&str, Option<&str>),
-        (file, line): (usize, usize),
-        values: &TomlValues,
-        entries: &[DraftEntry],
+        table: &str,
+        line: usize,
+        kind: Option<&str>,
+        (values, entries): (&TomlValues, &[DraftEntry]),
     ) {
-        self.begin(file, line);
+        self.begin(line);
         self.line("");
-        self.commented(&format!("[{table}] "), &self.draft.position_text(file, line));
+        self.commented(&format!("[{table}] "), &self.draft.position_text(line));
         if let Some(kind) = kind {
             self.line(&assignment("type", &kind.into()));
         }
         self.values(values);
         for entry in entries {
-            self.begin(file, entry.line);
+            self.begin(entry.line);
             self.entry(table, entry);
         }
     }
@@ -245,8 +242,8 @@ impl Writer<'_> {
                     &record.options.iter().map(|(key, value)| option_text(key, value)).join("&"),
                 ]);
             }
-            self.begin(record.file, record.label.line);
-            let origin = self.draft.position_text(record.file, record.label.line);
+            self.begin(record.label.line);
+            let origin = self.draft.position_text(record.label.line);
             self.commented(&format!("    {}, ", quoted(&text)), &origin);
         }
         self.line("]");
@@ -294,12 +291,8 @@ impl Writer<'_> {
         let name = name.replace('"', "").replace(|c: char| !c.is_ascii_alphanumeric() && c != '_', "-");
         self.config.lines.push((format!("{key} = "), Some(self.config.secrets.len())));
         self.config.origin_lines.push(self.origin);
-        self.config.secrets.push(ExtractedSecret {
-            file: self.secret_files.next(&name),
-            config_key,
-            origin,
-            text,
-        });
+        let file = self.secret_files.next(&name);
+        self.config.secrets.push(ExtractedSecret { file, config_key, origin, text });
     }
 
     /// Lists the settings that were not imported as comments at the end of the configuration.

@@ -208,8 +208,8 @@ impl ImportDraft {
             AddressSource::Page(url, pattern) => AddressSource::Page(self.shown(&url, scalar), pattern),
             other @ (AddressSource::Public(_) | AddressSource::Unsupported) => other,
         };
-        let (file, section) = (self.file, self.section);
-        self.sources.push(ImportedSource { families, source, scalar: scalar.with_text(""), file, section });
+        let (scalar, section) = (self.unique_label(scalar), self.section);
+        self.sources.push(ImportedSource { families, source, scalar, section });
     }
 
     /// Returns the URL if it contains no secret. Otherwise the user must fill in the secret part.

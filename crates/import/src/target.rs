@@ -15,8 +15,6 @@ pub(crate) struct DraftTarget {
     pub(crate) entries: Vec<DraftEntry>,
     /// The line from which it was read.
     pub(crate) line: usize,
-    /// The index of its file.
-    pub(crate) file: usize,
 }
 
 impl DraftTarget {

@@ -102,10 +102,7 @@ pub(crate) fn refresh_option(
     draft: &mut ImportDraft,
     scalar: &NamedScalar,
 ) -> Option<(&'static str, NamedScalar)> {
-    let Some(seconds) = parse_seconds(&scalar.text) else {
-        draft.report_lost(scalar, "not a valid duration");
-        return None;
-    };
+    let seconds = draft.require(parse_seconds(&scalar.text), scalar, "not a valid duration")?;
     let fitting = (seconds > 0).then(|| seconds.clamp(3_600, 365 * 86_400))?;
     let text = format_duration(fitting);
     if fitting != seconds {

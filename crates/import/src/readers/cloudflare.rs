@@ -122,10 +122,8 @@ fn condition_of(draft: &mut ImportDraft, condition: &NamedScalar, name: &str) ->
     let has_inclusive_sub = draft.tool == Tool::Timothymiller;
     let is_true =
         expression::is_true(&condition.text, name, has_inclusive_sub).or_else(|| condition.as_bool());
-    if is_true.is_none() {
-        draft.report_lost(condition, "expected true, false or a condition such as `is(www.example.org)`");
-    }
-    is_true.map(|is_true| condition.with_text(&is_true.to_string()))
+    let reason = "expected true, false or a condition such as `is(www.example.org)`";
+    Some(condition.with_text(&draft.require(is_true, condition, reason)?.to_string()))
 }
 
 /// Splits a list of names at commas, except inside `{…}`.
@@ -147,15 +145,9 @@ fn split(text: &str) -> impl Iterator<Item = &str> {
 /// `None` if the attribute is unknown. The IPv6 address of the name is then unknown too.
 fn host_ids(draft: &mut ImportDraft, scalar: &NamedScalar, attributes: &str) -> Option<Vec<String>> {
     let inside = attributes.trim().trim_end_matches('}').trim();
-    let Some(value) =
-        inside.strip_prefix("hostid6").map(str::trim_start).and_then(|rest| rest.strip_prefix('='))
-    else {
-        draft.report_lost(
-            scalar,
-            "unknown option in `{…}` after the name, so its AAAA record is not imported",
-        );
-        return None;
-    };
+    let value = inside.strip_prefix("hostid6").and_then(|rest| rest.trim_start().strip_prefix('='));
+    let reason = "unknown option in `{…}` after the name, so its AAAA record is not imported";
+    let value = draft.require(value, scalar, reason)?;
     let value = value.trim().trim_start_matches('[').trim_end_matches(']');
     let id = |text: &str| text.trim().replace('-', ":");
     Some(value.split(',').map(id).filter(|id| !id.is_empty() && id != "preserve").collect())

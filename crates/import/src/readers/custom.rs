@@ -55,12 +55,8 @@ fn get(
     let address = format!("https://{host}{path}");
     let query = if query.is_empty() { String::new() } else { format!("?{}", placed(query, &mut used)) };
     let mut redactor = Redactor::new(PlaceholderStyle::Get);
-    let Some(url) = redactor.redact_url(&format!("{address}{query}")) else {
-        let reason =
-            "the URL must not contain a user name and password; set `username` and `password` instead";
-        draft.report_lost(scalar, reason);
-        return None;
-    };
+    let reason = "the URL must not contain a user name and password; set `username` and `password` instead";
+    let url = draft.require(redactor.redact_url(&format!("{address}{query}")), scalar, reason)?;
     let (address, query) = url.split_once('?').unwrap_or((&url, ""));
     let mut values = vec![("like", "dyndns2".into()), ("url", address.into())];
     if !query.is_empty() {
@@ -77,10 +73,8 @@ fn get(
         if !used.contains(&key) {
             continue;
         }
-        let Some(credential) = credentials.get(key) else {
-            draft.report_lost(scalar, format!("the server needs a {key}, but none is set"));
-            return None;
-        };
+        let reason = format!("the server needs a {key}, but none is set");
+        let credential = draft.require(credentials.get(key), scalar, &reason)?;
         let (value, line) = (credential.value.clone(), credential.scalar.line);
         entries.push(DraftEntry { key: format!("credentials.{key}"), value, visibility, line });
     }
@@ -120,14 +114,10 @@ pub(super) fn http_account(
     success_text: Option<&str>,
 ) -> Option<usize> {
     let mut redactor = Redactor::new(PlaceholderStyle::Http);
-    let Some(url) = redactor.redact_url(url) else {
-        draft.report_lost(scalar, "the URL must not contain a user name and password; add a provider with `type = \"http\"` and put them into `headers`");
-        return None;
-    };
-    if !url.starts_with("http") {
-        draft.report_lost(scalar, "the URL must start with https://");
-        return None;
-    }
+    let reason = "the URL must not contain a user name and password; add a provider with `type = \"http\"` and put them into `headers`";
+    let url = draft.require(redactor.redact_url(url), scalar, reason)?;
+    let url =
+        draft.require(url.starts_with("http").then_some(url), scalar, "the URL must start with https://")?;
     let method = if body.is_some() { "POST" } else { "GET" };
     let mut values = vec![("method", method.into()), ("url", url.into())];
     values.extend(body.map(|body| ("body", redactor.redact_body(body).into())));
@@ -163,10 +153,7 @@ pub(super) fn callback(
     let placed = |key: &str| {
         Some(replace_placeholders(credentials.get(key)?.value.literal()?, &callback.placeholders))
     };
-    let Some(url) = placed("id") else {
-        draft.report_lost(scalar, "the callback has no URL");
-        return None;
-    };
+    let url = draft.require(placed("id"), scalar, "the callback has no URL")?;
     let body = placed(callback.body_key);
     let (in_url, in_body) = callback.unknown_markers;
     if url.contains(in_url) || body.as_deref().unwrap_or_default().contains(in_body) {

@@ -78,10 +78,7 @@ fn read_document(draft: &mut ImportDraft, node: &Node) {
 fn read_setting(draft: &mut ImportDraft, keys: &SettingTable) -> Option<()> {
     let provider = keys.required("provider")?;
     let word = provider.text.to_lowercase();
-    let Some(domain) = keys.scalar("domain") else {
-        draft.report_lost(&provider, "the setting has no `domain`");
-        return None;
-    };
+    let domain = draft.require(keys.scalar("domain"), &provider, "the setting has no `domain`")?;
     let versions = [("ipv4 or ipv6", Families::Both), ("ipv4", Families::V4), ("ipv6", Families::V6)];
     let families = keys.choice("ip_version", &versions)?;
     let mut credentials = keys.credentials(&mapping::keys(draft.tool, &word));
@@ -165,10 +162,8 @@ fn host_id(draft: &mut ImportDraft, scalar: &NamedScalar) -> Option<(NamedScalar
     let (address, length) = scalar.text.split_once('/').unwrap_or((&scalar.text, "64"));
     let address = address.parse::<std::net::Ipv6Addr>().ok();
     let length = length.parse::<u8>().ok().filter(|length| (1..128).contains(length));
-    let (Some(address), Some(length)) = (address, length) else {
-        draft.report_lost(scalar, "expected the host part of an IPv6 address and its length, such as `::1:2:3:4/64`; the AAAA record is not imported");
-        return None;
-    };
+    let reason = "expected the host part of an IPv6 address and its length, such as `::1:2:3:4/64`; the AAAA record is not imported";
+    let (address, length) = draft.require(address.zip(length), scalar, reason)?;
     let host = scalar.with_text(&address.to_string());
     let prefix = (length != 64).then(|| scalar.with_text(&(128 - length).to_string()));
     Some((host, prefix))
@@ -184,10 +179,8 @@ fn custom_url(
     let (v4, v6) =
         (keys.scalar("ipv4key").filter(|_| families.v4()), keys.scalar("ipv6key").filter(|_| families.v6()));
     let success = keys.scalar("success_regex");
-    let Some(url) = keys.scalar("url").filter(|_| v4.is_some() || v6.is_some()) else {
-        draft.report_lost(provider, "the setting needs `url`, and `ipv4key` or `ipv6key` for the address");
-        return None;
-    };
+    let reason = "the setting needs `url`, and `ipv4key` or `ipv6key` for the address";
+    let url = draft.require(keys.scalar("url").filter(|_| v4.is_some() || v6.is_some()), provider, reason)?;
     let is_plain =
         |text: &&str| !text.contains(['.', '*', '+', '?', '[', ']', '(', ')', '|', '^', '$', '\\', '{']);
     let success_text = success.as_ref().map(|scalar| scalar.text.as_str()).filter(is_plain);

@@ -43,10 +43,7 @@ fn read_domain(draft: &mut ImportDraft, keys: &SettingTable) -> Option<()> {
         "he" | "dynu" | "noip" => "hostname",
         _ => "domain",
     };
-    let Some(domain) = keys.scalar(key) else {
-        draft.report_lost(&provider, "it has no domain, so there are no records");
-        return None;
-    };
+    let domain = draft.require(keys.scalar(key), &provider, "it has no domain, so there are no records")?;
     // No-IP has a single host, and other providers have a domain with records. For Cloudflare, these are absolute.
     let (names, zone) = match word.as_str() {
         "noip" if !keys.has("records") => (vec![domain.clone()], ImportedZone::Unknown),

@@ -133,10 +133,7 @@ fn account(
     if plugin.key != "custom" {
         return mapping::account(draft, plugin, &credentials);
     }
-    let Some(server) = keys.scalar("ddns-server") else {
-        draft.report_lost(plugin, "the section has no `ddns-server`");
-        return None;
-    };
+    let server = draft.require(keys.scalar("ddns-server"), plugin, "the section has no `ddns-server`")?;
     mapping::rename_credential(&mut credentials, ("username", "login"));
     let path = keys.scalar("ddns-path").map(|scalar| path(&scalar.text));
     custom::account_of_server(draft, plugin, (&server.text, path.as_deref()), &credentials)

@@ -123,10 +123,8 @@ fn read_service(
     draft.begin_input_section();
     let label = NamedScalar::new("service", options.line, "");
     let lookup_host = options.scalar("lookup_host");
-    let Some(host) = options.scalar("domain").or_else(|| lookup_host.clone()) else {
-        draft.report_lost(&label, "it has no `domain`, so there is no record for it");
-        return None;
-    };
+    let host = options.scalar("domain").or_else(|| lookup_host.clone());
+    let host = draft.require(host, &label, "it has no `domain`, so there is no record for it")?;
     add_source(draft, options, families, has_several_networks)?;
     if let Some(option) = options.scalar("proxy") {
         crate::proxy::set_proxy(draft, &option, "http");
