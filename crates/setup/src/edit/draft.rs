@@ -10,6 +10,7 @@ use dynflare_config::{
 };
 use dynflare_net::secret::Secret;
 use dynflare_report::human::error_text;
+use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::io::ErrorKind;
@@ -22,7 +23,7 @@ pub(crate) const RECORDS_VARIABLES: [&str; 2] = ["RECORDS", "DYNFLARE_RECORDS"];
 const VARIABLE_PREFIX: &str = "draft.";
 
 /// A configuration with its changes.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct ConfigDraft {
     pub(crate) path: PathBuf,
     pub(crate) file: ConfigEditor,
@@ -47,16 +48,9 @@ impl ConfigDraft {
         file.comment(&["version"], "Dynflare updates these records with this machine's public address.");
         file.set(&["records"], toml_edit::Array::new());
         file.begin_paragraph(&["records"], "To change them: dynflare add, dynflare set, dynflare remove");
-        Self {
-            previous: config::read_config_text(&path).ok().map(Secret::new),
-            path,
-            file,
-            secrets: Vec::new(),
-            environment: environment.clone(),
-            arguments: arguments.without_file_and_records(),
-            is_for_browser: false,
-            records_variable: None,
-        }
+        let previous = config::read_config_text(&path).ok().map(Secret::new);
+        let (environment, arguments) = (environment.clone(), arguments.without_file_and_records());
+        Self { path, file, environment, arguments, previous, ..Self::default() }
     }
 
     /// The configuration that is in effect, or a new one if there is none.
@@ -280,7 +274,7 @@ fn line_differences(old: &str, new: &str, shorten: fn(&str) -> &str) -> String {
     let only_in = |text: &str, other: &str, mark: char, shorten: fn(&str) -> &str| {
         let others: BTreeSet<&str> = other.lines().collect();
         let lines = text.lines().filter(|line| !others.contains(line) && !line.trim().is_empty());
-        lines.map(|line| format!("  {mark} {}\n", shorten(line))).collect::<Vec<_>>().concat()
+        lines.map(|line| format!("  {mark} {}\n", shorten(line))).join("")
     };
     only_in(old, new, '-', shorten) + &only_in(new, old, '+', |line| line)
 }

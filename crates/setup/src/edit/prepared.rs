@@ -26,7 +26,7 @@ use std::collections::BTreeSet;
 const ATTRIBUTES: [&str; 4] = ["comment", "proxied", "tags", "ttl"];
 
 /// A change to the configuration, and the records that it concerns.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct PreparedEdit {
     pub(crate) draft: ConfigDraft,
     /// What was applied to the draft.
@@ -53,15 +53,7 @@ pub(crate) struct DnsEffect {
 
 impl PreparedEdit {
     pub(crate) fn new(draft: ConfigDraft) -> Self {
-        Self {
-            draft,
-            edits: Vec::new(),
-            summary: String::new(),
-            notes: Vec::new(),
-            updated: Vec::new(),
-            deleted: None,
-            long_ttls: Vec::new(),
-        }
+        Self { draft, ..Self::default() }
     }
 
     /// Applies a change to the draft.

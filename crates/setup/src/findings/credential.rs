@@ -120,11 +120,9 @@ fn permission_findings(
     };
     match &permissions.zones {
         Ok(visible) => {
-            summary.push_str("; it has access to ");
-            summary.push_str(&match visible.as_slice() {
-                [] => "no zone".to_owned(),
-                visible => join_some(&visible.iter().map(|zone| &zone.name).collect::<Vec<_>>()),
-            });
+            let names: Vec<&DomainName> = visible.iter().map(|zone| &zone.name).collect();
+            let names = if names.is_empty() { "no zone".to_owned() } else { join_some(&names) };
+            summary.extend(["; it has access to ", &names]);
             findings.extend(inactive_zones(visible, facts, cleaner));
             findings.extend(missing_permissions(permissions, visible, facts));
             if permissions.scope == PermissionScope::Limited {
@@ -173,11 +171,8 @@ fn missing_permissions(
 ) -> Option<Finding> {
     let read_only =
         visible.iter().filter(|zone| facts.zones.contains(&zone.name) && zone.can_write == Some(false));
-    let read_only: Vec<String> = read_only.map(|zone| zone.name.to_string()).collect();
-    if read_only.is_empty() {
-        return None;
-    }
-    let zones = join_some(&read_only);
+    let read_only: Vec<&DomainName> = read_only.map(|zone| &zone.name).collect();
+    let zones = (!read_only.is_empty()).then(|| join_some(&read_only))?;
     let message = format!("the {} can read {zones}, but not edit DNS records there", permissions.noun);
     let finding = facts.finding(FindingLevel::Warning, message);
     Some(finding.hint(format!("add the permission Zone.DNS:Edit for {zones} ({})", permissions.page_url)))

@@ -1,6 +1,6 @@
 //! `dynflare service install`: copies the program, creates configuration and service, starts it, and shows the result.
 
-use super::configuration;
+use super::configuration::{self, ServiceConfig};
 use super::files::{CreatedFiles, InstalledFile};
 use super::init_system::{InitSystem, succeeds};
 use super::secrets::{self, ServiceState};
@@ -38,11 +38,8 @@ pub(super) const NOTE: &str = "Created by `dynflare service install`, which repl
 /// What the installation does.
 struct InstallPlan {
     init_system: &'static InitSystem,
-    /// The files, in this order. Those that are up to date are left out.
-    files: Vec<InstalledFile>,
-    /// The secrets that the init system passes to the service: their names and files.
-    credentials: Vec<(String, PathBuf)>,
-    notes: Vec<String>,
+    /// Its files include the program and the definition, in the order of writing. Those that are up to date are left out.
+    config: ServiceConfig,
     /// What earlier installations have created.
     created: CreatedFiles,
 }
@@ -60,20 +57,20 @@ pub(super) fn run(
     }
     let mut plan = InstallPlan::new(init_system, draft.as_ref())
         .map_err(|errors| report_errors(&errors, output.format))?;
-    plan.notes.splice(..0, notes);
+    plan.config.notes.splice(..0, notes);
     let names =
         draft.map_or_else(other_instances::service_names, |draft| other_instances::names_in(&draft.file));
     for other in other_instances::find(invocation.is_command, &names) {
-        plan.notes.push(format!("{}; {}", other.message(), other.hint()));
+        plan.config.notes.push(format!("{}; {}", other.message(), other.hint()));
     }
     if invocation.steps == StepMode::Show {
         let steps: Vec<String> = plan.steps().collect();
-        report(&steps, &plan.notes, "nothing was changed", output);
+        report(&steps, &plan.config.notes, "nothing was changed", output);
         return Ok(());
     }
     let mut done = plan.apply_or_restore(output)?;
     done.push("started the service, which also starts with the system".to_owned());
-    report(&done, &plan.notes, "", output);
+    report(&done, &plan.config.notes, "", output);
     Ok(())
 }
 
@@ -82,18 +79,18 @@ pub(super) fn run(
 pub(super) fn refresh(init_system: &'static InitSystem, output: &Output) {
     let plan = InstallPlan::new(init_system, None).map_err(|errors| report_errors(&errors, output.format));
     let Ok(mut plan) = plan else { return };
-    let changed = secrets::changed(&plan.credentials);
+    let changed = secrets::changed(&plan.config.credentials);
     let reason = match ServiceState::current() {
         // The user has stopped it. The changes are applied when it starts.
         ServiceState::Stopped => {
-            let is_written = plan.files.iter().all(|file| plan.created.install(file).is_ok());
-            if is_written && !plan.files.is_empty() {
+            let is_written = plan.config.files.iter().all(|file| plan.created.install(file).is_ok());
+            if is_written && !plan.config.files.is_empty() {
                 init_system.forget.iter().for_each(|command| drop(command.run()));
             }
             return;
         }
         ServiceState::Failed => "the service had failed".to_owned(),
-        ServiceState::Running if changed.is_empty() && plan.files.is_empty() => return,
+        ServiceState::Running if changed.is_empty() && plan.config.files.is_empty() => return,
         ServiceState::Running if changed.is_empty() => "its definition has changed".to_owned(),
         ServiceState::Running => format!("{} changed", changed.iter().map(|path| path.display()).join(", ")),
     };
@@ -139,8 +136,8 @@ impl InstallPlan {
         let error = |message: String| vec![Diagnostic::without_location(message)];
         let created = CreatedFiles::load(init_system)
             .map_err(|reason| error(format!("cannot read the list of installed files: {reason}")))?;
-        let config = configuration::prepare(init_system, draft)?;
-        let mut files = Vec::new();
+        let mut config = configuration::prepare(init_system, draft)?;
+        let ServiceConfig { files, credentials, notes } = &mut config;
         let running = std::env::current_exe()
             .map_err(|reason| error(format!("cannot find this program's own file: {reason}")))?;
         let installed = INSTALLED_PROGRAMS.into_iter().find(|path| Path::new(path) == running);
@@ -148,25 +145,18 @@ impl InstallPlan {
         if installed.is_none() {
             let content = fs::read(&running)
                 .map_err(|reason| error(format!("cannot read {}: {reason}", running.display())))?;
-            files.push(InstalledFile::new(program, content, 0o755));
+            files.insert(0, InstalledFile::new(program, content, 0o755));
         }
-        files.extend(config.files);
         let (path, mode) = init_system.definition;
-        let mut notes = config.notes;
-        let others = std::iter::once(path)
-            .chain(if init_system.passes_secrets() { &PACKAGED_UNITS[..] } else { &[] }.iter().copied());
+        let packaged = PACKAGED_UNITS.into_iter().filter(|_| init_system.passes_secrets());
         let is_foreign = |path: &&str| Path::new(path).exists() && !created.contains(Path::new(path));
-        let foreign =
-            if created.contains(Path::new(path)) { None } else { others.into_iter().find(is_foreign) };
-        match foreign {
-            None => {
-                let text = definition(init_system, program, &config.credentials);
-                files.push(InstalledFile::new(path, text, mode));
-            }
+        let foreign = std::iter::once(path).chain(packaged).find(is_foreign);
+        match foreign.filter(|_| !created.contains(Path::new(path))) {
+            None => files.push(InstalledFile::new(path, definition(init_system, program, credentials), mode)),
             Some(existing) => {
                 notes.push(format!("kept the existing {existing}"));
                 let unit = fs::read_to_string(existing).unwrap_or_default();
-                let additions = additions(&unit, program, &config.credentials);
+                let additions = additions(&unit, program, credentials);
                 // Additions that are no longer necessary are replaced with none.
                 if init_system.passes_secrets() && (!additions.is_empty() || Path::new(DROP_IN).exists()) {
                     let text = format!("# {NOTE}\n[Service]\n{additions}");
@@ -178,12 +168,12 @@ impl InstallPlan {
             files.extend(secrets::units(program));
         }
         files.retain(|file| !file.is_up_to_date());
-        Ok(Self { init_system, files, credentials: config.credentials, notes, created })
+        Ok(Self { init_system, config, created })
     }
 
     /// The steps, for `--dry-run`.
     fn steps(&self) -> impl Iterator<Item = String> {
-        let files = self.files.iter().map(|file| {
+        let files = self.config.files.iter().map(|file| {
             let verb = if file.path.exists() { "replace" } else { "create" };
             format!("{verb} {}", file.path.display())
         });
@@ -194,7 +184,7 @@ impl InstallPlan {
     /// start any more, its files are restored. The error is the exit code after a reported failure.
     fn apply_or_restore(&mut self, output: &Output) -> Result<Vec<String>, Exit> {
         let previous =
-            self.files.iter().filter_map(|file| InstalledFile::read(&file.path).ok()).collect_vec();
+            self.config.files.iter().filter_map(|file| InstalledFile::read(&file.path).ok()).collect_vec();
         let was_running = succeeds(self.init_system.is_running);
         let mut done = Vec::new();
         let Err(error) = self.apply(&mut done) else { return Ok(done) };
@@ -211,7 +201,7 @@ impl InstallPlan {
 
     /// Writes the files and starts the service. `done` lists the completed steps.
     fn apply(&mut self, done: &mut Vec<String>) -> Result<(), EditError> {
-        for file in &self.files {
+        for file in &self.config.files {
             let verb = if file.path.exists() { "replaced" } else { "created" };
             let head = format!("cannot write {}", file.path.display());
             self.created.install(file).map_err(|error| EditError::failed(&head, &error.to_string(), None))?;

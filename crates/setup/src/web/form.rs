@@ -1,5 +1,6 @@
 //! The fields of a submitted form, or of a query string.
 
+use crate::edit::file_edit::option_pairs;
 use dynflare_net::encoding::from_form;
 use dynflare_net::http_server::IncomingRequest;
 use hyper::Method;
@@ -11,9 +12,7 @@ pub(crate) struct FormData(Vec<(String, String)>);
 impl FormData {
     /// Parses the type `application/x-www-form-urlencoded`.
     pub(crate) fn parse(text: &str) -> Self {
-        let pairs = text.split('&').filter(|pair| !pair.is_empty());
-        let pairs = pairs.map(|pair| pair.split_once('=').unwrap_or((pair, "")));
-        Self(pairs.map(|(name, value)| (from_form(name), from_form(value))).collect())
+        Self(option_pairs(text).map(|(name, value)| (from_form(name), from_form(value))).collect())
     }
 
     /// The fields that a request has submitted, or those in its query.
