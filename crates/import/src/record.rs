@@ -127,7 +127,8 @@ impl ImportDraft {
                 Err(reason) => self.report_lost(&scalar, reason),
             }
         }
-        let (sections, label) = ([self.section; 2], self.unique_label(&label));
+        let sections = [self.section; 2];
+        let label = self.unique_label(&label);
         let record = DraftRecord { account, zone, name, families, options, sections, label };
         let parts = match families {
             Families::Both if provider.needs_account_per_record() => vec![Families::V4, Families::V6],
@@ -201,7 +202,8 @@ impl ImportDraft {
         let [has_v4, has_v6] = address_types(provider);
         let families =
             Families::from_switches(record.families.v4() && has_v4, record.families.v6() && has_v6);
-        let (provider, name) = (provider.name, zone::shown(&record.name.text));
+        let provider = provider.name;
+        let name = zone::shown(&record.name.text);
         let reason = match families {
             Some(families) if families == record.families => return Some(families),
             Some(families) => {

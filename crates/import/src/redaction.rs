@@ -140,12 +140,15 @@ impl Redactor {
         if !text.trim_start().starts_with(['{', '[']) {
             return self.redact_parameters(text);
         }
-        let (mut body, mut rest) = (String::new(), text);
+        let mut body = String::new();
+        let mut rest = text;
         let mut name: Option<String> = None;
         while let Some(at) = rest.find('"')
             && let Some(length) = literal(&rest[at..])
         {
-            let (between, literal, after) = (&rest[..at], &rest[at..at + length], &rest[at + length..]);
+            let between = &rest[..at];
+            let literal = &rest[at..at + length];
+            let after = &rest[at + length..];
             body.push_str(between);
             match (
                 name.take().filter(|_| between.trim() == ":"),

@@ -208,7 +208,8 @@ impl ImportDraft {
             AddressSource::Page(url, pattern) => AddressSource::Page(self.shown(&url, scalar), pattern),
             other @ (AddressSource::Public(_) | AddressSource::Unsupported) => other,
         };
-        let (scalar, section) = (self.unique_label(scalar), self.section);
+        let scalar = self.unique_label(scalar);
+        let section = self.section;
         self.sources.push(ImportedSource { families, source, scalar, section });
     }
 

@@ -42,7 +42,8 @@ pub struct Args {
 
 /// Prints or writes the files.
 pub fn run(arguments: &Args, invocation: &Invocation, environment: &Environment, output: &Output) -> Exit {
-    let (kind, program) = (arguments.kind, arguments.program.clone().unwrap_or_else(current_program));
+    let kind = arguments.kind;
+    let program = arguments.program.clone().unwrap_or_else(current_program);
     let selected_config =
         invocation.arguments.file().map(|path| ("--config", path.to_owned())).or_else(|| {
             environment.get("DYNFLARE_CONFIG").map(|path| ("DYNFLARE_CONFIG", PathBuf::from(path)))

@@ -181,7 +181,8 @@ fn encode_options(words: &[String]) -> Result<String, EditError> {
             .ok_or_else(|| EditError::usage(&format!("cannot set `{word}`"), "it has no value", hint))?;
         if !config::OPTIONS.iter().any(|option| option.key == key) {
             let options = quoted_list(config::OPTIONS.iter().map(|option| option.key));
-            let (head, hint) = (format!("cannot set `{key}`"), format!("the options are {options}"));
+            let head = format!("cannot set `{key}`");
+            let hint = format!("the options are {options}");
             return Err(EditError::usage(&head, "there is no such option", Some(&hint)));
         }
         Ok(format!("{key}={}", value.replace('%', "%25").replace('&', "%26").replace('+', "%2B")))

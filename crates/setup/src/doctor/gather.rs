@@ -47,7 +47,8 @@ pub(super) async fn gather(
     arguments: Args,
     cleaner: &Cleaner,
 ) -> Vec<Finding> {
-    let (mut settings, clocks) = (settings.clone(), ServerClocks::listening());
+    let mut settings = settings.clone();
+    let clocks = ServerClocks::listening();
     let network = round_setup::network(&settings).with_server_clocks(clocks.clone());
     let (results, is_offline) = if has_accounts {
         check_with_accounts(&mut settings, arguments, &network, cleaner).await

@@ -69,7 +69,8 @@ impl<'a> WriteTests<'a> {
     async fn run(&self, is_confirmed: bool) -> Option<Vec<AccountResults<'a>>> {
         let mut tests = Vec::new();
         for (account, settings) in &self.settings.accounts {
-            let (provider, cleaner) = (provider_of(settings), &self.output.cleaner);
+            let provider = provider_of(settings);
+            let cleaner = &self.output.cleaner;
             let mut results =
                 AccountResults { account, provider, findings: Vec::new(), steps: Vec::new(), cleaner };
             let record = self.unless_interrupted(self.find_record(&mut results)).await?;

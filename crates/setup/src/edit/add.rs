@@ -323,7 +323,8 @@ impl Trial<'_> {
                 } else if !self.options.accepts_untested {
                     return Err(EditError::Failed(message, Exit::TemporaryFailure));
                 }
-                let (name, provider) = (self.name, self.info.name);
+                let name = self.name;
+                let provider = self.info.name;
                 edit.notes.push(format!("{name} was not tested, because {provider} does not answer"));
                 (None, None)
             }
@@ -390,7 +391,8 @@ fn leave_out_unknown_ipv6(edit: &mut PreparedEdit, events: &[RecordEvent]) -> Re
             && events.iter().any(|other| other.record_text == event.record_text && is_unknown(&other.outcome))
         {
             let (head, options) = split_options(text);
-            let (account, name) = (&event.account, &event.key.name);
+            let account = &event.account;
+            let name = &event.key.name;
             let ipv4 = complete_text(account, event.zone.as_ref(), "A", name);
             edit.apply(FileEdit::RemoveRecords(complete_text(account, None, "A+AAAA", name)))?;
             edit.apply(FileEdit::AddRecord(with_options(&ipv4, options)))?;

@@ -49,7 +49,8 @@ impl ConfigDraft {
         file.set(&["records"], toml_edit::Array::new());
         file.begin_paragraph(&["records"], "To change them: dynflare add, dynflare set, dynflare remove");
         let previous = config::read_config_text(&path).ok().map(Secret::new);
-        let (environment, arguments) = (environment.clone(), arguments.without_file_and_records());
+        let environment = environment.clone();
+        let arguments = arguments.without_file_and_records();
         Self { path, file, environment, arguments, previous, ..Self::default() }
     }
 

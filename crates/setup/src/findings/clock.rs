@@ -54,7 +54,8 @@ pub fn judge(
             Finding::note(Clock, format!("the clock of {} is wrong by {error}", cleaner.excerpt(server)));
         findings.push(finding.hint("no action needed; only the clock of that server is wrong"));
     }
-    let (servers, skew) = (pluralize(agreeing.len(), "server"), median.unsigned_abs());
+    let servers = pluralize(agreeing.len(), "server");
+    let skew = median.unsigned_abs();
     if skew <= MAX_SPREAD.unsigned_abs() {
         findings.push(Finding::ok(Clock, format!("this machine's clock agrees with that of {servers}")));
         return findings;

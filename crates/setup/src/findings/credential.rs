@@ -108,7 +108,8 @@ fn permission_findings(
             return unusable(&problem, format!("change its start date ({page})"));
         }
         CredentialValidity::Valid { until: Some(until), .. } => {
-            let (remaining, end) = (until - now, http_date::format_utc_minutes(*until));
+            let remaining = until - now;
+            let end = http_date::format_utc_minutes(*until);
             if remaining < EXPIRY_WARNING {
                 let message = format!("the {noun} expires in {}, on {end}", format_duration(remaining));
                 findings.push(facts.finding(FindingLevel::Warning, message).hint(renewal_hint));
@@ -184,7 +185,9 @@ fn excessive_permissions(
     facts: &CredentialFacts<'_>,
     cleaner: &Cleaner,
 ) -> Vec<Finding> {
-    let (noun, page, mut findings) = (permissions.noun, &permissions.page_url, Vec::new());
+    let noun = permissions.noun;
+    let page = &permissions.page_url;
+    let mut findings = Vec::new();
     let excess: BTreeSet<&String> = visible.iter().flat_map(|zone| &zone.unneeded).collect();
     if !excess.is_empty() {
         let excess: Vec<String> = excess.into_iter().map(|permission| cleaner.excerpt(permission)).collect();
@@ -195,7 +198,8 @@ fn excessive_permissions(
     let names: BTreeSet<&DomainName> = visible.iter().map(|zone| &zone.name).collect();
     let unused = names.iter().filter(|name| !facts.zones.contains(**name)).count();
     if unused > 0 && !facts.zones.is_empty() {
-        let (accessible, used) = (pluralize(names.len(), "zone"), zone_list(facts.zones));
+        let accessible = pluralize(names.len(), "zone");
+        let used = zone_list(facts.zones);
         let message = format!("the {noun} has access to {accessible}, but the records are only in {used}");
         findings
             .push(facts.finding(FindingLevel::Note, message).hint(format!("limit it to {used} ({page})")));

@@ -24,10 +24,12 @@ pub fn judge_temporary_address(report: &DetectionReport) -> Option<Finding> {
 
 /// The finding about the addresses of the interface with the default route, and about the detected address.
 pub fn judge_address_selection(selection: &AddressSelection, agreed: Option<IpAddr>) -> Finding {
-    let (link, others) = (&selection.link, other_addresses(selection));
+    let link = &selection.link;
+    let others = other_addresses(selection);
     let detected = match (agreed, selection.chosen) {
         (None, Some(chosen)) => {
-            let (address, lifetime) = (chosen.address, chosen.preferred);
+            let address = chosen.address;
+            let lifetime = chosen.preferred;
             return Finding::ok(
                 Ipv6,
                 format!("{address} of {link} is stable (preferred for {lifetime}){others}"),

@@ -17,7 +17,9 @@ pub fn judge(events: &[RecordEvent], incidents: &Incidents, now: u64, cleaner: &
     });
     let mut findings = Vec::new();
     for ((account, cause, last), keys) in group(failed) {
-        let (records, time, cause) = (join_some(&keys), format_ago(*last, now), cleaner.clean(cause));
+        let records = join_some(&keys);
+        let time = format_ago(*last, now);
+        let cause = cleaner.clean(cause);
         let message = format!("the last update of {records} at {account} failed {time}: {cause}");
         let hint = "fix the cause, and run `dynflare update`";
         findings.push(Finding::error(FindingSubject::LastRun, message).hint(hint));

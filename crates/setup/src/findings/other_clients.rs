@@ -59,7 +59,8 @@ fn unmanaged_records<'e>(event: &'e RecordEvent, cleaner: &'e Cleaner) -> impl I
                 "no action needed if you want both; otherwise, delete it",
             ),
         };
-        let (record, value) = (RecordIdentity::of(event), cleaner.excerpt(&observed.content));
+        let record = RecordIdentity::of(event);
+        let value = cleaner.excerpt(&observed.content);
         let message = format!("{record}: the name also has the value {value}, which {description}");
         Some(Finding::note(FindingSubject::OtherClients, message).hint(hint))
     })

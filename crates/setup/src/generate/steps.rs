@@ -109,7 +109,8 @@ fn numbered_steps(title: &str, steps: &[String]) -> String {
 
 /// The steps for systemd if `folder` contains a copy of the configuration. The given commands install its secrets.
 pub(crate) fn systemd_steps(folder: &Path, config: &Path, secret_commands: Vec<String>) -> String {
-    let (directory, original) = (shell::quote_path(folder), absolute_path(config));
+    let directory = shell::quote_path(folder);
+    let original = absolute_path(config);
     let mut commands = Vec::from_iter(DeploymentKind::Systemd.install_command(&current_program()));
     commands.push(format!("install -m 644 -D {directory}/dynflare.toml {SERVICE_CONFIG}"));
     commands.extend(secret_commands);

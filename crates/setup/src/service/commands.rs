@@ -80,7 +80,8 @@ fn sudo_command(command: &ServiceCommand, invocation: &Invocation, environment: 
         ServiceCommand::Uninstall { purge: false } => return format!("sudo {program} service uninstall"),
         _ => return format!("sudo {program} service install"),
     }
-    let (variables, arguments) = (environment.setting_variables(), &invocation.arguments);
+    let variables = environment.setting_variables();
+    let arguments = &invocation.arguments;
     let mut words = vec!["sudo".to_owned()];
     words.extend((!variables.is_empty()).then(|| format!("--preserve-env={}", variables.join(","))));
     words.push(format!("{program} service install"));

@@ -179,7 +179,8 @@ pub(super) fn read_credentials(
             return Err(error("it is empty"));
         }
         if !value.is_empty() && field.visibility == FieldVisibility::Secret {
-            let (answer, origin) = (Secret::new(value), (field.key, "the form"));
+            let answer = Secret::new(value);
+            let origin = (field.key, "the form");
             let cleaned = secret_from_prompt_answer(&answer, origin, &Environment::default());
             let (secret, _) = cleaned.map_err(|invalid| error(&invalid.message))?;
             value = String::from(secret.expose());
