@@ -3,9 +3,10 @@
 //! Each function takes bytes and returns nothing. It panics if the parser panics or violates an assertion.
 //! The parsers stay private to their modules, which also contain the assertions.
 
-use dynflare_config::{self as config, FuzzInputKind};
+use dynflare_config::{ColourMode, ConfigArguments, Environment, SecretsToRead, load_text};
 use dynflare_net::interfaces::{NetworkSnapshot, wire};
 use dynflare_net::{forwarded, proxy_protocol};
+use std::path::Path;
 
 /// Responses to a STUN Binding request.
 pub fn stun(octets: &[u8]) {
@@ -80,13 +81,35 @@ pub fn proxy(octets: &[u8]) {
 /// A record and a source, as on the command line.
 pub fn record(octets: &[u8]) {
     if let Ok(text) = std::str::from_utf8(octets) {
-        config::fuzz(text, FuzzInputKind::Arguments);
+        let mut arguments = ConfigArguments::default();
+        arguments.set_values("records", "--record", vec![text.to_owned()]);
+        arguments.set_values("pool", "--source", vec![text.to_owned()]);
+        load_config("", &arguments);
     }
 }
 
 /// A configuration file.
 pub fn config(octets: &[u8]) {
     if let Ok(text) = std::str::from_utf8(octets) {
-        config::fuzz(text, FuzzInputKind::File);
+        load_config(text, &ConfigArguments::default());
+    }
+}
+
+/// Loads a configuration without opening files, and renders its settings or its errors.
+fn load_config(text: &str, arguments: &ConfigArguments) {
+    match load_text(
+        &Environment::default(),
+        arguments,
+        (Path::new("dynflare.toml"), text),
+        SecretsToRead::None,
+    ) {
+        Ok((settings, _)) => assert!(settings.effective().iter().all(|row| !row.to_json().is_null())),
+        Err(errors) => {
+            assert!(!errors.is_empty());
+            for error in errors {
+                assert!(!error.render(ColourMode::Never).is_empty());
+                assert!(!error.to_json().is_null());
+            }
+        }
     }
 }

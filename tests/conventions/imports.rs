@@ -102,16 +102,11 @@ fn keep_cycles(dependencies: &mut BTreeMap<(String, String), String>) {
     }
 }
 
-/// The crates whose modules depend on each other. In `config`, for example, errors hide secrets, and need the keys of
-/// all tables for that.
-const CRATES_WITH_CYCLES: [&str; 1] = ["crates/config"];
-
 #[test]
 fn no_modules_of_a_crate_depend_on_each_other() {
     let mut count = 0;
     let mut cycles = Vec::new();
-    let folders = crates().into_iter().filter(|folder| !CRATES_WITH_CYCLES.contains(&folder.as_str()));
-    let folders = folders.map(|folder| format!("{folder}/src"));
+    let folders = crates().into_iter().map(|folder| format!("{folder}/src"));
     for folder in folders.chain(["src".to_owned()]) {
         let files = files(&folder, "rs");
         let files = files.iter().map(|(path, text)| (&path[folder.len() + 1..], text.as_str()));

@@ -4,25 +4,37 @@
 //! provider, and the credentials are in environment variables. All tables are checked. Only the accounts that
 //! a record uses are opened, so only their secrets are read.
 
-use super::credential_source::CredentialSources;
-use super::diagnostic::{ConfigNotice, Diagnostic};
-use super::environment::Environment;
+mod cloudflare;
+mod custom_api;
+mod exec;
+mod fields;
+mod program_variables;
+mod rfc2136;
+mod update_url;
+
+pub(super) use program_variables::all_credential_variables;
+
+use super::diagnostic::Diagnostic;
 use super::key::{ConfigKey, key_names};
-use super::layers::{ConfigTable, Credentials, Layers};
+use super::layers::Credentials;
+use super::origin::ConfigLocation;
+use super::reader::ConfigReader;
 use super::secret::SecretReference;
-use super::value::{ConfigValue, LocatedValue};
-use super::{cloudflare, custom_api, exec, fields, rfc2136, update_url};
+use super::table::ConfigTable;
+use super::value::LocatedValue;
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest;
 use dynflare_provider::AccountSettings;
 use dynflare_provider::registry::{self, ProviderInfo};
+use itertools::Itertools;
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
-pub(super) const PROXY: ConfigKey =
+const PROXY: ConfigKey =
     ConfigKey::plain("proxy", "proxy for this account, or `none` (default: the setting `proxy`)");
-pub(super) const REFRESH_AFTER: ConfigKey =
+const REFRESH_AFTER: ConfigKey =
     ConfigKey::plain("refresh_after", "time after which unchanged records are written again, 1h to 365d");
-pub(super) const TYPE: ConfigKey =
+const TYPE: ConfigKey =
     ConfigKey::plain("type", "ID of the provider; required if the table has another name");
 
 /// The keys that accounts at most providers have.
@@ -30,19 +42,22 @@ pub const ACCOUNT_KEYS: &[ConfigKey] = &[fields::KEYS[0], PROXY, REFRESH_AFTER, 
 
 /// The keys of an account, and the function that reads them.
 pub(super) struct AccountFormat {
-    pub(super) keys: &'static [ConfigKey],
+    /// The ID of the provider. Empty for all providers without a format of their own.
+    provider: &'static str,
+    keys: &'static [ConfigKey],
     /// The keys that are read for all accounts alike.
-    pub(super) common_keys: &'static [ConfigKey],
+    common_keys: &'static [ConfigKey],
     /// The credentials that only exist as variables.
-    pub(super) variable_keys: &'static [ConfigKey],
+    variable_keys: &'static [ConfigKey],
     /// The tables that contain all secrets, if the other keys cannot refer to any.
     #[cfg_attr(not(feature = "setup"), expect(dead_code, reason = "only the setup moves secrets"))]
     pub(super) secret_tables: Option<&'static [&'static str]>,
-    pub(super) read: fn(&mut AccountReader<'_>) -> Option<AccountSettings>,
+    read: fn(&mut AccountReader<'_, '_>) -> Option<AccountSettings>,
 }
 
 /// The format of accounts that consist of the fields in their provider's definition.
-pub(super) const FIELDS: AccountFormat = AccountFormat {
+const FIELDS: AccountFormat = AccountFormat {
+    provider: "",
     keys: fields::KEYS,
     common_keys: &[PROXY, REFRESH_AFTER, TYPE],
     variable_keys: &[],
@@ -51,11 +66,11 @@ pub(super) const FIELDS: AccountFormat = AccountFormat {
 };
 
 /// The providers whose accounts have a format of their own.
-const FORMATS: &[(&ProviderInfo, AccountFormat)] =
+const FORMATS: &[AccountFormat] =
     &[cloudflare::FORMAT, exec::FORMAT, update_url::FORMAT, custom_api::FORMAT, rfc2136::FORMAT];
 
 pub(super) fn format_of(provider: &str) -> &'static AccountFormat {
-    FORMATS.iter().find(|(info, _)| info.id == provider).map_or(&FIELDS, |(_, format)| format)
+    FORMATS.iter().find(|format| format.provider == provider).unwrap_or(&FIELDS)
 }
 
 /// Whether the usual accounts have this key.
@@ -84,14 +99,14 @@ pub(super) fn account_key_names(provider: &ProviderInfo) -> Vec<&'static str> {
 
 /// The keys of all formats of accounts.
 pub(super) fn all_keys() -> impl Iterator<Item = &'static ConfigKey> {
-    FORMATS.iter().flat_map(|(_, format)| format.keys).chain(ACCOUNT_KEYS)
+    FORMATS.iter().flat_map(|format| format.keys).chain(ACCOUNT_KEYS)
 }
 
 /// The keys that have environment variables, each with its built-in account. Sorted by variable.
 pub(super) fn variable_keys() -> Vec<(&'static str, &'static ConfigKey)> {
     let keys = FORMATS
         .iter()
-        .flat_map(|(info, format)| format.keys.iter().chain(format.variable_keys).map(|key| (info.id, key)));
+        .flat_map(|format| format.keys.iter().chain(format.variable_keys).map(|key| (format.provider, key)));
     let mut keys: Vec<_> = keys.filter(|(_, key)| !key.variables.is_empty()).collect();
     keys.sort_by_key(|(_, key)| key.variables);
     keys
@@ -102,136 +117,119 @@ pub(super) fn key_variables() -> impl Iterator<Item = &'static str> {
     variable_keys().into_iter().flat_map(|(_, key)| key.variables).copied()
 }
 
-/// The identifiers of the built-in providers, sorted.
-pub(super) fn built_in() -> Vec<&'static str> {
-    registry::all().into_iter().map(|info| info.id).collect()
-}
-
-/// The sources from which an account is read, and the results.
-pub(super) struct AccountReader<'r> {
-    /// The account's name.
-    pub(super) name: &'r str,
-    pub(super) provider: &'static ProviderInfo,
-    /// Its table in the file. Without one, an empty table at the first record that uses the account.
-    pub(super) table: &'r ConfigTable,
-    /// Whether the command needs the account. Otherwise, only its table is checked.
-    pub(super) is_used: bool,
-    pub(super) layers: &'r Layers,
-    /// The environment, for references to variables.
-    pub(super) environment: &'r Environment,
-    /// Where the credentials of the account are set, as far as they were read.
-    pub(super) credential_sources: CredentialSources,
-    pub(super) errors: &'r mut Vec<Diagnostic>,
-    pub(super) notes: &'r mut Vec<ConfigNotice>,
-}
-
-/// The provider of an account. A table with the name of a built-in provider needs no `type`.
-pub(super) fn provider_of(name: &str, layers: &Layers) -> Result<&'static str, Diagnostic> {
-    let table = layers.providers.get(name);
-    let type_value = table.and_then(|table| table.get("type"));
-    if let Some(value) = type_value {
-        let text = value.text()?;
-        return registry::find(text).map(|info| info.id).ok_or_else(|| {
-            let hint = suggest::nearest(text, built_in()).map_or_else(
-                || "run `dynflare providers` to list all providers".to_owned(),
-                |word| format!("did you mean `{word}`?"),
-            );
-            Diagnostic::error(format!("`type`: unknown provider `{text}`"), &value.location).with_hint(hint)
-        });
-    }
-    match (registry::find(name), table) {
-        (Some(info), _) => Ok(info.id),
-        (None, Some(table)) => {
-            let message = format!("the account `{name}` has no `type`");
-            let instruction = "set `type` to one of the providers that `dynflare providers` lists";
-            let hint = suggest::nearest(name, built_in()).map_or_else(
-                || instruction.to_owned(),
-                |suggestion| format!("did you mean `[providers.{suggestion}]`? if not, {instruction}"),
-            );
-            Err(Diagnostic::error(message, &table.location).with_hint(hint))
+/// Opens the accounts that are used, and checks the tables of all others. `used` has the location of a record or zone for
+/// each name. Also returns a sentence for each account that says where its credentials are set.
+pub(super) fn read(
+    used: &[(&str, &ConfigLocation)],
+    reader: &mut ConfigReader<'_>,
+) -> (BTreeMap<String, AccountSettings>, BTreeMap<String, String>) {
+    let (mut accounts, mut credential_sources) = (BTreeMap::new(), BTreeMap::new());
+    let layers = reader.layers;
+    // Missing credentials would be reported as a second error with the same cause.
+    let used = if layers.has_misplaced_credentials { &[] } else { used };
+    let used = used.iter().map(|&(name, location)| (name, location, true));
+    let tables = layers.providers.iter().map(|(name, table)| (name.as_str(), &table.location, false));
+    for (name, location, is_used) in used.chain(tables).unique_by(|(name, ..)| *name) {
+        let table = layers.providers.get(name);
+        let Some(provider) = layers.provider(name) else {
+            // An unknown account without a table is reported with its record.
+            reader.add_all(table.map(|table| unknown_provider_error(name, table)));
+            continue;
+        };
+        let empty = ConfigTable::empty(location);
+        let table = table.unwrap_or(&empty);
+        let mut account = AccountReader { name, provider, table, is_used, sources: BTreeMap::new(), reader };
+        accounts
+            .extend((format_of(provider.id).read)(&mut account).map(|settings| (name.to_owned(), settings)));
+        if !account.sources.is_empty() {
+            let sources =
+                account.sources.iter().map(|(noun, source)| format!("{noun} from {source}")).join(" and ");
+            credential_sources.insert(name.to_owned(), format!("Dynflare reads {sources}"));
         }
-        (None, None) => Err(Diagnostic::without_location(format!("unknown account `{name}`"))),
+    }
+    (accounts, credential_sources)
+}
+
+/// An account while it is read.
+struct AccountReader<'r, 'c> {
+    name: &'r str,
+    provider: &'static ProviderInfo,
+    /// Its table in the file. Without one, an empty table at the first record that uses the account.
+    table: &'r ConfigTable,
+    /// Whether the command needs the account. Otherwise, only its table is checked.
+    is_used: bool,
+    /// The credentials that were read: the name of each in messages, and where it is set.
+    sources: BTreeMap<String, String>,
+    reader: &'r mut ConfigReader<'c>,
+}
+
+/// The error for the table of an account whose provider is unknown.
+fn unknown_provider_error(name: &str, table: &ConfigTable) -> Diagnostic {
+    let providers = registry::all().into_iter().map(|info| info.id);
+    let Some(value) = table.get("type") else {
+        let instruction = "set `type` to one of the providers that `dynflare providers` lists";
+        let hint = suggest::nearest(name, providers)
+            .map(|suggestion| format!("did you mean `[providers.{suggestion}]`? if not, {instruction}"));
+        return table
+            .error(format!("the account `{name}` has no `type`"), instruction)
+            .with_optional_hint(hint);
+    };
+    match value.text() {
+        Ok(text) => value
+            .error(format!("`type`: unknown provider `{text}`"))
+            .with_hint("run `dynflare providers` to list all providers")
+            .with_suggestion(text, providers),
+        Err(error) => error,
     }
 }
 
-impl Layers {
-    /// The provider of an account, if it is known.
-    pub(super) fn provider(&self, account: &str) -> Option<&'static ProviderInfo> {
-        registry::find(provider_of(account, self).ok()?)
-    }
-}
-
-impl<'r> AccountReader<'r> {
-    /// Checks the table. If the account is used, also reads its secrets and opens it.
-    pub(super) fn read(&mut self) -> Option<AccountSettings> {
-        (format_of(self.provider.id).read)(self)
-    }
-
+impl<'c> AccountReader<'_, 'c> {
     /// Whether the file has a table for the account.
-    pub(super) fn has_table(&self) -> bool {
-        self.layers.providers.contains_key(self.name)
+    fn has_table(&self) -> bool {
+        self.reader.layers.providers.contains_key(self.name)
     }
 
     /// Whether variables and arguments apply to the account, because it has its provider's name.
-    pub(super) fn is_built_in(&self) -> bool {
+    fn is_built_in(&self) -> bool {
         self.name == self.provider.id
     }
 
-    /// Returns a value, or adds the error.
-    pub(super) fn report<T>(&mut self, result: Result<T, Diagnostic>) -> Option<T> {
-        result.map_err(|error| self.errors.push(error)).ok()
+    /// Reads a value that can be a reference, or adds the error.
+    fn read_value(&mut self, reference: &SecretReference) -> Option<Secret> {
+        let result = self.reader.resolve(reference);
+        self.reader.report(result)
     }
 
-    /// Reads a value that can be a reference.
-    pub(super) fn read_value(&mut self, reference: &SecretReference) -> Option<Secret> {
-        let result = reference.read(self.environment, self.notes);
-        self.report(result)
+    /// Notes where a credential is set. `noun` is its name in messages.
+    fn note_source(&mut self, noun: &str, reference: &SecretReference) {
+        self.sources.insert(noun.to_owned(), reference.source(self.reader.environment));
     }
 
     /// Reads a credential, and notes where it is set.
-    pub(super) fn read_credential(&mut self, reference: &SecretReference) -> Result<Secret, Diagnostic> {
-        self.note_credential(&reference.noun, reference.source(self.environment));
-        reference.read(self.environment, self.notes)
-    }
-
-    /// Notes where a credential is set.
-    pub(super) fn note_credential(&mut self, noun: &str, source: String) {
-        self.credential_sources.insert(noun.to_owned(), source);
+    fn read_credential(&mut self, reference: &SecretReference) -> Option<Secret> {
+        self.note_source(&reference.noun, reference);
+        self.read_value(reference)
     }
 
     /// A credential from an environment variable.
-    pub(super) fn variable(&self, key: &str) -> Option<&'r SecretReference> {
+    fn variable(&self, key: &str) -> Option<&'c SecretReference> {
         self.credentials()?.environment.get(key)
     }
 
-    /// A credential from an argument.
-    pub(super) fn argument(&self, key: &str) -> Option<&'r SecretReference> {
-        self.credentials()?.arguments.get(key)
+    fn credentials(&self) -> Option<&'c Credentials> {
+        self.reader.layers.credentials.get(self.name).filter(|_| self.is_built_in())
     }
 
-    fn credentials(&self) -> Option<&'r Credentials> {
-        self.layers.credentials.get(self.name).filter(|_| self.is_built_in())
+    /// Adds an error about the whole account.
+    fn refuse<T>(&mut self, message: impl Into<String>, hint: impl Into<String>) -> Option<T> {
+        self.reader.report(Err(self.table.error(message, hint)))
     }
 }
 
 /// Parses a credential in the table of an account, without reading it. `noun` is its name in later messages.
-pub(super) fn parse_credential(
+fn parse_credential(
     value: &LocatedValue,
     noun: impl Into<Cow<'static, str>>,
 ) -> Result<SecretReference, Diagnostic> {
-    Ok(SecretReference { noun: noun.into(), ..parse_secret_reference(value, "the value")? })
-}
-
-/// Interprets the value of a key as a secret.
-pub(super) fn parse_secret_reference(
-    value: &LocatedValue,
-    noun: impl Into<Cow<'static, str>>,
-) -> Result<SecretReference, Diagnostic> {
-    let noun = noun.into();
-    let text = match &value.value {
-        ConfigValue::Secret(text) => text.expose(),
-        ConfigValue::Text(text) | ConfigValue::Untyped(text) => text,
-        _ => return Err(Diagnostic::error(format!("{noun} must be a string"), &value.location)),
-    };
-    Ok(SecretReference::new(text, value.location.clone(), noun))
+    Ok(SecretReference { noun: noun.into(), ..SecretReference::parse(value, "the value")? })
 }

@@ -3,10 +3,7 @@
 
 use super::diagnostic::Diagnostic;
 use super::environment::Environment;
-use super::layers::Layers;
-use super::record::RecordSettings;
 use super::value::LocatedValue;
-use dynflare_core::record_policy::CleanupPolicy;
 use std::path::PathBuf;
 
 /// The directory of a pod's service account.
@@ -64,24 +61,9 @@ pub(super) fn parse_lease(value: &LocatedValue) -> Result<Option<String>, Diagno
     match text {
         "" => Ok(None),
         _ if text.len() <= 253 && text.split('.').all(is_label) => Ok(Some(text.to_owned())),
-        _ => Err(Diagnostic::error("invalid name of a Kubernetes object", &value.location)
+        _ => Err(value
+            .error("invalid name of a Kubernetes object")
             .with_hint("use lower-case letters, digits and `-`, such as `dynflare`")),
-    }
-}
-
-/// Reports a record that is deleted when the daemon stops, although another replica continues.
-pub(super) fn check_lease(
-    lease: Option<&str>,
-    records: &[RecordSettings],
-    layers: &Layers,
-    errors: &mut Vec<Diagnostic>,
-) {
-    let is_deleted = records.iter().any(|record| record.policy.on_stop == CleanupPolicy::Delete);
-    if let (Some(_), true, Some(location)) = (lease, is_deleted, layers.location("lease")) {
-        let message = "`lease` cannot be combined with `on_stop = \"delete\"`";
-        let hint =
-            "set `on_stop` to `keep`: when one replica stops, another one keeps the records up to date";
-        errors.push(Diagnostic::error(message, location).with_hint(hint));
     }
 }
 

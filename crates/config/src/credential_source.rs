@@ -1,19 +1,9 @@
 //! Describes where the credentials of an account are set, for the hint after the provider has rejected them.
 
 use super::environment::Environment;
-use super::origin::{ConfigInput, Origin};
+use super::origin::Origin;
 use super::secret::SecretReference;
-use std::collections::BTreeMap;
 use std::path::Path;
-
-/// The credentials of one account: the name of each in messages, and where it is set.
-pub(super) type CredentialSources = BTreeMap<String, String>;
-
-/// The sentence about these credentials. `None` if there are none.
-pub(super) fn describe(sources: &CredentialSources) -> Option<String> {
-    let parts: Vec<String> = sources.iter().map(|(noun, source)| format!("{noun} from {source}")).collect();
-    (!parts.is_empty()).then(|| format!("Dynflare reads {}", parts.join(" and ")))
-}
 
 impl SecretReference {
     /// Where the user sets this secret. Never contains the secret itself.
@@ -46,10 +36,7 @@ impl SecretReference {
     /// The file from which systemd loads a credential: the installation saves it next to the configuration. The copy
     /// that the service reads is no place for a new secret.
     fn credential_file(&self, name: &str) -> String {
-        let installed = match &self.location.config_text().input {
-            ConfigInput::File(config) => Some(Path::new(config.as_ref()).with_file_name(name)),
-            ConfigInput::Variable(_) | ConfigInput::Argument(_) => None,
-        };
+        let installed = self.location.file().map(|config| config.with_file_name(name));
         match installed.filter(|path| path.exists()) {
             Some(path) => format!("`{}`", path.display()),
             None => format!("the systemd credential `{name}`"),

@@ -9,13 +9,15 @@
 #[cfg_attr(not(feature = "setup"), path = "diagnostic/plain.rs")]
 mod render;
 
-use super::mask;
 use super::origin::ConfigLocation;
+use super::secret_detection::mask_message;
+use dynflare_net::suggest;
 use serde_json::{Value, json};
 use std::fmt;
 
 /// Whether a diagnostic stops the program.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
+#[strum(serialize_all = "lowercase")]
 pub enum Severity {
     /// The program does nothing until the problem is fixed.
     Error,
@@ -32,7 +34,8 @@ pub struct Diagnostic {
     pub message: String,
     /// The location.
     pub location: Option<ConfigLocation>,
-    /// A short text below the location.
+
+    /// A short text about the location, only in JSON.
     pub label: Option<String>,
     /// A hint for the user.
     pub hint: Option<String>,
@@ -51,23 +54,14 @@ impl Diagnostic {
         Self { location: Some(location.clone()), ..Self::without_location(message) }
     }
 
-    /// The error for a feature that this program was built without.
-    pub fn missing_feature(
-        feature_name: impl fmt::Display,
-        feature: &str,
-        location: &ConfigLocation,
-    ) -> Self {
-        Self::error(format!("this program was built without {feature_name}"), location)
-            .with_hint(format!("use a build with the feature `{feature}`"))
-    }
-
     /// An error without a location, for example a missing setting.
     pub fn without_location(message: impl Into<String>) -> Self {
         Self {
             severity: Severity::Error,
-            message: mask::mask_message(&message.into()),
+            message: mask_message(&message.into()),
             location: None,
             label: None,
+
             hint: None,
             exposes_secret: false,
             precedes_changes: false,
@@ -97,13 +91,6 @@ impl Diagnostic {
         Self { precedes_changes: true, ..self }
     }
 
-    /// Adds a text below the location.
-    #[must_use]
-    pub fn with_label(mut self, label: impl Into<String>) -> Self {
-        self.label = Some(label.into());
-        self
-    }
-
     /// Adds a hint.
     #[must_use]
     pub fn with_hint(mut self, hint: impl Into<String>) -> Self {
@@ -113,9 +100,28 @@ impl Diagnostic {
 
     /// Adds a hint, if there is one.
     #[must_use]
-    pub fn with_optional_hint(mut self, hint: Option<String>) -> Self {
-        self.hint = hint.or(self.hint);
+    pub fn with_optional_hint(mut self, hint: Option<impl Into<String>>) -> Self {
+        self.hint = hint.map(Into::into).or(self.hint);
         self
+    }
+
+    /// Replaces the hint with the candidate that is most similar to a word, if the difference may be a typing error.
+    #[must_use]
+    pub fn with_suggestion<'c>(self, word: &str, candidates: impl IntoIterator<Item = &'c str>) -> Self {
+        self.with_optional_hint(
+            suggest::nearest(word, candidates).map(|word| format!("did you mean `{word}`?")),
+        )
+    }
+
+    /// Starts the message with the key that it is about.
+    #[must_use]
+    pub(super) fn with_key(self, key: &str) -> Self {
+        Self { message: format!("`{key}`: {}", self.message), ..self }
+    }
+
+    /// Whether it stops the program.
+    pub fn is_error(&self) -> bool {
+        self.severity == Severity::Error
     }
 
     /// The diagnostic in one line, with its location, for logs and notifications.
@@ -128,47 +134,19 @@ impl Diagnostic {
 
     /// The diagnostic as text with several lines. `colour` has no effect in builds that do not support colours.
     pub fn render(&self, colour: ColourMode) -> String {
-        render::render(self, colour)
-    }
-
-    /// The line of a variable or an argument with the location marked. A long line is shortened on both
-    /// sides.
-    fn excerpt(&self, location: &ConfigLocation) -> String {
-        let (text, range) = (location.config_text().shown(), location.shown_range());
-        let start = text[..range.start].rfind('\n').map_or(0, |at| at + 1);
-        let end = text[range.start..].find('\n').map_or(text.len(), |at| range.start + at);
-        let before: Vec<char> = text[start..range.start].chars().collect();
-        let width = text[range.start..range.end.min(end)].chars().count();
-        let after: Vec<char> = text[range.end.min(end)..end].chars().collect();
-        let hidden = before.len().saturating_sub(CONTEXT_WIDTH);
-        let ellipsis = if hidden > 0 { "…" } else { "" };
-        let mut line: String = ellipsis.to_owned();
-        line.extend(&before[hidden..]);
-        let indent = line.chars().count();
-        line.push_str(&text[range.start..range.end.min(end)]);
-        line.extend(after.iter().take(CONTEXT_WIDTH));
-        if after.len() > CONTEXT_WIDTH {
-            line.push('…');
-        }
-        let line: String = line.chars().map(|c| if c.is_control() { ' ' } else { c }).collect();
-        let underline = "^".repeat(width.max(1));
-        let label = self.label.as_deref().map(|label| format!(" {label}")).unwrap_or_default();
-        format!("\n  --> {}\n   | {line}\n   | {:indent$}{underline}{label}", location.origin(), "")
+        let hint = self.hint.as_ref().map(|hint| format!("\n  hint: {hint}"));
+        render::render(self, colour) + &hint.unwrap_or_default()
     }
 
     /// The diagnostic as JSON.
     pub fn to_json(&self) -> Value {
-        let severity = match self.severity {
-            Severity::Error => "error",
-            Severity::Note => "note",
-        };
         json!({
-            "severity": severity,
+            "severity": self.severity.to_string(),
             "message": self.message,
             "origin": self.location.as_ref().map(|location| location.origin().to_string()),
             "line": self.location.as_ref().map(ConfigLocation::line),
             "column": self.location.as_ref().map(ConfigLocation::column),
-            "text": self.location.as_ref().map(|location| &location.config_text().shown()[location.shown_range()]),
+            "text": self.location.as_ref().map(ConfigLocation::shown_text),
             "label": self.label,
             "hint": self.hint,
         })
@@ -179,6 +157,27 @@ impl fmt::Display for Diagnostic {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.render(ColourMode::Never))
     }
+}
+
+/// The line of a variable or an argument with the location marked. A long line is shortened on both
+/// sides.
+fn excerpt(location: &ConfigLocation) -> String {
+    let (text, range) = (location.config_text().shown(), location.shown_range());
+    let start = text[..range.start].rfind('\n').map_or(0, |at| at + 1);
+    let end = text[range.start..].find('\n').map_or(text.len(), |at| range.start + at);
+    let (before, marked, after) =
+        (&text[start..range.start], &text[range.start..range.end.min(end)], &text[range.end.min(end)..end]);
+    let before = match before.char_indices().nth_back(CONTEXT_WIDTH) {
+        Some((at, hidden)) => format!("…{}", &before[at + hidden.len_utf8()..]),
+        None => before.to_owned(),
+    };
+    let after = match after.char_indices().nth(CONTEXT_WIDTH) {
+        Some((at, _)) => format!("{}…", &after[..at]),
+        None => after.to_owned(),
+    };
+    let line = format!("{before}{marked}{after}").replace(char::is_control, " ");
+    let (indent, underline) = (before.chars().count(), "^".repeat(marked.chars().count().max(1)));
+    format!("\n  --> {}\n   | {line}\n   | {:indent$}{underline}", location.origin(), "")
 }
 
 /// The number of characters shown on each side of a location outside files.

@@ -2,39 +2,33 @@
 //!
 //! A service can only request a name in a domain of the list, and never one of the configured records. Its record is
 //! created like one that is written as a name: [`DiscoveryDomain`] contains an example that was checked with the
-//! configuration, and [`Settings::set_services`] replaces its name.
+//! configuration, and [`Settings::set_services`](super::Settings::set_services) replaces its name.
 
 use super::cluster::{ClusterSettings, SERVICE_ACCOUNT, cluster};
 use super::diagnostic::Diagnostic;
 use super::environment::Environment;
 use super::key::{self, declare_keys};
-use super::layers::{ConfigTable, Layers};
+use super::layers::Layers;
 use super::names;
-use super::origin::{ConfigInput, ConfigLocation, ConfigText};
-use super::provider_support::check_provider_support;
-use super::record::{self, RecordSettings};
-use super::settings::Settings;
-use super::value::LocatedValue;
+use super::origin::{ConfigInput, ConfigLocation};
+use super::record::RecordSettings;
+use super::table::ConfigTable;
+use super::value::{LocatedValue, TableEntry};
 use dynflare_core::desired::TakeoverPolicy;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
-use dynflare_core::record_policy::CleanupPolicy;
-use dynflare_core::service_names::{ServiceNames, ServiceNeed, ServiceRequest};
 use dynflare_net::base_url::{BaseUrl, BaseUrlError};
 use dynflare_net::resource::Resource;
 use dynflare_net::streamed_response::ServerAddress;
-use std::collections::{BTreeMap, BTreeSet};
+use dynflare_provider::registry::ProviderInfo;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-
-#[cfg(test)]
-mod tests;
 
 declare_keys! {
     /// The keys of `[discovery]`. Each is also an environment variable, such as `DYNFLARE_DISCOVERY_DOCKER`.
     pub const DISCOVERY_KEYS;
     pub(super) struct DiscoveryValues;
-    fn read(table, errors, environment: &Environment);
+    fn read(table, reader);
 
     caddy: Vec<PlatformSettings> {
         parse: |value| parse_platform(value, PlatformSettings::Caddy),
@@ -43,7 +37,7 @@ declare_keys! {
     }
     docker: Vec<PlatformSettings> {
         parse: |value| match value.boolean() {
-            Ok(true) => Ok(vec![PlatformSettings::Docker(docker_server(environment, value)?)]),
+            Ok(true) => Ok(vec![PlatformSettings::Docker(docker_server(reader.environment, value)?)]),
             Ok(false) | Err(_) => parse_platform(value, PlatformSettings::Docker),
         },
         description: "`true`, or the URL of the API, such as `http://socket-proxy:2375`: containers of Docker or \
@@ -144,8 +138,8 @@ impl PlatformSettings {
 #[derive(Clone, Debug)]
 pub(super) struct DiscoveryDomain {
     pub(super) name: DomainName,
-    /// The provider of its account.
-    pub(super) provider: &'static str,
+    /// The provider of its account, if it is known.
+    pub(super) provider: Option<&'static ProviderInfo>,
     /// The records of an example name, one for each type.
     pub(super) examples: Vec<RecordSettings>,
     /// Whether records can and may be deleted.
@@ -181,141 +175,9 @@ impl DiscoverySettings {
     }
 
     /// The longest domain that contains a name.
-    fn domain_of(&self, name: &DomainName) -> Option<&DiscoveryDomain> {
+    pub(super) fn domain_of(&self, name: &DomainName) -> Option<&DiscoveryDomain> {
         let domain = name.longest_zone(self.domains.iter().map(|domain| &domain.name))?;
         self.domains.iter().find(|other| other.name == *domain)
-    }
-}
-
-impl Settings {
-    /// The names of the records in the configuration.
-    fn configured_names(&self) -> BTreeSet<&DomainName> {
-        let configured = self.all_records().filter(|record| record.service.is_none());
-        configured.map(|record| &record.key().name).collect()
-    }
-
-    /// Forgets the names that services cannot request any more. The name of a stopped service is also forgotten if it is
-    /// configured: its record must stay when it is removed from the configuration.
-    pub fn retain_service_names(&self, names: &mut ServiceNames) {
-        let platforms = self.discovery.iter().flat_map(|discovery| &discovery.platforms);
-        let platforms: Vec<String> = platforms.map(PlatformSettings::id).collect();
-        let configured = self.configured_names();
-        names.retain(&platforms, |name, is_running| {
-            let domain = self.discovery.as_ref().and_then(|discovery| discovery.domain_of(name));
-            domain.is_some() && (is_running || !configured.contains(name))
-        });
-    }
-
-    /// Replaces the records of services. Those of stopped services are paused, because another machine may use their names
-    /// now. Returns a message for each invalid option, which is ignored. A name with an invalid `source` gets no record.
-    pub fn set_services(&mut self, requests: &BTreeMap<DomainName, ServiceRequest>) -> Vec<String> {
-        self.records.retain(|record| record.service.is_none());
-        self.paused.retain(|record| record.service.is_none());
-        let Some(discovery) = &self.discovery else { return Vec::new() };
-        let configured = self.configured_names();
-        let (mut records, mut problems) = (Vec::new(), Vec::new());
-        for (name, request) in requests.iter().filter(|(name, _)| !configured.contains(name)) {
-            let Some(domain) = discovery.domain_of(name) else { continue };
-            let (options, of_options) = domain.valid_options(name, request);
-            problems.extend(of_options);
-            let created = domain.records(name, &ServiceRequest { options, ..request.clone() });
-            // Without its source, a name that is meant for a private network would get the public address.
-            let created = created.and_then(|mut created| match self.record_sources.assign(&mut created) {
-                errors if errors.is_empty() => Ok(created),
-                errors => Err(errors),
-            });
-            match created {
-                Ok(created) => records.extend(created),
-                Err(errors) => {
-                    let service = &request.service;
-                    problems.extend(errors.iter().map(|error| format!("{service}: {}", error.message)));
-                }
-            }
-        }
-        for mut record in records {
-            record.template = record.template.with_takeover(discovery.takeover).for_service();
-            if record.is_paused { &mut self.paused } else { &mut self.records }.push(record);
-        }
-        problems.sort();
-        problems.dedup();
-        problems
-    }
-}
-
-impl DiscoveryDomain {
-    /// The options of a name that are valid, and a message for each of the others. If the name itself is invalid, there are
-    /// no options.
-    fn valid_options(
-        &self,
-        name: &DomainName,
-        request: &ServiceRequest,
-    ) -> (BTreeMap<String, String>, Vec<String>) {
-        let with = |options| self.records(name, &ServiceRequest { options, ..request.clone() });
-        let (mut valid, mut problems) = (BTreeMap::new(), Vec::new());
-        if with(BTreeMap::new()).is_err() {
-            return (valid, problems);
-        }
-        for (key, value) in &request.options {
-            match with(BTreeMap::from([(key.clone(), value.clone())])) {
-                Ok(_) => drop(valid.insert(key.clone(), value.clone())),
-                Err(errors) => problems.extend(errors.into_iter().map(|error| {
-                    let is_named = error.message.contains(&format!("`{key}`"));
-                    let error = if is_named { error } else { super::layers::with_key_name(key, error) };
-                    format!("{}: {}", request.service, error.message)
-                })),
-            }
-        }
-        (valid, problems)
-    }
-
-    /// Creates the records of a name.
-    fn records(
-        &self,
-        name: &DomainName,
-        request: &ServiceRequest,
-    ) -> Result<Vec<RecordSettings>, Vec<Diagnostic>> {
-        let Some(example) = self.examples.first() else { return Ok(Vec::new()) };
-        let location = example.location.clone().into_indivisible();
-        let text = |text: &str| LocatedValue::new_untyped(text, location.clone());
-        let options: Vec<_> = request.options.iter().map(|(key, value)| (text(key), text(value))).collect();
-        let record = self.record_text(example, name);
-        let parsed = record::parse_record_settings(&text(&record), &options, example.template.owner())?;
-        let mut need = request.need;
-        if need == ServiceNeed::Ended && !self.can_delete {
-            need = ServiceNeed::Stopped;
-        }
-        let mut records = Vec::new();
-        for mut record in parsed {
-            let of_type = |example: &&RecordSettings| example.key().rtype == record.key().rtype;
-            let Some(example) = self.examples.iter().find(of_type) else { continue };
-            record.family_requirement = example.family_requirement;
-            record.policy = example.policy;
-            record.is_paused = need == ServiceNeed::Stopped;
-            if need == ServiceNeed::Ended {
-                // The grace period is over.
-                (record.policy.on_no_address, record.policy.grace) = (CleanupPolicy::Delete, 0);
-            }
-            record.service = Some(ServiceRequest { need, ..request.clone() });
-            let errors = check_provider_support(&record, self.provider);
-            if !errors.is_empty() {
-                return Err(errors);
-            }
-            records.push(record);
-        }
-        Ok(records)
-    }
-
-    /// The name as a record, in the form of the example.
-    fn record_text(&self, example: &RecordSettings, name: &DomainName) -> String {
-        match &example.zone {
-            None => format!("{}:{name}", example.account),
-            Some(zone) => {
-                let types: Vec<&str> =
-                    self.examples.iter().map(|example| example.key().rtype.as_str()).collect();
-                let host = name.relative_to(zone).unwrap_or("@");
-                format!("{}:{zone}:{}:{host}", example.account, types.join("+"))
-            }
-        }
     }
 }
 
@@ -334,13 +196,11 @@ pub(super) fn read_variables(environment: &Environment, layers: &mut Layers) {
     for key in DISCOVERY_KEYS.iter().map(|key| key.name) {
         let variable = variable(key);
         let Some(value) = environment.get(&variable) else { continue };
-        let text = ConfigText::new(ConfigInput::Variable(variable.into()), value);
-        let location = ConfigLocation::new(&text, 0..value.len());
-        let new_table = || ConfigTable { location: location.clone(), entries: Vec::new() };
-        let table = layers.discovery.get_or_insert_with(new_table);
-        table.entries.retain(|(name, _)| name.text().ok() != Some(key));
-        let name = LocatedValue::new_untyped(key, location.clone());
-        table.entries.push((name, LocatedValue::new_untyped(value, location)));
+        let location = ConfigLocation::of_text(ConfigInput::Variable(variable.into()), value);
+        let table = layers.discovery.get_or_insert_with(|| ConfigTable::empty(&location));
+        table.entries.retain(|entry| entry.key != key);
+        let value = LocatedValue::new_untyped(value, location.clone());
+        table.entries.push(TableEntry { key: key.to_owned(), key_location: location, value });
     }
 }
 
@@ -366,7 +226,7 @@ fn parse_address(value: &LocatedValue) -> Result<ServerAddress, Diagnostic> {
     if text.starts_with('/') {
         return Ok(ServerAddress::Socket(PathBuf::from(text)));
     }
-    parse_docker_host(text).map_err(|error| Diagnostic::error(error.to_string(), &value.location))
+    parse_docker_host(text).map_err(|error| value.error(error.to_string()))
 }
 
 /// Parses a URL in the notation of `DOCKER_HOST`, which uses `tcp://` for HTTP.
@@ -382,7 +242,7 @@ fn parse_docker_host(text: &str) -> Result<ServerAddress, BaseUrlError> {
 fn docker_server(environment: &Environment, value: &LocatedValue) -> Result<ServerAddress, Diagnostic> {
     if let Some(host) = environment.get("DOCKER_HOST") {
         return parse_docker_host(host).map_err(|error| {
-            Diagnostic::error(format!("cannot use `DOCKER_HOST`: {error}"), &value.location).with_hint(
+            value.error(format!("cannot use `DOCKER_HOST`: {error}")).with_hint(
                 "write the URL of the API instead of `true`, such as `unix:///var/run/docker.sock`",
             )
         });

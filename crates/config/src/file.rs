@@ -4,72 +4,62 @@ use super::default_paths;
 use super::diagnostic::{ConfigNotice, Diagnostic};
 use super::environment::Environment;
 use super::layers::Layers;
-use super::origin::{ConfigInput, ConfigLocation, ConfigText};
-use super::paths::expand_home;
-use super::secret::{io_error_text, is_readable_by_all};
+use super::origin::{ConfigInput, ConfigLocation};
+use super::relative_path::expand_home;
+use super::secret::is_readable_by_all;
 use dynflare_core::encoding::decode_text;
+use dynflare_net::program::error_text;
 use dynflare_report::shell::chmod_command;
 use std::io::{ErrorKind, Read};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 mod brackets;
 mod document;
 #[cfg_attr(not(feature = "setup"), path = "file/without_notification_urls.rs")]
 mod notification_urls;
-#[cfg_attr(not(feature = "setup"), path = "file/without_import.rs")]
+#[cfg(feature = "setup")]
 mod other_client;
 mod syntax;
 
-pub(super) use document::{parse, unknown};
+#[cfg(not(feature = "setup"))]
+pub(super) use document::parse as parse_file;
+pub(super) use document::unknown_keys;
 pub(super) use notification_urls::add_notification_tables;
 #[cfg(feature = "setup")]
 pub use other_client::belongs_to_other_client;
+#[cfg(feature = "setup")]
 pub(super) use other_client::parse_file;
 
 /// The maximum size of the file in bytes.
 const MAX_SIZE: u64 = 4 * 1024 * 1024;
 
 /// The configuration file.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum ConfigFilePath {
-    /// The file from `--config` or `$DYNFLARE_CONFIG`, which must exist.
-    Explicit(ConfigLocation, PathBuf),
-    /// The first default path that exists.
-    Default(PathBuf),
-    /// No file.
-    None,
-}
-
-impl ConfigFilePath {
-    pub(super) fn path(&self) -> Option<&Path> {
-        match self {
-            Self::None => None,
-            Self::Explicit(_, path) | Self::Default(path) => Some(path),
-        }
-    }
+pub(super) struct ConfigFilePath {
+    pub(super) path: PathBuf,
+    /// The location of `--config` or `$DYNFLARE_CONFIG`, whose file must exist. `None` for a default path.
+    pub(super) location: Option<ConfigLocation>,
 }
 
 /// Finds the file: `--config`, `$DYNFLARE_CONFIG`, or the first default path that exists.
-pub(super) fn find(argument: Option<&Path>, environment: &Environment) -> ConfigFilePath {
+pub(super) fn find(argument: Option<&Path>, environment: &Environment) -> Option<ConfigFilePath> {
     let variable = environment.get("DYNFLARE_CONFIG").map(Path::new);
     let explicit = argument.map(|path| (ConfigInput::Argument("--config".into()), path));
     if let Some((input, path)) =
         explicit.or(variable.map(|path| (ConfigInput::Variable("DYNFLARE_CONFIG".into()), path)))
     {
-        let text = path.to_string_lossy();
+        let location = Some(ConfigLocation::of_text(input, &path.to_string_lossy()));
         let expanded = path.to_str().and_then(|text| expand_home(text, environment));
-        let location = ConfigLocation::new(&ConfigText::new(input, &text), 0..text.len());
-        return ConfigFilePath::Explicit(location, expanded.map_or_else(|| path.to_owned(), PathBuf::from));
+        return Some(ConfigFilePath {
+            path: expanded.map_or_else(|| path.to_owned(), PathBuf::from),
+            location,
+        });
     }
     // An inaccessible system-wide file counts as existing, so that the problem is reported. An inaccessible
     // file in a home directory is ignored.
     let may_exist =
         |path: &PathBuf| path.try_exists().unwrap_or(path == Path::new(default_paths::SYSTEM_CONFIG));
-    default_config_paths(environment)
-        .into_iter()
-        .find(may_exist)
-        .map_or(ConfigFilePath::None, ConfigFilePath::Default)
+    let path = default_config_paths(environment).into_iter().find(may_exist)?;
+    Some(ConfigFilePath { path, location: None })
 }
 
 /// The default paths, in the order in which they are searched.
@@ -77,21 +67,13 @@ pub fn default_config_paths(environment: &Environment) -> Vec<PathBuf> {
     default_paths::config_files(default_paths::CURRENT_PLATFORM, environment)
 }
 
-pub(super) fn read_config(
-    config_path: &ConfigFilePath,
-    layers: &mut Layers,
-    errors: &mut Vec<Diagnostic>,
-    notes: &mut Vec<ConfigNotice>,
-) {
-    let Some(path) = config_path.path() else { return };
+/// Adds the values of the file to the layers.
+pub(super) fn read_config(ConfigFilePath { path, location }: &ConfigFilePath, layers: &mut Layers) {
     let (text, is_public) = match load(path) {
         Ok(loaded) => loaded,
         Err(reason) => {
             let message = format!("cannot read the configuration file `{}`: {reason}", path.display());
-            let error = match config_path {
-                ConfigFilePath::Explicit(location, _) => Diagnostic::error(message, location),
-                ConfigFilePath::Default(_) | ConfigFilePath::None => Diagnostic::without_location(message),
-            };
+            let error = Diagnostic::without_location(message).at(location.as_ref());
             let hint = match std::fs::File::open(path).map_err(|error| error.kind()) {
                 Err(ErrorKind::NotFound) => Some("correct the path, or create the file with `dynflare init`"),
                 Err(ErrorKind::PermissionDenied) => {
@@ -99,12 +81,11 @@ pub(super) fn read_config(
                 }
                 Ok(_) | Err(_) => None,
             };
-            errors.push(error.with_optional_hint(hint.map(str::to_owned)));
-            return;
+            return layers.diagnostics.push(error.with_optional_hint(hint));
         }
     };
-    let name: Arc<str> = path.to_string_lossy().into();
-    let holds_secret = parse_file(&name, &text, layers, errors, notes);
+    let name = path.to_string_lossy();
+    let holds_secret = parse_file(&name, &text, layers);
     if let (true, Some(location)) = (is_public, holds_secret) {
         let message = format!("every user on this machine can read the secret in `{name}`");
         // The system service has its own user, who must be able to read its configuration.
@@ -114,7 +95,8 @@ pub(super) fn read_config(
         } else {
             format!("run {}", chmod_command("600", path))
         };
-        notes.push(ConfigNotice::new_note(message, Some(&location)).with_exposed_secret().with_hint(hint));
+        let note = ConfigNotice::new_note(message, Some(&location)).with_exposed_secret();
+        layers.diagnostics.push(note.with_hint(hint));
     }
 }
 
@@ -125,10 +107,10 @@ pub fn read_config_text(path: &Path) -> Result<String, String> {
 
 /// Reads the file. Also returns whether every user can read it.
 pub(super) fn load(path: &Path) -> Result<(String, bool), String> {
-    let file = std::fs::File::open(path).map_err(|error| io_error_text(&error))?;
+    let file = std::fs::File::open(path).map_err(|error| error_text(&error))?;
     let is_public = is_readable_by_all(&file);
     let mut bytes = Vec::new();
-    file.take(MAX_SIZE + 1).read_to_end(&mut bytes).map_err(|error| io_error_text(&error))?;
+    file.take(MAX_SIZE + 1).read_to_end(&mut bytes).map_err(|error| error_text(&error))?;
     if bytes.len() as u64 > MAX_SIZE {
         return Err("the file is larger than 4 MiB".to_owned());
     }

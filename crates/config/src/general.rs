@@ -3,17 +3,13 @@
 //! To add one, add its declaration to a group, and use it as `settings.general.KEY.value`. The environment
 //! variable, the row in `dynflare config`, the reference and the JSON Schema follow from the declaration.
 
-use super::cluster;
 use super::diagnostic::Diagnostic;
-use super::effective::{EffectiveSetting, ShownValue};
-use super::key::ConfigKey;
-use super::layers::Layers;
-use super::names;
+use super::key::{ConfigKey, parse_default};
 use super::origin::Setting;
-use super::privacy::AddressDisclosure;
-use super::record_policy::parse_cleanup_policy;
-use super::table::parse_default;
+use super::reader::ConfigReader;
+use super::shown_value::{EffectiveSetting, ShownValue};
 use super::value::LocatedValue;
+use super::{cluster, names};
 use dynflare_core::address::Prefix;
 use dynflare_core::quorum::VotingRule;
 use dynflare_core::record_policy::CleanupPolicy;
@@ -53,12 +49,9 @@ macro_rules! declare_settings {
 
         impl GeneralSettings {
             /// Reads all values, and adds the errors.
-            pub(super) fn read(layers: &Layers, errors: &mut Vec<Diagnostic>) -> Self {
+            pub(super) fn read(reader: &mut ConfigReader<'_>) -> Self {
                 Self {
-                    $($($($key: {
-                        let key = stringify!($key);
-                        layers.setting(key, parse_default(key, $default, $parse), $parse, errors)
-                    },)?)*)*
+                    $($($($key: reader.setting(stringify!($key), parse_default($default, $parse), $parse),)?)*)*
                 }
             }
 
@@ -129,13 +122,13 @@ declare_settings! {
             for your address; `panel` and `quorum` then default to 1",
     }
     allow: Vec<Prefix> {
-        parse: parse_prefixes,
+        parse: |value| value.list(LocatedValue::parse),
         default: "none",
         argument: "--allow",
         description: "address blocks to accept although they are not public",
     }
     deny: Vec<Prefix> {
-        parse: parse_prefixes,
+        parse: |value| value.list(LocatedValue::parse),
         default: "none",
         argument: "--deny",
         description: "address blocks to reject; has priority over `allow`",
@@ -302,7 +295,7 @@ const HOUR: Duration = Duration::from_secs(60 * 60);
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// The values of `rule`.
-pub(super) const RULES: &[(&str, VotingRule)] =
+const RULES: &[(&str, VotingRule)] =
     &[("majority", VotingRule::Majority), ("plurality", VotingRule::Plurality)];
 
 pub(super) fn find_setting(key: &str) -> Option<&'static ConfigKey> {
@@ -319,6 +312,50 @@ fn parse_sentinel(value: &LocatedValue) -> Result<Option<Duration>, Diagnostic> 
         .map_err(|error| error.with_hint("use a duration such as \"30s\", or \"off\""))
 }
 
-fn parse_prefixes(value: &LocatedValue) -> Result<Vec<Prefix>, Diagnostic> {
-    value.items()?.iter().map(LocatedValue::parse).collect()
+/// The values of `on_no_address` and `on_stop`.
+const CLEANUP_POLICIES: &[(&str, CleanupPolicy)] =
+    &[("delete", CleanupPolicy::Delete), ("keep", CleanupPolicy::Keep)];
+
+/// Parses `keep` or `delete`.
+pub(super) fn parse_cleanup_policy(value: &LocatedValue) -> Result<CleanupPolicy, Diagnostic> {
+    value.one_of(CLEANUP_POLICIES)
+}
+
+/// Which operators may learn the address.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, strum::Display)]
+#[strum(serialize_all = "kebab-case")]
+pub enum AddressDisclosure {
+    /// All operators in the pool.
+    #[default]
+    Open,
+    /// Only those that receive it anyway.
+    ProviderOnly,
+}
+
+impl AddressDisclosure {
+    /// The values of the setting.
+    const WORDS: &[(&str, Self)] = &[("open", Self::Open), ("provider-only", Self::ProviderOnly)];
+}
+
+impl ShownValue for AddressDisclosure {
+    fn to_text(&self) -> String {
+        self.to_string()
+    }
+}
+
+impl ShownValue for CleanupPolicy {
+    fn to_text(&self) -> String {
+        word(CLEANUP_POLICIES, self)
+    }
+}
+
+impl ShownValue for VotingRule {
+    fn to_text(&self) -> String {
+        word(RULES, self)
+    }
+}
+
+/// The word for a value.
+fn word<T: PartialEq>(words: &[(&str, T)], value: &T) -> String {
+    words.iter().find(|(_, other)| other == value).map_or_else(String::new, |(word, _)| (*word).to_owned())
 }

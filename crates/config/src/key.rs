@@ -1,6 +1,9 @@
 //! The declaration of a key. Reading, masking, the check for unknown keys, the environment variables, the reference and
 //! the JSON Schema all follow from it.
 
+use super::diagnostic::Diagnostic;
+use super::origin::ConfigInput;
+use super::value::LocatedValue;
 use dynflare_provider::registry::FieldVisibility;
 
 /// The prefix of Dynflare's own environment variables.
@@ -60,6 +63,13 @@ pub(super) fn key_names(keys: &[ConfigKey]) -> Vec<&'static str> {
     keys.iter().map(|key| key.name).collect()
 }
 
+/// Parses a default like a value from the user; `none` is an empty list.
+pub(super) fn parse_default<T>(default: &str, parse: fn(&LocatedValue) -> Result<T, Diagnostic>) -> T {
+    let text = if default == "none" { "" } else { default };
+    parse(&LocatedValue::from_input(ConfigInput::Argument("default".into()), text))
+        .expect("invariant: every default is valid")
+}
+
 /// Declares the keys of a table, in alphabetical order. It creates their list, and a struct with their values whose
 /// function `read` adds all errors.
 ///
@@ -75,7 +85,7 @@ macro_rules! declare_keys {
     (
         $(#[$keys_attribute:meta])* $keys_visibility:vis const $keys:ident;
         $(#[$attribute:meta])* $visibility:vis struct $name:ident;
-        fn read($table:ident, $errors:ident $(, $parameter:ident: $parameter_type:ty)*);
+        fn read($table:ident, $reader:ident $(, $parameter:ident: $parameter_type:ty)*);
         $($key:ident $(: $type:ty)? { $($body:tt)* })*
     ) => {
         $(#[$keys_attribute])*
@@ -83,12 +93,12 @@ macro_rules! declare_keys {
 
         declare_keys! {
             @struct [$(#[$attribute])* $visibility struct $name] $name
-            ($table, $errors $(, $parameter: $parameter_type)*)
+            ($table, $reader $(, $parameter: $parameter_type)*)
             $($key $(: $type)? => { $($body)* })*
         }
     };
     (
-        @struct [$($head:tt)*] $name:ident ($table:ident, $errors:ident $($parameters:tt)*)
+        @struct [$($head:tt)*] $name:ident ($table:ident, $reader:ident $($parameters:tt)*)
         $($key:ident $(: $type:ty)? => $body:tt)*
     ) => {
         $($head)* {
@@ -100,11 +110,11 @@ macro_rules! declare_keys {
 
         impl $name {
             pub(super) fn read(
-                $table: &$crate::layers::ConfigTable,
-                $errors: &mut Vec<$crate::Diagnostic>
+                $table: &$crate::table::ConfigTable,
+                $reader: &mut $crate::reader::ConfigReader<'_>
                 $($parameters)*
             ) -> Self {
-                $($(let $key: declare_keys!(@type $type, $body) = declare_keys!(@value $table $errors $key $body);)?)*
+                $($(let $key: declare_keys!(@type $type, $body) = declare_keys!(@value $table $reader $key $body);)?)*
                 Self { $($($key: declare_keys!(@field $key $type),)?)* }
             }
         }
@@ -126,13 +136,14 @@ macro_rules! declare_keys {
     (@type $type:ty, { parse: $parse:expr, default: $($rest:tt)* }) => { $crate::Setting<$type> };
     (@type $type:ty, { parse: $($rest:tt)* }) => { Option<$type> };
     (@type $type:ty, { read: $($rest:tt)* }) => { $type };
-    (@value $table:ident $errors:ident $key:ident { parse: $parse:expr, default: $default:literal, $($rest:tt)* }) => {
-        $table.setting(stringify!($key).trim_start_matches("r#"), $default, $parse, $errors)
+    (@value $table:ident $reader:ident $key:ident { parse: $parse:expr, default: $default:literal, $($rest:tt)* }) => {
+        $reader.topmost(stringify!($key), $table.get(stringify!($key)), $crate::key::parse_default($default, $parse), $parse)
     };
-    (@value $table:ident $errors:ident $key:ident { parse: $parse:expr, $($rest:tt)* }) => {
-        $table.read(stringify!($key).trim_start_matches("r#"), $parse, $errors)
-    };
-    (@value $table:ident $errors:ident $key:ident { read: $read:expr, $($rest:tt)* }) => { $read };
+    (@value $table:ident $reader:ident $key:ident { parse: $parse:expr, $($rest:tt)* }) => {{
+        let parsed = $table.parse(stringify!($key).trim_start_matches("r#"), $parse);
+        $reader.report(parsed).flatten()
+    }};
+    (@value $table:ident $reader:ident $key:ident { read: $read:expr, $($rest:tt)* }) => { $read };
     (@field $key:ident $type:ty) => { $key };
 }
 

@@ -3,22 +3,24 @@
 //! Each layer adds its values here, in this order. Every value is checked, even if a higher layer overrides
 //! it. Otherwise, an error in the file would only show up when the variable is removed.
 
-use super::accounts;
-use super::diagnostic::{ConfigNotice, Diagnostic};
-use super::general::find_setting;
-use super::origin::{ConfigInput, ConfigLocation, ConfigText, Origin, Setting};
+use super::diagnostic::Diagnostic;
+use super::origin::ConfigLocation;
 use super::secret::SecretReference;
-use super::value::{ConfigValue, LocatedValue};
-use dynflare_core::record_notation::{RecordNotation, split_options};
-use dynflare_net::secret::Secret;
-use dynflare_provider::registry::FieldVisibility;
+use super::table::ConfigTable;
+use super::value::LocatedValue;
+use dynflare_provider::registry::{self, ProviderInfo};
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// Values by key, lowest layer first.
 #[derive(Debug, Default)]
 pub(super) struct Layers {
     pub(super) values: Vec<(&'static str, LocatedValue)>,
+    /// The errors and notes from creating the layers.
+    pub(super) diagnostics: Vec<Diagnostic>,
+    /// The path of the configuration file.
+    pub(super) file: Option<PathBuf>,
+
     /// Whether the file has a syntax error, so that its values may be incomplete.
     pub(super) has_syntax_error: bool,
     /// Whether the file has an unknown key or table that may contain the credentials of an account.
@@ -50,49 +52,14 @@ pub(super) struct Credentials {
     pub(super) arguments: BTreeMap<&'static str, SecretReference>,
 }
 
-/// A named table of the file. Its keys are known and unique.
-#[derive(Debug)]
-pub(super) struct ConfigTable {
-    /// The location of the name.
-    pub(super) location: ConfigLocation,
-    /// Keys and values.
-    pub(super) entries: Vec<(LocatedValue, LocatedValue)>,
-}
-
-impl ConfigTable {
-    /// The value of a key.
-    pub(super) fn get(&self, key: &str) -> Option<&LocatedValue> {
-        self.entries
-            .iter()
-            .find(|(name, _)| name.text().is_ok_and(|name| name == key))
-            .map(|(_, value)| value)
+impl Credentials {
+    /// All credentials with their names, lowest layer first.
+    pub(super) fn all(&self) -> impl Iterator<Item = (&&'static str, &SecretReference)> {
+        self.environment.iter().chain(&self.arguments)
     }
 }
 
 impl Layers {
-    /// Adds a value above the others.
-    pub(super) fn add_value(&mut self, key: &'static str, value: LocatedValue) {
-        self.values.push((key, value));
-    }
-
-    /// Parses all values of a key and returns the topmost valid one.
-    pub(super) fn setting<T>(
-        &self,
-        key: &str,
-        default: T,
-        read: impl Fn(&LocatedValue) -> Result<T, Diagnostic>,
-        errors: &mut Vec<Diagnostic>,
-    ) -> Setting<T> {
-        let mut setting = Setting::from_default(default);
-        for located in self.values(key) {
-            match read(located) {
-                Ok(value) => setting = Setting::at(value, &located.location),
-                Err(error) => errors.push(with_key_name(key, error)),
-            }
-        }
-        setting
-    }
-
     /// Every value of a key, lowest layer first.
     pub(super) fn values(&self, key: &str) -> impl Iterator<Item = &LocatedValue> {
         self.values.iter().filter(move |(name, _)| *name == key).map(|(_, value)| value)
@@ -102,129 +69,17 @@ impl Layers {
     pub(super) fn location(&self, key: &str) -> Option<&ConfigLocation> {
         self.values(key).last().map(|value| &value.location)
     }
-}
 
-/// Adds the name of the setting to an error.
-pub(super) fn with_key_name(key: &str, error: Diagnostic) -> Diagnostic {
-    let message = format!("`{key}`: {}", error.message);
-    Diagnostic { message, ..error }
-}
-
-/// The arguments that are part of the configuration.
-#[derive(Clone, Debug, Default)]
-pub struct ConfigArguments {
-    config: Option<PathBuf>,
-    values: Vec<(&'static str, &'static str, Vec<String>)>,
-    credentials: Vec<(&'static str, Secret)>,
-}
-
-impl ConfigArguments {
-    /// Sets the path of the file (`--config`).
-    pub fn set_config(&mut self, path: Option<PathBuf>) {
-        self.config = path;
-    }
-
-    /// Sets the values of an argument, which is named with its dashes. Without values, nothing changes.
-    ///
-    /// `key` is the setting's key in the file.
-    pub fn set_values(&mut self, key: &'static str, argument: &'static str, values: Vec<String>) {
-        let values = if key == "records" {
-            values.iter().flat_map(|text| split_records(text)).collect()
-        } else {
-            values
-        };
-        if !values.is_empty() {
-            self.values.push((key, argument, values));
+    /// The provider of an account, if it is known. A table with the name of a built-in provider needs no `type`.
+    pub(super) fn provider(&self, account: &str) -> Option<&'static ProviderInfo> {
+        match self.providers.get(account).and_then(|table| table.get("type")) {
+            Some(value) => registry::find(value.text().ok()?),
+            None => registry::find(account),
         }
     }
 
-    /// Sets the value of an argument that the key of an account declares.
-    pub fn set_credential(&mut self, argument: &'static str, value: Option<Secret>) {
-        self.credentials.extend(value.map(|value| (argument, value)));
+    /// The names that an account can have: those of the built-in providers, and those of the tables.
+    pub(super) fn account_names(&self) -> impl Iterator<Item = &str> {
+        registry::all().into_iter().map(|info| info.id).chain(self.providers.keys().map(String::as_str))
     }
-
-    /// The path of the file (`--config`), if it is given.
-    pub fn file(&self) -> Option<&Path> {
-        self.config.as_deref()
-    }
-
-    /// Whether the command line contains a credential.
-    pub fn has_credentials(&self) -> bool {
-        !self.credentials.is_empty()
-    }
-
-    /// A copy without the path of the file and without records.
-    #[must_use]
-    pub fn without_file_and_records(&self) -> Self {
-        let values = self.values.iter().filter(|(key, ..)| *key != "records").cloned().collect();
-        Self { config: None, values, credentials: self.credentials.clone() }
-    }
-
-    /// The given values, by their keys in the file.
-    pub fn values(&self) -> impl Iterator<Item = (&'static str, &[String])> {
-        self.values.iter().map(|(key, _, values)| (*key, values.as_slice()))
-    }
-
-    /// The command-line arguments, without the path of the file and without credentials.
-    #[cfg(feature = "setup")]
-    pub fn words(&self) -> Vec<String> {
-        let words = |(key, argument, values): &(&'static str, &'static str, Vec<String>)| {
-            let with_argument = |value: &String| match *key {
-                "records" => vec![value.clone()],
-                _ => vec![(*argument).to_owned(), value.clone()],
-            };
-            values.iter().flat_map(with_argument).collect::<Vec<_>>()
-        };
-        self.values.iter().flat_map(words).collect()
-    }
-
-    /// Adds the arguments to the layers.
-    pub(super) fn add_to_layers(&self, layers: &mut Layers, notes: &mut Vec<ConfigNotice>) {
-        for (key, argument, values) in &self.values {
-            let Some(row) = find_setting(key) else { continue };
-            let to_located =
-                |value: &String| LocatedValue::from_input(ConfigInput::Argument((*argument).into()), value);
-            let mut items: Vec<LocatedValue> = values.iter().map(to_located).collect();
-            let location = items[0].location.clone();
-            let combine = |items| LocatedValue { value: ConfigValue::List(items), location };
-            let combined = match (*key, items.len()) {
-                // The options of a record, a source and a path can contain commas.
-                ("ca_file" | "pool" | "records", _) => combine(items),
-                (_, 1) => items.remove(0),
-                _ => combine(items.iter().flat_map(|item| item.items().unwrap_or_default()).collect()),
-            };
-            layers.add_value(row.name, combined);
-        }
-        for (argument, value) in &self.credentials {
-            let declared =
-                accounts::variable_keys().into_iter().find(|(_, key)| key.argument == Some(argument));
-            let (account, key) = declared.expect("invariant: a key declares each argument");
-            let location = ConfigText::secret_location(ConfigInput::Argument((*argument).into()));
-            if key.visibility == FieldVisibility::Secret {
-                let message = format!("every user on this machine can see {} on the command line", key.noun);
-                let hint = format!("set {}, or use a configuration file", key.variables[0]);
-                notes.push(ConfigNotice::new_note(message, Some(&location)).with_hint(hint));
-            }
-            let reference = SecretReference::new(value.expose(), location, key.noun);
-            layers.credentials.entry(account).or_default().arguments.insert(key.name, reference);
-        }
-    }
-}
-
-/// Splits an argument at the commas before its options, if all parts are records.
-fn split_records(text: &str) -> Vec<String> {
-    let names = split_options(text).0;
-    let mut records: Vec<String> = names.split(',').map(|name| name.trim().to_owned()).collect();
-    let count = records.len();
-    records[count - 1].push_str(&text[names.len()..]);
-    records.retain(|record| !record.is_empty());
-    let is_list = count > 1
-        && !records.is_empty()
-        && records.iter().all(|record| RecordNotation::parse(record).is_some());
-    if is_list { records } else { vec![text.to_owned()] }
-}
-
-/// The origin of a value from a variable of the system.
-pub(super) fn variable_origin(name: &str) -> Origin {
-    Origin::Variable(name.into())
 }

@@ -13,11 +13,10 @@
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
 mod accounts;
+mod arguments;
 pub mod calendar;
-mod cloudflare;
 mod cluster;
 mod credential_source;
-mod custom_api;
 mod default_paths;
 pub mod diagnostic;
 pub mod discovery;
@@ -25,8 +24,6 @@ pub mod discovery;
 mod editor;
 mod effective;
 mod environment;
-mod exec;
-mod fields;
 mod file;
 mod general;
 mod inherited;
@@ -44,29 +41,33 @@ mod paths;
 mod privacy;
 mod provider_support;
 mod proxies;
+mod reader;
 pub mod record;
 mod record_policy;
 mod record_sources;
 mod relative_path;
-mod rfc2136;
 pub mod round_setup;
 mod schedule;
 mod secret;
-mod secret_reader;
+mod secret_detection;
 #[cfg(feature = "setup")]
 mod separate_secrets;
 #[cfg_attr(not(feature = "serve"), path = "without_serve.rs")]
 pub mod serve;
+mod services;
 mod settings;
+mod shown_value;
 mod source_settings;
 mod sources;
 mod systemd_credentials;
 mod table;
-mod update_url;
+mod tsig_key;
 mod uplinks;
 mod value;
+mod variables;
 
 pub use accounts::{ACCOUNT_KEYS, account_keys};
+pub use arguments::ConfigArguments;
 pub use cluster::{ClusterSettings, cluster};
 pub use default_paths::{SECRETS_WATCHER, SERVICE_STATE_DIR, service_credential};
 pub use diagnostic::{ColourMode, ConfigNotice, Diagnostic, Severity};
@@ -74,20 +75,16 @@ pub use discovery::{DISCOVERY_KEYS, DiscoverySettings, PlatformSettings};
 pub use dynflare_provider::AccountSettings;
 #[cfg(any(feature = "serve", feature = "setup"))]
 pub use editor::ConfigEditor;
-pub use effective::EffectiveSetting;
-pub use environment::{Environment, SETUP_LISTEN};
+pub use environment::Environment;
 #[cfg(feature = "setup")]
 pub use file::belongs_to_other_client;
 pub use file::{default_config_paths, read_config_text};
-pub use general::{GeneralSettings, KEYS};
+pub use general::{AddressDisclosure, GeneralSettings, KEYS};
 pub use inherited::{InheritedSocket, inherited};
 pub use key::ConfigKey;
-pub use layers::ConfigArguments;
-pub use load::{FuzzInputKind, fuzz};
 pub use load::{MIN_PASSWORD_LENGTH, SecretsToRead, config_path, load, load_text, service_notice, state_dir};
 pub use options::{OPTIONS, RecordOption};
 pub use origin::{Origin, Setting};
-pub use privacy::AddressDisclosure;
 pub use proxies::ProxySettings;
 pub use record::RecordSettings;
 pub use secret::{NEW_SECRET_HINT, secret_from_argument, secret_from_prompt_answer, secret_from_variables};
@@ -95,9 +92,11 @@ pub use secret::{NEW_SECRET_HINT, secret_from_argument, secret_from_prompt_answe
 pub use separate_secrets::{SeparatedConfig, separate_secrets};
 pub use serve::ServeSettings;
 pub use settings::Settings;
+pub use shown_value::EffectiveSetting;
 pub use source_settings::SOURCE_KEYS;
 pub use systemd_credentials::{secret_file_names, systemd_credentials};
-pub use uplinks::{ProviderCallRoute, UPLINK_KEYS, UplinkSettings};
+pub use uplinks::{UPLINK_KEYS, UplinkSettings};
+pub use variables::SETUP_LISTEN;
 
 #[cfg(test)]
 mod tests;

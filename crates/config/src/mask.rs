@@ -4,15 +4,12 @@
 //! to another value, or in a file that is not TOML. Therefore this module does not rely on the parser. It
 //! scans the text by the rules of TOML, tolerates all errors, and only shows what is known to be harmless:
 //! names, punctuation, and the values of some keys, without the secrets that even these may contain
-//! ([`secret_detection`]). Everything else is hidden, including comments.
-
-mod secret_detection;
-
-pub(super) use secret_detection::{mask_message, mask_value, secret_like_words, secret_ranges};
+//! ([`super::secret_detection`]). Everything else is hidden, including comments.
 
 use super::discovery::DISCOVERY_KEYS;
 use super::general::KEYS;
 use super::options::OPTIONS;
+use super::secret_detection::secret_ranges;
 use super::source_settings::SOURCE_KEYS;
 use super::uplinks::UPLINK_KEYS;
 use super::{accounts, serve};

@@ -29,8 +29,7 @@ pub(super) fn parse_in_zone(text: &str, zone: &DomainName) -> Result<DomainName,
 pub(super) fn parse_hostnames(value: &LocatedValue) -> Result<Vec<String>, Diagnostic> {
     let parse = |item: &LocatedValue| {
         let name = parse_absolute(item.text()?.trim()).map_err(|reason| {
-            Diagnostic::error(reason, &item.location)
-                .with_hint("write it like `nas.example.org`, without a port")
+            item.error(reason).with_hint("write it like `nas.example.org`, without a port")
         })?;
         Ok(name.to_string())
     };

@@ -1,20 +1,24 @@
 //! The options of a record: form-encoded after its `?`, or as keys of its table in the file.
 
 use super::diagnostic::Diagnostic;
-use super::layers::with_key_name;
+use super::general::parse_cleanup_policy;
 use super::names;
 use super::origin::ConfigLocation;
-use super::record_policy::{RecordPolicyOverrides, parse_cleanup_policy, parse_refresh_interval};
-use super::value::{ConfigValue, LocatedValue};
+use super::value::{ConfigValue, LocatedValue, TableEntry, split_list};
 use dynflare_core::address::HostId;
 use dynflare_core::desired::{
     ContentTemplate, DriftPolicy, HostIdSet, OwnerMark, RecordTemplate, RecordTemplateError,
 };
 use dynflare_core::record::{RecordAttributes, RecordType, RrSetKey};
+use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_net::encoding::from_form;
 use dynflare_net::suggest;
+use itertools::Itertools;
 use std::borrow::Cow;
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+use std::time::Duration;
 
 /// An option of a record.
 #[derive(Debug)]
@@ -57,21 +61,19 @@ pub const OPTIONS: &[RecordOption] = &[
         description: "host part of an AAAA record, for another device in your network: `::1234` or \
                       `mac(02:00:5e:00:53:01)`; can be repeated",
         set: |options, value| {
-            for item in value.items()? {
-                options.host_id.push(item.parse()?);
-            }
+            options.host_id.extend(value.list(LocatedValue::parse::<HostId>)?);
             Ok(())
         },
     },
     RecordOption {
         key: "on_no_address",
         description: "`keep` or `delete`; overrides the setting with the same name",
-        set: |options, value| store(&mut options.overrides.on_no_address, parse_cleanup_policy(value)),
+        set: |options, value| store(&mut options.on_no_address, parse_cleanup_policy(value)),
     },
     RecordOption {
         key: "on_stop",
         description: "`keep` or `delete`; overrides the setting with the same name",
-        set: |options, value| store(&mut options.overrides.on_stop, parse_cleanup_policy(value)),
+        set: |options, value| store(&mut options.on_stop, parse_cleanup_policy(value)),
     },
     RecordOption {
         key: "paused",
@@ -81,10 +83,7 @@ pub const OPTIONS: &[RecordOption] = &[
     RecordOption {
         key: "prefix_len",
         description: "length of the network prefix for `host_id`, 1 to 127 (default: 64)",
-        set: |options, value| {
-            options.prefix_len = u8::try_from(value.integer(1..=127)?).ok();
-            Ok(())
-        },
+        set: |options, value| store(&mut options.prefix_len, value.integer(1..=127)),
     },
     RecordOption {
         key: "proxied",
@@ -94,7 +93,7 @@ pub const OPTIONS: &[RecordOption] = &[
     RecordOption {
         key: "refresh_after",
         description: "time after which unchanged records are written again, 1h to 365d; not for Cloudflare",
-        set: |options, value| store(&mut options.overrides.refresh_after, parse_refresh_interval(value)),
+        set: |options, value| store(&mut options.refresh_after, parse_refresh_interval(value)),
     },
     RecordOption {
         key: "source",
@@ -119,7 +118,7 @@ pub const OPTIONS: &[RecordOption] = &[
         description: "name of an uplink `[uplink.NAME]`, several names in order of priority, separated by commas, or \
                       `all` for one value per uplink",
         set: |options, value| {
-            (options.uplink_selection, options.uplinks) = super::uplinks::parse_selection(value)?;
+            (options.uplink_selection, options.uplinks) = parse_selection(value)?;
             Ok(())
         },
     },
@@ -142,7 +141,9 @@ const DEFAULT_PREFIX_LEN: u8 = 64;
 /// The options of one record.
 #[derive(Debug, Default)]
 pub(super) struct RecordOptions {
-    pub(super) overrides: RecordPolicyOverrides,
+    pub(super) on_no_address: Option<CleanupPolicy>,
+    pub(super) on_stop: Option<CleanupPolicy>,
+    pub(super) refresh_after: Option<u64>,
     comment: Option<String>,
     content: Vec<(ContentTemplate, ConfigLocation)>,
     enforce: Option<bool>,
@@ -178,24 +179,20 @@ impl RecordOptions {
             }
             let Some((key, value)) = option.split_once('=') else {
                 let message = format!("the option `{option}` has no value");
-                errors.push(
-                    Diagnostic::error(message, &option_location).with_hint(format!("write `{option}=…`")),
-                );
+                let error = Diagnostic::error(message, &option_location);
+                errors.push(error.with_hint(format!("write `{option}=…`")));
                 continue;
             };
-            let key_value = LocatedValue::new_untyped(from_form(key), option_location.part(0..key.len()));
+            let key_location = option_location.part(0..key.len());
             let value_location = option_location.part(key.len() + 1..option.len());
             let value = if matches!(key, "host_id" | "tags") {
                 // The text is split at commas before decoding, so that an item can contain a comma as `%2C`.
-                let items = super::value::split_list(value, &value_location)
-                    .into_iter()
-                    .map(percent_decoded)
-                    .collect();
+                let items = split_list(value, &value_location).into_iter().map(percent_decoded).collect();
                 LocatedValue { value: ConfigValue::List(items), location: value_location }
             } else {
                 percent_decoded(LocatedValue::new_untyped(value, value_location))
             };
-            self.read_one(&key_value, &value, errors);
+            errors.extend(self.read_one(&TableEntry { key: from_form(key), key_location, value }).err());
         }
     }
 
@@ -204,36 +201,23 @@ impl RecordOptions {
         self.given.iter().find(|(given_name, _)| given_name == option).map(|(_, location)| location)
     }
 
-    pub(super) fn read_one(
-        &mut self,
-        key: &LocatedValue,
-        value: &LocatedValue,
-        errors: &mut Vec<Diagnostic>,
-    ) {
-        let Ok(name) = key.text() else { return };
-        let is_repeatable = matches!(name, "content" | "host_id");
-        let is_repeated = self.has_option(name);
-        self.given.push((name.to_owned(), key.location.clone()));
-        if is_repeated && !is_repeatable {
-            errors.push(Diagnostic::error(format!("the option `{name}` is set twice"), &key.location));
-            return;
+    pub(super) fn read_one(&mut self, entry: &TableEntry) -> Result<(), Diagnostic> {
+        let TableEntry { key, key_location, value } = entry;
+        let is_repeated = self.has_option(key);
+        self.given.push((key.clone(), key_location.clone()));
+        if is_repeated && !matches!(key.as_str(), "content" | "host_id") {
+            return Err(Diagnostic::error(format!("the option `{key}` is set twice"), key_location));
         }
-        if let Err(error) = self.set(name, key, value) {
-            let is_about_key = error.location.as_ref() == Some(&key.location);
-            errors.push(if is_about_key { error } else { with_key_name(name, error) });
-        }
-    }
-
-    fn set(&mut self, name: &str, key: &LocatedValue, value: &LocatedValue) -> Result<(), Diagnostic> {
-        if let Some(option) = OPTIONS.iter().find(|option| option.key == name) {
-            return (option.set)(self, value);
-        }
-        let names = || OPTIONS.iter().map(|option| option.key);
-        let hint = suggest::nearest(name, names()).map_or_else(
-            || format!("valid options are {}", suggest::quoted_list(names())),
-            |word| format!("did you mean `{word}`?"),
-        );
-        Err(Diagnostic::error(format!("unknown option `{name}`"), &key.location).with_hint(hint))
+        let Some(option) = OPTIONS.iter().find(|option| option.key == key) else {
+            let names = || OPTIONS.iter().map(|option| option.key);
+            return Err(Diagnostic::error(format!("unknown option `{key}`"), key_location)
+                .with_hint(format!("valid options are {}", suggest::quoted_list(names())))
+                .with_suggestion(key, names()));
+        };
+        (option.set)(self, value).map_err(|error| {
+            let is_about_key = error.location.as_ref() == Some(key_location);
+            if is_about_key { error } else { error.with_key(key) }
+        })
     }
 
     /// Checks the options against each other, and against the types of the record. `location` is the location of the types.
@@ -245,7 +229,7 @@ impl RecordOptions {
     ) {
         let location_of = |name: &str| self.location(name).unwrap_or(location);
         if let [rtype] = types {
-            if rtype.family().is_none() && self.content.is_empty() && !self.has_option("content") {
+            if rtype.family().is_none() && !self.has_option("content") {
                 let message = format!("a record of type {rtype} requires the option `content`");
                 let hint = match rtype {
                     RecordType::Txt => "add it, for example `?content=v=spf1 ip4:{ipv4} -all`",
@@ -257,19 +241,13 @@ impl RecordOptions {
                 errors.push(Diagnostic::error(message, location).with_hint(hint));
             }
         } else if self.has_option("content") {
-            let message = "`content` cannot be used with two types";
-            errors.push(
-                Diagnostic::error(message, location_of("content"))
-                    .with_hint("add a separate record for each type"),
-            );
+            let error = Diagnostic::error("`content` cannot be used with two types", location_of("content"));
+            errors.push(error.with_hint("add a separate record for each type"));
         }
         if self.has_option("source") && self.has_option("uplink") {
-            let error =
-                Diagnostic::error("`source` cannot be used together with `uplink`", location_of("source"));
-            errors
-                .push(error.with_hint(
-                    "remove `source` to get the public address of the uplink, or remove `uplink`",
-                ));
+            let message = "`source` cannot be used together with `uplink`";
+            let hint = "remove `source` to get the public address of the uplink, or remove `uplink`";
+            errors.push(Diagnostic::error(message, location_of("source")).with_hint(hint));
         }
         if types == [RecordType::A] {
             for name in ["host_id", "prefix_len"] {
@@ -339,22 +317,14 @@ impl RecordOptions {
 /// Parses a comment on one line. The provider checks everything else.
 fn parse_comment(value: &LocatedValue) -> Result<String, Diagnostic> {
     let text = value.text()?;
-    match text.chars().find(|c| c.is_control()) {
-        Some(_) => Err(Diagnostic::error(
-            "a comment cannot contain line breaks or control characters",
-            &value.location,
-        )),
-        None => Ok(text.to_owned()),
+    if text.contains(char::is_control) {
+        return Err(value.error("a comment cannot contain line breaks or control characters"));
     }
+    Ok(text.to_owned())
 }
 
 fn parse_tags(value: &LocatedValue) -> Result<Vec<String>, Diagnostic> {
-    let items = value.items()?;
-    let mut tags =
-        items.iter().map(|item| non_empty(item).map(str::to_owned)).collect::<Result<Vec<_>, _>>()?;
-    tags.sort();
-    tags.dedup();
-    Ok(tags)
+    Ok(value.list(|item| non_empty(item).map(str::to_owned))?.into_iter().sorted().dedup().collect())
 }
 
 fn parse_template(value: &LocatedValue) -> Result<ContentTemplate, Diagnostic> {
@@ -366,7 +336,7 @@ fn parse_template(value: &LocatedValue) -> Result<ContentTemplate, Diagnostic> {
 
 fn non_empty(value: &LocatedValue) -> Result<&str, Diagnostic> {
     match value.text()? {
-        "" => Err(Diagnostic::error("the value is empty", &value.location)),
+        "" => Err(value.error("the value is empty")),
         text => Ok(text),
     }
 }
@@ -382,4 +352,38 @@ fn percent_decoded(value: LocatedValue) -> LocatedValue {
     let decoded = from_form(text);
     let location = if decoded == *text { value.location } else { value.location.into_indivisible() };
     LocatedValue::new_untyped(decoded, location)
+}
+
+/// The value that selects all uplinks.
+pub(super) const ALL: &str = "all";
+
+/// Reads the option `uplink` of a record: one name, several names in order of priority, or `all`.
+fn parse_selection(value: &LocatedValue) -> Result<(UplinkSelection, Vec<LocatedValue>), Diagnostic> {
+    let items = value.items()?;
+    let mut names: Vec<Arc<str>> = Vec::new();
+    for item in &items {
+        let name = item.text()?.trim();
+        if names.iter().any(|other| **other == *name) {
+            return Err(item.error(format!("`{name}` is listed twice")));
+        }
+        names.push(name.into());
+    }
+    match names.as_slice() {
+        [] => Err(value.error("the value is empty")),
+        [all] if **all == *ALL => Ok((UplinkSelection::All(Vec::new()), items)),
+        several if several.iter().any(|name| **name == *ALL) => {
+            Err(value.error("`all` cannot be combined with other uplinks"))
+        }
+        _ => Ok((UplinkSelection::InTurn(names), items)),
+    }
+}
+
+/// The allowed time after which values are written again. No provider expires records so fast that more than
+/// one write per hour is necessary.
+const REFRESH_INTERVALS: RangeInclusive<Duration> =
+    Duration::from_secs(60 * 60)..=Duration::from_secs(365 * 24 * 60 * 60);
+
+/// Parses the number of seconds after which values are written again.
+pub(super) fn parse_refresh_interval(value: &LocatedValue) -> Result<u64, Diagnostic> {
+    value.duration(REFRESH_INTERVALS).map(|interval| interval.as_secs())
 }

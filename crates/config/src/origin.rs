@@ -5,6 +5,7 @@
 
 use std::fmt;
 use std::ops::Range;
+use std::path::Path;
 use std::sync::Arc;
 
 /// The origin of a setting's value.
@@ -121,11 +122,7 @@ impl ConfigText {
             let next = self.secrets.partition_point(|secret| secret.original.end <= offset);
             match (self.secrets.get(next), next.checked_sub(1)) {
                 (Some(secret), _) if secret.original.start < offset => {
-                    if round_up {
-                        secret.mask_start + MASK.len()
-                    } else {
-                        secret.mask_start
-                    }
+                    secret.mask_start + if round_up { MASK.len() } else { 0 }
                 }
                 (_, Some(previous)) => {
                     let MaskedRange { original, mask_start } = &self.secrets[previous];
@@ -163,6 +160,11 @@ impl ConfigLocation {
         Self { text: Arc::clone(text), range, is_divisible: false }
     }
 
+    /// The location of a whole text without secrets.
+    pub fn of_text(input: ConfigInput, text: &str) -> Self {
+        Self::new(&ConfigText::new(input, text), 0..text.len())
+    }
+
     /// The same location, which can no longer be divided.
     #[must_use]
     pub fn into_indivisible(self) -> Self {
@@ -183,6 +185,19 @@ impl ConfigLocation {
     /// The text that contains the location.
     pub fn config_text(&self) -> &ConfigText {
         &self.text
+    }
+
+    /// The path of the file that contains the location. `None` for a variable or an argument.
+    pub fn file(&self) -> Option<&Path> {
+        match &self.text.input {
+            ConfigInput::File(path) => Some(Path::new(path.as_ref())),
+            ConfigInput::Variable(_) | ConfigInput::Argument(_) => None,
+        }
+    }
+
+    /// The text at the location, with its secrets masked.
+    pub fn shown_text(&self) -> &str {
+        &self.text.masked[self.shown_range()]
     }
 
     /// The range in [`ConfigText::shown`].

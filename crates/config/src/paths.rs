@@ -4,32 +4,13 @@
 use super::diagnostic::{ConfigNotice, Diagnostic};
 use super::environment::Environment;
 use super::layers::Layers;
-use super::origin::{ConfigInput, ConfigLocation};
+use super::origin::ConfigLocation;
 use super::pasted;
-use super::secret::io_error_text;
-use super::value::{ConfigValue, LocatedValue};
+use super::relative_path::{beside_config, expand_home};
+use super::value::{ConfigValue, LocatedValue, TableEntry};
+use dynflare_net::program::error_text;
 use std::fs::File;
-use std::path::{Path, PathBuf};
-
-/// Replaces the home directory at the start of a path, like a shell. `None` if that directory is unknown.
-pub(super) fn expand_home(path: &str, environment: &Environment) -> Option<String> {
-    let (first, rest) = path.split_at(path.find(std::path::is_separator).unwrap_or(path.len()));
-    match first {
-        "~" | "$HOME" | "${HOME}" => {
-            Some(environment.get("HOME").or(environment.get("USERPROFILE"))?.to_owned() + rest)
-        }
-        _ if first.starts_with('~') => None,
-        _ => Some(path.to_owned()),
-    }
-}
-
-/// Resolves a path that is relative to the configuration file, if it is in one.
-pub(super) fn beside_config(path: &str, location: &ConfigLocation) -> PathBuf {
-    match &location.config_text().input {
-        ConfigInput::File(file) => Path::new(file.as_ref()).parent().unwrap_or(Path::new("")).join(path),
-        ConfigInput::Variable(_) | ConfigInput::Argument(_) => PathBuf::from(path),
-    }
-}
+use std::path::PathBuf;
 
 /// A file that the configuration names.
 #[derive(Clone, Debug)]
@@ -53,7 +34,7 @@ impl NamedFile {
         let opened = path.metadata().and_then(|metadata| {
             if key == "command" || !metadata.is_file() { Ok(()) } else { File::open(path).map(drop) }
         });
-        let message = format!("`{key}`: cannot open `{}`: {}", path.display(), io_error_text(&opened.err()?));
+        let message = format!("`{key}`: cannot open `{}`: {}", path.display(), error_text(&opened.err()?));
         Some(if key.starts_with("certificate") {
             Diagnostic::error(message, location)
         } else {
@@ -63,12 +44,9 @@ impl NamedFile {
 }
 
 /// Completes the paths in the layers, and returns the files among them.
-pub(super) fn complete(
-    layers: &mut Layers,
-    environment: &Environment,
-    errors: &mut Vec<Diagnostic>,
-) -> Vec<NamedFile> {
-    let mut visitor = PathVisitor { environment, errors, section: "", files: Vec::new() };
+pub(super) fn complete(layers: &mut Layers, environment: &Environment) -> Vec<NamedFile> {
+    let mut visitor =
+        PathVisitor { environment, errors: &mut layers.diagnostics, section: "", files: Vec::new() };
     for (key, value) in &mut layers.values {
         visitor.value(key, value);
     }
@@ -98,9 +76,9 @@ struct PathVisitor<'a> {
 }
 
 impl PathVisitor<'_> {
-    fn entries(&mut self, entries: &mut [(LocatedValue, LocatedValue)]) {
-        for (key, value) in entries {
-            self.value(key.text().unwrap_or_default(), value);
+    fn entries(&mut self, entries: &mut [TableEntry]) {
+        for entry in entries {
+            self.value(&entry.key, &mut entry.value);
         }
     }
 

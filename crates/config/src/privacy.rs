@@ -4,10 +4,11 @@
 //! receive the address anyway. Any other source is an error if the user names it. Otherwise, it is not in the
 //! pool.
 
-use super::accounts;
 use super::diagnostic::{ConfigNotice, Diagnostic};
+use super::general::AddressDisclosure;
 use super::layers::Layers;
 use super::origin::{ConfigLocation, Setting};
+use super::reader::ConfigReader;
 use super::record::RecordSettings;
 use super::value::LocatedValue;
 use dynflare_core::address::Family;
@@ -15,31 +16,7 @@ use dynflare_core::quorum::{QuorumRules, VotingRight};
 use dynflare_net::suggest;
 use dynflare_source::Source;
 use dynflare_source::privacy::operator_of_provider;
-use std::fmt;
-
-/// Which operators may learn the address.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum AddressDisclosure {
-    /// All operators in the pool.
-    #[default]
-    Open,
-    /// Only those that receive it anyway.
-    ProviderOnly,
-}
-
-impl AddressDisclosure {
-    /// The values of the setting.
-    pub(super) const WORDS: &[(&str, Self)] = &[("open", Self::Open), ("provider-only", Self::ProviderOnly)];
-}
-
-impl fmt::Display for AddressDisclosure {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(match self {
-            Self::Open => "open",
-            Self::ProviderOnly => "provider-only",
-        })
-    }
-}
+use itertools::Itertools;
 
 /// The operators that receive the address anyway, in addition to the user.
 pub(super) struct AllowedOperators {
@@ -55,16 +32,11 @@ impl AllowedOperators {
         records: &[RecordSettings],
         layers: &Layers,
     ) -> Option<Self> {
-        match privacy {
-            AddressDisclosure::Open => None,
-            AddressDisclosure::ProviderOnly => {
-                let providers = records.iter().filter_map(|record| hosted_provider(&record.account, layers));
-                let mut operators: Vec<_> = providers.filter_map(operator_of_provider).collect();
-                operators.sort_unstable();
-                operators.dedup();
-                Some(Self { operators, location: layers.location("privacy").cloned() })
-            }
-        }
+        let providers = records.iter().filter_map(|record| hosted_provider(&record.account, layers));
+        (privacy == AddressDisclosure::ProviderOnly).then(|| Self {
+            operators: providers.filter_map(operator_of_provider).sorted().dedup().collect(),
+            location: layers.location("privacy").cloned(),
+        })
     }
 
     /// The default pool.
@@ -82,7 +54,7 @@ impl AllowedOperators {
         &self,
         sources: &[Source],
         items: &[LocatedValue],
-        errors: &mut Vec<Diagnostic>,
+        reader: &mut ConfigReader<'_>,
     ) {
         for (source, item) in sources.iter().zip(items) {
             if !self.permits(source) {
@@ -91,7 +63,7 @@ impl AllowedOperators {
                     source.id, source.operator
                 );
                 let hint = "remove it, or set `operator = \"self\"` in its table if you run it yourself";
-                errors.push(Diagnostic::error(message, &item.location).with_hint(hint));
+                reader.add(item.error(message).with_hint(hint));
             }
         }
     }
@@ -110,7 +82,7 @@ impl AllowedOperators {
         &self,
         pool: &Setting<Vec<Source>>,
         records: &[RecordSettings],
-        (layers, errors): (&Layers, &mut Vec<Diagnostic>),
+        reader: &mut ConfigReader<'_>,
     ) {
         for family in Family::BOTH {
             let is_voting =
@@ -129,8 +101,8 @@ impl AllowedOperators {
                 "add {router}`interface`, or your own `echo:` or `tunnel:` source{}",
                 self.provider_source().map(|id| format!(", or `{id}`")).unwrap_or_default()
             );
-            let location = layers.location("pool").or(self.location.as_ref());
-            errors.push(Diagnostic::without_location(message).at(location).with_hint(hint));
+            let location = reader.layers.location("pool").or(self.location.as_ref());
+            reader.add(Diagnostic::without_location(message).at(location).with_hint(hint));
         }
     }
 
@@ -142,24 +114,19 @@ impl AllowedOperators {
 
     /// The notice about the consequences: which operators decide on the address.
     pub(super) fn notice(&self, pool: &[Source], rules: &QuorumRules) -> ConfigNotice {
-        let mut operators: Vec<&str> = Vec::new();
-        for source in pool.iter().filter(|source| source.vote == VotingRight::Full) {
-            if !operators.contains(&source.operator.as_str()) {
-                operators.push(&source.operator);
-            }
-        }
+        let voting = || pool.iter().filter(|source| source.vote == VotingRight::Full);
+        let operators: Vec<&str> = voting().map(|source| source.operator.as_str()).unique().collect();
         let default_rules = QuorumRules::default();
         let default_rules = format!(
             "{} of {} independent services must agree",
             default_rules.quorum(),
             default_rules.panel_size()
         );
-        let router = pool.iter().any(|source| source.is_router() && source.vote == VotingRight::Full);
+        let router = voting().any(Source::is_router);
         let router_warning =
             if router { "; answers of the router can be forged on the local network" } else { "" };
         let message = if rules.quorum() == 1 {
-            let (first, rest) = operators.split_first().map_or(("none", [].as_slice()), |(a, b)| (*a, b));
-            let order = [&[first], rest].concat().join(", otherwise ");
+            let order = if operators.is_empty() { "none".to_owned() } else { operators.join(", otherwise ") };
             format!("with `privacy` = provider-only, a single operator determines the address: {order}")
         } else {
             let operators = suggest::quoted_list(operators.iter().copied());
@@ -178,7 +145,5 @@ impl AllowedOperators {
 /// nsupdate.info, but not that of Cloudflare.
 fn hosted_provider(account: &str, layers: &Layers) -> Option<&'static str> {
     let has_other_server = layers.providers.get(account).is_some_and(|table| table.has("base_url"));
-    accounts::provider_of(account, layers)
-        .ok()
-        .filter(|provider| *provider == "cloudflare" || !has_other_server)
+    layers.provider(account).map(|info| info.id).filter(|id| *id == "cloudflare" || !has_other_server)
 }

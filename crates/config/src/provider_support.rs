@@ -3,7 +3,7 @@
 use super::diagnostic::Diagnostic;
 use super::record::RecordSettings;
 use dynflare_core::record::RecordType;
-use dynflare_provider::registry::{self, AdapterKind, ProviderInfo};
+use dynflare_provider::registry::{AdapterKind, ProviderInfo};
 use dynflare_provider::update_url;
 
 /// Whether a record at this provider must contain its zone.
@@ -13,7 +13,7 @@ pub(super) fn requires_zone(info: &ProviderInfo) -> bool {
 }
 
 /// The properties of a record that its provider does not support.
-fn unsupported_features(record: &RecordSettings, info: &registry::ProviderInfo) -> Vec<Diagnostic> {
+fn unsupported_features(record: &RecordSettings, info: &ProviderInfo) -> Vec<Diagnostic> {
     let key = record.key();
     let is_apex = record.zone.as_ref() == Some(&key.name);
     let unsupported_name = update_url::unsupported_name_reason(info.id, &key.name);
@@ -40,7 +40,7 @@ fn unsupported_features(record: &RecordSettings, info: &registry::ProviderInfo) 
 }
 
 /// The error for a name without its zone, if the provider cannot look it up.
-fn missing_zone(record: &RecordSettings, info: &registry::ProviderInfo) -> Option<Diagnostic> {
+fn missing_zone(record: &RecordSettings, info: &ProviderInfo) -> Option<Diagnostic> {
     if !record.is_name_only() || !requires_zone(info) {
         return None;
     }
@@ -58,22 +58,21 @@ fn missing_zone(record: &RecordSettings, info: &registry::ProviderInfo) -> Optio
 }
 
 /// The properties and options of a record that its provider does not support, or not with this value.
-pub(super) fn check_provider_support(record: &RecordSettings, provider: &str) -> Vec<Diagnostic> {
-    let Some(info) = registry::find(provider) else { return Vec::new() };
+pub(super) fn check_provider_support(record: &RecordSettings, info: &ProviderInfo) -> Vec<Diagnostic> {
     let has_attribute = |name: &str| info.attributes.iter().any(|attribute| attribute.as_str() == name);
     let mut errors = unsupported_features(record, info);
-    for (option, location) in &record.options {
+    for (option, location) in &record.options.given {
         let is_missing = match option.as_str() {
             "comment" | "proxied" | "tags" | "ttl" => !has_attribute(option),
             "zone_id" => !info.supports_zone_id(),
-            "refresh_after" => info.adapter == registry::AdapterKind::Records,
+            "refresh_after" => info.adapter == AdapterKind::Records,
             _ => false,
         };
         if is_missing {
             let message = format!("{} does not support `{option}`", info.name);
             let reason =
                 (option == "refresh_after").then_some("records do not expire there; remove the option");
-            errors.push(Diagnostic::error(message, location).with_optional_hint(reason.map(str::to_owned)));
+            errors.push(Diagnostic::error(message, location).with_optional_hint(reason));
         }
         if option == "ttl"
             && has_attribute(option)

@@ -9,9 +9,8 @@
 use super::diagnostic::Diagnostic;
 use super::names;
 use super::options::RecordOptions;
-use super::origin::{ConfigLocation, Origin};
-use super::record_policy::RecordPolicyOverrides;
-use super::value::LocatedValue;
+use super::origin::ConfigLocation;
+use super::value::{LocatedValue, TableEntry};
 use dynflare_core::address::Family;
 use dynflare_core::desired::{OwnerMark, RecordTemplate};
 use dynflare_core::name::DomainName;
@@ -20,9 +19,10 @@ use dynflare_core::record_notation::{NotationField, RecordNotation, is_full_name
 use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::service_names::{ServiceNeed, ServiceRequest};
 use dynflare_core::uplink::UplinkSelection;
-use dynflare_net::suggest;
 use dynflare_source::Source;
+use itertools::Itertools;
 use std::net::IpAddr;
+use std::sync::Arc;
 
 /// The settings for one name and type.
 #[derive(Clone, Debug)]
@@ -41,8 +41,7 @@ pub struct RecordSettings {
     pub template: RecordTemplate,
     /// The attributes, which `template` contains as well.
     pub attributes: RecordAttributes,
-    /// The origin of the text.
-    pub origin: Origin,
+
     /// The record string as written.
     pub text: String,
     /// The exact location, for errors that are found later.
@@ -57,14 +56,8 @@ pub struct RecordSettings {
     pub service: Option<ServiceRequest>,
     /// Whether the record is left as it is.
     pub is_paused: bool,
-    /// The policies that are set for this record.
-    pub(super) overrides: RecordPolicyOverrides,
-    /// The names of uplinks, as written.
-    pub(super) uplinks: Vec<LocatedValue>,
-    /// The option `source`, as written.
-    pub(super) source_option: Option<LocatedValue>,
-    /// The given options, with their locations.
-    pub(super) options: Vec<(String, ConfigLocation)>,
+    /// The options as written.
+    pub(super) options: Arc<RecordOptions>,
 }
 
 impl RecordSettings {
@@ -85,12 +78,12 @@ impl RecordSettings {
 
     /// The value of the option `source`.
     pub(super) fn source_name(&self) -> Option<&str> {
-        self.source_option.as_ref()?.text().ok().map(str::trim)
+        self.options.source.as_ref()?.text().ok().map(str::trim)
     }
 
     /// Whether the record contains the public address of this family.
     pub(super) fn needs_pool_for(&self, family: Family) -> bool {
-        self.source_option.is_none() && self.template.families().contains(&family)
+        self.options.source.is_none() && self.template.families().contains(&family)
     }
 
     /// Whether the record is written without zone and type, such as `home.example.org`.
@@ -100,13 +93,15 @@ impl RecordSettings {
 
     /// Whether both have the same settings, regardless of their origin.
     pub fn is_equivalent(&self, other: &Self) -> bool {
+        let policies =
+            |Self { options, .. }: &Self| (options.on_no_address, options.on_stop, options.refresh_after);
         self.account == other.account
             && (&self.zone, &self.zone_id) == (&other.zone, &other.zone_id)
             && self.family_requirement == other.family_requirement
             && self.template == other.template
             && self.uplink_selection == other.uplink_selection
             && self.source_name() == other.source_name()
-            && self.overrides == other.overrides
+            && policies(self) == policies(other)
             && self.is_paused == other.is_paused
     }
 }
@@ -123,7 +118,7 @@ const ADDRESS_TYPES: [RecordType; 2] = [RecordType::A, RecordType::Aaaa];
 /// Parses a record, with the options in its table. Returns all errors, not only the first.
 pub(super) fn parse_record_settings(
     value: &LocatedValue,
-    extra_options: &[(LocatedValue, LocatedValue)],
+    extra_options: &[TableEntry],
     owner: &OwnerMark,
 ) -> Result<Vec<RecordSettings>, Vec<Diagnostic>> {
     let text = value.text().map_err(|error| vec![error])?;
@@ -131,9 +126,8 @@ pub(super) fn parse_record_settings(
     let mut errors = Vec::new();
     let mut options = RecordOptions::default();
     options.read_query(query, &value.location.part(text.len() - query.len()..text.len()), &mut errors);
-    for (key, value) in extra_options {
-        options.read_one(key, value, &mut errors);
-    }
+    errors.extend(extra_options.iter().filter_map(|entry| options.read_one(entry).err()));
+    let options = Arc::new(options);
     let Some(fields) = RecordNotation::parse(text) else {
         errors.insert(0, format_error(text_before_query, &value.location));
         return Err(errors);
@@ -179,21 +173,21 @@ pub(super) fn parse_record_settings(
                     policy: RecordPolicy::default(),
                     service: None,
                     is_paused: options.paused == Some(true),
-                    overrides: options.overrides,
+
                     uplink_selection: options.uplink_selection.clone(),
-                    uplinks: options.uplinks.clone(),
+
                     source: None,
-                    source_option: options.source.clone(),
+
                     account: fields.account.map_or("", |account| account.text).to_owned(),
                     zone: zone.clone(),
                     zone_id: options.zone_id.clone(),
                     family_requirement,
                     template,
+
                     attributes: options.attributes(),
-                    origin: value.location.origin(),
                     text: text.to_owned(),
                     location: value.location.part(0..text.len()),
-                    options: options.given.clone(),
+                    options: Arc::clone(&options),
                 }),
                 Err(error) if errors.contains(&error) => {}
                 Err(error) => errors.push(error),
@@ -268,15 +262,12 @@ fn read_types(text: &str, location: &ConfigLocation) -> Result<Vec<RecordType>, 
                 _ => format!("unsupported record type `{part}`"),
             };
             let words: Vec<&str> = part.split(|c: char| !c.is_ascii_alphanumeric()).collect();
-            let hint = if words.len() > 1 && words.iter().all(|word| word.parse::<RecordType>().is_ok()) {
-                format!("combine types with a plus: `{}`", words.join("+"))
-            } else {
-                suggest::nearest(part, names()).map_or_else(
-                    || format!("supported types are {} and `A+AAAA`", names().collect::<Vec<_>>().join(", ")),
-                    |word| format!("did you mean `{word}`?"),
-                )
-            };
-            Diagnostic::error(message, &location).with_hint(hint)
+            let error = Diagnostic::error(message, &location);
+            if words.len() > 1 && words.iter().all(|word| word.parse::<RecordType>().is_ok()) {
+                return error.with_hint(format!("combine types with a plus: `{}`", words.join("+")));
+            }
+            let hint = format!("supported types are {} and `A+AAAA`", names().join(", "));
+            error.with_hint(hint).with_suggestion(part, names())
         })?;
         types.push(rtype);
     }
@@ -302,7 +293,7 @@ fn read_name(
             let message = format!("`{text}` is an address, not a name");
             return Err(Diagnostic::error(message, location).with_hint(NAME_HINT));
         }
-        let several = text.contains([',', ' ']).then(|| "write each name as a separate record".to_owned());
+        let several = text.contains([',', ' ']).then_some("write each name as a separate record");
         return names::parse_absolute(text).map_err(|error| {
             Diagnostic::error(format!("invalid name: {error}"), location).with_optional_hint(several)
         });

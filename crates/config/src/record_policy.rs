@@ -3,68 +3,36 @@
 //! A record can set `on_no_address`, `on_stop` and `refresh_after`. The defaults of the first two are
 //! top-level settings, the default of the last is in the account.
 
-use super::accounts;
 use super::diagnostic::{ConfigNotice, Diagnostic};
 use super::general::GeneralSettings;
 use super::layers::Layers;
-use super::origin::Setting;
+use super::options::parse_refresh_interval;
+use super::reader::ConfigReader;
 use super::record::RecordSettings;
-use super::value::LocatedValue;
 use dynflare_core::record_policy::{CleanupPolicy, RecordPolicy};
 use dynflare_provider::update_url;
 use dynflare_source::Source;
 use std::collections::BTreeMap;
-use std::ops::RangeInclusive;
-use std::time::Duration;
-
-/// The allowed time after which values are written again. No provider expires records so fast that more than
-/// one write per hour is necessary.
-const REFRESH_INTERVALS: RangeInclusive<Duration> =
-    Duration::from_secs(60 * 60)..=Duration::from_secs(365 * 24 * 60 * 60);
-
-/// The values of `on_no_address` and `on_stop`.
-pub(super) const CLEANUP_POLICIES: &[(&str, CleanupPolicy)] =
-    &[("delete", CleanupPolicy::Delete), ("keep", CleanupPolicy::Keep)];
-
-/// The settings of a single record.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct RecordPolicyOverrides {
-    pub(super) on_no_address: Option<CleanupPolicy>,
-    pub(super) on_stop: Option<CleanupPolicy>,
-    pub(super) refresh_after: Option<u64>,
-}
-
-/// Parses `keep` or `delete`.
-pub(super) fn parse_cleanup_policy(value: &LocatedValue) -> Result<CleanupPolicy, Diagnostic> {
-    value.one_of(CLEANUP_POLICIES)
-}
-
-/// Parses the number of seconds after which values are written again.
-pub(super) fn parse_refresh_interval(value: &LocatedValue) -> Result<u64, Diagnostic> {
-    value.duration(REFRESH_INTERVALS).map(|interval| interval.as_secs())
-}
 
 /// Sets the policies of all records. The general settings apply to records without their own.
 pub(super) fn apply_to_records(
     general: &GeneralSettings,
     records: &mut [RecordSettings],
-    layers: &Layers,
-    errors: &mut Vec<Diagnostic>,
+    reader: &mut ConfigReader<'_>,
 ) {
-    let of_accounts: BTreeMap<&String, u64> = layers
-        .providers
-        .iter()
+    let tables = reader.layers.providers.iter();
+    let of_accounts: BTreeMap<&String, u64> = tables
         .filter_map(|(name, table)| {
-            Some((name, table.read("refresh_after", parse_refresh_interval, errors)?))
+            Some((name, reader.read(table, "refresh_after", parse_refresh_interval)?))
         })
         .collect();
     for record in records {
         let account_default = of_accounts.get(&record.account).copied();
         record.policy = RecordPolicy {
-            on_no_address: record.overrides.on_no_address.unwrap_or(general.on_no_address.value),
+            on_no_address: record.options.on_no_address.unwrap_or(general.on_no_address.value),
             grace: general.no_address_grace.value.as_secs(),
-            on_stop: record.overrides.on_stop.unwrap_or(general.on_stop.value),
-            refresh_after: record.overrides.refresh_after.or(account_default),
+            on_stop: record.options.on_stop.unwrap_or(general.on_stop.value),
+            refresh_after: record.options.refresh_after.or(account_default),
         };
     }
 }
@@ -72,45 +40,48 @@ pub(super) fn apply_to_records(
 /// Whether the record's provider can delete it.
 pub(super) fn can_delete(record: &RecordSettings, layers: &Layers) -> bool {
     let account = &record.account;
-    match accounts::provider_of(account, layers) {
-        Ok(provider) if provider == update_url::OWN.id => {
-            layers.providers.get(account).is_some_and(|table| table.has("offline"))
-        }
-        Ok(provider) => update_url::find(provider).is_none_or(|definition| {
-            record.key().rtype.family().is_none_or(|family| definition.can_remove(family))
-        }),
-        Err(_) => true,
+    let Some(info) = layers.provider(account) else { return true };
+    if info.id == update_url::OWN.id {
+        return layers.providers.get(account).is_some_and(|table| table.has("offline"));
     }
+    let family = record.key().rtype.family();
+    update_url::find(info.id).zip(family).is_none_or(|(definition, family)| definition.can_remove(family))
 }
 
 /// Reports contradictory settings: records are to be deleted, but deletions are not possible or not allowed.
 pub(super) fn check_cleanup_policies(
+    general: &GeneralSettings,
     records: &[RecordSettings],
-    max_deletions: &Setting<u32>,
-    layers: &Layers,
-    errors: &mut Vec<Diagnostic>,
+    reader: &mut ConfigReader<'_>,
 ) {
-    let deletes_any = |policy: fn(&RecordPolicy) -> CleanupPolicy| {
-        records.iter().any(|record| policy(&record.policy) == CleanupPolicy::Delete)
-    };
-    for record in records {
+    let deleting_option = |record: &RecordSettings| {
         let policies = [("on_no_address", record.policy.on_no_address), ("on_stop", record.policy.on_stop)];
-        let policies = policies.into_iter().find(|(_, policy)| *policy == CleanupPolicy::Delete);
-        if let Some((option, _)) = policies.filter(|_| !can_delete(record, layers)) {
+        policies.into_iter().find(|(_, policy)| *policy == CleanupPolicy::Delete).map(|(option, _)| option)
+    };
+    let layers = reader.layers;
+    for record in records {
+        if let Some(option) = deleting_option(record).filter(|_| !can_delete(record, layers)) {
             let message = format!("`{option}`: {} does not support deleting records", record.account);
             let hint = format!("set `{option} = \"keep\"` for this record");
-            errors.push(Diagnostic::error(message, &record.location).with_hint(hint));
+            reader.add(Diagnostic::error(message, &record.location).with_hint(hint));
         }
     }
-    let option = match (deletes_any(|policy| policy.on_no_address), deletes_any(|policy| policy.on_stop)) {
-        (true, _) => "on_no_address",
-        (false, true) => "on_stop",
-        (false, false) => return,
-    };
-    if let (0, Some(location)) = (max_deletions.value, layers.location("max_deletions")) {
+    // The message names the first option in alphabetical order.
+    let option = records.iter().filter_map(deleting_option).min();
+    if let (0, Some(option), Some(location)) =
+        (general.max_deletions.value, option, layers.location("max_deletions"))
+    {
         let message = format!("`max_deletions`: 0 allows no deletions, but `{option}` requires them");
         let hint = format!("set `max_deletions` to 1 or more, or `{option}` to `keep`");
-        errors.push(Diagnostic::error(message, location).with_hint(hint));
+        reader.add(Diagnostic::error(message, location).with_hint(hint));
+    }
+    let deletes_on_stop = records.iter().any(|record| record.policy.on_stop == CleanupPolicy::Delete);
+    if let (Some(_), true, Some(location)) = (&general.lease.value, deletes_on_stop, layers.location("lease"))
+    {
+        let message = "`lease` cannot be combined with `on_stop = \"delete\"`";
+        let hint =
+            "set `on_stop` to `keep`: when one replica stops, another one keeps the records up to date";
+        reader.add(Diagnostic::error(message, location).with_hint(hint));
     }
 }
 

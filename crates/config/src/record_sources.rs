@@ -4,14 +4,12 @@
 //! or a URL. Only the tables of the configuration file define those.
 
 use super::diagnostic::Diagnostic;
-use super::layers::with_key_name;
 use super::privacy::AllowedOperators;
 use super::record::RecordSettings;
-use super::sources::{is_built_in, parse_spec};
+use super::source_settings::{is_built_in, parse_spec};
 use super::value::LocatedValue;
 use dynflare_core::quorum::VotingRight;
 use dynflare_core::record_policy::FamilyRequirement;
-use dynflare_net::suggest;
 use dynflare_source::{Source, SourceSettings};
 use std::collections::BTreeMap;
 
@@ -52,10 +50,10 @@ impl RecordSources {
         let mut errors = Vec::new();
         // The record of an ended service is deleted, whatever its source.
         for record in records.iter_mut().filter(|record| !record.has_ended()) {
-            let Some(value) = &record.source_option else { continue };
+            let Some(value) = &record.options.source else { continue };
             match self.find(value).and_then(|source| check_families(source, record, value)) {
                 Ok(source) => record.source = Some(source),
-                Err(error) => errors.push(with_key_name("source", error)),
+                Err(error) => errors.push(error.with_key("source")),
             }
         }
         // Both records of a name have the same error.
@@ -65,23 +63,22 @@ impl RecordSources {
 
     fn find(&self, value: &LocatedValue) -> Result<Source, Diagnostic> {
         let name = value.text()?.trim();
-        let error =
-            |message: String, hint: String| Diagnostic::error(message, &value.location).with_hint(hint);
+
         // The rest of another kind of source may contain a secret.
         let kind = name.split([':', '?']).next().unwrap_or_default();
         match self.tables.get(name) {
             Some(Ok(source)) => Ok(source.clone()),
-            Some(Err((reason, hint))) => Err(error(format!("`{name}` {reason}"), (*hint).to_owned())),
+            Some(Err((reason, hint))) => Err(value.error(format!("`{name}` {reason}")).with_hint(*hint)),
             None if kind == "interface" => parse_spec(value, &SourceSettings::default()),
             None => {
-                let hint = suggest::nearest(name, self.tables.keys().map(String::as_str)).map_or_else(
-                    || "write `interface:eth0`, or define the source in a table `[sources.NAME]` and write NAME".to_owned(),
-                    |word| format!("did you mean `{word}`?"),
-                );
-                Err(error(
-                    format!("`{kind}` is neither an interface nor the name of a table `[sources.NAME]`"),
-                    hint,
-                ))
+                let message =
+                    format!("`{kind}` is neither an interface nor the name of a table `[sources.NAME]`");
+                let hint =
+                    "write `interface:eth0`, or define the source in a table `[sources.NAME]` and write NAME";
+                Err(value
+                    .error(message)
+                    .with_hint(hint)
+                    .with_suggestion(name, self.tables.keys().map(String::as_str)))
             }
         }
     }
@@ -100,8 +97,5 @@ fn check_families(
         None if families.is_empty() => format!("it has no effect, because {key} contains no address"),
         None => return Ok(source),
     };
-    Err(Diagnostic::error(message, &value.location))
+    Err(value.error(message))
 }
-
-#[cfg(test)]
-mod tests;

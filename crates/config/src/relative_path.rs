@@ -1,18 +1,45 @@
-//! Notes relative paths in the configuration file whose meaning depends on the working directory. They are not relative
-//! to the file like other paths, because existing configurations rely on this.
+//! Paths that are relative to the home directory, to the configuration file, or to the working directory.
 
-use super::diagnostic::ConfigNotice;
-use super::origin::{ConfigInput, ConfigLocation};
-use std::path::Path;
+use super::diagnostic::{ConfigNotice, Diagnostic};
+use super::environment::Environment;
+use super::origin::ConfigLocation;
+use super::value::LocatedValue;
+use std::path::{Path, PathBuf};
 
-/// The note for the path in the setting `key`. `None` if it is absolute or does not come from a file.
+/// Replaces the home directory at the start of a path, like a shell. `None` if that directory is unknown.
+pub(super) fn expand_home(path: &str, environment: &Environment) -> Option<String> {
+    let (first, rest) = path.split_at(path.find(std::path::is_separator).unwrap_or(path.len()));
+    match first {
+        "~" | "$HOME" | "${HOME}" => {
+            Some(environment.get("HOME").or(environment.get("USERPROFILE"))?.to_owned() + rest)
+        }
+        _ if first.starts_with('~') => None,
+        _ => Some(path.to_owned()),
+    }
+}
+
+/// Parses a path as it is written.
+pub(super) fn parse_path(value: &LocatedValue) -> Result<PathBuf, Diagnostic> {
+    match value.text()? {
+        "" => Err(value.error("the path is empty")),
+        path => Ok(PathBuf::from(path)),
+    }
+}
+
+/// Resolves a path that is relative to the configuration file, if it is in one.
+pub(super) fn beside_config(path: impl AsRef<Path>, location: &ConfigLocation) -> PathBuf {
+    location.file().and_then(Path::parent).unwrap_or(Path::new("")).join(path)
+}
+
+/// The note for the path in the setting `key`, whose meaning depends on the working directory. It is not relative to the
+/// file like other paths, because existing configurations rely on this. `None` if it is absolute or does not come from a
+/// file.
 pub(super) fn relative_path_notice(
     key: &str,
     path: &Path,
     location: &ConfigLocation,
 ) -> Option<ConfigNotice> {
-    let is_in_file = matches!(location.config_text().input, ConfigInput::File(_));
-    if !is_in_file || path.is_absolute() {
+    if location.file().is_none() || path.is_absolute() {
         return None;
     }
     let message = format!(
@@ -22,62 +49,4 @@ pub(super) fn relative_path_notice(
     let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
     let hint = format!("write the complete path, such as `{}`", absolute.display());
     Some(ConfigNotice::new_note(message, Some(location)).with_hint(hint))
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::{ConfigArguments, Environment, SecretsToRead, load_text};
-    use std::path::Path;
-
-    /// The messages and hints about a configuration file with this text.
-    fn notes(text: &str, environment: &Environment) -> Vec<(String, Option<String>)> {
-        let text = format!("version = 1\nrecords = [\"exec:example.org:A:home\"]\n{text}");
-        let file = (Path::new("dynflare.toml"), text.as_str());
-        let loaded = load_text(environment, &ConfigArguments::default(), file, SecretsToRead::ReadRecords);
-        let (_, notes) = loaded.expect("a configuration");
-        notes.into_iter().map(|note| (note.message, note.hint)).collect()
-    }
-
-    #[test]
-    fn notes_paths_that_depend_on_the_working_directory() {
-        let here = std::env::current_dir().expect("the test has a working directory");
-        let expected = |key: &str, path: &str| {
-            let message = format!(
-                "`{key}`: the path `{path}` depends on the directory in which Dynflare starts, which is `/` for a service"
-            );
-            (message, Some(format!("write the complete path, such as `{}`", here.join(path).display())))
-        };
-        let none = Environment::from_os([]);
-        let program = "[providers.exec]\ncommand = \"/usr/bin/update\"\n";
-        assert_eq!(
-            notes(&format!("ca_file = \"ca.pem\"\nstate_dir = \"state\"\n{program}"), &none),
-            [expected("ca_file", "ca.pem"), expected("state_dir", "state")]
-        );
-        let (relative, named) =
-            ("[providers.exec]\ncommand = \"bin/update\"\n", "[providers.exec]\ncommand = \"update\"\n");
-        assert_eq!(notes(relative, &none), [expected("command", "bin/update")]);
-        assert_eq!(notes(named, &none), []);
-        assert_eq!(notes(&format!("ca_file = \"/ca.pem\"\nstate_dir = \"/state\"\n{program}"), &none), []);
-        assert_eq!(notes(program, &Environment::from([("DYNFLARE_STATE_DIR", "state")])), []);
-    }
-
-    #[cfg(unix)]
-    #[test]
-    fn notes_the_relative_path_of_a_program_that_prints_a_secret() {
-        let program = format!("{}bin/echo", "../".repeat(30));
-        let of_record = |program: &str| {
-            let text = format!(
-                "records = [\"cloudflare:example.org:A:home\"]\n[providers.cloudflare]\ntoken = \"cmd:{program} t0ken\""
-            );
-            let text = format!("version = 1\n{text}\n");
-            let file = (Path::new("dynflare.toml"), text.as_str());
-            let none = Environment::from_os([]);
-            let (_, notes) = load_text(&none, &ConfigArguments::default(), file, SecretsToRead::Update)
-                .expect("a configuration");
-            notes.into_iter().map(|note| note.message).collect::<Vec<_>>()
-        };
-        let [note] = &of_record(&program)[..] else { panic!("one note") };
-        assert!(note.starts_with(&format!("`cmd:`: the path `{program}` depends on ")), "{note}");
-        assert!(of_record("echo").is_empty() && of_record("/bin/echo").is_empty());
-    }
 }

@@ -1,6 +1,7 @@
 //! Creates what a round needs from the settings: adapters, sources, network and saved state.
 
-use crate::{ProviderCallRoute, RecordSettings, Settings};
+use super::record::RecordSettings;
+use super::settings::Settings;
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::desired::AgreedAddresses;
 use dynflare_core::quorum::QuorumTimeouts;
@@ -124,7 +125,7 @@ pub async fn ask_named_sources(settings: &Settings, setup: &DetectionSetup) -> V
 /// `provider_calls`.
 fn provider_call_uplink(settings: &Settings, selection: &UplinkSelection) -> Option<Arc<str>> {
     let [uplink] = selection.names() else { return None };
-    settings.uplinks.get(uplink).filter(|settings| settings.provider_calls == ProviderCallRoute::ByUplink)?;
+    settings.uplinks.get(uplink).filter(|settings| settings.provider_calls)?;
     Some(Arc::clone(uplink))
 }
 

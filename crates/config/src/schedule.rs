@@ -1,14 +1,14 @@
 //! When rounds begin: `interval`, or `schedule` with its time zone.
 
+use super::calendar::{CronSchedule, Schedule, ScheduleError, ScheduleTimeZone};
 use super::diagnostic::Diagnostic;
-use super::effective::EffectiveSetting;
 use super::environment::Environment;
 use super::layers::Layers;
 use super::origin::{ConfigInput, ConfigLocation, ConfigText, Setting};
+use super::reader::ConfigReader;
+use super::shown_value::EffectiveSetting;
 use super::value::LocatedValue;
-use crate::calendar::{CronSchedule, Schedule, ScheduleError, ScheduleTimeZone};
 use dynflare_core::quantity::show_duration;
-use dynflare_net::suggest;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,25 +21,14 @@ const MIN_INTERVAL: Duration = Duration::from_secs(10);
 const MAX_INTERVAL: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 /// Reads all settings of the schedule. The origin shows which key is used.
-pub(super) fn read(
-    layers: &Layers,
-    environment: &Environment,
-    errors: &mut Vec<Diagnostic>,
-) -> Setting<Schedule> {
-    let interval = layers.setting(
-        "interval",
-        None,
-        |value| value.duration(MIN_INTERVAL..=MAX_INTERVAL).map(Some),
-        errors,
-    );
-    let zone = layers.setting("schedule_timezone", None, |value| parse_time_zone(value).map(Some), errors);
+pub(super) fn read(reader: &mut ConfigReader<'_>) -> Setting<Schedule> {
+    let (layers, environment) = (reader.layers, reader.environment);
+    let interval =
+        reader.setting("interval", None, |value| value.duration(MIN_INTERVAL..=MAX_INTERVAL).map(Some));
+    let zone = reader.setting("schedule_timezone", None, |value| parse_time_zone(value).map(Some));
     // The system's time zone is only looked up for a schedule.
-    let time_zone = || match &zone.value {
-        Some(zone) => Ok(zone.clone()),
-        None => system_time_zone(environment),
-    };
-    let schedule =
-        layers.setting("schedule", None, |value| parse_schedule(value, &time_zone).map(Some), errors);
+    let time_zone = || zone.value.clone().map_or_else(|| system_time_zone(environment), Ok);
+    let schedule = reader.setting("schedule", None, |value| parse_schedule(value, &time_zone).map(Some));
     let no_effect_error = |key: &str, reason: &str| {
         let location = layers.location(key)?;
         let message = format!("`{key}` has no effect {reason}");
@@ -47,15 +36,15 @@ pub(super) fn read(
     };
     match (schedule.value, interval.value) {
         (Some(value), _) => {
-            errors.extend(no_effect_error("interval", "together with `schedule`"));
+            reader.add_all(no_effect_error("interval", "together with `schedule`"));
             if matches!(value, Schedule::EventsOnly) {
-                errors.extend(no_effect_error("schedule_timezone", "with `on events only`"));
+                reader.add_all(no_effect_error("schedule_timezone", "with `on events only`"));
             }
             Setting { value, origin: schedule.origin }
         }
         (None, every) => {
             if layers.location("schedule").is_none() {
-                errors.extend(no_effect_error("schedule_timezone", "without `schedule`"));
+                reader.add_all(no_effect_error("schedule_timezone", "without `schedule`"));
             }
             Setting { value: every.map_or_else(Schedule::default, Schedule::Every), origin: interval.origin }
         }
@@ -100,21 +89,17 @@ fn parse_schedule(
     let trimmed = text.trim();
     if trimmed.is_empty() {
         let message = format!("expected a cron expression or `{EVENTS_ONLY}`, found nothing");
-        return Err(Diagnostic::error(message, &value.location));
+        return Err(value.error(message));
     }
     if trimmed.eq_ignore_ascii_case(EVENTS_ONLY) {
         return Ok(Schedule::EventsOnly);
     }
     if value.duration(Duration::ZERO..=Duration::MAX).is_ok() {
         let message = format!("expected a cron expression or `{EVENTS_ONLY}`, found a duration");
-        return Err(Diagnostic::error(message, &value.location)
-            .with_hint(format!("write `interval = \"{trimmed}\"`")));
+        return Err(value.error(message).with_hint(format!("write `interval = \"{trimmed}\"`")));
     }
-    CronSchedule::parse(trimmed, &zone()?).map(Arc::new).map(Schedule::Times).map_err(|error| {
-        let hint = suggest::nearest(trimmed, [EVENTS_ONLY])
-            .map(|suggestion| format!("did you mean `{suggestion}`?"));
-        to_diagnostic(error, value, text).with_optional_hint(hint)
-    })
+    let times = CronSchedule::parse(trimmed, &zone()?).map(Arc::new).map(Schedule::Times);
+    times.map_err(|error| to_diagnostic(error, value, text).with_suggestion(trimmed, [EVENTS_ONLY]))
 }
 
 /// Converts an error to a diagnostic with its exact location.

@@ -5,17 +5,18 @@
 //! characters that no header can contain, its format is not checked: formats change, and a check would reject
 //! valid secrets.
 
-use super::default_paths;
 use super::diagnostic::{ConfigNotice, Diagnostic};
 use super::environment::Environment;
 use super::origin::{ConfigInput, ConfigLocation, ConfigText};
-use super::pasted;
-use super::paths::{beside_config, expand_home};
-use super::relative_path::relative_path_notice;
-use super::rfc2136::parse_key_clause;
+use super::relative_path::{beside_config, expand_home, relative_path_notice};
+use super::tsig_key::parse_key_clause;
+use super::value::{ConfigValue, LocatedValue};
+use super::{default_paths, pasted};
 use dynflare_core::encoding::{UNREADABLE, decode_text};
+use dynflare_net::program::error_text;
 use dynflare_net::secret::Secret;
 use dynflare_report::shell::chmod_command;
+use itertools::Itertools;
 use std::borrow::Cow;
 use std::io::{ErrorKind, Read};
 use std::path::{Path, PathBuf};
@@ -78,7 +79,7 @@ pub fn secret_from_argument(
         let error = Diagnostic::error(message, &ConfigText::secret_location(input));
         return Err(error.with_hint(format!("use `{argument} file:PATH`, `env:NAME` or `credential:NAME`")));
     }
-    let location = ConfigLocation::new(&ConfigText::new(input, text), 0..text.len());
+    let location = ConfigLocation::of_text(input, text);
     SecretReference::new(text, location, "the key").read_with_notes(environment)
 }
 
@@ -96,27 +97,65 @@ pub fn secret_from_prompt_answer(
 /// Reads a secret from the first of these variables that is set. With the suffix `_FILE`, a variable contains
 /// the path of a file. Also returns the name of the variable.
 pub fn secret_from_variables(
-    names: &[String],
+    names: &[impl AsRef<str>],
     noun: &'static str,
     environment: &Environment,
 ) -> Option<Result<(Secret, String), Diagnostic>> {
-    let (mut errors, mut notes) = (Vec::new(), Vec::new());
-    let names = names.iter().map(String::as_str);
-    let found = super::environment::credential(names, noun, environment, &mut errors, &mut notes);
-    match (found, errors.into_iter().next()) {
-        (_, Some(error)) => Some(Err(error)),
-        (None, None) => None,
-        (Some(reference), None) => {
-            let origin = reference.location.origin().to_string();
-            Some(reference.read(environment, &mut notes).map(|secret| (secret, origin)))
-        }
-    }
+    let mut diagnostics = Vec::new();
+    let reference = SecretReference::from_variables(names, noun, environment, &mut diagnostics)?;
+    Some(match diagnostics.into_iter().find(Diagnostic::is_error) {
+        Some(error) => Err(error),
+        None => reference
+            .read_with_notes(environment)
+            .map(|(secret, _)| (secret, reference.location.origin().to_string())),
+    })
 }
 
 impl SecretReference {
     /// A secret or a reference in the usual format.
     pub(super) fn new(text: &str, location: ConfigLocation, noun: impl Into<Cow<'static, str>>) -> Self {
         Self { text: Secret::new(text), kind: SecretReferenceFormat::Value, location, noun: noun.into() }
+    }
+
+    /// Interprets the value of a key as a secret, without reading it.
+    pub(super) fn parse(value: &LocatedValue, noun: &'static str) -> Result<Self, Diagnostic> {
+        let text = match &value.value {
+            ConfigValue::Secret(text) => text.expose(),
+            ConfigValue::Text(text) | ConfigValue::Untyped(text) => text,
+            _ => return Err(value.error(format!("{noun} must be a string"))),
+        };
+        Ok(Self::new(text, value.location.clone(), noun))
+    }
+
+    /// Returns a credential from the first of its variables that is set. With the suffix `_FILE`, a variable
+    /// contains the path of a file with the value.
+    pub(super) fn from_variables(
+        names: &[impl AsRef<str>],
+        noun: &str,
+        environment: &Environment,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Option<Self> {
+        let formats = [("", SecretReferenceFormat::Value), ("_FILE", SecretReferenceFormat::Path)];
+        let mut references = names.iter().cartesian_product(formats).filter_map(|(name, (suffix, kind))| {
+            let name = format!("{}{suffix}", name.as_ref());
+            let location = ConfigText::secret_location(ConfigInput::Variable(name.as_str().into()));
+            Some(Self { kind, ..Self::new(environment.get(&name)?, location, noun.to_owned()) })
+        });
+        let first = references.next()?;
+        for other in references {
+            let (first_name, name) = (first.location.origin(), other.location.origin());
+            if [first.kind, other.kind].contains(&SecretReferenceFormat::Path) {
+                let error =
+                    Diagnostic::error(format!("{first_name} and {name} both set {noun}"), &other.location);
+                diagnostics.push(error.with_hint("set only one of them"));
+            } else if first.text.expose() != other.text.expose() {
+                diagnostics.push(ConfigNotice::new_note(
+                    format!("{name} is ignored because {first_name} is set"),
+                    None,
+                ));
+            }
+        }
+        Some(first)
     }
 
     /// Like [`split_reference`], for all formats.
@@ -168,27 +207,24 @@ impl SecretReference {
                 if program.components().count() > 1 {
                     notes.extend(relative_path_notice("cmd:", program, &self.location));
                 }
-                environment.note_started_program(program);
+                environment.started_programs.lock().insert(program.display().to_string());
                 Ok(without_final_line_break(&self.run(target, COMMAND_TIMEOUT)?))
             }
             "credential" => {
                 if target.contains('/') || target == ".." {
-                    return Err(
-                        self.error(&format!("`{target}` is not a valid name of a systemd credential"))
-                    );
+                    let message = format!("`{target}` is not a valid name of a systemd credential");
+                    return Err(self.error(&message));
                 }
                 let path = match environment.get("CREDENTIALS_DIRECTORY") {
                     Some(directory) => Path::new(directory).join(target),
                     None => self.credential_source(target)?,
                 };
-                environment.note_opened_file(&path);
+
                 self.file(&path, environment, notes)
             }
             _ => {
                 let path = self.resolve(target, environment);
-                let path = passed_credential(&path, environment).unwrap_or(path);
-                environment.note_opened_file(&path);
-                self.file(&path, environment, notes)
+                self.file(&passed_credential(&path, environment).unwrap_or(path), environment, notes)
             }
         }
     }
@@ -200,13 +236,10 @@ impl SecretReference {
     /// The file with a systemd credential, for commands that do not run as a service: the one from which systemd
     /// loads it, which the setup installs next to the configuration, or the one that the running service reads.
     fn credential_source(&self, name: &str) -> Result<PathBuf, Diagnostic> {
-        let config = match &self.location.config_text().input {
-            ConfigInput::File(file) => Path::new(file.as_ref()),
-            ConfigInput::Variable(_) | ConfigInput::Argument(_) => {
-                return Err(self.error("only a systemd service can read it").with_hint(format!(
-                    "use `file:PATH` instead, or add `LoadCredential={name}:PATH` to the systemd unit"
-                )));
-            }
+        let Some(config) = self.location.file() else {
+            let hint =
+                format!("use `file:PATH` instead, or add `LoadCredential={name}:PATH` to the systemd unit");
+            return Err(self.error("only a systemd service can read it").with_hint(hint));
         };
         let installed = config.with_file_name(name);
         let is_system_config = config == Path::new(default_paths::SYSTEM_CONFIG);
@@ -239,25 +272,17 @@ impl SecretReference {
         environment: &Environment,
         notes: &mut Vec<ConfigNotice>,
     ) -> Result<Secret, Diagnostic> {
+        environment.opened_files.lock().insert(path.to_owned());
         let path_text = path.display();
         let to_error = |error: std::io::Error| {
-            let message = self.error(&format!("`{path_text}`: {}", io_error_text(&error)));
-            let hint = match error.kind() {
-                ErrorKind::NotFound => Some(format!("save {} in this file, or correct the path", self.noun)),
-                // Services of systemd have this variable. The installation lists the secrets that the service may read.
-                ErrorKind::PermissionDenied if environment.get("NOTIFY_SOCKET").is_some() => {
-                    Some(NEW_SECRET_HINT.to_owned())
+            let message = self.error(&format!("`{path_text}`: {}", error_text(&error)));
+            match error.kind() {
+                ErrorKind::NotFound => {
+                    message.with_hint(format!("save {} in this file, or correct the path", self.noun))
                 }
-                // With OpenRC and procd, the service gets access to its secrets when it starts.
-                ErrorKind::PermissionDenied if environment.get("USER") == Some("dynflare") => {
-                    Some("restart the service, so that it can read new secrets".to_owned())
-                }
-                ErrorKind::PermissionDenied => {
-                    Some("run this command as the owner of the file, or with `sudo`".to_owned())
-                }
-                _ => None,
-            };
-            message.with_optional_hint(hint)
+                ErrorKind::PermissionDenied => message.with_hint(permission_hint(environment)),
+                _ => message,
+            }
         };
         let file = std::fs::File::open(path).map_err(|error| {
             // If there is no such file, a name without a directory may be the secret itself, so it is not
@@ -273,15 +298,13 @@ impl SecretReference {
             let message = format!("every user on this machine can read {} in `{path_text}`", self.noun);
             let notice = ConfigNotice::new_note(message, Some(&self.location)).with_exposed_secret();
             // The service can only read a private file that is passed to it. The installed units do this after a change.
-            let next_step = match &self.location.config_text().input {
-                ConfigInput::File(file)
-                    if Path::new(file.as_ref()) == Path::new(default_paths::SYSTEM_CONFIG)
-                        && Path::new(default_paths::SERVICE_STATE_DIR).symlink_metadata().is_ok()
-                        && !Path::new(default_paths::SECRETS_WATCHER).exists() =>
-                {
-                    ", and then `sudo dynflare service install`, so that the service can still read it"
-                }
-                _ => "",
+            let needs_install = self.location.file() == Some(Path::new(default_paths::SYSTEM_CONFIG))
+                && Path::new(default_paths::SERVICE_STATE_DIR).symlink_metadata().is_ok()
+                && !Path::new(default_paths::SECRETS_WATCHER).exists();
+            let next_step = if needs_install {
+                ", and then `sudo dynflare service install`, so that the service can still read it"
+            } else {
+                ""
             };
             notes.push(notice.with_hint(format!("run {}{next_step}", chmod_command("600", path))));
         }
@@ -314,7 +337,7 @@ impl SecretReference {
             .stdout(Stdio::piped())
             .stderr(Stdio::inherit())
             .spawn()
-            .map_err(|error| to_error(format!("cannot be started: {}", io_error_text(&error))))?;
+            .map_err(|error| to_error(format!("cannot be started: {}", error_text(&error))))?;
         let output = child.stdout.take().expect("invariant: standard output is a pipe");
         let (sender, receiver) = mpsc::channel();
         let reader = std::thread::spawn(move || {
@@ -343,7 +366,7 @@ impl SecretReference {
             let _ = child.kill().and_then(|()| child.wait());
         }
         let status = status
-            .map_err(|error| to_error(format!("has an unknown exit status: {}", io_error_text(&error))))?;
+            .map_err(|error| to_error(format!("has an unknown exit status: {}", error_text(&error))))?;
         let (Ok(output), Some(status)) = (output, status) else {
             let hint = "use a program that prints the secret and ends";
             let message = format!("did not end within {} s and was stopped", timeout.as_secs_f32());
@@ -394,6 +417,19 @@ fn passed_credential(path: &Path, environment: &Environment) -> Option<PathBuf> 
     (is_denied && credential.exists()).then_some(credential)
 }
 
+/// The hint if this process may not read the file with a secret.
+fn permission_hint(environment: &Environment) -> &'static str {
+    if environment.get("NOTIFY_SOCKET").is_some() {
+        // Services of systemd have this variable. The installation lists the secrets that the service may read.
+        NEW_SECRET_HINT
+    } else if environment.get("USER") == Some("dynflare") {
+        // With OpenRC and procd, the service gets access to its secrets when it starts.
+        "restart the service, so that it can read new secrets"
+    } else {
+        "run this command as the owner of the file, or with `sudo`"
+    }
+}
+
 /// Removes the line break at the end of a file, which needs no note.
 fn without_final_line_break(text: &str) -> Secret {
     Secret::new(text.strip_suffix('\n').unwrap_or(text))
@@ -402,31 +438,26 @@ fn without_final_line_break(text: &str) -> Secret {
 /// Returns the clean text, and what was removed.
 fn strip_decoration(text: &str, kind: SecretReferenceFormat) -> (&str, Vec<&'static str>) {
     let mut removed = Vec::new();
-    let mut note_removed = |description: &'static str| {
-        if !removed.contains(&description) {
-            removed.push(description);
-        }
-    };
     let mut clean = text;
     loop {
         let previous = clean;
         if clean.trim() != clean {
-            note_removed(if clean.trim_matches(' ') == clean.trim() { "spaces" } else { "line breaks" });
+            removed.push(if clean.trim_matches(' ') == clean.trim() { "spaces" } else { "line breaks" });
             clean = clean.trim();
         }
         if let Some(unquoted) = pasted::unquoted(clean) {
-            note_removed("quotes");
+            removed.push("quotes");
             clean = unquoted;
         }
         if let Some((word, remaining)) = clean.split_once(' ')
             && kind != SecretReferenceFormat::Header
             && word.eq_ignore_ascii_case("bearer")
         {
-            note_removed("`Bearer`");
+            removed.push("`Bearer`");
             clean = remaining;
         }
         if clean == previous {
-            return (clean, removed);
+            return (clean, removed.into_iter().unique().collect());
         }
     }
 }
@@ -455,17 +486,6 @@ fn is_credential_name(text: &str) -> bool {
     text.starts_with(|c: char| c.is_ascii_alphabetic())
         && (has_case(char::is_ascii_lowercase) || has_case(char::is_ascii_uppercase))
         && last_word.is_some_and(|word| ["key", "password", "secret", "token"].contains(&word.as_str()))
-}
-
-/// The error message of the system, without the error number.
-pub(super) fn io_error_text(error: &std::io::Error) -> String {
-    let text = error.to_string();
-    let text = text.split(" (os error").next().unwrap_or_default();
-    let mut characters = text.chars();
-    characters
-        .next()
-        .map(|first| first.to_lowercase().collect::<String>() + characters.as_str())
-        .unwrap_or_default()
 }
 
 #[cfg(unix)]

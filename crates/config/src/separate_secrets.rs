@@ -245,8 +245,7 @@ fn unfiled_credentials(
     }
     let keys = accounts::variable_keys().into_iter().filter(|(account, _)| *account == name);
     let value = |(_, key): (&str, &ConfigKey)| {
-        let names: Vec<String> = key.variables.iter().map(|name| (*name).to_owned()).collect();
-        let (secret, _) = secret_from_variables(&names, key.noun, environment)?.ok()?;
+        let (secret, _) = secret_from_variables(key.variables, key.noun, environment)?.ok()?;
         let visibility = if mask::is_text_key(key.name) { FieldVisibility::Plain } else { key.visibility };
         Some((key.name, secret, visibility))
     };

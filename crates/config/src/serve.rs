@@ -9,8 +9,7 @@ mod access;
 mod consistency;
 mod limits;
 mod settings;
-#[cfg(test)]
-mod tests;
+
 mod tls;
 mod zones;
 
@@ -29,10 +28,10 @@ pub use zones::{LocalZoneSettings, ServeZoneSettings, ZoneBackend};
 
 use super::diagnostic::Diagnostic;
 use super::key::{ConfigKey, key_names};
-use super::layers::{ConfigTable, Layers};
 use super::names;
-use super::secret_reader::SecretReader;
-use super::value::{ConfigValue, LocatedValue};
+use super::reader::ConfigReader;
+use super::table::ConfigTable;
+use super::value::{ConfigValue, LocatedValue, TableEntry};
 use dynflare_core::name::DomainName;
 
 /// The keys of all tables.
@@ -47,15 +46,11 @@ pub(super) const TABLES: &[&[ConfigKey]] = &[
 ];
 
 /// Reads the table, if there is one.
-pub(super) fn read(
-    layers: &Layers,
-    secrets: &mut SecretReader<'_>,
-    errors: &mut Vec<Diagnostic>,
-) -> Option<ServeSettings> {
-    let table = layers.serve.as_ref()?;
-    errors.extend(table.unknown_keys("`[serve]`", &key_names(keys::SERVE_KEYS)));
-    let serve = ServeSettings::read(table, errors, layers, secrets);
-    consistency::check(&serve, table, errors);
+pub(super) fn read(reader: &mut ConfigReader<'_>) -> Option<ServeSettings> {
+    let table = reader.layers.serve.as_ref()?;
+    reader.check_keys(table, "`[serve]`", &key_names(keys::SERVE_KEYS));
+    let serve = ServeSettings::read(table, reader);
+    consistency::check(&serve, table, reader);
     Some(serve)
 }
 
@@ -64,25 +59,23 @@ fn named_tables(
     serve: &ConfigTable,
     section: &str,
     keys: &[ConfigKey],
-    errors: &mut Vec<Diagnostic>,
+    reader: &mut ConfigReader<'_>,
 ) -> Vec<(String, ConfigTable)> {
     let parse = |value: &LocatedValue| {
         let message = format!("expected tables, such as `[serve.{section}.NAME]`");
-        as_table(value).ok_or_else(|| Diagnostic::error(message, &value.location))
+        as_table(value).ok_or_else(|| value.error(message))
     };
     let mut tables = Vec::new();
-    for (key, value) in serve.read(section, parse, errors).into_iter().flat_map(|table| table.entries) {
-        let name = key.text().unwrap_or_default().to_owned();
+    let entries = reader.read(serve, section, parse).into_iter().flat_map(|table| table.entries);
+    for TableEntry { key: name, key_location, value } in entries {
         let header = format!("`[serve.{section}.{}]`", display_name(&name));
         let Some(table) = as_table(&value) else {
-            errors.push(Diagnostic::error(
-                format!("`{section}`: expected a table, such as {header}"),
-                &key.location,
-            ));
+            let message = format!("`{section}`: expected a table, such as {header}");
+            reader.add(Diagnostic::error(message, &key_location));
             continue;
         };
-        errors.extend(table.unknown_keys(&header, &key_names(keys)));
-        tables.push((name, ConfigTable { location: key.location, ..table }));
+        reader.check_keys(&table, &header, &key_names(keys));
+        tables.push((name, ConfigTable { location: key_location, ..table }));
     }
     tables
 }
@@ -92,15 +85,14 @@ fn subtable(
     serve: &ConfigTable,
     section: &str,
     keys: &[ConfigKey],
-    errors: &mut Vec<Diagnostic>,
+    reader: &mut ConfigReader<'_>,
 ) -> Option<ConfigTable> {
     let header = format!("`[serve.{section}]`");
     let parse = |value: &LocatedValue| {
-        as_table(value)
-            .ok_or_else(|| Diagnostic::error(format!("expected a table, {header}"), &value.location))
+        as_table(value).ok_or_else(|| value.error(format!("expected a table, {header}")))
     };
-    let table = serve.read(section, parse, errors)?;
-    errors.extend(table.unknown_keys(&header, &key_names(keys)));
+    let table = reader.read(serve, section, parse)?;
+    reader.check_keys(&table, &header, &key_names(keys));
     Some(table)
 }
 
@@ -111,12 +103,8 @@ fn as_table(value: &LocatedValue) -> Option<ConfigTable> {
 }
 
 fn parse_name(value: &LocatedValue) -> Result<DomainName, Diagnostic> {
-    let to_error = |message| Diagnostic::error(message, &value.location);
-    let name = names::parse_absolute(value.text()?.trim()).map_err(to_error)?;
-    if name.is_wildcard() {
-        return Err(to_error("a wildcard is not allowed here".to_owned()));
-    }
-    Ok(name)
+    let name = names::parse_absolute(value.text()?.trim()).map_err(|message| value.error(message))?;
+    if name.is_wildcard() { Err(value.error("a wildcard is not allowed here")) } else { Ok(name) }
 }
 
 /// A name for use in messages. If it contains other characters, it may be a secret.

@@ -1,18 +1,18 @@
 //! The settings for the rest of the program: parsed, checked, and with their origins.
 
+use super::calendar::Schedule;
 use super::diagnostic::Diagnostic;
 use super::discovery::DiscoverySettings;
-use super::effective::EffectiveSetting;
 use super::general::GeneralSettings;
-use super::mask;
 use super::origin::Setting;
 use super::paths::NamedFile;
 use super::proxies::ProxySettings;
 use super::record::RecordSettings;
 use super::record_sources::RecordSources;
+use super::secret_detection::secret_like_words;
 use super::serve::ServeSettings;
+use super::shown_value::EffectiveSetting;
 use super::uplinks::UplinkSettings;
-use crate::calendar::Schedule;
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::quorum::QuorumRules;
 use dynflare_core::safety::SafetyLimits;
@@ -97,7 +97,7 @@ impl Settings {
     pub fn secrets(&self) -> Vec<Secret> {
         let from_accounts = self.accounts.values().flat_map(AccountSettings::secrets);
         // Sources are identified by their URLs, and a path may contain a key.
-        let from_sources = self.pool.value.iter().flat_map(|source| mask::secret_like_words(&source.id));
+        let from_sources = self.pool.value.iter().flat_map(|source| secret_like_words(&source.id));
         from_accounts
             .chain(from_sources)
             .chain(self.proxies.secrets())

@@ -2,17 +2,16 @@
 
 use super::diagnostic::Diagnostic;
 use super::key::declare_keys;
-use super::layers::{ConfigTable, with_key_name};
 use super::proxies::parse_proxy;
-use super::secret_reader::SecretReader;
+use super::reader::ConfigReader;
+use super::table::ConfigTable;
 use super::value::LocatedValue;
-use dynflare_net::BaseUrl;
 use dynflare_net::echo_signature::{EchoVerifier, SigningKeyError};
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_net::proxy::Proxy;
-use dynflare_net::suggest;
+use dynflare_net::{BaseUrl, suggest};
 use dynflare_source::settings::KEYS;
-use dynflare_source::{LinePattern, SourceSettings};
+use dynflare_source::{LinePattern, SOURCES, Source, SourceSettings};
 use std::num::NonZeroUsize;
 
 declare_keys! {
@@ -20,7 +19,7 @@ declare_keys! {
     pub const SOURCE_KEYS;
     /// The values that complete the `spec` of a custom source.
     struct SourceTable;
-    fn read(table, errors, spec: &str);
+    fn read(table, reader, spec: &str);
 
     agent: BaseUrl {
         parse: LocatedValue::parse,
@@ -39,7 +38,7 @@ declare_keys! {
     }
     family { description: "`ipv4` or `ipv6`: only use the source for this address family (default: both)" }
     headers { visibility: Secret, description: "`url:`: table of HTTP headers; values can be references to secrets" }
-    hops: u32 {
+    hops: usize {
         parse: |value| value.integer(1..=16),
         description: "`tunnel:`: number of the tunnel's own proxies, each of which appends an address to the header, \
             1 (default) to 16",
@@ -67,7 +66,7 @@ declare_keys! {
         description: "custom source: its operator, `self` for yourself; sources of the same operator share one \
             vote",
     }
-    port: u32 {
+    port: u16 {
         parse: |value| value.integer(1..=65_535),
         description: "`tunnel:`: local port that the tunnel forwards to",
     }
@@ -95,29 +94,29 @@ const KEY_NOUN: &str = "the shared secret";
 pub(super) fn read_source_settings(
     spec: &str,
     table: &ConfigTable,
-    secrets: &mut SecretReader<'_>,
-    errors: &mut Vec<Diagnostic>,
+    reader: &mut ConfigReader<'_>,
 ) -> SourceSettings {
     let kind = spec.trim().split(':').next().unwrap_or_default();
     for (key, kinds) in KEYS.iter().filter(|(_, kinds)| !kinds.contains(&kind)) {
         let kinds = suggest::quoted_list(kinds.iter().copied());
-        errors.extend(table.forbid(key, &format!("is only supported by sources of the kind {kinds}")));
+        reader.add_all(table.forbid(key, &format!("is only supported by sources of the kind {kinds}")));
     }
-    let values = SourceTable::read(table, errors, spec);
-    let verifier = read_verifier(table, secrets).map_err(|error| errors.push(error));
+    let values = SourceTable::read(table, reader, spec);
+    let verifier = read_verifier(table, reader);
+    let verifier = reader.report(verifier).flatten();
     SourceSettings {
         ipv4: values.ipv4,
-        headers: secrets.headers(table, errors),
+        headers: reader.headers(table),
         line: values.line,
         pattern: values.r#match,
         proxy: values.proxy.flatten(),
         ipv6: values.ipv6,
-        verifier: verifier.unwrap_or_default(),
+        verifier,
         agent: values.agent,
         client: values.client,
         command: values.command,
-        hops: values.hops.and_then(|hops| usize::try_from(hops).ok()).and_then(NonZeroUsize::new),
-        port: values.port.and_then(|port| u16::try_from(port).ok()),
+        hops: values.hops.and_then(NonZeroUsize::new),
+        port: values.port,
         url_contains: values.url_contains,
     }
 }
@@ -130,43 +129,55 @@ fn parse_text(value: &LocatedValue) -> Result<String, Diagnostic> {
 fn parse_line(value: &LocatedValue) -> Result<(String, String), Diagnostic> {
     match value.text()?.trim().split_once("{ip}") {
         Some((before, after)) if !after.contains("{ip}") => Ok((before.to_owned(), after.to_owned())),
-        Some(_) | None => {
-            Err(Diagnostic::error("the text must contain `{ip}` exactly once", &value.location))
-        }
+        Some(_) | None => Err(value.error("the text must contain `{ip}` exactly once")),
     }
 }
 
 fn parse_pattern(value: &LocatedValue, has_line: bool, spec: &str) -> Result<LinePattern, Diagnostic> {
-    let to_error = |message: &str| Diagnostic::error(message, &value.location);
-    let pattern = value.text()?.parse::<LinePattern>().map_err(|error| to_error(&error.to_string()))?;
+    let pattern = value.text()?.parse::<LinePattern>().map_err(|error| value.error(error.to_string()))?;
     match (has_line, spec.contains('#')) {
         (false, false) => Ok(pattern),
-        (true, _) => Err(to_error("cannot be used together with `line`")),
-        (false, true) => Err(to_error("cannot be used together with the pointer after `#`")),
+        (true, _) => Err(value.error("cannot be used together with `line`")),
+        (false, true) => Err(value.error("cannot be used together with the pointer after `#`")),
     }
 }
 
 fn read_verifier(
     table: &ConfigTable,
-    secrets: &mut SecretReader<'_>,
+    reader: &mut ConfigReader<'_>,
 ) -> Result<Option<EchoVerifier>, Diagnostic> {
     if let Some(error) = table.exclude("public_key", "key") {
         return Err(error);
     }
     if let Some(value) = table.get("public_key") {
-        let text = value.text().map_err(|error| with_key_name("public_key", error))?;
+        let text = value.text().map_err(|error| error.with_key("public_key"))?;
         return EchoVerifier::from_public_key(text)
             .map(Some)
-            .map_err(|error| Diagnostic::error(format!("`public_key`: the key {error}"), &value.location));
+            .map_err(|error| value.error(format!("`public_key`: the key {error}")));
     }
     let Some(value) = table.get("key") else { return Ok(None) };
-    EchoVerifier::from_shared_secret(&secrets.read(value, KEY_NOUN)?).map(Some).map_err(|error| {
-        let diagnostic = Diagnostic::error(format!("{KEY_NOUN} {error}"), &value.location);
+    EchoVerifier::from_shared_secret(&reader.secret(value, KEY_NOUN)?).map(Some).map_err(|error| {
+        let diagnostic = value.error(format!("{KEY_NOUN} {error}"));
         match error {
             SigningKeyError::PrivateKey => diagnostic,
             SigningKeyError::TooShort | SigningKeyError::InvalidHex => {
                 diagnostic.with_hint("create one with `dynflare serve --echo --new-key hmac-sha256`")
             }
+        }
+    })
+}
+
+pub(super) fn is_built_in(name: &str) -> bool {
+    SOURCES.iter().any(|row| row.id == name)
+}
+
+pub(super) fn parse_spec(value: &LocatedValue, settings: &SourceSettings) -> Result<Source, Diagnostic> {
+    Source::parse_with(value.text()?, settings).map_err(|error| {
+        // In the library's message, a hint follows the semicolon.
+        let text = error.to_string();
+        match text.split_once("; ") {
+            Some((message, hint)) => value.error(message).with_hint(hint),
+            None => value.error(&text),
         }
     })
 }

@@ -1,21 +1,20 @@
 //! The sources that users choose: the pool, their own sources, and other URLs for built-in sources.
 
-use super::accounts;
+use super::accounts::all_credential_variables;
 use super::diagnostic::{ConfigNotice, Diagnostic};
-use super::environment::NOTIFICATION_URLS;
-use super::layers::{ConfigTable, Layers, with_key_name};
-use super::origin::{ConfigLocation, Setting};
+use super::layers::Layers;
+use super::origin::Setting;
 use super::privacy::AllowedOperators;
+use super::reader::ConfigReader;
 use super::record::RecordSettings;
 use super::record_sources::RecordSources;
-use super::secret_reader::SecretReader;
-use super::source_settings::read_source_settings;
+use super::source_settings::{is_built_in, parse_spec, read_source_settings};
+use super::table::ConfigTable;
 use super::value::{ConfigValue, LocatedValue};
 use dynflare_core::address::Family;
 use dynflare_core::quorum::VotingRight;
 use dynflare_net::BaseUrl;
-use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
-use dynflare_source::{SOURCES, Source, SourceSettings};
+use dynflare_source::{Source, SourceSettings};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
@@ -29,26 +28,25 @@ const FAMILIES: &[(&str, Family)] = &[("ipv4", Family::V4), ("ipv6", Family::V6)
 /// The pool for detections, which has the built-in sources unless the user has chosen others, and the sources that
 /// records can name.
 pub(super) fn configured_sources(
-    layers: &Layers,
-    (records, allowed): (&[RecordSettings], Option<&AllowedOperators>),
-    secrets: &mut SecretReader<'_>,
-    errors: &mut Vec<Diagnostic>,
+    records: &[RecordSettings],
+    allowed: Option<&AllowedOperators>,
+    reader: &mut ConfigReader<'_>,
 ) -> (Setting<Vec<Source>>, RecordSources) {
+    let layers = reader.layers;
     let named: BTreeSet<&str> = records.iter().filter_map(RecordSettings::source_name).collect();
     // The label of a service can name any of the user's own sources.
     let is_for_records =
         |name: &str| named.contains(name) || (layers.discovery.is_some() && !is_built_in(name));
-    let tables =
-        read_tables(layers, |name| is_for_records(name) || is_in_pool(name, layers), secrets, errors);
+    let tables = read_tables(|name| is_for_records(name) || is_in_pool(name, layers), reader);
     let mut pool = Setting::from_default(None);
     for value in layers.values("pool") {
-        if let Some(selected) = read_pool(value, &tables, errors) {
+        if let Some(selected) = read_pool(value, &tables, reader) {
             pool = Setting::at(Some(selected), &value.location);
         }
     }
     if let (Some(allowed), Some(selected), Some(value)) = (allowed, &pool.value, layers.values("pool").last())
     {
-        allowed.check_sources(selected, &join_addresses(value.items().unwrap_or_default()), errors);
+        allowed.check_sources(selected, &join_addresses(value.items().unwrap_or_default()), reader);
     }
     let mut built_in = allowed.map_or_else(Source::default_pool, AllowedOperators::pool);
     for source in &mut built_in {
@@ -60,12 +58,9 @@ pub(super) fn configured_sources(
         }
     }
     let secret_names = || all_credential_variables(layers);
-    let value = pool
-        .value
-        .unwrap_or(built_in)
-        .into_iter()
-        .map(|source| source.without_environment_variables(&secret_names));
-    let mut value: Vec<Source> = value.collect();
+    let sources = pool.value.unwrap_or(built_in).into_iter();
+    let mut value: Vec<Source> =
+        sources.map(|source| source.without_environment_variables(&secret_names)).collect();
     if allowed.is_some() {
         for source in &mut value {
             AllowedOperators::trust_router(source, layers);
@@ -81,76 +76,25 @@ pub(super) fn configured_sources(
         } else if !used.contains(name.as_str()) {
             let message = format!("the source `{name}` is not used because `pool` does not contain it");
             let note = ConfigNotice::new_note(message, Some(&table.location));
-            secrets.notes.push(note.with_hint("add it to `pool`"));
+            reader.add(note.with_hint("add it to `pool`"));
         }
     }
     (Setting { value, origin: pool.origin }, for_records)
 }
 
-/// The variables that contain a credential or refer to one. The user's programs do not get them, because each of
-/// them only needs its own credentials, which can be in any other variable. Settings such as `RECORDS` are passed on,
-/// because a program can run `dynflare`. This function needs the definitions of all providers, so it is only called
-/// if a program is run.
-pub(super) fn all_credential_variables(layers: &Layers) -> Vec<String> {
-    let tables = layers.providers.values().chain(layers.notify.values()).chain(layers.sources.values());
-    let entries = tables.chain(&layers.serve).flat_map(|table| &table.entries);
-    // An argument of a program is not a reference.
-    let values =
-        entries.filter(|(key, _)| !key.text().is_ok_and(|key| key == "command")).map(|(_, value)| value);
-    let values = values.chain(layers.values("page_password"));
-    let credentials = layers.credentials.values();
-    let references = credentials.flat_map(|all| all.environment.values().chain(all.arguments.values()));
-    let references = references.chain(&layers.notification_urls);
-    let texts = values.flat_map(texts_of).chain(references.map(|reference| reference.text.expose()));
-    let referenced = texts.filter_map(|text| Some(text.trim().strip_prefix("env:")?.trim().to_owned()));
-    let field_variables = |info: &'static ProviderInfo| {
-        let secret = info.fields.iter().filter(|field| field.visibility == FieldVisibility::Secret);
-        secret.flat_map(|field| field.variables(info.id)).flat_map(|name| [format!("{name}_FILE"), name])
-    };
-    let fields = registry::all().into_iter().flat_map(field_variables);
-    let others = [
-        "CREDENTIALS_DIRECTORY",
-        "DYNFLARE_PAGE_PASSWORD",
-        NOTIFICATION_URLS,
-        &format!("{NOTIFICATION_URLS}_FILE"),
-    ];
-    let built_in = accounts::key_variables().flat_map(|name| [name.to_owned(), format!("{name}_FILE")]);
-    built_in.chain(others.map(str::to_owned)).chain(fields).chain(referenced).collect()
-}
-
-/// All texts in a value, also inside lists and tables.
-fn texts_of(value: &LocatedValue) -> Vec<&str> {
-    match &value.value {
-        ConfigValue::Secret(text) => vec![text.expose()],
-        ConfigValue::Untyped(text) | ConfigValue::Text(text) => vec![text],
-        ConfigValue::List(items) => items.iter().flat_map(texts_of).collect(),
-        ConfigValue::Table(entries) => entries.iter().flat_map(|(_, value)| texts_of(value)).collect(),
-        ConfigValue::Integer(_) | ConfigValue::Boolean(_) | ConfigValue::Unsupported(_) => Vec::new(),
-    }
-}
-
 /// The sources in the tables `[sources.NAME]`. One with errors, which are already reported, is `None`.
 fn read_tables(
-    layers: &Layers,
     is_used: impl Fn(&str) -> bool,
-    reader: &mut SecretReader<'_>,
-    errors: &mut Vec<Diagnostic>,
+    reader: &mut ConfigReader<'_>,
 ) -> BTreeMap<String, Option<Source>> {
     let mut sources = BTreeMap::new();
-    for (name, table) in &layers.sources {
-        let mut errors_found = Vec::new();
+    let reads_secrets = reader.reads_secrets;
+    for (name, table) in &reader.layers.sources {
+        let start = reader.diagnostics.len();
         // The secrets of a source that is not queried are not read.
-        let environment = reader.environment.filter(|_| is_used(name));
-        let mut table_reader = SecretReader { environment, ..SecretReader::default() };
-        let source = if is_built_in(name) {
-            with_other_url(name, table, &mut errors_found)
-        } else {
-            custom_source(name, table, &mut table_reader, &mut errors_found)
-        };
-        reader.secrets.extend(table_reader.secrets);
-        reader.notes.extend(table_reader.notes);
-        sources.insert(name.clone(), source.filter(|_| errors_found.is_empty()));
-        errors.append(&mut errors_found);
+        reader.reads_secrets = reads_secrets && is_used(name);
+        let read = if is_built_in(name) { with_other_url } else { custom_source };
+        sources.insert(name.clone(), read(name, table, reader).filter(|_| !reader.has_errors_since(start)));
     }
     sources
 }
@@ -161,16 +105,12 @@ fn is_in_pool(name: &str, layers: &Layers) -> bool {
     layers.values("pool").flat_map(names).any(|item| item.text().is_ok_and(|text| text.trim() == name))
 }
 
-pub(super) fn is_built_in(name: &str) -> bool {
-    SOURCES.iter().any(|row| row.id == name)
-}
-
 /// A built-in source with other URLs.
-fn with_other_url(name: &str, table: &ConfigTable, errors: &mut Vec<Diagnostic>) -> Option<Source> {
+fn with_other_url(name: &str, table: &ConfigTable, reader: &mut ConfigReader<'_>) -> Option<Source> {
     let mut source = Source::parse_spec(name).ok()?;
     let reason = format!("cannot be changed for the built-in source `{name}`");
     let forbidden = ["spec", "operator"].iter().filter_map(|key| table.forbid(key, &reason));
-    errors.extend(forbidden.map(|error| error.with_hint("use another name for your own source")));
+    reader.add_all(forbidden.map(|error| error.with_hint("use another name for your own source")));
     for (key, families) in
         [("url", Family::BOTH.as_slice()), ("ipv4", &[Family::V4]), ("ipv6", &[Family::V6])]
     {
@@ -178,78 +118,55 @@ fn with_other_url(name: &str, table: &ConfigTable, errors: &mut Vec<Diagnostic>)
             source.with_base(families, &value.parse::<BaseUrl>()?).ok_or_else(|| {
                 let message = format!("the built-in source `{name}` has no URL that can be replaced");
                 let hint = "define your own source with `spec = \"dns:…\"` or `spec = \"stun:…\"`";
-                Diagnostic::error(message, &value.location).with_hint(hint)
+                value.error(message).with_hint(hint)
             })
         };
-        source = table.read(key, parse, errors).unwrap_or(source);
+        source = reader.read(table, key, parse).unwrap_or(source);
     }
-    Some(with_family_and_trust(source, table, errors))
+    Some(with_family_and_trust(source, table, reader))
 }
 
 /// A source that the user defines.
-fn custom_source(
-    name: &str,
-    table: &ConfigTable,
-    reader: &mut SecretReader<'_>,
-    errors: &mut Vec<Diagnostic>,
-) -> Option<Source> {
+fn custom_source(name: &str, table: &ConfigTable, reader: &mut ConfigReader<'_>) -> Option<Source> {
     let url =
         table.forbid("url", &format!("is only supported for built-in sources, and `{name}` is not one"));
-    errors.extend(url.map(|error| error.with_hint("set `spec = \"url:https://…\"` for your own source")));
+    reader.add_all(url.map(|error| error.with_hint("set `spec = \"url:https://…\"` for your own source")));
     let Some(value) = table.get("spec") else {
-        errors.push(
-            table.error(format!("the source `{name}` has no `spec`"), "add `spec = \"url:https://…\"`"),
-        );
+        let hint = "add `spec = \"url:https://…\"`";
+        reader.add(table.error(format!("the source `{name}` has no `spec`"), hint));
         return None;
     };
-    let settings = read_source_settings(value.text().unwrap_or_default(), table, reader, errors);
-    let mut source = table.read("spec", |value| parse_spec(value, &settings), errors)?.with_id(name);
+    let settings = read_source_settings(value.text().unwrap_or_default(), table, reader);
+    let mut source = reader.read(table, "spec", |value| parse_spec(value, &settings))?.with_id(name);
     let parse_operator = |value: &LocatedValue| match value.text()?.trim() {
         "" => Err(Diagnostic::error("the value is empty", &table.location)),
         // `Hetzner` and `hetzner` are the same operator, with one vote.
         operator => Ok(operator.to_lowercase()),
     };
-    if let Some(operator) = table.read("operator", parse_operator, errors) {
+    if let Some(operator) = reader.read(table, "operator", parse_operator) {
         source = source.with_operator(operator);
     }
-    Some(with_family_and_trust(source, table, errors))
+    Some(with_family_and_trust(source, table, reader))
 }
 
 /// Applies the keys that all sources have.
-fn with_family_and_trust(mut source: Source, table: &ConfigTable, errors: &mut Vec<Diagnostic>) -> Source {
-    if let Some(family) = table.read("family", |value| value.one_of(FAMILIES), errors) {
+fn with_family_and_trust(mut source: Source, table: &ConfigTable, reader: &mut ConfigReader<'_>) -> Source {
+    if let Some(family) = reader.read(table, "family", |value| value.one_of(FAMILIES)) {
         source = source.limited_to(family);
     }
-    source.vote = table.read("trust", |value| value.one_of(TRUST_VALUES), errors).unwrap_or(source.vote);
+    source.vote = reader.read(table, "trust", |value| value.one_of(TRUST_VALUES)).unwrap_or(source.vote);
     source
-}
-
-pub(super) fn parse_spec(value: &LocatedValue, settings: &SourceSettings) -> Result<Source, Diagnostic> {
-    Source::parse_with(value.text()?, settings).map_err(|error| {
-        // In the library's message, a hint follows the semicolon.
-        let text = error.to_string();
-        let (message, hint) = text
-            .split_once("; ")
-            .map_or((text.as_str(), None), |(message, hint)| (message, Some(hint.to_owned())));
-        Diagnostic::error(message, &value.location).with_optional_hint(hint)
-    })
 }
 
 /// The sources in a list, or `None` if one of them is invalid.
 fn read_pool(
     value: &LocatedValue,
     tables: &BTreeMap<String, Option<Source>>,
-    errors: &mut Vec<Diagnostic>,
+    reader: &mut ConfigReader<'_>,
 ) -> Option<Vec<Source>> {
-    let items = match value.items() {
-        Ok(items) => join_addresses(items),
-        Err(error) => {
-            errors.push(with_key_name("pool", error));
-            return None;
-        }
-    };
+    let items = join_addresses(reader.report_key("pool", value.items())?);
     if items.is_empty() {
-        errors.push(Diagnostic::error("`pool`: the list is empty", &value.location));
+        reader.add(value.error("`pool`: the list is empty"));
         return None;
     }
     let mut sources: Vec<Source> = Vec::new();
@@ -257,14 +174,12 @@ fn read_pool(
     for item in &items {
         let source = match item.text().ok().and_then(|text| tables.get(text.trim())) {
             Some(table) => table.clone(),
-            None => parse_spec(item, &SourceSettings::default())
-                .map_err(|error| errors.push(with_key_name("pool", error)))
-                .ok(),
+            None => reader.report_key("pool", parse_spec(item, &SourceSettings::default())),
         };
         match source {
             Some(source) if sources.iter().any(|existing| existing.id == source.id) => {
                 let message = format!("`pool`: `{}` is listed twice", source.id);
-                errors.push(Diagnostic::error(message, &item.location));
+                reader.add(item.error(message));
             }
             Some(source) => sources.push(source),
             None => is_complete = false,
@@ -277,12 +192,9 @@ fn read_pool(
 fn join_addresses(items: Vec<LocatedValue>) -> Vec<LocatedValue> {
     let mut result: Vec<LocatedValue> = Vec::new();
     for item in items {
-        let is_address = item.text().is_ok_and(|text| text.parse::<IpAddr>().is_ok());
-        if let (
-            true,
-            Some(LocatedValue { value: ConfigValue::Untyped(previous), .. }),
-            ConfigValue::Untyped(text),
-        ) = (is_address, result.last_mut(), &item.value)
+        if let ConfigValue::Untyped(text) = &item.value
+            && let Some(LocatedValue { value: ConfigValue::Untyped(previous), .. }) = result.last_mut()
+            && text.parse::<IpAddr>().is_ok()
             && previous.starts_with("static:")
         {
             previous.push(',');
@@ -292,9 +204,4 @@ fn join_addresses(items: Vec<LocatedValue>) -> Vec<LocatedValue> {
         }
     }
     result
-}
-
-/// The location of the pool, for errors that are found later.
-pub(super) fn pool_location(layers: &Layers) -> Option<&ConfigLocation> {
-    layers.location("pool")
 }

@@ -1,13 +1,29 @@
-//! Reads the values of a table, and checks its keys and their combinations. Errors are collected, so that one run
-//! reports all of them.
+//! A table of the file: its values, and the errors about combinations of its keys.
 
 use super::diagnostic::Diagnostic;
-use super::file::unknown;
-use super::layers::{ConfigTable, with_key_name};
-use super::origin::{ConfigInput, ConfigLocation, Setting};
-use super::value::LocatedValue;
+use super::origin::ConfigLocation;
+use super::value::{LocatedValue, TableEntry};
+
+/// A named table of the file. Its keys are known and unique.
+#[derive(Clone, Debug)]
+pub(super) struct ConfigTable {
+    /// The location of the name.
+    pub(super) location: ConfigLocation,
+    /// Keys and values.
+    pub(super) entries: Vec<TableEntry>,
+}
 
 impl ConfigTable {
+    /// A table without keys.
+    pub(super) fn empty(location: &ConfigLocation) -> Self {
+        Self { location: location.clone(), entries: Vec::new() }
+    }
+
+    /// The value of a key.
+    pub(super) fn get(&self, key: &str) -> Option<&LocatedValue> {
+        self.entries.iter().find(|entry| entry.key == key).map(|entry| &entry.value)
+    }
+
     /// Whether a key is set, even if its value is invalid.
     pub(super) fn has(&self, key: &str) -> bool {
         self.get(key).is_some()
@@ -18,36 +34,13 @@ impl ConfigTable {
         self.get(key).map_or(&self.location, |value| &value.location)
     }
 
-    /// Parses the value of a key. `None` if it is missing or invalid.
-    pub(super) fn read<T>(
+    /// Parses the value of a key, if it is set. An error gets the name of the key.
+    pub(super) fn parse<T>(
         &self,
         key: &str,
         parse: impl FnOnce(&LocatedValue) -> Result<T, Diagnostic>,
-        errors: &mut Vec<Diagnostic>,
-    ) -> Option<T> {
-        read_value(key, self.get(key), parse, errors)
-    }
-
-    /// Parses the value of a key. The default applies if it is missing or invalid.
-    pub(super) fn setting<T>(
-        &self,
-        key: &str,
-        default: &str,
-        parse: impl Fn(&LocatedValue) -> Result<T, Diagnostic>,
-        errors: &mut Vec<Diagnostic>,
-    ) -> Setting<T> {
-        match self.read(key, &parse, errors) {
-            Some(value) => Setting::at(value, self.location_of(key)),
-            None => Setting::from_default(parse_default(key, default, parse)),
-        }
-    }
-
-    /// The errors for all other keys than these. `place` describes the table in messages.
-    pub(super) fn unknown_keys(&self, place: &str, known_keys: &[&'static str]) -> Vec<Diagnostic> {
-        let keys = self.entries.iter().map(|(key, _)| (key.text().unwrap_or_default(), &key.location));
-        keys.filter(|(name, _)| !known_keys.contains(name))
-            .map(|(name, location)| unknown(&format!("key in {place}:"), name, location, known_keys))
-            .collect()
+    ) -> Result<Option<T>, Diagnostic> {
+        self.get(key).map(parse).transpose().map_err(|error| error.with_key(key))
     }
 
     /// An error about the whole table.
@@ -57,7 +50,7 @@ impl ConfigTable {
 
     /// The error if a key is set. `reason` continues the sentence after the key.
     pub(super) fn forbid(&self, key: &str, reason: &str) -> Option<Diagnostic> {
-        Some(Diagnostic::error(format!("`{key}` {reason}"), &self.get(key)?.location))
+        Some(self.get(key)?.error(format!("`{key}` {reason}")))
     }
 
     /// The error if a key is set without the other one.
@@ -69,25 +62,4 @@ impl ConfigTable {
     pub(super) fn exclude(&self, key: &str, other: &str) -> Option<Diagnostic> {
         self.forbid(key, &format!("and `{other}` cannot be used together")).filter(|_| self.has(other))
     }
-}
-
-/// Parses a value, if there is one. An error gets the name of the key.
-pub(super) fn read_value<T>(
-    key: &str,
-    value: Option<&LocatedValue>,
-    parse: impl FnOnce(&LocatedValue) -> Result<T, Diagnostic>,
-    errors: &mut Vec<Diagnostic>,
-) -> Option<T> {
-    parse(value?).map_err(|error| errors.push(with_key_name(key, error))).ok()
-}
-
-/// Parses a default like a value from the user; `none` is an empty list.
-pub(super) fn parse_default<T>(
-    key: &str,
-    default: &str,
-    parse: impl FnOnce(&LocatedValue) -> Result<T, Diagnostic>,
-) -> T {
-    let text = if default == "none" { "" } else { default };
-    parse(&LocatedValue::from_input(ConfigInput::Argument(key.into()), text))
-        .expect("invariant: every default is valid")
 }

@@ -1,22 +1,30 @@
 //! Tests of the complete configuration: layers, origins, errors with their exact text, and masked secrets.
 
-use super::file;
-use super::layers::Layers;
 use super::*;
 use dynflare_core::quorum::VotingRule;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+mod cloudflare;
+mod discovery;
 mod encodings;
 mod large;
 mod leftover_variables;
 mod mistakes;
 mod name_only;
 #[cfg(feature = "setup")]
+mod notification_urls;
+mod notify;
+#[cfg(feature = "setup")]
 mod other_client;
 mod pasted;
+mod proxies;
+mod record_sources;
+mod relative_paths;
 mod schedule;
 mod secrets;
+#[cfg(feature = "serve")]
+mod serve;
 mod syntax;
 mod user_defined;
 
@@ -98,6 +106,12 @@ fn from_file(file: &str) -> Loaded {
     Case { file, world: [], arguments: &[], secrets: SecretsToRead::None }.load()
 }
 
+/// Loads a text as the file `dynflare.toml`, without secrets.
+fn from_text(text: &str) -> Loaded {
+    let file = (Path::new("dynflare.toml"), text);
+    load_text(&Environment::default(), &ConfigArguments::default(), file, SecretsToRead::None)
+}
+
 fn from_world<const N: usize>(environment: [(&str, &str); N]) -> Loaded {
     Case { file: "", world: environment, arguments: &[], secrets: SecretsToRead::ReadRecords }.load()
 }
@@ -108,11 +122,7 @@ fn good(result: Loaded) -> (Settings, Vec<ConfigNotice>) {
 
 /// The error messages for a file named `dynflare.toml`, as a user sees them.
 fn rendered(text: &str) -> String {
-    let mut errors = Vec::new();
-    let mut layers = Layers::default();
-    let _ = file::parse(&"dynflare.toml".into(), text, &mut layers, &mut errors);
-    let result = load::from_layers(layers, errors, &Environment::default());
-    let errors = result.expect_err(text);
+    let errors = from_text(text).expect_err(text);
     errors.iter().fold(String::new(), |all, error| all + &error.to_string() + "\n")
 }
 
@@ -221,7 +231,7 @@ fn a_list_in_a_higher_layer_replaces_the_one_below() {
         settings
             .records
             .iter()
-            .map(|record| format!("{} {}", record.key().name, record.origin))
+            .map(|record| format!("{} {}", record.key().name, record.location.origin()))
             .collect::<Vec<_>>()
     };
     let empty = [("RECORDS", "")];

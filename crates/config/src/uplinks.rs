@@ -2,26 +2,24 @@
 
 use super::diagnostic::{ConfigNotice, Diagnostic};
 use super::key::declare_keys;
-use super::layers::{ConfigTable, Layers};
+use super::options::ALL;
+use super::reader::ConfigReader;
 use super::record::RecordSettings;
+use super::table::ConfigTable;
 use super::value::{ConfigValue, LocatedValue};
 use dynflare_core::address::Family;
 use dynflare_core::uplink::UplinkSelection;
-use dynflare_net::suggest;
-use dynflare_net::{InterfaceName, SocketBinding};
+use dynflare_net::{InterfaceName, SocketBinding, suggest};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The value that selects all uplinks.
-pub(super) const ALL: &str = "all";
-
 declare_keys! {
     /// The keys of an uplink.
     pub const UPLINK_KEYS;
     struct UplinkTable;
-    fn read(table, errors);
+    fn read(table, reader);
 
     address: SocketBinding {
         parse: parse_addresses,
@@ -55,54 +53,41 @@ pub struct UplinkSettings {
     pub binding: SocketBinding,
     /// How long it must have worked before records return to it.
     pub hold_down: Duration,
-    /// The route of requests to the provider of its records.
-    pub provider_calls: ProviderCallRoute,
-}
-
-/// The route of requests to a provider.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ProviderCallRoute {
-    /// The system's default route.
-    Default,
-    /// The uplink.
-    ByUplink,
+    /// Whether requests to the provider of its records use it, instead of the default route.
+    pub provider_calls: bool,
 }
 
 /// Reads the tables. A table with errors is left out.
-pub(super) fn read(layers: &Layers, errors: &mut Vec<Diagnostic>) -> BTreeMap<Arc<str>, UplinkSettings> {
-    let mut uplinks = BTreeMap::new();
-    for (name, table) in &layers.uplinks {
-        let mut errors_found = Vec::new();
-        let settings = read_uplink(name, table, &mut errors_found);
-        if errors_found.is_empty() {
-            uplinks.insert(name.as_str().into(), settings);
-        }
-        errors.append(&mut errors_found);
-    }
-    uplinks
+pub(super) fn read(reader: &mut ConfigReader<'_>) -> BTreeMap<Arc<str>, UplinkSettings> {
+    let tables = reader.layers.uplinks.iter();
+    tables
+        .filter_map(|(name, table)| Some((name.as_str().into(), read_uplink(name, table, reader)?)))
+        .collect()
 }
 
-fn read_uplink(name: &str, table: &ConfigTable, errors: &mut Vec<Diagnostic>) -> UplinkSettings {
+fn read_uplink(name: &str, table: &ConfigTable, reader: &mut ConfigReader<'_>) -> Option<UplinkSettings> {
+    let start = reader.diagnostics.len();
     if name == ALL {
         let message = "`uplink`: an uplink cannot be named `all`, because this word selects all uplinks";
-        errors.push(Diagnostic::error(message, &table.location));
+        reader.add(Diagnostic::error(message, &table.location));
     }
     if !["interface", "mark", "address"].iter().any(|key| table.has(key)) {
         let message = format!("the uplink `{name}` has no `interface`, `address` or `mark`");
-        errors.push(table.error(message, "add one of them, for example `interface = \"eth1\"`"));
+        reader.add(table.error(message, "add one of them, for example `interface = \"eth1\"`"));
     }
-    let values = UplinkTable::read(table, errors);
-    let mut binding = values.address.unwrap_or_default();
-    (binding.device, binding.mark) = (values.interface, values.mark);
-    let provider_calls =
-        if values.provider_calls.value { ProviderCallRoute::ByUplink } else { ProviderCallRoute::Default };
-    UplinkSettings { binding, hold_down: values.hold_down.value, provider_calls }
+    let UplinkTable { address, hold_down, interface, mark, provider_calls } =
+        UplinkTable::read(table, reader);
+    let mut binding = address.unwrap_or_default();
+    (binding.device, binding.mark) = (interface, mark);
+    let uplink = UplinkSettings { binding, hold_down: hold_down.value, provider_calls: provider_calls.value };
+    (!reader.has_errors_since(start)).then_some(uplink)
 }
 
 fn parse_interface(value: &LocatedValue) -> Result<InterfaceName, Diagnostic> {
     let text = value.text()?;
     InterfaceName::new(text).ok_or_else(|| {
-        Diagnostic::error(format!("`{text}` is not a valid interface name"), &value.location)
+        value
+            .error(format!("`{text}` is not a valid interface name"))
             .with_hint("run `ip -brief link` to list the interfaces")
     })
 }
@@ -114,8 +99,7 @@ fn parse_mark(value: &LocatedValue) -> Result<u32, Diagnostic> {
         None => text.parse().ok(),
     };
     number.filter(|number| *number > 0).ok_or_else(|| {
-        Diagnostic::error(format!("`{text}` is not a valid mark"), &value.location)
-            .with_hint("use a number such as 0x10")
+        value.error(format!("`{text}` is not a valid mark")).with_hint("use a number such as 0x10")
     })
 }
 
@@ -124,49 +108,24 @@ fn parse_addresses(value: &LocatedValue) -> Result<SocketBinding, Diagnostic> {
     let mut binding = SocketBinding::default();
     for item in value.non_empty_list(|item| Ok(item.clone()))? {
         let text = item.text()?;
-        let address: IpAddr = text
-            .parse()
-            .map_err(|_| Diagnostic::error(format!("`{text}` is not an IP address"), &item.location))?;
+        let address: IpAddr =
+            text.parse().map_err(|_| item.error(format!("`{text}` is not an IP address")))?;
         if binding.source(Family::of(address)).is_some() {
             let message = format!("only one {} address is allowed", Family::of(address));
-            return Err(Diagnostic::error(message, &item.location));
+            return Err(item.error(message));
         }
         binding = binding.with_local_address(address);
     }
     Ok(binding)
 }
 
-/// Reads the option `uplink` of a record: one name, several names in order of priority, or `all`.
-pub(super) fn parse_selection(
-    value: &LocatedValue,
-) -> Result<(UplinkSelection, Vec<LocatedValue>), Diagnostic> {
-    let items = value.items()?;
-    let mut names: Vec<Arc<str>> = Vec::new();
-    for item in &items {
-        let name = item.text()?.trim();
-        if names.iter().any(|other| **other == *name) {
-            return Err(Diagnostic::error(format!("`{name}` is listed twice"), &item.location));
-        }
-        names.push(name.into());
-    }
-    match names.as_slice() {
-        [] => Err(Diagnostic::error("the value is empty", &value.location)),
-        [all] if **all == *ALL => Ok((UplinkSelection::All(Vec::new()), items)),
-        several if several.iter().any(|name| **name == *ALL) => {
-            Err(Diagnostic::error("`all` cannot be combined with other uplinks", &value.location))
-        }
-        _ => Ok((UplinkSelection::InTurn(names), items)),
-    }
-}
-
 /// Replaces `all` with the names of all uplinks, and reports unknown and unused uplinks.
 pub(super) fn validate(
     records: &mut [RecordSettings],
     uplinks: &BTreeMap<Arc<str>, UplinkSettings>,
-    layers: &Layers,
-    errors: &mut Vec<Diagnostic>,
-    notes: &mut Vec<ConfigNotice>,
+    reader: &mut ConfigReader<'_>,
 ) {
+    let layers = reader.layers;
     let mut used: BTreeSet<&str> = BTreeSet::new();
     for record in records.iter_mut() {
         if let UplinkSelection::All(names) = &mut record.uplink_selection {
@@ -174,54 +133,43 @@ pub(super) fn validate(
             used.extend(layers.uplinks.keys().map(String::as_str));
             if layers.uplinks.is_empty() {
                 let message = "`uplink`: no uplinks are configured";
-                errors.push(Diagnostic::error(message, &record.location).with_hint(UPLINK_HINT));
+                reader.add(Diagnostic::error(message, &record.location).with_hint(UPLINK_HINT));
             }
         }
-        for item in &record.uplinks {
+        for item in &record.options.uplinks {
             let name = item.text().map(str::trim).unwrap_or_default();
-            match layers.uplinks.get_key_value(name) {
-                Some((name, _)) => {
-                    used.insert(name);
-                }
-                None if name == ALL => {}
-                None => {
-                    let names = || layers.uplinks.keys().map(String::as_str);
-                    let hint = suggest::nearest(name, names()).map_or_else(
-                        || match names().next() {
-                            None => UPLINK_HINT.to_owned(),
-                            Some(_) => {
-                                format!("the configured uplinks are {}", suggest::quoted_list(names()))
-                            }
-                        },
-                        |word| format!("did you mean `{word}`?"),
-                    );
-                    let error =
-                        Diagnostic::error(format!("unknown uplink `{name}`"), &item.location).with_hint(hint);
-                    if !errors.contains(&error) {
-                        errors.push(error);
-                    }
+            if let Some((name, _)) = layers.uplinks.get_key_value(name) {
+                used.insert(name);
+            } else if name != ALL {
+                let names = || layers.uplinks.keys().map(String::as_str);
+                let hint = match names().next() {
+                    None => UPLINK_HINT.to_owned(),
+                    Some(_) => format!("the configured uplinks are {}", suggest::quoted_list(names())),
+                };
+                let error = item
+                    .error(format!("unknown uplink `{name}`"))
+                    .with_hint(hint)
+                    .with_suggestion(name, names());
+                if !reader.diagnostics.contains(&error) {
+                    reader.add(error);
                 }
             }
         }
-        let has_several = record.uplink_selection.names().len() > 1;
-        let uplink = record.uplink_selection.names().iter().find(|name| {
-            uplinks.get(*name).is_some_and(|uplink| uplink.provider_calls == ProviderCallRoute::ByUplink)
-        });
-        if let (true, Some(name)) = (has_several, uplink) {
+        let names = record.uplink_selection.names();
+        let has_calls = |name: &&Arc<str>| uplinks.get(*name).is_some_and(|uplink| uplink.provider_calls);
+        if let Some(name) = names.iter().find(has_calls).filter(|_| names.len() > 1) {
             let message = format!(
                 "`provider_calls` of the uplink `{name}` has no effect for {}, which uses several uplinks: its provider \
                  is contacted over the default route",
                 record.key()
             );
-            notes.push(ConfigNotice::new_note(message, Some(&record.location)));
+            reader.add(ConfigNotice::new_note(message, Some(&record.location)));
         }
     }
     for (name, table) in layers.uplinks.iter().filter(|(name, _)| !used.contains(name.as_str())) {
         let message = format!("no record uses the uplink `{name}`");
-        notes.push(
-            ConfigNotice::new_note(message, Some(&table.location))
-                .with_hint(format!("add `uplink={name}` to a record")),
-        );
+        let hint = format!("add `uplink={name}` to a record");
+        reader.add(ConfigNotice::new_note(message, Some(&table.location)).with_hint(hint));
     }
 }
 

@@ -7,9 +7,11 @@
 
 use super::diagnostic::Diagnostic;
 use super::origin::{ConfigInput, ConfigLocation, ConfigText};
-use super::{mask, pasted};
+use super::pasted;
+use super::secret_detection::secret_ranges;
 use dynflare_core::quantity::{parse_duration, show_duration};
 use dynflare_net::secret::Secret;
+use dynflare_net::suggest;
 use std::fmt::Display;
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
@@ -30,7 +32,7 @@ pub(super) enum ConfigValue {
     /// An array, or the items of a comma-separated text.
     List(Vec<LocatedValue>),
     /// A table: keys and values in the order of the file.
-    Table(Vec<(LocatedValue, LocatedValue)>),
+    Table(Vec<TableEntry>),
     /// The value of a key that is not known to be harmless.
     Secret(Secret),
     /// Any other type, by its name in messages: "a date".
@@ -59,6 +61,14 @@ pub(super) struct LocatedValue {
     pub location: ConfigLocation,
 }
 
+/// A key with its value.
+#[derive(Clone, Debug)]
+pub(super) struct TableEntry {
+    pub key: String,
+    pub key_location: ConfigLocation,
+    pub value: LocatedValue,
+}
+
 impl LocatedValue {
     /// Untyped text.
     pub(super) fn new_untyped(text: impl Into<String>, location: ConfigLocation) -> Self {
@@ -68,13 +78,18 @@ impl LocatedValue {
     /// The value of a variable or an argument.
     pub(super) fn from_input(input: ConfigInput, text: &str) -> Self {
         let text = pasted::without_invisible(text);
-        let masked = ConfigText::hiding(input, &text, mask::secret_ranges(&text));
+        let masked = ConfigText::hiding(input, &text, secret_ranges(&text));
         let location = ConfigLocation::new(&masked, 0..text.len());
         Self::new_untyped(text, location)
     }
 
+    /// An error about this value.
+    pub(super) fn error(&self, message: impl Into<String>) -> Diagnostic {
+        Diagnostic::error(message, &self.location)
+    }
+
     fn type_error(&self, expected: &str) -> Diagnostic {
-        Diagnostic::error(format!("expected {expected}, found {}", self.value.type_name()), &self.location)
+        self.error(format!("expected {expected}, found {}", self.value.type_name()))
     }
 
     /// The text.
@@ -86,19 +101,20 @@ impl LocatedValue {
     }
 
     /// A whole number within `range`.
-    pub(super) fn integer(&self, range: RangeInclusive<u32>) -> Result<u32, Diagnostic> {
+    pub(super) fn integer<T: TryFrom<i64> + PartialOrd + Display>(
+        &self,
+        range: RangeInclusive<T>,
+    ) -> Result<T, Diagnostic> {
         let number = match &self.value {
-            ConfigValue::Untyped(text) => text.trim().parse::<i64>().map_err(|_| {
-                Diagnostic::error(format!("expected a whole number, found `{}`", text.trim()), &self.location)
-            })?,
+            ConfigValue::Untyped(text) => text
+                .trim()
+                .parse::<i64>()
+                .map_err(|_| self.error(format!("expected a whole number, found `{}`", text.trim())))?,
             ConfigValue::Integer(number) => *number,
             _ => return Err(self.type_error("a whole number")),
         };
-        u32::try_from(number).ok().filter(|number| range.contains(number)).ok_or_else(|| {
-            let message =
-                format!("expected a number from {} to {}, found {number}", range.start(), range.end());
-            Diagnostic::error(message, &self.location)
-        })
+        let message = format!("expected a number from {} to {}, found {number}", range.start(), range.end());
+        T::try_from(number).ok().filter(|number| range.contains(number)).ok_or_else(|| self.error(message))
     }
 
     /// `true` or `false`.
@@ -108,10 +124,7 @@ impl LocatedValue {
             ConfigValue::Untyped(text) => match text.trim().to_ascii_lowercase().as_str() {
                 "true" | "yes" | "on" | "1" => Ok(true),
                 "false" | "no" | "off" | "0" => Ok(false),
-                other => Err(Diagnostic::error(
-                    format!("expected `true` or `false`, found `{other}`"),
-                    &self.location,
-                )),
+                other => Err(self.error(format!("expected `true` or `false`, found `{other}`"))),
             },
             _ => Err(self.type_error("`true` or `false`")),
         }
@@ -123,54 +136,52 @@ impl LocatedValue {
             ConfigValue::Untyped(text) | ConfigValue::Text(text) => text.trim(),
             ConfigValue::Integer(number) => {
                 let message = format!("expected a duration such as \"10s\", found the number {number}");
-                return Err(Diagnostic::error(message, &self.location)
-                    .with_hint(format!("write the unit: \"{number}s\"")));
+                return Err(self.error(message).with_hint(format!("write the unit: \"{number}s\"")));
             }
             _ => return Err(self.type_error("a duration such as \"10s\"")),
         };
         let Some(duration) = parse_duration(text) else {
             let message = format!("expected a duration such as `10s`, `500ms` or `2m`, found `{text}`");
             let hint = text.parse::<u64>().is_ok().then(|| format!("write the unit: `{text}s`"));
-            return Err(Diagnostic::error(message, &self.location).with_optional_hint(hint));
+            return Err(self.error(message).with_optional_hint(hint));
         };
         if range.contains(&duration) {
             return Ok(duration);
         }
         let (min, max) = (show_duration(*range.start()), show_duration(*range.end()));
         let message = format!("expected a duration from {min} to {max}, found {}", show_duration(duration));
-        Err(Diagnostic::error(message, &self.location))
+        Err(self.error(message))
     }
 
     /// Parses a type that implements `FromStr`. Its error becomes the message.
     pub(super) fn parse<T: FromStr<Err: Display>>(&self) -> Result<T, Diagnostic> {
         let text = self.text()?.trim();
-        text.parse().map_err(|error| Diagnostic::error(format!("{error}"), &self.location))
+        text.parse().map_err(|error| self.error(format!("{error}")))
+    }
+
+    /// Parses the items of a list.
+    pub(super) fn list<T>(
+        &self,
+        parse: impl Fn(&Self) -> Result<T, Diagnostic>,
+    ) -> Result<Vec<T>, Diagnostic> {
+        self.items()?.iter().map(parse).collect()
     }
 
     /// Parses the items of a list, which must have at least one.
     pub(super) fn non_empty_list<T>(
         &self,
-        parse: impl FnMut(&Self) -> Result<T, Diagnostic>,
+        parse: impl Fn(&Self) -> Result<T, Diagnostic>,
     ) -> Result<Vec<T>, Diagnostic> {
-        let items = self.items()?;
-        if items.is_empty() {
-            return Err(Diagnostic::error("the list is empty", &self.location));
-        }
-        items.iter().map(parse).collect()
+        let items = self.list(parse)?;
+        if items.is_empty() { Err(self.error("the list is empty")) } else { Ok(items) }
     }
 
     /// The entries of a table whose keys the user chooses. The error contains the example.
-    pub(super) fn entries(&self, example: &str) -> Result<&[(Self, Self)], Diagnostic> {
+    pub(super) fn entries(&self, example: &str) -> Result<Vec<TableEntry>, Diagnostic> {
         match &self.value {
-            ConfigValue::Table(entries) => Ok(entries),
-            _ => Err(Diagnostic::error(format!("expected a table, such as `{example}`"), &self.location)),
+            ConfigValue::Table(entries) => Ok(entries.clone()),
+            _ => Err(self.error(format!("expected a table, such as `{example}`"))),
         }
-    }
-
-    /// Like [`Self::entries`], with the keys as text.
-    pub(super) fn named_values(&self, example: &str) -> Result<Vec<(String, Self)>, Diagnostic> {
-        let named = |(key, value): &(Self, Self)| Ok((key.text()?.to_owned(), value.clone()));
-        self.entries(example)?.iter().map(named).collect()
     }
 
     /// A list of addresses with ports. The hint contains the examples.
@@ -179,11 +190,11 @@ impl LocatedValue {
             let text = item.text()?.trim();
             text.parse().map_err(|_| {
                 let message = format!("expected an address and a port, found `{text}`");
-                let examples = dynflare_net::suggest::quoted_alternatives(examples.iter().copied());
-                Diagnostic::error(message, &item.location).with_hint(format!("write it like {examples}"))
+                let examples = suggest::quoted_alternatives(examples.iter().copied());
+                item.error(message).with_hint(format!("write it like {examples}"))
             })
         };
-        self.items()?.iter().map(parse).collect()
+        self.list(parse)
     }
 
     /// One of several words.
@@ -193,11 +204,8 @@ impl LocatedValue {
             return Ok(value.clone());
         }
         let names = || words.iter().map(|(word, _)| *word);
-        let hint =
-            dynflare_net::suggest::nearest(text, names()).map(|word| format!("did you mean `{word}`?"));
-        let message =
-            format!("expected {}, found `{text}`", dynflare_net::suggest::quoted_alternatives(names()));
-        Err(Diagnostic::error(message, &self.location).with_optional_hint(hint))
+        let message = format!("expected {}, found `{text}`", suggest::quoted_alternatives(names()));
+        Err(self.error(message).with_suggestion(text, names()))
     }
 
     /// The items of an array or of a comma-separated text. A single string in the file is a list with one

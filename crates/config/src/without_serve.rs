@@ -3,9 +3,8 @@
 
 use super::diagnostic::Diagnostic;
 use super::key::ConfigKey;
-use super::layers::{ConfigTable, Layers};
 use super::origin::ConfigLocation;
-use super::secret_reader::SecretReader;
+use super::reader::ConfigReader;
 
 /// The keys of `[serve]`, which do not exist in this build.
 pub(super) const TABLES: &[&[ConfigKey]] = &[];
@@ -32,12 +31,8 @@ impl ServeSettings {
 }
 
 /// Reports an error if the table exists.
-pub(super) fn read(
-    layers: &Layers,
-    _: &mut SecretReader<'_>,
-    errors: &mut Vec<Diagnostic>,
-) -> Option<ServeSettings> {
-    let refusal = |table: &ConfigTable| Diagnostic::missing_feature("`serve`", "serve", &table.location);
-    errors.extend(layers.serve.as_ref().map(refusal));
+pub(super) fn read(reader: &mut ConfigReader<'_>) -> Option<ServeSettings> {
+    let table = reader.layers.serve.as_ref()?;
+    reader.add(table.error("this program was built without `serve`", "use a build with the feature `serve`"));
     None
 }

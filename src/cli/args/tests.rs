@@ -40,7 +40,10 @@ fn no_command_means_update() {
 fn a_name_needs_no_option_and_no_command() {
     let records = |line: &str| {
         let records = settings(line).records;
-        records.iter().map(|record| format!("{} {}", record.text, record.origin)).collect::<Vec<_>>()
+        records
+            .iter()
+            .map(|record| format!("{} {}", record.text, record.location.origin()))
+            .collect::<Vec<_>>()
     };
     let home = ["home.example.org command line"; 2];
     for line in ["home.example.org", "-q home.example.org --panel 3", "--owner plan home.example.org"] {

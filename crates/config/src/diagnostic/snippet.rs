@@ -21,19 +21,13 @@ pub(super) fn render(diagnostic: &Diagnostic, colour: ColourMode) -> String {
                 // The library searches the whole source for each error, which can be a large file.
                 let (lines, shown) = (location.shown_lines(), location.shown_range());
                 let span = shown.start - lines.start..shown.end - lines.start;
-                let span = AnnotationKind::Primary.span(span).label(diagnostic.label.as_deref());
+                let span = AnnotationKind::Primary.span(span);
                 let source = &location.config_text().shown()[lines];
                 let snippet = Snippet::source(source).line_start(location.line()).path(path.as_ref());
                 group = group.element(snippet.annotation(span));
             }
-            ConfigInput::Variable(_) | ConfigInput::Argument(_) => excerpt = diagnostic.excerpt(location),
+            ConfigInput::Variable(_) | ConfigInput::Argument(_) => excerpt = super::excerpt(location),
         }
     }
-    let mut text = renderer.render(&[group]);
-    text.push_str(&excerpt);
-    if let Some(hint) = &diagnostic.hint {
-        text.push_str("\n  hint: ");
-        text.push_str(hint);
-    }
-    text
+    renderer.render(&[group]) + &excerpt
 }

@@ -9,15 +9,15 @@ use crate::accounts::{account_key_names, is_account_key};
 use crate::diagnostic::Diagnostic;
 use crate::general::{KEYS, find_setting};
 use crate::key::{ConfigKey, key_names};
-use crate::layers::{ConfigTable, Layers};
-use crate::mask;
+use crate::layers::Layers;
 use crate::options::OPTIONS;
 use crate::origin::{ConfigInput, ConfigLocation, ConfigText};
-use crate::pasted;
 use crate::secret::split_reference;
 use crate::source_settings::SOURCE_KEYS;
+use crate::table::ConfigTable;
 use crate::uplinks::UPLINK_KEYS;
-use crate::value::{ConfigValue, LocatedValue};
+use crate::value::{ConfigValue, LocatedValue, TableEntry};
+use crate::{mask, pasted};
 use dynflare_core::encoding::UNREADABLE;
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest;
@@ -28,6 +28,9 @@ use std::sync::Arc;
 use toml::Spanned;
 use toml::de::{DeString, DeTable, DeValue};
 
+/// The first parts of the names of all tables.
+pub(super) const SECTIONS: [&str; 6] = ["discovery", "notify", "providers", "serve", "sources", "uplink"];
+
 /// The position of a character that is not UTF-8. In a comment, such a character does not matter.
 fn unreadable_position(text: &str, table: &DeTable<'_>) -> Option<usize> {
     fn in_range(text: &str, range: Range<usize>) -> Option<usize> {
@@ -37,11 +40,7 @@ fn unreadable_position(text: &str, table: &DeTable<'_>) -> Option<usize> {
         match value.get_ref() {
             DeValue::Array(items) => items.iter().find_map(|item| in_value(text, item)),
             DeValue::Table(table) => unreadable_position(text, table),
-            DeValue::String(_)
-            | DeValue::Integer(_)
-            | DeValue::Float(_)
-            | DeValue::Boolean(_)
-            | DeValue::Datetime(_) => in_range(text, value.span()),
+            _ => in_range(text, value.span()),
         }
     }
     let in_entry = |(key, value): (&Spanned<DeString<'_>>, &Spanned<DeValue<'_>>)| {
@@ -59,8 +58,8 @@ pub(super) struct DocumentSource {
 }
 
 impl DocumentSource {
-    pub(super) fn new(name: &Arc<str>, text: &str) -> Self {
-        let input = ConfigInput::File(Arc::clone(name));
+    pub(super) fn new(name: &str, text: &str) -> Self {
+        let input = ConfigInput::File(name.into());
         let text = ConfigText::hiding(input, text, mask::hidden_ranges(text));
         Self { text, converted_lines: Vec::new() }
     }
@@ -84,20 +83,14 @@ impl DocumentSource {
 
 /// Parses the text of Dynflare's own configuration file. Returns the location of the first secret that the file
 /// contains literally.
-pub(crate) fn parse(
-    name: &Arc<str>,
-    text: &str,
-    layers: &mut Layers,
-    diagnostics: &mut Vec<Diagnostic>,
-) -> Option<ConfigLocation> {
-    parse_document(text, &DocumentSource::new(name, text), layers, diagnostics)
+pub(crate) fn parse(name: &str, text: &str, layers: &mut Layers) -> Option<ConfigLocation> {
+    parse_document(text, &DocumentSource::new(name, text), layers)
 }
 
 pub(super) fn parse_document(
     text: &str,
     source: &DocumentSource,
     layers: &mut Layers,
-    diagnostics: &mut Vec<Diagnostic>,
 ) -> Option<ConfigLocation> {
     let (document, errors) = DeTable::parse_recoverable(text);
     let first_error = errors.first().and_then(toml::de::Error::span).map(|span| span.start.min(text.len()));
@@ -111,26 +104,26 @@ pub(super) fn parse_document(
     if let Some(at) = unreadable {
         let location = source.literal_location(at..at + UNREADABLE.len_utf8());
         let error = Diagnostic::error("this line contains characters that are not UTF-8", &location);
-        diagnostics.push(error.with_hint("save the file as UTF-8"));
+        layers.diagnostics.push(error.with_hint("save the file as UTF-8"));
         layers.has_syntax_error = true;
     } else if let Some(error) = errors.first() {
         let span = error.span().unwrap_or(0..0);
         let (start, end) = (span.start.min(text.len()), span.end.min(text.len()));
         let to_location = |range| source.literal_location(range);
-        diagnostics.push(syntax::to_diagnostic(error.message(), text, start..end, to_location));
+        layers.diagnostics.push(syntax::to_diagnostic(error.message(), text, start..end, to_location));
         layers.has_syntax_error = true;
     }
-    let mut errors_found = Vec::new();
+
     let errors = errors.iter().filter_map(toml::de::Error::span).map(|span| span.start).collect();
     let mut reader =
-        DocumentReader { text, source, errors, layers, diagnostics: &mut errors_found, literal_secret: None };
+        DocumentReader { text, source, errors, layers, diagnostics: Vec::new(), literal_secret: None };
     reader.document(document.get_ref());
-    let literal = reader.literal_secret;
+
     // After a syntax error, the values are only used to find a running daemon.
-    if !layers.has_syntax_error {
-        diagnostics.extend(errors_found);
+    if !reader.layers.has_syntax_error {
+        reader.layers.diagnostics.extend(reader.diagnostics);
     }
-    literal
+    reader.literal_secret
 }
 
 struct DocumentReader<'w> {
@@ -139,7 +132,7 @@ struct DocumentReader<'w> {
     /// The positions of the parser's errors.
     errors: Vec<usize>,
     layers: &'w mut Layers,
-    diagnostics: &'w mut Vec<Diagnostic>,
+    diagnostics: Vec<Diagnostic>,
     literal_secret: Option<ConfigLocation>,
 }
 
@@ -171,7 +164,7 @@ impl DocumentReader<'_> {
                 _ => {
                     if let Some(row) = find_setting(name) {
                         let value = self.value(value, !mask::is_secret(name));
-                        self.layers.add_value(row.name, value);
+                        self.layers.values.push((row.name, value));
                         continue;
                     }
                     // `[provider.NAME]`, or `token` outside its table.
@@ -183,10 +176,8 @@ impl DocumentReader<'_> {
         }
         if self.errors.is_empty() && !document.is_empty() && !document.contains_key("version") {
             let location = self.source.literal_location(0..0);
-            let message = "`version` is missing";
-            self.diagnostics.push(
-                Diagnostic::error(message, &location).with_hint("add `version = 1` at the top of the file"),
-            );
+            let hint = "add `version = 1` at the top of the file";
+            self.diagnostics.push(Diagnostic::error("`version` is missing", &location).with_hint(hint));
         }
     }
 
@@ -194,7 +185,7 @@ impl DocumentReader<'_> {
         let value = self.value(value, true);
         if !matches!(value.value, ConfigValue::Integer(1)) {
             let message = "`version`: only version 1 is supported";
-            self.diagnostics.push(Diagnostic::error(message, &value.location).with_hint("set `version = 1`"));
+            self.diagnostics.push(value.error(message).with_hint("set `version = 1`"));
         }
     }
 
@@ -222,7 +213,7 @@ impl DocumentReader<'_> {
     ) -> BTreeMap<String, ConfigTable> {
         let tables = self.tables(section, value);
         for (name, table) in &tables {
-            self.diagnostics.extend(table.unknown_keys(&format!("`[{section}.{name}]`"), &key_names(keys)));
+            self.diagnostics.extend(unknown_keys(table, &format!("`[{section}.{name}]`"), &key_names(keys)));
         }
         tables.into_iter().collect()
     }
@@ -261,45 +252,34 @@ impl DocumentReader<'_> {
     fn check_account_keys(&mut self, name: &str, table: &ConfigTable) {
         let type_name = table.get("type").and_then(|value| value.text().ok());
         let Some(info) = registry::find(type_name.unwrap_or(name)) else { return };
-        let (refresh, entries): (Vec<_>, Vec<_>) = table.entries.iter().cloned().partition(|(key, _)| {
-            info.adapter == AdapterKind::Records && key.text().is_ok_and(|key| key == "refresh_after")
-        });
-        for (key, _) in refresh {
+        let mut table = table.clone();
+        let is_useless =
+            |entry: &mut TableEntry| info.adapter == AdapterKind::Records && entry.key == "refresh_after";
+        for entry in table.entries.extract_if(.., is_useless) {
             let message = format!("`refresh_after`: records do not expire at {}", info.name);
             self.diagnostics
-                .push(Diagnostic::error(message, &key.location).with_hint("remove `refresh_after`"));
+                .push(Diagnostic::error(message, &entry.key_location).with_hint("remove `refresh_after`"));
         }
-        let others = ConfigTable { location: table.location.clone(), entries };
-        let errors = others.unknown_keys(&format!("`[providers.{name}]`"), &account_key_names(info));
+        let errors = unknown_keys(&table, &format!("`[providers.{name}]`"), &account_key_names(info));
         self.layers.has_misplaced_credentials |= !errors.is_empty();
         self.diagnostics.extend(errors);
     }
 
     /// `is_public` is false if the table is below a key that may contain secrets.
-    fn entries(&mut self, table: &DeTable<'_>, is_public: bool) -> Vec<(LocatedValue, LocatedValue)> {
+    fn entries(&mut self, table: &DeTable<'_>, is_public: bool) -> Vec<TableEntry> {
         let mut entries = Vec::new();
         for (key, value) in table {
             if !self.is_written(value) {
                 continue;
             }
-            let location = self.source.location(key.span());
             let name: &str = key.get_ref();
-            let value = match value.get_ref() {
-                DeValue::Table(table) => {
-                    let location = self.source.location(value.span());
-                    let entries = self.entries(table, is_public && !mask::is_secret_table(name));
-                    LocatedValue { value: ConfigValue::Table(entries), location }
-                }
-                DeValue::String(_)
-                | DeValue::Integer(_)
-                | DeValue::Float(_)
-                | DeValue::Boolean(_)
-                | DeValue::Datetime(_)
-                | DeValue::Array(_) => self.value(value, is_public && mask::is_text_key(name)),
-            };
-            entries.push((LocatedValue::new_untyped(name, location), value));
+            let is_table = matches!(value.get_ref(), DeValue::Table(_));
+            let is_harmless = if is_table { !mask::is_secret_table(name) } else { mask::is_text_key(name) };
+            let (key_location, value) =
+                (self.source.location(key.span()), self.value(value, is_public && is_harmless));
+            entries.push(TableEntry { key: name.to_owned(), key_location, value });
         }
-        entries.sort_by_key(|(key, _)| key.location.shown_range().start);
+        entries.sort_by_key(|entry| entry.key_location.shown_range().start);
         entries
     }
 
@@ -353,18 +333,17 @@ impl DocumentReader<'_> {
 }
 
 fn top_level() -> Vec<&'static str> {
-    ["discovery", "notify", "providers", "serve", "sources", "uplink", "version"]
-        .into_iter()
-        .chain(KEYS.iter().map(|row| row.name))
-        .collect()
+    [&SECTIONS[..], &["version"], &key_names(KEYS)].concat()
 }
 
-pub(crate) fn unknown(
-    kind: &str,
-    name: &str,
-    location: &ConfigLocation,
-    known_keys: &[&'static str],
-) -> Diagnostic {
+/// The errors for all other keys than these. `place` describes the table in messages.
+pub(crate) fn unknown_keys(table: &ConfigTable, place: &str, known_keys: &[&'static str]) -> Vec<Diagnostic> {
+    let kind = format!("key in {place}:");
+    let entries = table.entries.iter().filter(|entry| !known_keys.contains(&entry.key.as_str()));
+    entries.map(|entry| unknown(&kind, &entry.key, &entry.key_location, known_keys)).collect()
+}
+
+fn unknown(kind: &str, name: &str, location: &ConfigLocation, known_keys: &[&'static str]) -> Diagnostic {
     let misplaced_hint =
         || find_setting(name).map(|_| format!("move `{name}` to the top of the file, below `version`"));
     let other_table_hint = || {
@@ -384,14 +363,12 @@ pub(crate) fn unknown(
             format!("this is an option of a record: write `\"home.example.org?{name}={value}\"` in `records`")
         })
     };
-    let hint = misplaced_hint()
-        .or_else(option_hint)
-        .or_else(|| {
-            suggest::nearest(name, known_keys.iter().copied()).map(|word| format!("did you mean `{word}`?"))
-        })
-        .or_else(other_table_hint)
-        .unwrap_or_else(|| format!("valid keys are {}", suggest::quoted_list(known_keys.iter().copied())));
-    Diagnostic::error(format!("unknown {kind} `{}`", display_name(name)), location).with_hint(hint)
+    let list_hint = || format!("valid keys are {}", suggest::quoted_list(known_keys.iter().copied()));
+    // A later hint replaces an earlier one.
+    Diagnostic::error(format!("unknown {kind} `{}`", display_name(name)), location)
+        .with_hint(other_table_hint().unwrap_or_else(list_hint))
+        .with_suggestion(name, known_keys.iter().copied())
+        .with_optional_hint(misplaced_hint().or_else(option_hint))
 }
 
 /// A key for use in messages. If it is not a plain word, it may be a secret.

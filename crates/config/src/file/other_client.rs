@@ -3,49 +3,43 @@
 //! If Dynflare ignored a setting that could affect records or addresses, it could publish a wrong address. This is an
 //! error. Other ignored settings are only noted.
 
-use super::document::{DocumentSource, parse, parse_document};
+use super::document::{DocumentSource, SECTIONS, parse, parse_document};
 use crate::diagnostic::{ConfigNotice, Diagnostic};
 use crate::layers::Layers;
 use crate::origin::ConfigLocation;
 use dynflare_import::{
     ImportError, ImportFile, ImportFinding, ImportFindingKind, ImportOptions, ImportedConfig, SecretPlacement,
 };
+use itertools::Itertools;
 use std::ops::Range;
 use std::path::Path;
-use std::sync::Arc;
 
 /// The maximum number of ignored settings that the note names.
 const MAX_NAMED: usize = 5;
 
 /// Parses the text of a configuration file, which may belong to another client. Returns the location of the first
 /// secret that the file contains literally.
-pub(crate) fn parse_file(
-    name: &Arc<str>,
-    text: &str,
-    layers: &mut Layers,
-    errors: &mut Vec<Diagnostic>,
-    notes: &mut Vec<ConfigNotice>,
-) -> Option<ConfigLocation> {
+pub(crate) fn parse_file(name: &str, text: &str, layers: &mut Layers) -> Option<ConfigLocation> {
     if is_own_file(name, text) {
-        return parse(name, text, layers, errors);
+        return parse(name, text, layers);
     }
     let text = with_unix_line_ends(text);
     let file = OtherFile { name, source: DocumentSource::new(name, &text), lines: line_ranges(&text) };
     let found = match import(name, &text) {
         Ok(imported) => match file.errors(&imported) {
             found if found.is_empty() => {
-                notes.push(file.notice(&imported));
-                return file.parse_imported(&imported, layers, errors);
+                layers.diagnostics.push(file.notice(&imported));
+                return file.parse_imported(&imported, layers);
             }
             found => found,
         },
         // JSON cannot be a configuration of Dynflare.
         Err(error) if error.is_unknown_client && !text.trim_start().starts_with('{') => {
-            return parse(name, &text, layers, errors);
+            return parse(name, &text, layers);
         }
         Err(error) => vec![file.import_error(&error)],
     };
-    errors.extend(found);
+    layers.diagnostics.extend(found);
     // The values without the rejected settings must not be used.
     layers.has_syntax_error = true;
     None
@@ -72,8 +66,7 @@ fn is_own_file(name: &str, text: &str) -> bool {
 fn is_own_line(line: &str) -> bool {
     let line = line.trim();
     let table = line.trim_start_matches('[').trim_start().split(['.', ']', ' ']).next().unwrap_or_default();
-    let is_own_table = || ["discovery", "notify", "providers", "serve", "sources", "uplink"].contains(&table);
-    line.starts_with('[') && is_own_table()
+    line.starts_with('[') && SECTIONS.contains(&table)
         || line.split_once('=').is_some_and(|(key, _)| key.trim_end() == "version")
 }
 
@@ -128,18 +121,16 @@ impl OtherFile<'_> {
         } else {
             error.hint.clone()
         };
-        let diagnostic = match (error.line, &error.other_file) {
-            (Some(line), Some(path)) => Diagnostic::without_location(format!(
-                "cannot read `{}`, line {line}: {error}",
-                path.display()
-            )),
-            (Some(line), None) => Diagnostic::error(error.message.as_str(), &self.location(line)),
-            (None, _) => Diagnostic::without_location(format!(
-                "cannot read the configuration file `{}`: {}",
-                self.name, error.message
-            )),
+        let (message, location) = match (error.line, &error.other_file) {
+            (Some(line), Some(path)) => {
+                (format!("cannot read `{}`, line {line}: {error}", path.display()), None)
+            }
+            (Some(line), None) => (error.message.clone(), Some(self.location(line))),
+            (None, _) => {
+                (format!("cannot read the configuration file `{}`: {}", self.name, error.message), None)
+            }
         };
-        diagnostic.with_optional_hint(hint)
+        Diagnostic::without_location(message).at(location.as_ref()).with_optional_hint(hint)
     }
 
     /// The errors for settings that are not supported and could affect records or addresses.
@@ -167,13 +158,8 @@ impl OtherFile<'_> {
     /// The note that the file belongs to another client, with the ignored settings.
     fn notice(&self, imported: &ImportedConfig) -> ConfigNotice {
         let clients: Vec<&str> = imported.tools.iter().flatten().map(|tool| tool.name()).collect();
-        let mut ignored: Vec<String> = Vec::new();
-        for finding in imported.findings.iter().filter(|finding| finding.kind < ImportFindingKind::Changed) {
-            let name = format!("`{}`", finding.key());
-            if !ignored.contains(&name) {
-                ignored.push(name);
-            }
-        }
+        let ignored = imported.findings.iter().filter(|finding| finding.kind < ImportFindingKind::Changed);
+        let ignored: Vec<String> = ignored.map(|finding| format!("`{}`", finding.key())).unique().collect();
         let ignored = match ignored.len().checked_sub(MAX_NAMED) {
             _ if ignored.is_empty() => String::new(),
             Some(more @ 1..) => format!(", ignoring {} and {more} more", ignored[..MAX_NAMED].join(", ")),
@@ -189,12 +175,7 @@ impl OtherFile<'_> {
     }
 
     /// Parses the converted configuration. Its values have the locations of the original ones.
-    fn parse_imported(
-        mut self,
-        imported: &ImportedConfig,
-        layers: &mut Layers,
-        errors: &mut Vec<Diagnostic>,
-    ) -> Option<ConfigLocation> {
+    fn parse_imported(mut self, imported: &ImportedConfig, layers: &mut Layers) -> Option<ConfigLocation> {
         let document = imported.configuration(&SecretPlacement::Inline);
         let mut start = 0;
         for (line, origin) in document.split_inclusive('\n').zip(&imported.origin_lines) {
@@ -205,6 +186,6 @@ impl OtherFile<'_> {
         }
         let prefix = format!("{}:", imported.files[0]);
         let has_secret = imported.secrets.iter().any(|secret| secret.origin.starts_with(&prefix));
-        parse_document(&document, &self.source, layers, errors).filter(|_| has_secret)
+        parse_document(&document, &self.source, layers).filter(|_| has_secret)
     }
 }

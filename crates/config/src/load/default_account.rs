@@ -1,31 +1,23 @@
 //! Chooses the account of records that do not name one: the only account with credentials.
 
-use super::SettingsLoader;
-use crate::accounts;
 use crate::diagnostic::Diagnostic;
-use crate::environment::Environment;
-use crate::origin::ConfigInput;
 use crate::provider_support::requires_zone;
+use crate::reader::ConfigReader;
 use crate::record::RecordSettings;
 use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_net::suggest;
 use dynflare_provider::registry::{self, AccountField, FieldRequirement, ProviderInfo};
 use std::collections::BTreeSet;
 
-impl SettingsLoader {
+impl ConfigReader<'_> {
     /// Completes records that are only a name: with the account, and with the types that its provider supports.
     ///
     /// Without a suitable account, their `account` stays empty. This is an error if `is_account_required`.
-    pub(super) fn complete_names(
-        &mut self,
-        records: &mut Vec<RecordSettings>,
-        environment: &Environment,
-        is_account_required: bool,
-    ) {
+    pub(super) fn complete_names(&mut self, records: &mut Vec<RecordSettings>, is_account_required: bool) {
         let without_account =
             |record: &&mut RecordSettings| record.is_name_only() && record.account.is_empty();
         if let Some(first) = records.iter_mut().find(without_account) {
-            match self.default_account(first, environment) {
+            match self.default_account(first) {
                 Ok(account) => {
                     for record in records.iter_mut().filter(without_account) {
                         record.account.clone_from(&account);
@@ -33,13 +25,13 @@ impl SettingsLoader {
                 }
                 // Misplaced credentials are reported elsewhere.
                 Err(error) if is_account_required && !self.layers.has_misplaced_credentials => {
-                    self.errors.push(error);
+                    self.add(error);
                 }
                 Err(_) => {}
             }
         }
         records.retain_mut(|record| {
-            let provider = accounts::provider_of(&record.account, &self.layers).ok().and_then(registry::find);
+            let provider = self.layers.provider(&record.account);
             let Some(info) = provider.filter(|_| record.is_name_only()) else { return true };
             if info.families().count() == 1 {
                 record.family_requirement = FamilyRequirement::Required;
@@ -49,16 +41,12 @@ impl SettingsLoader {
     }
 
     /// The only account that can update this record.
-    fn default_account(
-        &self,
-        record: &RecordSettings,
-        environment: &Environment,
-    ) -> Result<String, Diagnostic> {
-        let is_in_file = matches!(record.location.config_text().input, ConfigInput::File(_));
+    fn default_account(&self, record: &RecordSettings) -> Result<String, Diagnostic> {
+        let is_in_file = record.location.file().is_some();
         let mut names: BTreeSet<&str> = self.layers.providers.keys().map(String::as_str).collect();
         // A file with accounts must mean the same everywhere, whichever variables other programs need.
         if names.is_empty() || !is_in_file {
-            let from_variables = self.accounts_from_variables(environment);
+            let from_variables = self.accounts_from_variables();
             // Credentials next to a name on the command line are meant for it, whichever accounts the file has.
             if names.len() > 1 && !from_variables.is_empty() {
                 names.clear();
@@ -66,10 +54,7 @@ impl SettingsLoader {
             names.extend(from_variables);
         }
         // Some services, such as Cloudflare's lists, have the same variables as their provider's DNS.
-        let finds_zones = |name: &&str| {
-            let provider = accounts::provider_of(name, &self.layers).ok().and_then(registry::find);
-            provider.is_some_and(|info| !requires_zone(info))
-        };
+        let finds_zones = |name: &&str| self.layers.provider(name).is_some_and(|info| !requires_zone(info));
         let suitable: Vec<&str> = names.iter().copied().filter(finds_zones).collect();
         let candidates = if suitable.is_empty() { names.into_iter().collect() } else { suitable };
         let name = record.text.split('?').next().unwrap_or_default().trim();
@@ -98,7 +83,7 @@ impl SettingsLoader {
     /// The quoted name of an account, with the name of its provider. Several services of a provider may have the same
     /// credentials.
     fn described(&self, account: &str) -> String {
-        let provider = accounts::provider_of(account, &self.layers).ok().and_then(registry::find);
+        let provider = self.layers.provider(account);
         let says_nothing_new = |name: &str| {
             let letters = name.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_lowercase());
             letters.eq(account.chars())
@@ -110,14 +95,15 @@ impl SettingsLoader {
     }
 
     /// The built-in accounts whose credentials are in variables or arguments.
-    fn accounts_from_variables(&self, environment: &Environment) -> Vec<&'static str> {
+    fn accounts_from_variables(&self) -> Vec<&'static str> {
         let is_complete = |info: &&ProviderInfo| {
-            let is_set = |field: &AccountField| environment.has_credential(&field.variables(info.id));
+            let is_set = |field: &AccountField| self.environment.has_credential(&field.variables(info.id));
             let mut required =
                 info.fields.iter().filter(|field| field.requirement == FieldRequirement::Required);
             info.fields.iter().any(is_set) && required.all(is_set)
         };
-        let candidates = registry::with_variables(&environment.names());
+        let names: Vec<&str> = self.environment.values.keys().map(String::as_str).collect();
+        let candidates = registry::with_variables(&names);
         let complete = candidates.into_iter().filter(is_complete).map(|info| info.id);
         self.layers.credentials.keys().copied().chain(complete).collect()
     }

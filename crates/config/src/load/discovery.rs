@@ -1,48 +1,35 @@
 //! Reads `[discovery]`: each domain becomes an example record, which is checked like the configured records.
 
-use super::{SecretsToRead, SettingsLoader};
-use crate::accounts;
+use super::SecretsToRead;
 use crate::diagnostic::Diagnostic;
 use crate::discovery::{
-    DISCOVERY_KEYS, DiscoveryDomain, DiscoverySettings, DiscoveryValues, EXAMPLE_LABEL, PlatformSettings,
-    SERVICE_TYPES,
+    DISCOVERY_KEYS, DiscoveryDomain, DiscoverySettings, DiscoveryValues, EXAMPLE_LABEL, SERVICE_TYPES,
 };
-use crate::environment::Environment;
 use crate::key::key_names;
-use crate::layers::with_key_name;
-use crate::names;
 use crate::provider_support::requires_zone;
+use crate::reader::ConfigReader;
 use crate::record::{self, RecordSettings};
-use crate::record_policy;
 use crate::value::LocatedValue;
+use crate::{names, record_policy};
 use dynflare_core::desired::{OwnerMark, TakeoverPolicy};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
-use dynflare_provider::registry::{self, AdapterKind};
+use dynflare_provider::registry::AdapterKind;
 
-/// The table `[discovery]` before its records are complete.
-pub(super) struct DiscoveryTable {
-    platforms: Vec<PlatformSettings>,
-    excluded: Vec<DomainName>,
-    takeover: TakeoverPolicy,
-    grace: u64,
-    /// The records of an example name in each domain.
-    pub(super) examples: Vec<RecordSettings>,
-}
-
-impl SettingsLoader {
-    /// Reads the table, if there is one.
+impl ConfigReader<'_> {
+    /// Reads the table, if there is one. Its domains are still missing: the records of an example name in each domain are
+    /// returned instead, to be checked and completed with the other records.
     pub(super) fn discovery(
         &mut self,
         owner: &OwnerMark,
-        environment: &Environment,
         secrets: SecretsToRead,
-    ) -> Option<DiscoveryTable> {
-        let table = self.layers.discovery.take()?;
-        self.errors.extend(table.unknown_keys("`[discovery]`", &key_names(DISCOVERY_KEYS)));
-        let mut errors = Vec::new();
-        let values = DiscoveryValues::read(&table, &mut errors, environment);
-        let platforms = values.platforms(environment);
+    ) -> Option<(DiscoverySettings, Vec<RecordSettings>)> {
+        let table = self.layers.discovery.as_ref()?;
+        self.check_keys(table, "`[discovery]`", &key_names(DISCOVERY_KEYS));
+        let start = self.diagnostics.len();
+        let values = DiscoveryValues::read(table, self);
+        let errors = self.diagnostics.split_off(start);
+        let platforms = values.platforms(self.environment);
         let domains = values.domains.unwrap_or_default();
         // An invalid value may be the reason why something is missing.
         let is_platform_invalid =
@@ -51,46 +38,36 @@ impl SettingsLoader {
             && !["caddy", "docker", "kubernetes", "traefik"].into_iter().any(is_platform_invalid)
         {
             let message = "`[discovery]` has no platform whose services get records";
-            self.errors.push(table.error(message, "add `docker = true`, or the URL of another platform"));
+            self.add(table.error(message, "add `docker = true`, or the URL of another platform"));
         } else if domains.is_empty() && errors.is_empty() {
             let message = "`[discovery]` has no `domains`, so no service may have a record";
-            self.errors
-                .push(table.error(message, "add your own domain, such as `domains = [\"example.org\"]`"));
+            self.add(table.error(message, "add your own domain, such as `domains = [\"example.org\"]`"));
         }
-        self.errors.append(&mut errors);
+        self.add_all(errors);
         let takeover =
             if values.take_over.value { TakeoverPolicy::Allowed } else { TakeoverPolicy::Forbidden };
         let mut examples = Vec::new();
         for domain in domains {
-            examples.extend(self.examples(&domain, (owner, takeover), environment, secrets));
+            examples.extend(self.examples(&domain, owner, takeover, secrets).unwrap_or_default());
         }
-        let mut excluded = Vec::new();
         // Without examples, the domains are invalid.
-        for item in values.exclude.iter().flatten().filter(|_| !examples.is_empty()) {
-            match parse_excluded(item, &examples) {
-                Ok(name) => excluded.push(name),
-                Err(error) => self.errors.push(with_key_name("exclude", error)),
-            }
-        }
-        self.layers.discovery = Some(table);
-        Some(DiscoveryTable { platforms, excluded, takeover, grace: values.grace.value.as_secs(), examples })
+        let items = values.exclude.iter().flatten().filter(|_| !examples.is_empty());
+        let excluded =
+            items.filter_map(|item| self.report_key("exclude", parse_excluded(item, &examples))).collect();
+        let grace = values.grace.value.as_secs();
+        Some((DiscoverySettings { platforms, domains: Vec::new(), excluded, takeover, grace }, examples))
     }
 
     /// Creates the records of an example name in a domain.
     fn examples(
         &mut self,
         item: &LocatedValue,
-        (owner, takeover): (&OwnerMark, TakeoverPolicy),
-        environment: &Environment,
+        owner: &OwnerMark,
+        takeover: TakeoverPolicy,
+
         secrets: SecretsToRead,
-    ) -> Vec<RecordSettings> {
-        let text = match item.text() {
-            Ok(text) => text.trim().trim_start_matches("*."),
-            Err(error) => {
-                self.errors.push(with_key_name("domains", error));
-                return Vec::new();
-            }
-        };
+    ) -> Option<Vec<RecordSettings>> {
+        let text = self.report_key("domains", item.text())?.trim().trim_start_matches("*.");
         let (account, domain) = text.rsplit_once(':').unwrap_or(("", text));
         let separator = if account.is_empty() { "" } else { ":" };
         let name = format!("{EXAMPLE_LABEL}.{domain}");
@@ -102,22 +79,21 @@ impl SettingsLoader {
             Ok(examples) if domain.contains('.') => examples,
             Ok(_) | Err(_) => {
                 let message = format!("`domains`: `{domain}` is not a domain such as `example.org`");
-                self.errors.push(Diagnostic::error(message, &item.location));
-                return Vec::new();
+                self.add(item.error(message));
+                return None;
             }
         };
-        self.complete_names(&mut examples, environment, secrets.includes_records());
-        let Some(first) = examples.first() else { return Vec::new() };
-        let provider = accounts::provider_of(&first.account, &self.layers).ok().and_then(registry::find);
-        if let Some(info) = provider {
+        self.complete_names(&mut examples, secrets.requires_records());
+        let first = examples.first()?;
+        if let Some(info) = self.layers.provider(&first.account) {
             if info.adapter == AdapterKind::Push && takeover == TakeoverPolicy::Forbidden {
                 let message = format!(
                     "`domains`: {} does not show existing records, so a service could replace any record of the account",
                     info.name
                 );
                 let hint = "add `take_over = true` to `[discovery]` if this is acceptable";
-                self.errors.push(Diagnostic::error(message, &item.location).with_hint(hint));
-                return Vec::new();
+                self.add(item.error(message).with_hint(hint));
+                return None;
             }
             if requires_zone(info) {
                 let types = SERVICE_TYPES.into_iter().filter(|rtype| info.types.contains(rtype));
@@ -127,16 +103,15 @@ impl SettingsLoader {
             }
         }
         self.check_records(&mut examples);
-        examples
+        Some(examples)
     }
 
-    /// Completes the settings with the checked examples.
-    pub(super) fn discovery_settings(
+    /// The domains of the checked examples.
+    pub(super) fn discovery_domains(
         &self,
-        table: DiscoveryTable,
         examples: Vec<RecordSettings>,
         max_deletions: u32,
-    ) -> DiscoverySettings {
+    ) -> Vec<DiscoveryDomain> {
         let mut domains: Vec<DiscoveryDomain> = Vec::new();
         for example in examples {
             let Some(name) = example.key().name.parent() else { continue };
@@ -144,21 +119,20 @@ impl SettingsLoader {
                 domain.examples.push(example);
                 continue;
             }
-            let provider = accounts::provider_of(&example.account, &self.layers).unwrap_or_default();
+            let provider = self.layers.provider(&example.account);
             // A write-only provider does not show whether another machine uses the name now.
-            let is_readable = registry::find(provider).is_none_or(|info| info.adapter != AdapterKind::Push);
+            let is_readable = provider.is_none_or(|info| info.adapter != AdapterKind::Push);
             let can_delete =
-                max_deletions > 0 && is_readable && record_policy::can_delete(&example, &self.layers);
+                max_deletions > 0 && is_readable && record_policy::can_delete(&example, self.layers);
             domains.push(DiscoveryDomain { name, provider, examples: vec![example], can_delete });
         }
-        let DiscoveryTable { platforms, excluded, takeover, grace, examples: _ } = table;
-        DiscoverySettings { platforms, domains, excluded, takeover, grace }
+        domains
     }
 }
 
 /// Parses a name in `exclude`. It must be in the domain of one of the examples.
 fn parse_excluded(item: &LocatedValue, examples: &[RecordSettings]) -> Result<DomainName, Diagnostic> {
-    let error = |message| Diagnostic::error(message, &item.location);
+    let error = |message| item.error(message);
     let name = names::parse_absolute(item.text()?.trim()).map_err(error)?;
     let mut domains = examples.iter().filter_map(|example| example.key().name.parent());
     if domains.any(|domain| name.is_within(&domain)) {

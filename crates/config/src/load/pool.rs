@@ -1,11 +1,10 @@
 //! Checks whether the pool can reach the quorum for the configured records.
 
-use super::SettingsLoader;
 use crate::diagnostic::Diagnostic;
 use crate::origin::Setting;
 use crate::privacy::AllowedOperators;
+use crate::reader::ConfigReader;
 use crate::record::RecordSettings;
-use crate::sources;
 use dynflare_core::address::Family;
 use dynflare_core::quantity::pluralize;
 use dynflare_core::quorum::{QuorumRules, VotingRight};
@@ -13,7 +12,7 @@ use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_source::Source;
 use std::collections::BTreeSet;
 
-impl SettingsLoader {
+impl ConfigReader<'_> {
     /// Reports a pool that cannot reach the quorum for either address family, or for a family that a record
     /// requires.
     ///
@@ -22,7 +21,8 @@ impl SettingsLoader {
         &mut self,
         pool: &Setting<Vec<Source>>,
         rules: &QuorumRules,
-        (records, allowed): (&[RecordSettings], Option<&AllowedOperators>),
+        records: &[RecordSettings],
+        allowed: Option<&AllowedOperators>,
     ) {
         let only_witnesses = pool.value.iter().all(|source| source.vote == VotingRight::Witness);
         if only_witnesses && self.layers.values("records").next().is_none() {
@@ -52,27 +52,26 @@ impl SettingsLoader {
             };
             let Some(record) = records.iter().find(requires_family) else { continue };
             let key = record.key();
-            let (message, hint) = match operators {
-                0 => (
+            if operators == 0 {
+                let hint = format!("add a source that supports {family}; `dynflare sources` lists them");
+                self.refuse_pool(
                     format!("the pool has no voting source for {family}, which {key} requires"),
-                    format!("add a source that supports {family}; `dynflare sources` lists them"),
-                ),
-                _ => (
-                    format!(
-                        "the quorum is {quorum}, but the pool has {} for {family}, which {key} requires",
-                        operator_count(operators)
-                    ),
-                    pool_hint(operators),
-                ),
-            };
-            self.refuse_pool(message, hint);
+                    hint,
+                );
+            } else {
+                let count = operator_count(operators);
+                let message = format!(
+                    "the quorum is {quorum}, but the pool has {count} for {family}, which {key} requires"
+                );
+                self.refuse_pool(message, pool_hint(operators));
+            }
         }
     }
 
     fn refuse_pool(&mut self, message: String, hint: String) {
-        let location = sources::pool_location(&self.layers).or_else(|| self.layers.location("quorum"));
+        let location = self.layers.location("pool").or_else(|| self.layers.location("quorum"));
         let location = location.or_else(|| self.layers.location("panel"));
-        self.errors.push(Diagnostic::without_location(message).at(location).with_hint(hint));
+        self.add(Diagnostic::without_location(message).at(location).with_hint(hint));
     }
 }
 

@@ -1,62 +1,40 @@
 //! Checks the records: each name occurs once, its account exists, and its provider supports the options.
 
-use super::{SecretsToRead, SettingsLoader};
-use crate::accounts;
+use super::SecretsToRead;
 use crate::diagnostic::{ConfigNotice, Diagnostic};
-use crate::environment::Environment;
-use crate::layers::with_key_name;
 use crate::provider_support::check_provider_support;
+use crate::reader::ConfigReader;
 use crate::record::{self, RecordSettings};
 use crate::value::{ConfigValue, LocatedValue};
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::record::{RecordType, RrSetKey};
-use dynflare_net::suggest;
 use dynflare_provider::registry::{AttributeKind, ProviderInfo};
 use dynflare_provider::update_url::{self, CredentialReach};
-use std::collections::{BTreeMap, BTreeSet};
+use itertools::Itertools;
+use std::collections::BTreeMap;
 
-/// The hints for a record that was split at a comma.
-const COMMA_HINT: &str = "records are separated by commas; write a comma in an option as `%2C`";
-const PLUS_HINT: &str = "records are separated by commas; combine types with a plus: `A+AAAA`";
-
-impl SettingsLoader {
+impl ConfigReader<'_> {
     /// Returns the records of the topmost layer that has any. The records of the other layers are only
     /// checked.
-    pub(super) fn records(
-        &mut self,
-        owner: &OwnerMark,
-        environment: &Environment,
-        secrets: SecretsToRead,
-    ) -> Vec<RecordSettings> {
+    pub(super) fn records(&mut self, owner: &OwnerMark, secrets: SecretsToRead) -> Vec<RecordSettings> {
         let mut records = Vec::new();
-        let values: Vec<LocatedValue> = self.layers.values("records").cloned().collect();
+        let values: Vec<&LocatedValue> = self.layers.values("records").collect();
         for (position, layer) in values.iter().enumerate() {
-            let items = layer.items().unwrap_or_else(|error| {
-                self.errors.push(with_key_name("records", error));
-                Vec::new()
-            });
+            let items = self.report_key("records", layer.items()).unwrap_or_default();
             let mut records_of_layer = Vec::new();
             for (index, item) in items.iter().enumerate() {
                 match read_record(item, owner) {
                     Ok(parsed) => records_of_layer.extend(parsed),
                     Err(errors) => {
                         let previous = index.checked_sub(1).and_then(|previous| items[previous].text().ok());
-                        let hint = match &layer.value {
-                            ConfigValue::Untyped(_) if previous.is_some_and(|text| text.contains('?')) => {
-                                Some(COMMA_HINT)
-                            }
-                            ConfigValue::Untyped(_) if item.text().is_ok_and(is_cut_at_type) => {
-                                Some(PLUS_HINT)
-                            }
-                            _ => None,
-                        };
-                        let with_hint = |error: Diagnostic| error.with_optional_hint(hint.map(str::to_owned));
-                        self.errors.extend(errors.into_iter().map(with_hint));
+                        let is_split = matches!(layer.value, ConfigValue::Untyped(_));
+                        let hint = split_hint(previous, item).filter(|_| is_split);
+                        self.add_all(errors.into_iter().map(|error| error.with_optional_hint(hint)));
                     }
                 }
             }
-            let is_used = position + 1 == values.len() && secrets.includes_records();
-            self.complete_names(&mut records_of_layer, environment, is_used);
+            let is_used = position + 1 == values.len() && secrets.requires_records();
+            self.complete_names(&mut records_of_layer, is_used);
             self.check_records(&mut records_of_layer);
             records = records_of_layer;
         }
@@ -71,8 +49,7 @@ impl SettingsLoader {
         &self,
         records: &'r [RecordSettings],
     ) -> Vec<(&'r RecordSettings, &'static ProviderInfo)> {
-        let mut accounts = BTreeSet::new();
-        let first = records.iter().filter(|record| accounts.insert(&record.account));
+        let first = records.iter().unique_by(|record| &record.account);
         first.filter_map(|record| Some((record, self.layers.provider(&record.account)?))).collect()
     }
 
@@ -87,7 +64,7 @@ impl SettingsLoader {
                 record.key()
             );
             let hint = "use a different record name for each instance";
-            self.notes.push(ConfigNotice::new_note(message, Some(&record.location)).with_hint(hint));
+            self.add(ConfigNotice::new_note(message, Some(&record.location)).with_hint(hint));
         }
     }
 
@@ -98,41 +75,39 @@ impl SettingsLoader {
         let (mut item, mut first_error) = (None, 0);
         for record in records.drain(..) {
             if item.as_ref() != Some(&record.location) {
-                (item, first_error) = (Some(record.location.clone()), self.errors.len());
+                (item, first_error) = (Some(record.location.clone()), self.diagnostics.len());
             }
-            let provider = match accounts::provider_of(&record.account, &self.layers) {
-                Ok(provider) => Some(provider),
-                // The error was reported with its table, or when the account was chosen.
-                Err(_) if self.layers.providers.contains_key(&record.account) => None,
-                Err(_) if record.account.is_empty() => None,
-                Err(_) => {
-                    let error = self.no_account(&record);
-                    self.push_once(error, first_error);
-                    None
+            let errors = match self.layers.provider(&record.account) {
+                Some(info) => check_provider_support(&record, info),
+                // The error is reported with its table, or when the account is chosen.
+                None if self.layers.providers.contains_key(&record.account) || record.account.is_empty() => {
+                    Vec::new()
                 }
+                None => vec![self.no_account(&record)],
             };
-            for error in
-                provider.map(|provider| check_provider_support(&record, provider)).unwrap_or_default()
-            {
-                self.push_once(error, first_error);
+            for error in errors {
+                // Another type of the same record can have the same error.
+                if !self.diagnostics[first_error..].contains(&error) {
+                    self.add(error);
+                }
             }
+            let name = format!("{} at {}", record.key(), record.account);
             let position =
                 *positions.entry((record.account.clone(), record.key().clone())).or_insert(unique.len());
             match unique.get(position) {
                 None => unique.push(record),
                 Some(first) if first.is_equivalent(&record) => {
-                    let message = format!("{} at {} is listed twice", record.key(), record.account);
-                    self.notes.push(ConfigNotice::new_note(message, Some(&record.location)));
+                    let message = format!("{name} is listed twice");
+                    self.add(ConfigNotice::new_note(message, Some(&record.location)));
                 }
                 Some(first) => {
-                    let message = format!(
-                        "{} at {} is listed twice with different settings",
-                        record.key(),
-                        record.account
+                    let message = format!("{name} is listed twice with different settings");
+                    let hint = format!(
+                        "remove one of them; the first is `{}` ({})",
+                        first.text,
+                        first.location.origin()
                     );
-                    let hint =
-                        format!("remove one of them; the first is `{}` ({})", first.text, first.origin);
-                    self.errors.push(Diagnostic::error(message, &record.location).with_hint(hint));
+                    self.add(Diagnostic::error(message, &record.location).with_hint(hint));
                 }
             }
         }
@@ -140,13 +115,6 @@ impl SettingsLoader {
         self.note_provider_problems(&unique);
         self.note_nested_names(&unique);
         *records = unique;
-    }
-
-    /// Adds an error, unless it was already added for another type of the same record, since `first_error`.
-    fn push_once(&mut self, error: Diagnostic, first_error: usize) {
-        if !self.errors[first_error..].contains(&error) {
-            self.errors.push(error);
-        }
     }
 
     /// Reports accounts whose credentials cannot update all of their records. Some providers would change the
@@ -157,7 +125,7 @@ impl SettingsLoader {
             accounts.entry(&record.account).or_default().push(record);
         }
         for (account, of_account) in accounts {
-            let Ok(provider) = accounts::provider_of(account, &self.layers) else { continue };
+            let Some(provider) = self.layers.provider(account).map(|info| info.id) else { continue };
             let table = self.layers.providers.get(account).filter(|_| provider == update_url::OWN.id);
             let scope = table.and_then(|table| table.get("scope"));
             let scope = match scope.map(LocatedValue::text) {
@@ -182,7 +150,7 @@ impl SettingsLoader {
                 ),
             };
             if let Some(last) = of_account.last() {
-                self.errors.push(Diagnostic::error(message, &last.location).with_hint(hint));
+                self.add(Diagnostic::error(message, &last.location).with_hint(hint));
             }
         }
     }
@@ -194,10 +162,10 @@ impl SettingsLoader {
                 let message =
                     format!("{} was shut down on {date}: {} cannot be updated", info.name, record.key());
                 let hint = "move the name to another provider, or remove the record";
-                self.notes.push(ConfigNotice::new_note(message, Some(&record.location)).with_hint(hint));
+                self.add(ConfigNotice::new_note(message, Some(&record.location)).with_hint(hint));
             }
             if let Some(warning) = info.warning {
-                self.notes.push(ConfigNotice::new_note(warning, Some(&record.location)).before_changes());
+                self.add(ConfigNotice::new_note(warning, Some(&record.location)).before_changes());
             }
         }
     }
@@ -221,7 +189,7 @@ impl SettingsLoader {
                 let message =
                     format!("`{relative}` is relative to the zone `{zone}`: this record is `{name}`");
                 let hint = format!("if you mean `{relative}` itself, write its own zone");
-                self.notes.push(ConfigNotice::new_note(message, Some(&record.location)).with_hint(hint));
+                self.add(ConfigNotice::new_note(message, Some(&record.location)).with_hint(hint));
             }
             last_text = text;
         }
@@ -230,41 +198,33 @@ impl SettingsLoader {
     fn no_account(&self, record: &RecordSettings) -> Diagnostic {
         let name = &record.account;
         let location = record.location.part(0..name.len());
-        let names = accounts::built_in().into_iter().chain(self.layers.providers.keys().map(String::as_str));
-        let hint = suggest::nearest(name, names).map_or_else(
-            || {
-                "run `dynflare providers` to list all providers, or define your own in a table `[providers.NAME]`"
-                    .to_owned()
-            },
-            |word| format!("did you mean `{word}`?"),
-        );
-        Diagnostic::error(format!("unknown provider or account `{name}`"), &location).with_hint(hint)
+        let hint = "run `dynflare providers` to list all providers, or define your own in a table `[providers.NAME]`";
+        let error = Diagnostic::error(format!("unknown provider or account `{name}`"), &location);
+        error.with_hint(hint).with_suggestion(name, self.layers.account_names())
     }
 }
 
-/// Whether a text begins or ends with a record type, like a part of a record that was split between two
-/// types.
-fn is_cut_at_type(text: &str) -> bool {
-    let fields: Vec<&str> = text.split(':').collect();
+/// The hint for an invalid item of a text that was split at commas, if the comma was part of an option or of two types.
+fn split_hint(previous: Option<&str>, item: &LocatedValue) -> Option<&'static str> {
+    if previous.is_some_and(|text| text.contains('?')) {
+        return Some("records are separated by commas; write a comma in an option as `%2C`");
+    }
+    let fields: Vec<&str> = item.text().ok()?.split(':').collect();
     let is_type = |field: Option<&&str>| field.is_some_and(|field| field.parse::<RecordType>().is_ok());
-    fields.len() < 4 && (is_type(fields.first()) || is_type(fields.last()))
+    let is_cut_at_type = fields.len() < 4 && (is_type(fields.first()) || is_type(fields.last()));
+    is_cut_at_type.then_some("records are separated by commas; combine types with a plus: `A+AAAA`")
 }
 
 fn read_record(item: &LocatedValue, owner: &OwnerMark) -> Result<Vec<RecordSettings>, Vec<Diagnostic>> {
     let ConfigValue::Table(entries) = &item.value else {
-        return record::parse_record_settings(item, &[], owner)
-            .map_err(|errors| errors.into_iter().map(|error| with_records_key(item, error)).collect());
+        item.text().map_err(|error| vec![error.with_key("records")])?;
+        return record::parse_record_settings(item, &[], owner);
     };
     let (record, options): (Vec<_>, Vec<_>) =
-        entries.iter().cloned().partition(|(key, _)| key.text().is_ok_and(|key| key == "record"));
-    let Some((_, record)) = record.first() else {
+        entries.iter().cloned().partition(|entry| entry.key == "record");
+    let Some(record) = record.first() else {
         let hint = "add `record = \"PROVIDER:ZONE:TYPE:NAME\"`";
-        return Err(vec![Diagnostic::error("`record` is missing", &item.location).with_hint(hint)]);
+        return Err(vec![item.error("`record` is missing").with_hint(hint)]);
     };
-    record::parse_record_settings(record, &options, owner)
-}
-
-/// Adds the name of the setting to the error if the record is not a text.
-fn with_records_key(item: &LocatedValue, error: Diagnostic) -> Diagnostic {
-    if item.text().is_err() { with_key_name("records", error) } else { error }
+    record::parse_record_settings(&record.value, &options, owner)
 }

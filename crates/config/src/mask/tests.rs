@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::origin::{ConfigInput, ConfigText};
+use crate::secret_detection::{mask_message, mask_value};
 use dynflare_provider::registry::FieldVisibility;
 
 fn shown(text: &str) -> String {

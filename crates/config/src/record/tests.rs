@@ -43,7 +43,7 @@ fn accepts_a_record_of_the_original_program() {
     assert_eq!(record.key().rtype, RecordType::A);
     assert_eq!(record.family_requirement, FamilyRequirement::Required);
     assert_eq!(record.attributes, RecordAttributes::default());
-    assert_eq!(record.origin.to_string(), "$RECORDS");
+    assert_eq!(record.location.origin().to_string(), "$RECORDS");
     assert_eq!(record.text, "cloudflare:example.com:A:example-subdomain");
 }
 

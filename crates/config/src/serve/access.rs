@@ -4,18 +4,17 @@
 use super::{display_name, named_tables};
 use crate::diagnostic::Diagnostic;
 use crate::key::declare_keys;
-use crate::layers::{ConfigTable, with_key_name};
 use crate::names;
 use crate::origin::ConfigLocation;
-use crate::rfc2136;
-use crate::secret_reader::SecretReader;
+use crate::reader::ConfigReader;
+use crate::table::ConfigTable;
+use crate::tsig_key::parse_key;
 use crate::value::LocatedValue;
 use dynflare_core::address::HostIdError;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_nameserver::TsigHmacKey;
 use dynflare_net::secret::Secret;
-use dynflare_net::suggest;
 use dynflare_provider::rfc2136::settings::TsigKey;
 use dynflare_server::options::{DnsKeyOptions, NamePattern, ServeSecondarySettings, UpdateAccountOptions};
 use std::collections::BTreeMap;
@@ -28,7 +27,7 @@ declare_keys! {
     /// The keys of an account of the update endpoint.
     pub const SERVE_ACCOUNT_KEYS;
     struct AccountTable;
-    fn read(table, errors, secrets: &mut SecretReader<'_>);
+    fn read(table, reader);
 
     names: Vec<NamePattern> {
         parse: |value| value.non_empty_list(|item| parse_pattern(item, DevicePolicy::Allowed)),
@@ -37,12 +36,12 @@ declare_keys! {
             which must be listed explicitly; `nas.dyn.example.org?host_id=::1234` is a device behind the router",
     }
     password: Secret {
-        parse: |value| secrets.read(value, "the hash of the password"),
+        parse: |value| reader.secret(value, "the hash of the password"),
         visibility: Secret,
         description: "argon2id hash of the password (a secret), created by `dynflare serve account add NAME`",
     }
     token: Secret {
-        parse: |value| secrets.read(value, "the hash of the token"),
+        parse: |value| reader.secret(value, "the hash of the token"),
         visibility: Secret,
         description: "hash of the token (a secret), for the provider `dynflare`",
     }
@@ -57,10 +56,10 @@ declare_keys! {
     /// The keys of a TSIG key of the name server.
     pub const SERVE_KEY_KEYS;
     struct KeyTable;
-    fn read(table, errors, secrets: &mut SecretReader<'_>);
+    fn read(table, reader);
 
     key: Secret {
-        parse: |value| secrets.read(value, "the TSIG key"),
+        parse: |value| reader.secret(value, "the TSIG key"),
         visibility: Secret,
         description: "TSIG key (a secret): the output of `tsig-keygen`, or ALGORITHM:NAME:SECRET",
     }
@@ -84,7 +83,7 @@ declare_keys! {
     /// The keys of a secondary.
     pub const SERVE_SECONDARY_KEYS;
     struct SecondaryTable;
-    fn read(table, errors, keys: Option<&BTreeMap<String, DnsKeyOptions>>);
+    fn read(table, reader, keys: Option<&BTreeMap<String, DnsKeyOptions>>);
 
     address: SocketAddr {
         parse: parse_server,
@@ -109,33 +108,31 @@ pub struct ServeAccountSettings {
 /// The tables `[serve.accounts.NAME]`.
 pub(super) fn accounts(
     serve: &ConfigTable,
-    secrets: &mut SecretReader<'_>,
-    errors: &mut Vec<Diagnostic>,
+    reader: &mut ConfigReader<'_>,
 ) -> BTreeMap<String, ServeAccountSettings> {
     let mut accounts = BTreeMap::new();
-    for (name, table) in named_tables(serve, "accounts", SERVE_ACCOUNT_KEYS, errors) {
-        if !check_name("accounts", &name, &table, errors) {
+    for (name, table) in named_tables(serve, "accounts", SERVE_ACCOUNT_KEYS, reader) {
+        if !check_name("accounts", &name, &table, reader) {
             continue;
         }
-        let AccountTable { names, password, token, types } = AccountTable::read(&table, errors, secrets);
+        let AccountTable { names, password, token, types } = AccountTable::read(&table, reader);
         let hint = format!("run `dynflare serve account add {name}` and copy the lines that it prints");
         if !table.has("password") && !table.has("token") {
-            errors
-                .push(table.error(format!("the account `{name}` has neither a password nor a token"), &hint));
+            reader
+                .add(table.error(format!("the account `{name}` has neither a password nor a token"), &hint));
         }
         for (key, secret, prefix) in [("password", &password, "$argon2id$"), ("token", &token, "sha256:")] {
             // If secrets are not read, there is no hash to check.
-            if secrets.environment.is_some()
-                && secret.as_ref().is_some_and(|hash| !hash.expose().starts_with(prefix))
+            if reader.reads_secrets && secret.as_ref().is_some_and(|hash| !hash.expose().starts_with(prefix))
             {
                 let message = format!("`{key}`: expected the hash of the {key}, not the {key} itself");
-                errors.push(Diagnostic::error(message, table.location_of(key)).with_hint(&hint));
+                reader.add(Diagnostic::error(message, table.location_of(key)).with_hint(&hint));
             }
         }
         if !table.has("names") {
             let hint =
                 "add `names`, for example `names = [\"home.dyn.example.org\", \"*.lab.dyn.example.org\"]`";
-            errors.push(table.error(format!("the account `{name}` has no `names`"), hint));
+            reader.add(table.error(format!("the account `{name}` has no `names`"), hint));
         }
         let options =
             UpdateAccountOptions { password, token, names: names.unwrap_or_default(), types: types.value };
@@ -145,37 +142,27 @@ pub(super) fn accounts(
 }
 
 /// The tables `[serve.keys.NAME]`.
-pub(super) fn keys(
-    serve: &ConfigTable,
-    secrets: &mut SecretReader<'_>,
-    errors: &mut Vec<Diagnostic>,
-) -> BTreeMap<String, DnsKeyOptions> {
+pub(super) fn keys(serve: &ConfigTable, reader: &mut ConfigReader<'_>) -> BTreeMap<String, DnsKeyOptions> {
     let mut keys = BTreeMap::new();
-    for (name, table) in named_tables(serve, "keys", SERVE_KEY_KEYS, errors) {
-        if !check_name("keys", &name, &table, errors) {
+    for (name, table) in named_tables(serve, "keys", SERVE_KEY_KEYS, reader) {
+        if !check_name("keys", &name, &table, reader) {
             continue;
         }
-        let KeyTable { key, names, transfer, types } = KeyTable::read(&table, errors, secrets);
+        let KeyTable { key, names, transfer, types } = KeyTable::read(&table, reader);
         if !table.has("key") {
             let hint = "copy the output of `tsig-keygen`, or write ALGORITHM:NAME:SECRET";
-            errors.push(table.error(format!("`[serve.keys.{name}]` has no `key`"), hint));
+            reader.add(table.error(format!("`[serve.keys.{name}]` has no `key`"), hint));
         } else if !transfer.value && !table.has("names") {
             let hint = "add `names` that it may update, or `transfer = true`";
-            errors.push(table.error(format!("the key `{name}` has no permissions"), hint));
+            reader.add(table.error(format!("the key `{name}` has no permissions"), hint));
         }
         // If secrets are not read, there is no key to check.
-        let Some(secret) = key.filter(|_| secrets.environment.is_some()) else { continue };
-        match rfc2136::parse_key(secret.expose(), table.location_of("key")) {
-            Ok(key) => {
-                secrets.secrets.push(key.secret.clone());
-                let (names, types) = (names.unwrap_or_default(), types.unwrap_or_default());
-                keys.insert(
-                    name,
-                    DnsKeyOptions { key: to_hmac_key(&key), names, types, transfer: transfer.value },
-                );
-            }
-            Err(error) => errors.push(with_key_name("key", error)),
-        }
+        let Some(secret) = key.filter(|_| reader.reads_secrets) else { continue };
+        let parsed = parse_key(secret.expose(), table.location_of("key"));
+        let Some(key) = reader.report_key("key", parsed) else { continue };
+        reader.secrets.push(key.secret.clone());
+        let (names, types) = (names.unwrap_or_default(), types.unwrap_or_default());
+        keys.insert(name, DnsKeyOptions { key: to_hmac_key(&key), names, types, transfer: transfer.value });
     }
     keys
 }
@@ -190,21 +177,21 @@ fn to_hmac_key(key: &TsigKey) -> TsigHmacKey {
 pub(super) fn secondaries(
     serve: &ConfigTable,
     keys: Option<&BTreeMap<String, DnsKeyOptions>>,
-    errors: &mut Vec<Diagnostic>,
+    reader: &mut ConfigReader<'_>,
 ) -> BTreeMap<String, ServeSecondarySettings> {
     let mut secondaries = BTreeMap::new();
-    for (name, table) in named_tables(serve, "secondaries", SERVE_SECONDARY_KEYS, errors) {
-        let SecondaryTable { address, signed_by } = SecondaryTable::read(&table, errors, keys);
+    for (name, table) in named_tables(serve, "secondaries", SERVE_SECONDARY_KEYS, reader) {
+        let SecondaryTable { address, signed_by } = SecondaryTable::read(&table, reader, keys);
         if !table.has("address") {
             let hint = "add `address = \"192.0.2.54\"`, with `:PORT` if it is not 53";
-            errors
-                .push(table.error(format!("the secondary `{}` has no `address`", display_name(&name)), hint));
+            reader
+                .add(table.error(format!("the secondary `{}` has no `address`", display_name(&name)), hint));
         }
         if let (Some(keys), Some(key)) = (keys, &signed_by)
             && keys.get(key).is_some_and(|key| !key.transfer)
         {
             let hint = format!("add `transfer = true` to `[serve.keys.{key}]`");
-            errors.push(table.error(format!("the key `{key}` may not transfer zones"), hint));
+            reader.add(table.error(format!("the key `{key}` may not transfer zones"), hint));
         }
         secondaries.extend(address.map(|address| (name, ServeSecondarySettings { address, key: signed_by })));
     }
@@ -218,23 +205,19 @@ fn parse_key_name(
 ) -> Result<String, Diagnostic> {
     let text = value.text()?.trim();
     let Some(keys) = keys.filter(|keys| !keys.contains_key(text)) else { return Ok(text.to_owned()) };
-    let hint = suggest::nearest(text, keys.keys().map(String::as_str)).map_or_else(
-        || format!("add a table `[serve.keys.{}]` with `transfer = true`", display_name(text)),
-        |word| format!("did you mean `{word}`?"),
-    );
-    Err(Diagnostic::error(format!("unknown key `{text}`"), &value.location).with_hint(hint))
+    let hint = format!("add a table `[serve.keys.{}]` with `transfer = true`", display_name(text));
+    let error = value.error(format!("unknown key `{text}`")).with_hint(hint);
+    Err(error.with_suggestion(text, keys.keys().map(String::as_str)))
 }
 
 /// Parses an address with an optional port; the default is 53.
 fn parse_server(value: &LocatedValue) -> Result<SocketAddr, Diagnostic> {
     let text = value.text()?.trim();
-    let with_port = text.parse::<SocketAddr>().ok();
-    with_port.or_else(|| text.parse::<IpAddr>().ok().map(|address| SocketAddr::new(address, 53))).ok_or_else(
-        || {
-            Diagnostic::error(format!("`{text}` is not the address of a name server"), &value.location)
-                .with_hint("write it like `192.0.2.54`, `192.0.2.54:5353` or `[2001:db8::54]:5353`")
-        },
-    )
+    let without_port = |_| text.parse::<IpAddr>().map(|address| SocketAddr::new(address, 53));
+    text.parse().or_else(without_port).map_err(|_| {
+        let hint = "write it like `192.0.2.54`, `192.0.2.54:5353` or `[2001:db8::54]:5353`";
+        value.error(format!("`{text}` is not the address of a name server")).with_hint(hint)
+    })
 }
 
 /// Whether names may have host IDs, for devices behind a router.
@@ -246,7 +229,7 @@ enum DevicePolicy {
 
 fn parse_pattern(item: &LocatedValue, devices: DevicePolicy) -> Result<NamePattern, Diagnostic> {
     let text = item.text()?.trim();
-    let to_error = |message| Diagnostic::error(message, &item.location);
+    let to_error = |message| item.error(message);
     if let Some((name, option)) = text.split_once('?') {
         let host_id = option.strip_prefix("host_id=").filter(|_| devices == DevicePolicy::Allowed);
         let host_id = host_id.ok_or_else(|| to_error(format!("unknown option `{option}`")))?;
@@ -274,7 +257,7 @@ fn parse_types(
 }
 
 /// Checks that the name of a table is a simple word, because it is used in logs and on command lines.
-fn check_name(section: &str, name: &str, table: &ConfigTable, errors: &mut Vec<Diagnostic>) -> bool {
+fn check_name(section: &str, name: &str, table: &ConfigTable, reader: &mut ConfigReader<'_>) -> bool {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.' | '@');
     if !name.is_empty() && name.len() <= 64 && name.chars().all(is_allowed) {
         return true;
@@ -282,6 +265,6 @@ fn check_name(section: &str, name: &str, table: &ConfigTable, errors: &mut Vec<D
     let message = format!(
         "`{section}`: a name can only contain letters, digits, `-`, `_`, `.` and `@`, at most 64 characters"
     );
-    errors.push(Diagnostic::error(message, &table.location));
+    reader.add(Diagnostic::error(message, &table.location));
     false
 }

@@ -1,97 +1,84 @@
 //! Checks whether the settings in `[serve]` are consistent.
 
-use super::{ServeAccountSettings, ServeSettings};
+use super::access::ServeAccountSettings;
+use super::settings::ServeSettings;
+use super::zones::ServeZoneSettings;
 use crate::diagnostic::Diagnostic;
-use crate::layers::ConfigTable;
 use crate::origin::ConfigLocation;
+use crate::reader::ConfigReader;
+use crate::table::ConfigTable;
 use dynflare_core::name::DomainName;
 use dynflare_server::options::{NamePattern, ServeTlsSettings};
 
 /// Reports all combinations that do not work.
-pub(super) fn check(serve: &ServeSettings, table: &ConfigTable, errors: &mut Vec<Diagnostic>) {
-    let mut report = |message: String, location: &ConfigLocation, hint: String| {
-        errors.push(Diagnostic::error(message, location).with_hint(hint));
+pub(super) fn check(serve: &ServeSettings, table: &ConfigTable, reader: &mut ConfigReader<'_>) {
+    let mut report = |message: &str, location: &ConfigLocation, hint: &str| {
+        reader.add(Diagnostic::error(message, location).with_hint(hint));
     };
-    if let Some(address) = serve.unprotected_listener() {
+    // Without TLS or a proxy, such a listener would receive unencrypted passwords from other machines.
+    let public_listener =
+        serve.listen.value.iter().find(|address| !address.ip().to_canonical().is_loopback());
+    if let (Some(address), None, []) = (public_listener, &serve.tls, &serve.trusted_proxies.value[..]) {
+        let hint = "add `[serve.tls]` with `acme = true`, or with `certificate` and `certificate_key`; if a proxy handles \
+                    TLS, add it to `trusted_proxies`; or listen only on 127.0.0.1 and [::1]";
         report(
-            format!("`listen`: passwords sent to {address} would not be encrypted"),
+            &format!("`listen`: passwords sent to {address} would not be encrypted"),
             &table.location,
-            "add `[serve.tls]` with `acme = true`, or with `certificate` and `certificate_key`; if a proxy handles \
-             TLS, add it to `trusted_proxies`; or listen only on 127.0.0.1 and [::1]"
-                .to_owned(),
+            hint,
         );
     }
     if let (Some(ServeTlsSettings::Acme(_)), None) = (&serve.tls, &serve.name) {
-        let location = table.location_of("tls");
         let hint = "add `name` to `[serve]`, for example `name = \"ddns.example.org\"`";
-        report("a certificate requires the name of the server".to_owned(), location, hint.to_owned());
+        report("a certificate requires the name of the server", table.location_of("tls"), hint);
     }
     let local_zones: Vec<&DomainName> = serve.local_zones().map(|(zone, _, _)| zone).collect();
-    if let Some((zone, location)) = serve.local_zones().next().map(|(name, zone, _)| (name, &zone.location)) {
+    if let Some((zone, ServeZoneSettings { location, .. }, _)) = serve.local_zones().next() {
         if serve.dns.value.is_empty() {
-            let hint = "add `dns = [\"[::]:53\"]` to `[serve]`";
-            report(
-                format!("the zone `{zone}` requires a name server, but `dns` is not set"),
-                location,
-                hint.to_owned(),
-            );
+            let message = format!("the zone `{zone}` requires a name server, but `dns` is not set");
+            report(&message, location, "add `dns = [\"[::]:53\"]` to `[serve]`");
         }
         if serve.addresses.value.is_empty() {
             let hint = "add `addresses = [\"…\"]` with the public addresses of this server to `[serve]`";
-            report(format!("the name server of `{zone}` has no address"), location, hint.to_owned());
+            report(&format!("the name server of `{zone}` has no address"), location, hint);
+        }
+        if serve.database.is_some() {
+            let message = format!(
+                "`database` cannot be used with `{zone}`, because `provider = \"local\"` stores it on this machine"
+            );
+            report(
+                &message,
+                location,
+                "use a name server that all instances can update, or remove `database`",
+            );
         }
     } else if !serve.dns.value.is_empty() && serve.whoami.is_none() {
         let hint = "add a zone with `provider = \"local\"`, set `whoami`, or remove `dns`";
-        report("`dns`: the name server has no zones".to_owned(), &table.location, hint.to_owned());
+        report("`dns`: the name server has no zones", &table.location, hint);
     }
-    if let (Some((zone, settings, _)), true) = (serve.local_zones().next(), serve.database.is_some()) {
-        let hint = "use a name server that all instances can update, or remove `database`";
-        report(
-            format!(
-                "`database` cannot be used with `{zone}`, because `provider = \"local\"` stores it on this machine"
-            ),
-            &settings.location,
-            hint.to_owned(),
-        );
-    }
-    if serve.connect_back.value && table.get("echo_key").is_none() {
+    if serve.connect_back.value && !table.has("echo_key") {
         let hint = "create one with `dynflare serve --new-key hmac-sha256`";
-        report(
-            "`connect_back` requires `echo_key`".to_owned(),
-            table.location_of("connect_back"),
-            hint.to_owned(),
-        );
+        report("`connect_back` requires `echo_key`", table.location_of("connect_back"), hint);
     }
     if serve.whoami.is_some() && serve.dns.value.is_empty() {
-        let hint = "add `dns = [\"[::]:53\"]`";
-        report("`whoami` requires `dns`".to_owned(), &table.location, hint.to_owned());
+        report("`whoami` requires `dns`", &table.location, "add `dns = [\"[::]:53\"]`");
     }
     for (account, ServeAccountSettings { location, options }) in &serve.accounts {
-        for pattern in &options.names {
-            if serve.zone_of(pattern.base()).is_none() {
-                report(
-                    outside_zones_message(pattern, &format!("the account `{account}`")),
-                    location,
-                    zones_hint(serve),
-                );
-            }
+        for pattern in options.names.iter().filter(|pattern| serve.zone_of(pattern.base()).is_none()) {
+            let message = outside_zones_message(pattern, &format!("the account `{account}`"));
+            report(&message, location, &zones_hint(serve));
         }
     }
     for (name, key) in &serve.keys {
         for pattern in &key.names {
             if pattern.base().longest_zone(local_zones.iter().copied()).is_none() {
-                let hint = "use names in zones with `provider = \"local\"`";
-                report(
-                    outside_zones_message(pattern, &format!("the key `{name}`")),
-                    &table.location,
-                    hint.to_owned(),
-                );
+                let message = outside_zones_message(pattern, &format!("the key `{name}`"));
+                report(&message, &table.location, "use names in zones with `provider = \"local\"`");
             }
         }
     }
     if !serve.secondaries.is_empty() && local_zones.is_empty() {
         let hint = "add a zone with `provider = \"local\"`";
-        report("`secondaries`: there is no zone to copy".to_owned(), &table.location, hint.to_owned());
+        report("`secondaries`: there is no zone to copy", &table.location, hint);
     }
 }
 
@@ -140,14 +127,4 @@ fn zones_hint(serve: &ServeSettings) -> String {
     }
     let names = serve.zones.keys().map(DomainName::as_str);
     format!("the zones are {}", dynflare_net::suggest::quoted_list(names))
-}
-
-impl ServeSettings {
-    /// A listener that would receive unencrypted passwords from other machines, because it has neither TLS
-    /// nor a proxy in front of it.
-    pub fn unprotected_listener(&self) -> Option<std::net::SocketAddr> {
-        let is_protected = self.tls.is_some() || !self.trusted_proxies.value.is_empty();
-        let is_public = |address: &&std::net::SocketAddr| !address.ip().to_canonical().is_loopback();
-        self.listen.value.iter().find(is_public).copied().filter(|_| !is_protected)
-    }
 }

@@ -1,16 +1,16 @@
 //! The limits for connections and requests: `[serve.limits]`.
 
 use super::subtable;
-use crate::diagnostic::Diagnostic;
 use crate::key::declare_keys;
-use crate::layers::ConfigTable;
+use crate::reader::ConfigReader;
+use crate::table::ConfigTable;
 use dynflare_server::options::ServeLimits;
 
 declare_keys! {
     /// The keys of `[serve.limits]`.
     pub const SERVE_LIMIT_KEYS;
     struct LimitTable;
-    fn read(table, errors);
+    fn read(table, reader);
 
     connections: u32 {
         parse: |value| value.integer(1..=65_535),
@@ -34,10 +34,10 @@ declare_keys! {
     }
 }
 
-pub(super) fn read(serve: &ConfigTable, errors: &mut Vec<Diagnostic>) -> ServeLimits {
+pub(super) fn read(serve: &ConfigTable, reader: &mut ConfigReader<'_>) -> ServeLimits {
     let mut limits = ServeLimits::default();
-    let Some(table) = subtable(serve, "limits", SERVE_LIMIT_KEYS, errors) else { return limits };
-    let values = LimitTable::read(&table, errors);
+    let Some(table) = subtable(serve, "limits", SERVE_LIMIT_KEYS, reader) else { return limits };
+    let values = LimitTable::read(&table, reader);
     for (limit, value) in [
         (&mut limits.connections, values.connections),
         (&mut limits.connections_per_address, values.connections_per_address),

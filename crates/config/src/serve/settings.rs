@@ -5,9 +5,8 @@ use super::zones::{self, LocalZoneSettings, ServeZoneSettings, ZoneBackend};
 use super::{limits, parse_name, tls};
 use crate::diagnostic::Diagnostic;
 use crate::key::declare_keys;
-use crate::layers::Layers;
 use crate::origin::ConfigLocation;
-use crate::secret_reader::SecretReader;
+use crate::reader::ConfigReader;
 use crate::value::LocatedValue;
 use dynflare_core::address::Prefix;
 use dynflare_core::name::DomainName;
@@ -25,14 +24,14 @@ declare_keys! {
     /// The table `[serve]`.
     #[derive(Clone, Debug)]
     pub struct ServeSettings;
-    fn read(table, errors, layers: &Layers, secrets: &mut SecretReader<'_>);
+    fn read(table, reader);
 
     accounts: BTreeMap<String, ServeAccountSettings> {
-        read: access::accounts(table, secrets, errors),
+        read: access::accounts(table, reader),
         description: "accounts for updates: tables `[serve.accounts.NAME]`",
     }
     addresses: Vec<IpAddr> {
-        parse: parse_addresses,
+        parse: |value| value.list(parse_address),
         default: "none",
         description: "public addresses of this server, for the records of zones with `provider = \"local\"`",
     }
@@ -49,7 +48,7 @@ declare_keys! {
             `echo_key` of the kind `hmac-sha256`",
     }
     database: Secret {
-        parse: |value| read_database(value, secrets),
+        parse: |value| read_database(value, reader),
         visibility: Secret,
         description: "URL of a PostgreSQL database that several instances share (a secret), such as \
             `postgres://dynflare:PASSWORD@db.example.org/dynflare`; TLS is required for other machines, unless the \
@@ -61,7 +60,7 @@ declare_keys! {
         description: "addresses of the name server (UDP and TCP), such as `[::]:53`",
     }
     echo_key: Secret {
-        parse: |value| secrets.read(value, "the key that signs echoes"),
+        parse: |value| reader.secret(value, "the key that signs echoes"),
         visibility: Secret,
         description: "key that signs echo responses (a secret); create one with `dynflare serve --echo --new-key`",
     }
@@ -73,11 +72,11 @@ declare_keys! {
         description: "how long a name cannot return to its previous address (default: {default})",
     }
     keys: BTreeMap<String, DnsKeyOptions> {
-        read: access::keys(table, secrets, errors),
+        read: access::keys(table, reader),
         description: "TSIG keys for updates and zone transfers: tables `[serve.keys.NAME]`",
     }
     limits: ServeLimits {
-        read: limits::read(table, errors),
+        read: limits::read(table, reader),
         description: "limits for connections and requests: the table `[serve.limits]`",
     }
     listen: Vec<SocketAddr> {
@@ -92,7 +91,7 @@ declare_keys! {
         description: "name of this server, for its certificate and the name server records of its zones",
     }
     secondaries: BTreeMap<String, ServeSecondarySettings> {
-        read: access::secondaries(table, secrets.environment.map(|_| &keys), errors),
+        read: access::secondaries(table, reader.reads_secrets.then_some(&keys), reader),
         description: "secondary name servers that copy the zones: tables `[serve.secondaries.NAME]`",
     }
     status: Vec<SocketAddr> {
@@ -106,11 +105,11 @@ declare_keys! {
         description: "addresses of the STUN server (UDP and TCP), such as `[::]:3478`",
     }
     tls: Option<ServeTlsSettings> {
-        read: tls::read(table, secrets, errors),
+        read: tls::read(table, reader),
         description: "certificate of the web server: the table `[serve.tls]`",
     }
     trusted_proxies: Vec<Prefix> {
-        parse: |value| value.items()?.iter().map(LocatedValue::parse).collect(),
+        parse: |value| value.list(LocatedValue::parse),
         default: "none",
         description: "address blocks of the proxies that are trusted to report the client's address; only they can \
             use plain HTTP",
@@ -120,7 +119,7 @@ declare_keys! {
         description: "name for which the name server returns the client's address",
     }
     zones: BTreeMap<DomainName, ServeZoneSettings> {
-        read: zones::read(table, name.as_ref(), layers, errors),
+        read: zones::read(table, name.as_ref(), reader),
         description: "zones whose names can be updated: tables `[serve.zones.\"NAME\"]`",
     }
 }
@@ -161,22 +160,17 @@ impl ServeSettings {
 }
 
 /// Reads the URL of the database.
-fn read_database(value: &LocatedValue, secrets: &mut SecretReader<'_>) -> Result<Secret, Diagnostic> {
-    let url = secrets.read(value, "the URL of the database")?;
+fn read_database(value: &LocatedValue, reader: &mut ConfigReader<'_>) -> Result<Secret, Diagnostic> {
+    let url = reader.secret(value, "the URL of the database")?;
     // If secrets are not read, there is no URL to check.
-    if secrets.environment.is_some() {
-        let password = Database::password_in(&url);
-        secrets
-            .secrets
-            .extend(password.map_err(|error| Diagnostic::error(error.to_string(), &value.location))?);
+    if reader.reads_secrets {
+        let password = Database::password_in(&url).map_err(|error| value.error(error.to_string()))?;
+        reader.secrets.extend(password);
     }
     Ok(url)
 }
 
-fn parse_addresses(value: &LocatedValue) -> Result<Vec<IpAddr>, Diagnostic> {
-    let parse = |item: &LocatedValue| {
-        let text = item.text()?.trim();
-        text.parse().map_err(|_| Diagnostic::error(format!("`{text}` is not an IP address"), &item.location))
-    };
-    value.items()?.iter().map(parse).collect()
+fn parse_address(value: &LocatedValue) -> Result<IpAddr, Diagnostic> {
+    let text = value.text()?.trim();
+    text.parse().map_err(|_| value.error(format!("`{text}` is not an IP address")))
 }

@@ -3,19 +3,19 @@
 use super::subtable;
 use crate::diagnostic::Diagnostic;
 use crate::key::declare_keys;
-use crate::layers::ConfigTable;
-use crate::origin::ConfigInput;
-use crate::secret_reader::SecretReader;
+use crate::reader::ConfigReader;
+use crate::relative_path::{beside_config, parse_path};
+use crate::table::ConfigTable;
 use crate::value::LocatedValue;
 use dynflare_server::acme::ExternalAccountBinding;
 use dynflare_server::options::{ServeAcmeSettings, ServeTlsSettings};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 declare_keys! {
     /// The keys of `[serve.tls]`.
     pub const SERVE_TLS_KEYS;
     struct TlsTable;
-    fn read(table, errors);
+    fn read(table, reader);
 
     acme: bool {
         parse: LocatedValue::boolean,
@@ -24,20 +24,20 @@ declare_keys! {
             service",
     }
     ca_file: PathBuf {
-        parse: parse_path,
+        parse: parse_file,
         description: "with `acme`: file with CA certificates (PEM) to trust for the ACME directory, in addition to \
             the system's",
     }
     certificate: PathBuf {
-        parse: parse_path,
+        parse: parse_file,
         description: "certificate chain (PEM); reloaded when the file changes",
     }
     certificate_key: PathBuf {
-        parse: parse_path,
+        parse: parse_file,
         description: "private key of the certificate (PEM)",
     }
     contact: Vec<String> {
-        parse: |value| value.items()?.iter().map(parse_contact).collect(),
+        parse: |value| value.list(parse_contact),
         description: "with `acme`: contact e-mail address, or a list",
     }
     directory: String {
@@ -51,43 +51,39 @@ declare_keys! {
     }
     eab_key_id: String {
         parse: |value| match value.text()?.trim() {
-            "" => Err(Diagnostic::error("the key ID is empty", &value.location)),
+            "" => Err(value.error("the key ID is empty")),
             key_id => Ok(key_id.to_owned()),
         },
         description: "with `acme`: key ID for external account binding",
     }
 }
 
-pub(super) fn read(
-    serve: &ConfigTable,
-    secrets: &mut SecretReader<'_>,
-    errors: &mut Vec<Diagnostic>,
-) -> Option<ServeTlsSettings> {
-    let table = subtable(serve, "tls", SERVE_TLS_KEYS, errors)?;
-    let values = TlsTable::read(&table, errors);
+pub(super) fn read(serve: &ConfigTable, reader: &mut ConfigReader<'_>) -> Option<ServeTlsSettings> {
+    let table = subtable(serve, "tls", SERVE_TLS_KEYS, reader)?;
+    let values = TlsTable::read(&table, reader);
     if let Some(error) = check_pair(&table, "certificate", "certificate_key") {
-        errors.push(error);
+        reader.add(error);
         return None;
     }
     match (values.certificate, values.certificate_key, values.acme.value) {
         (Some(certificate), Some(key), false) => {
             let acme_keys = ["contact", "directory", "ca_file", "eab_key_id", "eab_key"];
-            errors.extend(acme_keys.iter().filter_map(|key| table.forbid(key, "requires `acme = true`")));
+            reader.add_all(acme_keys.iter().filter_map(|key| table.forbid(key, "requires `acme = true`")));
             Some(ServeTlsSettings::Files { certificate, key })
         }
         (None, None, true) => Some(ServeTlsSettings::Acme(ServeAcmeSettings {
             contact: values.contact.unwrap_or_default(),
             directory: values.directory,
             ca_file: values.ca_file,
-            binding: read_binding(&table, values.eab_key_id, secrets, errors),
+            binding: read_binding(&table, values.eab_key_id, reader),
         })),
         (Some(_), Some(_), true) => {
-            errors.extend(table.exclude("acme", "certificate"));
+            reader.add_all(table.exclude("acme", "certificate"));
             None
         }
         _ => {
             let hint = "add `certificate` and `certificate_key`, or `acme = true`";
-            errors.push(table.error("`[serve.tls]` has no certificate", hint));
+            reader.add(table.error("`[serve.tls]` has no certificate", hint));
             None
         }
     }
@@ -96,38 +92,31 @@ pub(super) fn read(
 /// The error if only one of two keys is set.
 fn check_pair(table: &ConfigTable, first: &str, second: &str) -> Option<Diagnostic> {
     let single = table.get(first).xor(table.get(second))?;
-    Some(Diagnostic::error(format!("`{first}` and `{second}` must be set together"), &single.location))
+    Some(single.error(format!("`{first}` and `{second}` must be set together")))
 }
 
 /// Reads the account at the certificate authority.
 fn read_binding(
     table: &ConfigTable,
     key_id: Option<String>,
-    secrets: &mut SecretReader<'_>,
-    errors: &mut Vec<Diagnostic>,
+    reader: &mut ConfigReader<'_>,
 ) -> Option<ExternalAccountBinding> {
     let noun = "the key for external account binding";
-    let key = table.read("eab_key", |value| secrets.read(value, noun), errors);
-    errors.extend(check_pair(table, "eab_key_id", "eab_key"));
+    let key = table.parse("eab_key", |value| reader.secret(value, noun));
+    let key = reader.report(key).flatten();
+    reader.add_all(check_pair(table, "eab_key_id", "eab_key"));
     let binding = ExternalAccountBinding { key_id: key_id?, key: key? };
     // If secrets are not read, there is no key to check.
-    if secrets.environment.is_some() && !binding.has_valid_key() {
-        errors
-            .push(Diagnostic::error("`eab_key`: expected a key in base64url", table.location_of("eab_key")));
+    if reader.reads_secrets && !binding.has_valid_key() {
+        reader.add(Diagnostic::error("`eab_key`: expected a key in base64url", table.location_of("eab_key")));
         return None;
     }
     Some(binding)
 }
 
 /// Parses a path. A relative path is relative to the file's directory.
-fn parse_path(value: &LocatedValue) -> Result<PathBuf, Diagnostic> {
-    match (value.text()?, &value.location.config_text().input) {
-        ("", _) => Err(Diagnostic::error("the path is empty", &value.location)),
-        (path, ConfigInput::File(file)) => {
-            Ok(Path::new(file.as_ref()).parent().unwrap_or(Path::new("")).join(path))
-        }
-        (path, ConfigInput::Variable(_) | ConfigInput::Argument(_)) => Ok(PathBuf::from(path)),
-    }
+fn parse_file(value: &LocatedValue) -> Result<PathBuf, Diagnostic> {
+    Ok(beside_config(parse_path(value)?, &value.location))
 }
 
 fn parse_contact(value: &LocatedValue) -> Result<String, Diagnostic> {
@@ -136,7 +125,7 @@ fn parse_contact(value: &LocatedValue) -> Result<String, Diagnostic> {
     if address.split_once('@').is_some_and(|(user, domain)| !user.is_empty() && !domain.is_empty()) {
         return Ok(format!("mailto:{address}"));
     }
-    Err(Diagnostic::error(format!("expected an e-mail address, found `{text}`"), &value.location))
+    Err(value.error(format!("expected an e-mail address, found `{text}`")))
 }
 
 fn parse_directory(value: &LocatedValue) -> Result<String, Diagnostic> {
@@ -144,5 +133,5 @@ fn parse_directory(value: &LocatedValue) -> Result<String, Diagnostic> {
     if text.starts_with("https://") {
         return Ok(text.to_owned());
     }
-    Err(Diagnostic::error("expected a URL that starts with https://", &value.location))
+    Err(value.error("expected a URL that starts with https://"))
 }

@@ -1,15 +1,15 @@
 //! The zones: `[serve.zones."dyn.example.org"]`.
 
 use super::{named_tables, parse_name};
-use crate::accounts;
 use crate::diagnostic::Diagnostic;
 use crate::key::declare_keys;
-use crate::layers::{ConfigTable, Layers};
+use crate::layers::Layers;
 use crate::names;
 use crate::origin::ConfigLocation;
+use crate::reader::ConfigReader;
+use crate::table::ConfigTable;
 use crate::value::LocatedValue;
 use dynflare_core::name::DomainName;
-use dynflare_net::suggest;
 use std::collections::BTreeMap;
 
 /// The value for this program's name server.
@@ -19,15 +19,15 @@ declare_keys! {
     /// The keys of a zone that is served.
     pub const SERVE_ZONE_KEYS;
     struct ZoneTable;
-    fn read(table, errors, layers: &Layers);
+    fn read(table, reader);
 
     name_servers: Vec<DomainName> {
-        parse: |value| value.items()?.iter().map(parse_name).collect(),
+        parse: |value| value.list(parse_name),
         description: "with `provider = \"local\"`: name servers of the zone, starting with this one (default: `name` \
             in `[serve]`, or `ns` in the zone)",
     }
     provider: String {
-        parse: |value| parse_provider(value, layers),
+        parse: |value| parse_provider(value, reader.layers),
         description: "`local` for the built-in name server, or an account at a provider, as in records",
     }
     ttl: u32 {
@@ -73,35 +73,34 @@ pub struct LocalZoneSettings {
 pub(super) fn read(
     serve: &ConfigTable,
     server_name: Option<&DomainName>,
-    layers: &Layers,
-    errors: &mut Vec<Diagnostic>,
+    reader: &mut ConfigReader<'_>,
 ) -> BTreeMap<DomainName, ServeZoneSettings> {
     let mut zones = BTreeMap::new();
-    for (text, table) in named_tables(serve, "zones", SERVE_ZONE_KEYS, errors) {
+    for (text, table) in named_tables(serve, "zones", SERVE_ZONE_KEYS, reader) {
         let Some(zone) = names::parse_absolute(&text).ok().filter(|zone| !zone.is_wildcard()) else {
             let hint = "write it like `[serve.zones.\"dyn.example.org\"]`, with quotes around the name";
-            errors.push(table.error("`zones`: expected the name of a zone", hint));
+            reader.add(table.error("`zones`: expected the name of a zone", hint));
             continue;
         };
-        let ZoneTable { name_servers, provider, ttl, zone_id } = ZoneTable::read(&table, errors, layers);
+        let ZoneTable { name_servers, provider, ttl, zone_id } = ZoneTable::read(&table, reader);
         if !table.has("provider") {
             let hint =
                 "set `provider` to `local` for the built-in name server, or to an account at a provider";
-            errors.push(table.error(format!("the zone `{zone}` has no `provider`"), hint));
+            reader.add(table.error(format!("the zone `{zone}` has no `provider`"), hint));
         }
         let Some(provider) = provider else { continue };
         let provider = if provider == LOCAL {
-            errors.extend(table.forbid("zone_id", "cannot be used with `provider = \"local\"`"));
+            reader.add_all(table.forbid("zone_id", "cannot be used with `provider = \"local\"`"));
             let servers = name_servers.filter(|servers| !servers.is_empty());
             let servers = servers.unwrap_or_else(|| default_servers(&zone, server_name));
             ZoneBackend::Local(LocalZoneSettings { servers })
         } else {
-            errors.extend(table.forbid("name_servers", "requires `provider = \"local\"`"));
+            reader.add_all(table.forbid("name_servers", "requires `provider = \"local\"`"));
             ZoneBackend::Account(provider)
         };
         let settings = ServeZoneSettings { location: table.location.clone(), provider, zone_id, ttl };
         if zones.insert(zone, settings).is_some() {
-            errors.push(Diagnostic::error("`zones`: this zone is listed twice", &table.location));
+            reader.add(Diagnostic::error("`zones`: this zone is listed twice", &table.location));
         }
     }
     zones
@@ -111,16 +110,13 @@ pub(super) fn read(
 fn parse_provider(value: &LocatedValue, layers: &Layers) -> Result<String, Diagnostic> {
     let text = value.text()?.trim();
     // An error in the table of an account is reported there.
-    if text == LOCAL || layers.providers.contains_key(text) || accounts::provider_of(text, layers).is_ok() {
+    if text == LOCAL || layers.providers.contains_key(text) || layers.provider(text).is_some() {
         return Ok(text.to_owned());
     }
-    let names =
-        accounts::built_in().into_iter().chain(layers.providers.keys().map(String::as_str)).chain([LOCAL]);
-    let hint = suggest::nearest(text, names).map_or_else(
-        || "use `local`, the name of a table `[providers.NAME]`, or a provider that `dynflare providers` lists".to_owned(),
-        |word| format!("did you mean `{word}`?"),
-    );
-    Err(Diagnostic::error(format!("unknown provider or account `{text}`"), &value.location).with_hint(hint))
+    let hint =
+        "use `local`, the name of a table `[providers.NAME]`, or a provider that `dynflare providers` lists";
+    let error = value.error(format!("unknown provider or account `{text}`")).with_hint(hint);
+    Err(error.with_suggestion(text, layers.account_names().chain([LOCAL])))
 }
 
 /// The default name server is the server's own name. If this name is not set or is the zone itself, it is

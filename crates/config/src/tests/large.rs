@@ -28,7 +28,7 @@ fn loads_32_000_records_quickly() {
         format!("version = 1\nrecords = [\n{records}]\n[providers.cloudflare]\ntoken = \"env:TOKEN\"\n");
     let (settings, _) = load(&text, 15).expect("the configuration is valid");
     assert_eq!(settings.records.len(), 32_000);
-    assert_eq!(settings.records[31_999].origin.to_string(), "dynflare.toml:32002");
+    assert_eq!(settings.records[31_999].location.origin().to_string(), "dynflare.toml:32002");
 }
 
 #[test]

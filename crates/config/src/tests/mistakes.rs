@@ -313,10 +313,7 @@ const FILES: &[(&str, &str, &str, &str)] = &[
 fn every_invalid_file_has_a_message_a_location_and_a_hint() {
     for (text, message, underlined, hint) in FILES {
         let text = format!("version = 1\n{text}\n");
-        let mut errors = Vec::new();
-        let mut layers = Layers::default();
-        let _ = file::parse(&"dynflare.toml".into(), &text, &mut layers, &mut errors);
-        let errors = load::from_layers(layers, errors, &Environment::default()).expect_err(&text);
+        let errors = from_text(&text).expect_err(&text);
         let [error] = errors.as_slice() else { panic!("{text}: {errors:#?}") };
         let location = error.location.as_ref().expect("a file has places");
         assert_eq!(error.message, *message, "{text}");

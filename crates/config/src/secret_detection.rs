@@ -1,13 +1,13 @@
 //! Finds secrets in otherwise harmless texts: passwords in URLs, arguments of programs, and secrets in the
 //! wrong place.
 
-use crate::origin::replace_with_mask;
+use super::origin::replace_with_mask;
 use dynflare_net::secret::Secret;
 use std::iter;
 use std::ops::Range;
 
 /// The secret ranges in the value of a harmless key, in order.
-pub(crate) fn secret_ranges(text: &str) -> Vec<Range<usize>> {
+pub(super) fn secret_ranges(text: &str) -> Vec<Range<usize>> {
     // The prefixes of sources that run a program.
     let program = ["command:", "tunnel:"].iter().filter_map(|kind| text.find(kind)).min();
     let arguments = program.and_then(|position| text[position..].split_once(char::is_whitespace));
@@ -30,12 +30,12 @@ fn merge_ranges(ranges: impl Iterator<Item = Range<usize>>) -> Vec<Range<usize>>
 }
 
 /// The value of a harmless key, with its secrets masked.
-pub(crate) fn mask_value(text: &str) -> String {
+pub(super) fn mask_value(text: &str) -> String {
     replace_with_mask(text, &secret_ranges(text))
 }
 
 /// Masks the secrets in the values that a message quotes.
-pub(crate) fn mask_message(message: &str) -> String {
+pub(super) fn mask_message(message: &str) -> String {
     let mask_part = |part: &str| {
         let unquoted = part.trim_end_matches(['`', '"']);
         let ranges = merge_ranges(url_secrets(unquoted).into_iter().chain(random_words(unquoted)));
@@ -54,7 +54,7 @@ pub(crate) fn mask_message(message: &str) -> String {
 }
 
 /// The words of a text that look like secrets.
-pub(crate) fn secret_like_words(text: &str) -> impl Iterator<Item = Secret> {
+pub(super) fn secret_like_words(text: &str) -> impl Iterator<Item = Secret> {
     random_words(text).into_iter().map(|range| Secret::new(&text[range]))
 }
 

@@ -1,10 +1,12 @@
 //! Tests of notification targets: valid tables, errors with their exact text, and masked secrets.
 
-use super::super::file;
-use super::super::load::{SecretsToRead, from_layers, load};
-use super::super::mask::is_secret;
-use super::super::{ConfigArguments, Environment, mask};
 use super::*;
+use crate::mask::{self, is_secret};
+use crate::notify::secret_parts;
+use dynflare_notify::NotificationSettings;
+use dynflare_notify::kinds::{ChannelFieldKind, KINDS};
+use dynflare_notify::settings::NewsKind;
+use std::collections::BTreeMap;
 
 /// The targets in a file, or its errors as text.
 fn read(text: &str, secrets: SecretsToRead) -> Result<BTreeMap<String, NotificationSettings>, String> {
@@ -25,11 +27,7 @@ fn read(text: &str, secrets: SecretsToRead) -> Result<BTreeMap<String, Notificat
 
 fn mistakes(text: &str) -> String {
     let text = format!("version = 1\n{text}");
-    let (mut layers, mut errors) = (Layers::default(), Vec::new());
-    let _ = file::parse(&"dynflare.toml".into(), &text, &mut layers, &mut errors);
-    let result = from_layers(layers, errors, &Environment::default());
-    let errors = result.expect_err(&text);
-    errors.iter().map(|error| error.to_string() + "\n").collect()
+    rendered(&text)
 }
 
 #[test]

@@ -4,26 +4,21 @@
 //! built-in table needs. `credentials` contains the values instead of descriptions. This module converts the
 //! table to a definition.
 
-use super::accounts::{AccountFormat, AccountReader, FIELDS, parse_credential};
-use super::diagnostic::Diagnostic;
-use super::key::declare_keys;
-use super::layers::ConfigTable;
-use super::mask;
-use super::table::read_value;
-use super::value::{ConfigValue, LocatedValue};
+use super::{AccountFormat, AccountReader, FIELDS, parse_credential};
+use crate::diagnostic::Diagnostic;
+use crate::key::declare_keys;
+use crate::value::{ConfigValue, LocatedValue, TableEntry};
 use dynflare_net::BaseUrl;
-use dynflare_net::suggest;
-use dynflare_provider::registry::ProviderInfo;
 use dynflare_provider::update_url::{self, DefinitionError, UpdateUrlDefinition};
 use dynflare_provider::{AccountSettings, ProviderAccount};
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, PoisonError};
 
 declare_keys! {
     /// The keys without a type belong to the definition.
     pub(super) const KEYS;
     struct UpdateUrlTable;
-    fn read(table, errors);
+    fn read(table, reader);
 
     alternatives { visibility: Secret, description: "other requests, for other sets of credentials" }
     apex { visibility: Secret, description: "value of `{host}` for the zone itself (default: `@`)" }
@@ -36,8 +31,8 @@ declare_keys! {
         description: "user name and password for HTTP Basic authentication, as a template such as \
             `{username}:{password}`",
     }
-    credentials: Vec<(String, LocatedValue)> {
-        parse: parse_credentials,
+    credentials: Vec<TableEntry> {
+        parse: |value| value.entries("credentials = { key = \"env:MY_KEY\" }"),
         visibility: Secret,
         description: "table of secrets; templates use them as placeholders, such as `{key}`",
     }
@@ -74,55 +69,51 @@ declare_keys! {
     }
 }
 
-pub(super) const FORMAT: (&ProviderInfo, AccountFormat) =
-    (&update_url::OWN, AccountFormat { keys: KEYS, secret_tables: Some(&["credentials"]), read, ..FIELDS });
+pub(super) const FORMAT: AccountFormat = AccountFormat {
+    provider: update_url::OWN.id,
+    keys: KEYS,
+    secret_tables: Some(&["credentials"]),
+    read,
+    ..FIELDS
+};
 
-fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
+fn read(account: &mut AccountReader<'_, '_>) -> Option<AccountSettings> {
     let (name, table) = (account.name, account.table);
     if !account.has_table() {
         let message = format!("the provider `{name}` requires a table that describes its requests");
         let hint = "add `[providers.NAME]` with `type = \"get\"` (https://github.com/dynflare/dynflare/blob/main/docs/guide/own-provider.md)";
-        account.errors.push(table.error(message, hint));
-        return None;
+        return account.refuse(message, hint);
     }
-    let values = UpdateUrlTable::read(table, account.errors);
+    let values = UpdateUrlTable::read(table, account.reader);
     let has_invalid_credentials = values.credentials.is_none() && table.has("credentials");
     let credentials = values.credentials.unwrap_or_default();
     let mut references = Vec::new();
-    for (key, value) in &credentials {
-        let reference =
-            read_value(key, Some(value), |value| parse_credential(value, key.clone()), account.errors);
+    for TableEntry { key, value, .. } in &credentials {
+        let reference = account.reader.report_key(key, parse_credential(value, key.clone()));
         references.extend(reference.map(|reference| (key, reference)));
     }
-    let definition =
-        parse_definition(name, table, &credentials).map_err(|errors| account.errors.extend(errors));
-    let definition = definition.ok().filter(|_| account.is_used)?;
+    let definition = parse_definition(account, &credentials).filter(|_| account.is_used)?;
     let mut fields = BTreeMap::new();
     for (key, reference) in references {
-        let secret = account.read_credential(&reference);
-        fields.extend(account.report(secret).map(|secret| (intern(key), secret)));
+        fields.extend(account.read_credential(&reference).map(|secret| (intern(key), secret)));
     }
     if has_invalid_credentials || fields.len() < credentials.len() {
         return None;
     }
     let settings = ProviderAccount { provider: &update_url::OWN, base: values.base_url, fields };
     if let Err(error) = update_url::check_account(&definition, &settings) {
-        account.errors.push(Diagnostic::error(format!("the account `{name}`: {error}"), &table.location));
+        account.reader.add(Diagnostic::error(format!("the account `{name}`: {error}"), &table.location));
         return None;
     }
     Some(AccountSettings::CustomUpdateUrl(Box::new((definition, settings))))
 }
 
-fn parse_credentials(value: &LocatedValue) -> Result<Vec<(String, LocatedValue)>, Diagnostic> {
-    value.named_values("credentials = { key = \"env:MY_KEY\" }")
-}
-
 /// Converts a table to a definition.
 fn parse_definition(
-    name: &str,
-    table: &ConfigTable,
-    credentials: &[(String, LocatedValue)],
-) -> Result<UpdateUrlDefinition, Vec<Diagnostic>> {
+    account: &mut AccountReader<'_, '_>,
+    credentials: &[TableEntry],
+) -> Option<UpdateUrlDefinition> {
+    let (name, table) = (account.name, account.table);
     let keys = KEYS.iter().filter(|key| !matches!(key.name, "base_url" | "credentials"));
     let mut definition_table: toml::Table =
         keys.filter_map(|key| Some((key.name.to_owned(), to_toml(table.get(key.name)?)))).collect();
@@ -134,26 +125,22 @@ fn parse_definition(
         entry("verified", "documentation"),
     ]);
     if !credentials.is_empty() {
-        let credential = |(key, _): &(String, LocatedValue)| {
-            let secret = !mask::is_harmless(key);
+        let credential = |TableEntry { key, .. }: &TableEntry| {
+            let secret = !(account.reader.is_harmless)(key);
             let field = [entry("about", "as configured"), ("secret".to_owned(), secret.into())];
             (key.clone(), toml::Value::Table(field.into_iter().collect()))
         };
-        definition_table.insert(
-            "credentials".to_owned(),
-            toml::Value::Table(credentials.iter().map(credential).collect()),
-        );
+        let credentials = credentials.iter().map(credential).collect();
+        definition_table.insert("credentials".to_owned(), toml::Value::Table(credentials));
     }
     let diagnostic = |error: DefinitionError| {
         let key = error.key.split(['.', '[']).next().unwrap_or_default();
-        let hint = error.unknown_word.as_ref().and_then(|(word, known)| {
-            let suggestion = suggest::nearest(word, known.iter().map(String::as_str))?;
-            Some(format!("did you mean `{suggestion}`?"))
-        });
-        Diagnostic::error(error.to_string(), table.location_of(key)).with_optional_hint(hint)
+        let diagnostic = Diagnostic::error(error.to_string(), table.location_of(key));
+        let Some((word, known)) = &error.unknown_word else { return diagnostic };
+        diagnostic.with_suggestion(word, known.iter().map(String::as_str))
     };
-    UpdateUrlDefinition::of_table(definition_table)
-        .map_err(|errors| errors.into_iter().map(diagnostic).collect())
+    let definition = UpdateUrlDefinition::of_table(definition_table);
+    definition.map_err(|errors| account.reader.add_all(errors.into_iter().map(diagnostic))).ok()
 }
 
 /// Converts a value back to TOML.
@@ -164,12 +151,9 @@ fn to_toml(value: &LocatedValue) -> toml::Value {
         ConfigValue::Integer(number) => toml::Value::from(*number),
         ConfigValue::Boolean(value) => toml::Value::from(*value),
         ConfigValue::List(items) => toml::Value::Array(items.iter().map(to_toml).collect()),
-        ConfigValue::Table(entries) => {
-            let entry = |(key, value): &(LocatedValue, LocatedValue)| {
-                Some((key.text().ok()?.to_owned(), to_toml(value)))
-            };
-            toml::Value::Table(entries.iter().filter_map(entry).collect())
-        }
+        ConfigValue::Table(entries) => toml::Value::Table(
+            entries.iter().map(|entry| (entry.key.clone(), to_toml(&entry.value))).collect(),
+        ),
         // No key accepts this type, and the definition reports that.
         ConfigValue::Unsupported(name) => toml::Value::from(*name),
     }
@@ -179,7 +163,7 @@ fn to_toml(value: &LocatedValue) -> toml::Value {
 /// only once, so that a daemon does not use more memory with every reload.
 fn intern(key: &str) -> &'static str {
     static INTERNED: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
-    let mut interned = INTERNED.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut interned = INTERNED.lock();
     if let Some(key) = interned.get(key) {
         return key;
     }

@@ -1,14 +1,13 @@
 //! An account that only consists of fields, which the provider's definition lists. The values come from its
 //! table or from variables.
 
-use super::accounts::{AccountReader, parse_credential};
-use super::cluster::{SERVICE_ACCOUNT, server_url};
-use super::diagnostic::Diagnostic;
-use super::environment;
-use super::key::declare_keys;
-use super::origin::{ConfigInput, ConfigText};
-use super::secret::{SecretReference, SecretReferenceFormat};
-use super::value::LocatedValue;
+use super::{AccountReader, parse_credential};
+use crate::cluster::{SERVICE_ACCOUNT, server_url};
+use crate::diagnostic::Diagnostic;
+use crate::key::declare_keys;
+use crate::origin::{ConfigInput, ConfigText};
+use crate::secret::{SecretReference, SecretReferenceFormat};
+use crate::value::LocatedValue;
 use dynflare_net::BaseUrl;
 use dynflare_provider::registry::{AccountField, FieldRequirement, FieldVisibility};
 use dynflare_provider::{AccountSettings, ProviderAccount, rest, update_url};
@@ -17,7 +16,7 @@ use std::collections::BTreeMap;
 declare_keys! {
     pub(super) const KEYS;
     struct FieldsTable;
-    fn read(table, errors);
+    fn read(table, reader);
 
     base_url: BaseUrl {
         parse: LocatedValue::parse,
@@ -25,10 +24,10 @@ declare_keys! {
     }
 }
 
-pub(super) fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
+pub(super) fn read(account: &mut AccountReader<'_, '_>) -> Option<AccountSettings> {
     let (info, table) = (account.provider, account.table);
-    let base = FieldsTable::read(table, account.errors).base_url;
-    let before = account.errors.len();
+    let base = FieldsTable::read(table, account.reader).base_url;
+    let start = account.reader.diagnostics.len();
     let in_table: Vec<_> = info.fields.iter().map(|field| table_reference(field, account)).collect();
     if !account.is_used {
         return None;
@@ -39,20 +38,17 @@ pub(super) fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
         let Some(reference) = reference.or_else(|| cluster_default(field, account)) else { continue };
         let secret = match field.visibility {
             FieldVisibility::Secret => account.read_credential(&reference),
-            FieldVisibility::Plain => reference.read(account.environment, account.notes),
+            FieldVisibility::Plain => account.read_value(&reference),
         };
-        fields.extend(account.report(secret).map(|secret| (field.key, secret)));
+        fields.extend(secret.map(|secret| (field.key, secret)));
     }
-    if account.errors.len() > before {
+    if account.reader.has_errors_since(start) {
         return None;
     }
-    let missing: Vec<&AccountField> = info
-        .fields
-        .iter()
-        .filter(|field| field.requirement == FieldRequirement::Required && !fields.contains_key(field.key))
-        .collect();
+    let required = info.fields.iter().filter(|field| field.requirement == FieldRequirement::Required);
+    let missing: Vec<&AccountField> = required.filter(|field| !fields.contains_key(field.key)).collect();
     if !missing.is_empty() {
-        account.errors.push(missing_fields_error(&missing, account));
+        account.reader.add(missing_fields_error(&missing, account));
         return None;
     }
     let settings = ProviderAccount { provider: info, base, fields };
@@ -64,16 +60,16 @@ pub(super) fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
         .or_else(|| Some(format!("{account_name}: {}", rest::find_settings_error(&settings)?)))
         .or(error_text);
     if let Some(message) = error_text {
-        account.errors.push(Diagnostic::error(message, &table.location));
+        account.reader.add(Diagnostic::error(message, &table.location));
         return None;
     }
     Some(AccountSettings::Fields(settings))
 }
 
 /// The value that a Kubernetes cluster provides for a field, if the account does not name a server.
-fn cluster_default(field: &AccountField, account: &AccountReader<'_>) -> Option<SecretReference> {
-    let server = server_url(account.environment).filter(|_| account.provider.is_kubernetes_api())?;
-    if account.table.has("server") || account.environment.get("EXTERNALDNS_SERVER").is_some() {
+fn cluster_default(field: &AccountField, account: &AccountReader<'_, '_>) -> Option<SecretReference> {
+    let server = server_url(account.reader.environment).filter(|_| account.provider.is_kubernetes_api())?;
+    if account.table.has("server") || account.reader.environment.get("EXTERNALDNS_SERVER").is_some() {
         return None;
     }
     let location = ConfigText::secret_location(ConfigInput::Variable("KUBERNETES_SERVICE_HOST".into()));
@@ -92,25 +88,24 @@ fn noun(field: &AccountField) -> String {
 }
 
 /// The value of a field in the table. Its key has priority over earlier keys, whose values are checked as well.
-fn table_reference(field: &AccountField, account: &mut AccountReader<'_>) -> Option<SecretReference> {
+fn table_reference(field: &AccountField, account: &mut AccountReader<'_, '_>) -> Option<SecretReference> {
     let keys = [field.key].into_iter().chain(field.aliases.iter().copied());
-    let read = |key| account.table.read(key, |value| parse_credential(value, noun(field)), account.errors);
+    let read = |key| account.reader.read(account.table, key, |value| parse_credential(value, noun(field)));
     keys.map(read).fold(None, Option::or)
 }
 
 /// The value of a field in a variable.
-fn variable_reference(field: &AccountField, account: &mut AccountReader<'_>) -> Option<SecretReference> {
+fn variable_reference(field: &AccountField, account: &mut AccountReader<'_, '_>) -> Option<SecretReference> {
     if !account.is_built_in() {
         return None;
     }
     let names = field.variables(account.provider.id);
-    let unreadable = names.iter().filter(|name| account.environment.is_unreadable(name));
-    account.errors.extend(unreadable.map(|name| environment::unreadable_error(name)));
-    let names = names.iter().map(String::as_str);
-    environment::credential(names, &noun(field), account.environment, account.errors, account.notes)
+    let environment = account.reader.environment;
+    account.reader.add_all(environment.unreadable_errors(|name| names.iter().any(|other| other == name)));
+    SecretReference::from_variables(&names, &noun(field), environment, &mut account.reader.diagnostics)
 }
 
-fn missing_fields_error(missing: &[&AccountField], account: &AccountReader<'_>) -> Diagnostic {
+fn missing_fields_error(missing: &[&AccountField], account: &AccountReader<'_, '_>) -> Diagnostic {
     let (name, info) = (account.name, account.provider);
     let keys: Vec<String> = missing.iter().map(|field| noun(field)).collect();
     let message = format!("the account `{name}` at {} requires {}", info.name, keys.join(" and "));

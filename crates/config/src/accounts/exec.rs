@@ -1,22 +1,21 @@
 //! An account that runs a program of the user.
 
-use super::accounts::{AccountFormat, AccountReader, FIELDS, REFRESH_AFTER, TYPE};
-use super::diagnostic::Diagnostic;
-use super::key::declare_keys;
-use super::origin::ConfigLocation;
-use super::relative_path::relative_path_notice;
-use super::sources::all_credential_variables;
-use super::value::LocatedValue;
+use super::program_variables::all_credential_variables;
+use super::{AccountFormat, AccountReader, FIELDS, REFRESH_AFTER, TYPE};
+use crate::diagnostic::Diagnostic;
+use crate::key::declare_keys;
+use crate::origin::ConfigLocation;
+use crate::relative_path::relative_path_notice;
+use crate::value::LocatedValue;
 use dynflare_provider::AccountSettings;
 use dynflare_provider::exec::{ExecProviderSettings, INFO};
-use dynflare_provider::registry::ProviderInfo;
 use std::path::Path;
 use std::time::Duration;
 
 declare_keys! {
     pub(super) const KEYS;
     struct ExecTable;
-    fn read(table, errors);
+    fn read(table, reader);
 
     command: Vec<String> {
         parse: parse_command,
@@ -35,30 +34,30 @@ declare_keys! {
 /// An example for hints.
 const COMMAND_EXAMPLE: &str = "`command = [\"/usr/local/bin/my-dns\", \"--zone-file\", \"/etc/zone\"]`";
 
-pub(super) const FORMAT: (&ProviderInfo, AccountFormat) = (
-    &INFO,
-    AccountFormat {
-        keys: KEYS,
-        common_keys: &[REFRESH_AFTER, TYPE],
-        secret_tables: Some(&[]),
-        read,
-        ..FIELDS
-    },
-);
+pub(super) const FORMAT: AccountFormat = AccountFormat {
+    provider: INFO.id,
+    keys: KEYS,
+    common_keys: &[REFRESH_AFTER, TYPE],
+    secret_tables: Some(&[]),
+    read,
+    ..FIELDS
+};
 
-fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
-    let ExecTable { command, timeout } = ExecTable::read(account.table, account.errors);
+fn read(account: &mut AccountReader<'_, '_>) -> Option<AccountSettings> {
+    let ExecTable { command, timeout } = ExecTable::read(account.table, account.reader);
     if !account.is_used {
         return None;
     }
     let command = if let Some(reference) = account.variable("command") {
         let text = account.read_value(reference)?;
-        account.report(parse_command_text(text.expose(), &reference.location))?
+        account.reader.report(parse_command_text(text.expose(), &reference.location))?
     } else if let Some(value) = account.table.get("command") {
         let command = command?;
         // A name without a slash is searched in `PATH`.
         let program = command.first().map(Path::new).filter(|program| program.components().count() > 1);
-        account.notes.extend(program.and_then(|path| relative_path_notice("command", path, &value.location)));
+        account
+            .reader
+            .add_all(program.and_then(|path| relative_path_notice("command", path, &value.location)));
         command
     } else {
         let name = account.name;
@@ -67,18 +66,15 @@ fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
         } else {
             format!("add `command` to `[providers.{name}]`, for example {COMMAND_EXAMPLE}")
         };
-        account.errors.push(account.table.error(format!("the account `{name}` has no `command`"), hint));
-        return None;
+        return account.refuse(format!("the account `{name}` has no `command`"), hint);
     };
-    let excluded_variables = all_credential_variables(account.layers);
+    let excluded_variables = all_credential_variables(account.reader.layers);
     Some(AccountSettings::Exec(ExecProviderSettings { command, timeout: timeout.value, excluded_variables }))
 }
 
 /// Parses a list of strings. A single string is a program without arguments.
 fn parse_command(value: &LocatedValue) -> Result<Vec<String>, Diagnostic> {
-    let items = value.items()?;
-    let command = items.iter().map(|item| item.text().map(str::to_owned)).collect::<Result<Vec<_>, _>>()?;
-    check_command(command, &value.location)
+    check_command(value.list(|item| item.text().map(str::to_owned))?, &value.location)
 }
 
 /// Parses the value of a variable: a JSON array of strings, or words.
@@ -95,15 +91,12 @@ fn parse_command_text(text: &str, location: &ConfigLocation) -> Result<Vec<Strin
 
 fn check_command(command: Vec<String>, location: &ConfigLocation) -> Result<Vec<String>, Diagnostic> {
     let program = command.first().map_or("", String::as_str);
-    if program.is_empty() {
-        return Err(Diagnostic::error("the command is empty", location)
-            .with_hint(format!("write it like {COMMAND_EXAMPLE}")));
-    }
-    if command.len() == 1 && program.contains(char::is_whitespace) {
-        let message = "a command with arguments must be a list of strings";
-        return Err(
-            Diagnostic::error(message, location).with_hint(format!("write it like {COMMAND_EXAMPLE}"))
-        );
-    }
-    Ok(command)
+    let message = if program.is_empty() {
+        "the command is empty"
+    } else if command.len() == 1 && program.contains(char::is_whitespace) {
+        "a command with arguments must be a list of strings"
+    } else {
+        return Ok(command);
+    };
+    Err(Diagnostic::error(message, location).with_hint(format!("write it like {COMMAND_EXAMPLE}")))
 }

@@ -16,23 +16,22 @@
 //! If there are both a token and a key, the one from the higher layer is used. In the same layer, the token
 //! is used.
 
-use super::accounts::{AccountFormat, AccountReader, FIELDS, PROXY, TYPE, parse_credential};
-use super::diagnostic::{ConfigNotice, Diagnostic};
-use super::key::{ConfigKey, declare_keys};
-use super::origin::ConfigLocation;
-use super::pasted;
-use super::secret::SecretReference;
-use super::value::LocatedValue;
+use super::{AccountFormat, AccountReader, FIELDS, PROXY, TYPE, parse_credential};
+use crate::diagnostic::{ConfigNotice, Diagnostic};
+use crate::key::{ConfigKey, declare_keys};
+use crate::origin::ConfigInput;
+use crate::pasted;
+use crate::secret::SecretReference;
+use crate::value::LocatedValue;
 use dynflare_net::BaseUrl;
 use dynflare_net::secret::Secret;
 use dynflare_provider::AccountSettings;
 use dynflare_provider::cloudflare::{CloudflareCredential, CloudflareSettings, INFO};
-use dynflare_provider::registry::ProviderInfo;
 
 declare_keys! {
     pub(super) const KEYS;
     struct CloudflareTable;
-    fn read(table, errors);
+    fn read(table, reader);
 
     base_url: BaseUrl {
         parse: LocatedValue::parse,
@@ -80,79 +79,68 @@ const EMAIL_NOUN: &str = "the e-mail address";
 const SETUP_HINT: &str = "create a token with Zone.DNS:Edit (https://dash.cloudflare.com/profile/api-tokens) and set \
      CLOUDFLARE_API_TOKEN, or `token = \"file:…\"` in `[providers.cloudflare]`";
 
-/// A credential, with its location and layer.
-#[derive(Clone, Debug)]
+/// A credential that was read.
 struct Part {
     secret: Secret,
-    location: ConfigLocation,
-    layer: Layer,
-    /// Where the user sets it, for hints.
-    source: String,
+    reference: SecretReference,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Layer {
-    File,
-    Environment,
-    Arguments,
+impl Part {
+    fn error(&self, message: impl Into<String>) -> Diagnostic {
+        Diagnostic::error(message, &self.reference.location)
+    }
+
+    fn note(&self, message: &str) -> ConfigNotice {
+        ConfigNotice::new_note(message, Some(&self.reference.location))
+    }
+
+    /// The number of its layer. A higher one has priority.
+    fn layer(&self) -> u8 {
+        match self.reference.location.config_text().input {
+            ConfigInput::File(_) => 0,
+            ConfigInput::Variable(_) => 1,
+            ConfigInput::Argument(_) => 2,
+        }
+    }
 }
 
-#[derive(Debug)]
-struct CredentialParts {
-    token: Option<Part>,
-    email: Option<Part>,
-    key: Option<Part>,
-}
+pub(super) const FORMAT: AccountFormat = AccountFormat {
+    provider: INFO.id,
+    keys: KEYS,
+    common_keys: &[PROXY, TYPE],
+    variable_keys: &[SECRET],
+    read,
+    ..FIELDS
+};
 
-pub(super) const FORMAT: (&ProviderInfo, AccountFormat) = (
-    &INFO,
-    AccountFormat { keys: KEYS, common_keys: &[PROXY, TYPE], variable_keys: &[SECRET], read, ..FIELDS },
-);
-
-fn read(account: &mut AccountReader<'_>) -> Option<AccountSettings> {
-    let values = CloudflareTable::read(account.table, account.errors);
+fn read(account: &mut AccountReader<'_, '_>) -> Option<AccountSettings> {
+    let values = CloudflareTable::read(account.table, account.reader);
     if !account.is_used {
         return None;
     }
-    let before = account.errors.len();
+    let start = account.reader.diagnostics.len();
     let in_table = [("token", values.token), ("email", values.email), ("key", values.key)];
     let is_invalid = in_table.iter().any(|(key, value)| value.is_none() && account.table.has(key));
-    let [token, email, key] = in_table.map(|(_, value)| read_part(value.as_ref(), Layer::File, account));
-    let [variable_token, variable_email, variable_key, variable_secret] = ["token", "email", "key", "secret"]
-        .map(|key| read_part(account.variable(key), Layer::Environment, account));
+    let credentials = account.credentials();
+    let mut read = |reference: Option<&SecretReference>| {
+        Some(Part { secret: account.read_value(reference?)?, reference: reference?.clone() })
+    };
+    let [token, email, key] = in_table.map(|(_, value)| read(value.as_ref()));
+    let [variable_token, variable_email, variable_key, variable_secret] =
+        ["token", "email", "key", "secret"].map(|key| read(credentials?.environment.get(key)));
     let [argument_token, argument_email, argument_key] =
-        ["token", "email", "key"].map(|key| read_part(account.argument(key), Layer::Arguments, account));
+        ["token", "email", "key"].map(|key| read(credentials?.arguments.get(key)));
     let (variable_email, variable_key) =
-        account.report(pair_email_and_key(variable_email, variable_key, variable_secret))?;
-    if is_invalid || account.errors.len() > before {
+        account.reader.report(pair_email_and_key(variable_email, variable_key, variable_secret))?;
+    if is_invalid || account.reader.has_errors_since(start) {
         return None;
     }
-    let parts = CredentialParts {
-        token: argument_token.or(variable_token).or(token),
-        email: argument_email.or(variable_email).or(email),
-        key: argument_key.or(variable_key).or(key),
-    };
-    let credential = credential(parts, account);
-    let mut settings = CloudflareSettings::new(account.report(credential)?);
-    if let Some(base) = values.base_url {
-        settings.base = base;
-    }
+    let token = argument_token.or(variable_token).or(token);
+    let email = argument_email.or(variable_email).or(email);
+    let credential = credential(token, email, argument_key.or(variable_key).or(key), account);
+    let mut settings = CloudflareSettings::new(account.reader.report(credential)?);
+    settings.base = values.base_url.unwrap_or(settings.base);
     Some(AccountSettings::Cloudflare(settings))
-}
-
-fn read_part(
-    reference: Option<&SecretReference>,
-    layer: Layer,
-    account: &mut AccountReader<'_>,
-) -> Option<Part> {
-    let reference = reference?;
-    let secret = account.read_value(reference)?;
-    Some(Part {
-        secret,
-        location: reference.location.clone(),
-        layer,
-        source: reference.source(account.environment),
-    })
 }
 
 /// Finds the e-mail address and the key in the three variables, in any order.
@@ -179,15 +167,16 @@ fn pair_email_and_key(
             Ok((Some(email), Some(key)))
         }
         (_, Some(address), None) => {
-            let message =
-                format!("{} contains an e-mail address, but the key is missing", address.location.origin());
-            Err(Diagnostic::error(message, &address.location)
-                .with_hint("set CLOUDFLARE_API_SECRET to the global API key"))
+            let message = format!(
+                "{} contains an e-mail address, but the key is missing",
+                address.reference.location.origin()
+            );
+            Err(address.error(message).with_hint("set CLOUDFLARE_API_SECRET to the global API key"))
         }
         (None, None, Some(secret)) => {
-            let message = format!("{} is set without CLOUDFLARE_API_KEY", secret.location.origin());
+            let message = format!("{} is set without CLOUDFLARE_API_KEY", secret.reference.location.origin());
             let hint = "set CLOUDFLARE_API_KEY to the e-mail address, or set only CLOUDFLARE_API_TOKEN, to an API token";
-            Err(Diagnostic::error(message, &secret.location).with_hint(hint))
+            Err(secret.error(message).with_hint(hint))
         }
         (None, Some(key), Some(_)) => {
             let message = if key_is_address {
@@ -197,67 +186,61 @@ fn pair_email_and_key(
             };
             let hint = "set CLOUDFLARE_API_KEY to the e-mail address and CLOUDFLARE_API_SECRET to the global API key, or \
                         set only CLOUDFLARE_API_TOKEN, to an API token";
-            Err(Diagnostic::error(message, &key.location).with_hint(hint))
+            Err(key.error(message).with_hint(hint))
         }
         (Some(_), _, Some(secret)) => {
             let message = "CLOUDFLARE_API_SECRET conflicts with the other Cloudflare variables";
             let hint = "set only CLOUDFLARE_EMAIL and CLOUDFLARE_API_KEY";
-            Err(Diagnostic::error(message, &secret.location).with_hint(hint))
+            Err(secret.error(message).with_hint(hint))
         }
         (_, None, None) => Ok((None, None)),
     }
 }
 
 fn credential(
-    credentials: CredentialParts,
-    account: &mut AccountReader<'_>,
+    token: Option<Part>,
+    email: Option<Part>,
+    key: Option<Part>,
+    account: &mut AccountReader<'_, '_>,
 ) -> Result<CloudflareCredential, Diagnostic> {
-    let layer = |part: &Option<Part>| part.as_ref().map(|part| part.layer);
-    let key_has_priority = layer(&credentials.key) > layer(&credentials.token) && credentials.email.is_some();
-    match credentials {
-        CredentialParts { token: Some(token), email, key } if !key_has_priority => {
+    let key_has_priority = key.as_ref().map(Part::layer) > token.as_ref().map(Part::layer) && email.is_some();
+    match (token, email, key) {
+        (Some(token), email, key) if !key_has_priority => {
             if let (Some(_), Some(key)) = (&email, &key) {
-                let message = "both a token and a key are set; the token is used";
-                account.notes.push(ConfigNotice::new_note(message, Some(&key.location)));
+                account.reader.add(key.note("both a token and a key are set; the token is used"));
             }
-            account.note_credential(TOKEN_NOUN, token.source.clone());
+            account.note_source(TOKEN_NOUN, &token.reference);
             Ok(CloudflareCredential::Token(check_token(token)?))
         }
-        CredentialParts { token: _, email: Some(email), key: Some(key) } => {
+        (_, Some(email), Some(key)) => {
             if !email.secret.expose().contains('@') {
                 let message = format!("{EMAIL_NOUN} has no `@`");
-                return Err(Diagnostic::error(message, &email.location));
+                return Err(email.error(message));
             }
-            if is_token(key.secret.expose()) {
-                let message = "this is an API token, so the e-mail address is not used";
-                account.notes.push(ConfigNotice::new_note(message, Some(&key.location)));
-                account.note_credential(TOKEN_NOUN, key.source);
+            if is_token(&key.secret) {
+                account.reader.add(key.note("this is an API token, so the e-mail address is not used"));
+                account.note_source(TOKEN_NOUN, &key.reference);
                 return Ok(CloudflareCredential::Token(key.secret));
             }
-            account.note_credential(EMAIL_NOUN, email.source);
-            account.note_credential(KEY_NOUN, key.source);
+            account.note_source(EMAIL_NOUN, &email.reference);
+            account.note_source(KEY_NOUN, &key.reference);
             Ok(CloudflareCredential::GlobalKey { email: email.secret.expose().to_owned(), key: key.secret })
         }
-        CredentialParts { token: _, email: None, key: Some(key) } => match key.layer {
-            // A key without an e-mail address is a token: this variable usually contains one.
-            Layer::Environment | Layer::Arguments => {
-                account.note_credential(TOKEN_NOUN, key.source.clone());
-                Ok(CloudflareCredential::Token(check_token(key)?))
-            }
-            Layer::File => {
-                let message = "the global API key requires the e-mail address of its user";
-                Err(Diagnostic::error(message, &key.location).with_hint(
-                    "add `email`; if this is an API token, write \
-                     `token` instead of `key`",
-                ))
-            }
-        },
-        CredentialParts { token: _, email: Some(email), key: None } => {
+        (_, None, Some(key)) if key.reference.location.file().is_some() => {
+            let hint = "add `email`; if this is an API token, write `token` instead of `key`";
+            Err(key.error("the global API key requires the e-mail address of its user").with_hint(hint))
+        }
+        // A key without an e-mail address is a token: this variable usually contains one.
+        (_, None, Some(key)) => {
+            account.note_source(TOKEN_NOUN, &key.reference);
+            Ok(CloudflareCredential::Token(check_token(key)?))
+        }
+        (_, Some(email), None) => {
             let message = "the e-mail address is set, but the key is missing";
-            Err(Diagnostic::error(message, &email.location)
+            Err(email.error(message)
                 .with_hint("set CLOUDFLARE_API_KEY to the global API key, or set only CLOUDFLARE_API_TOKEN, to an API token"))
         }
-        CredentialParts { token: _, email: None, key: None } => {
+        (_, None, None) => {
             let message = format!("no credentials are set for the account `{}`", account.name);
             let hint = if account.is_built_in() {
                 SETUP_HINT.to_owned()
@@ -277,26 +260,23 @@ fn check_token(token: Part) -> Result<Secret, Diagnostic> {
         text.starts_with("cfk_") || (text.len() == 37 && text.bytes().all(|b| b.is_ascii_hexdigit()));
     if is_key {
         let message = "this is the global API key, not an API token";
-        return Err(Diagnostic::error(message, &token.location).with_hint(
+        return Err(token.error(message).with_hint(
             "create a token with Zone.DNS:Edit (https://dash.cloudflare.com/profile/api-tokens), or set \
              CLOUDFLARE_EMAIL and CLOUDFLARE_API_KEY",
         ));
     }
     if !text.is_ascii() {
-        let error = Diagnostic::error("the token contains characters that are not ASCII", &token.location);
+        let error = token.error("the token contains characters that are not ASCII");
         return Err(error.with_optional_hint(pasted::lookalike_hint(text)));
     }
     if text.starts_with('/') || text.starts_with("./") {
         let message = "this is a path, not a token";
-        return Err(Diagnostic::error(message, &token.location).with_hint("write `file:` before the path"));
+        return Err(token.error(message).with_hint("write `file:` before the path"));
     }
     Ok(token.secret)
 }
 
 /// Whether the text is certainly an API token.
-fn is_token(text: &str) -> bool {
-    text.starts_with("cfut_") || text.starts_with("cfat_")
+fn is_token(text: &Secret) -> bool {
+    text.expose().starts_with("cfut_") || text.expose().starts_with("cfat_")
 }
-
-#[cfg(test)]
-mod tests;

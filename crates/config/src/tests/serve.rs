@@ -1,9 +1,8 @@
 //! Tests of `[serve]`: valid tables, and errors with their exact text.
 
-use super::super::file;
-use super::super::load::{SecretsToRead, from_layers, load};
-use super::super::{ConfigArguments, Environment, Settings};
 use super::*;
+use crate::serve::ZoneBackend;
+use dynflare_core::name::DomainName;
 use dynflare_net::secret::Secret;
 use dynflare_server::options::{DEFAULT_LISTEN, ServeLimits, ServeTlsSettings};
 use std::time::Duration;
@@ -32,18 +31,9 @@ fn try_serve(text: &str) -> Result<ServeSettings, String> {
     result.map_err(errors).map(|(settings, _)| settings.serve.expect("there is a table `[serve]`"))
 }
 
-fn mistakes(text: &str) -> String {
-    let (mut layers, mut errors) = (Layers::default(), Vec::new());
-    let _ = file::parse(&"dynflare.toml".into(), text, &mut layers, &mut errors);
-    let environment = Environment::default();
-    let result: Result<(Settings, _), _> = from_layers(layers, errors, &environment);
-    let errors = result.expect_err(text);
-    errors.iter().map(|error| error.to_string() + "\n").collect()
-}
-
 #[test]
 fn connecting_back_needs_a_key() {
-    let found = mistakes("version = 1\n[serve]\nconnect_back = true\n");
+    let found = rendered("version = 1\n[serve]\nconnect_back = true\n");
     assert!(found.contains("`connect_back` requires `echo_key`"), "{found}");
 }
 
@@ -55,7 +45,7 @@ fn a_database_needs_a_url_and_zones_that_all_instances_can_update() {
     assert_eq!(serve.database.as_ref().map(Secret::expose), Some(url));
     let local = "[serve]\ndatabase = \"postgres://db.example.org/x\"\ndns = [\"[::]:53\"]\naddresses = [\"192.0.2.53\"]\n\
                  [serve.zones.\"dyn.example.org\"]\nprovider = \"local\"\n";
-    let message = mistakes(local);
+    let message = rendered(local);
     assert!(message.contains("`database` cannot be used with `dyn.example.org`"), "{message}");
     let other = "[serve]\ndatabase = \"mysql://root:s3cretPassword@db.example.org\"\n";
     let message = try_serve(other).expect_err("not PostgreSQL");
@@ -95,7 +85,6 @@ fn a_typical_configuration_is_short_and_the_rest_has_defaults() {
     );
     assert_eq!(serve.limits, ServeLimits::default());
     assert_eq!(serve.flap_window.value, Duration::from_secs(60));
-    assert_eq!(serve.unprotected_listener(), None);
 }
 
 #[test]
@@ -115,7 +104,7 @@ fn the_names_of_an_account_can_have_host_ids() {
         ("nas.example.org?ttl=60", "unknown option `ttl=60`"),
         ("*.example.org?host_id=::1", "a wildcard cannot have a host ID"),
     ] {
-        let errors = mistakes(&format!("version = 1\n{}", text(&format!("{name:?}"))));
+        let errors = rendered(&format!("version = 1\n{}", text(&format!("{name:?}"))));
         assert!(errors.contains(expected), "{errors}");
     }
 }
@@ -258,12 +247,12 @@ error: `certificate` and `certificate_key` must be set together
 22 | certificate = \"chain.pem\"
    |                ^^^^^^^^^
 ";
-    assert_eq!(mistakes(text), expected);
+    assert_eq!(rendered(text), expected);
 }
 
 #[test]
 fn rejects_a_listener_that_would_receive_unencrypted_passwords() {
-    assert_eq!(mistakes("version = 1\n[serve]\nlisten = [\"0.0.0.0:80\"]\n"), "\
+    assert_eq!(rendered("version = 1\n[serve]\nlisten = [\"0.0.0.0:80\"]\n"), "\
 error: `listen`: passwords sent to 0.0.0.0:80 would not be encrypted
  --> dynflare.toml:2:2
   |
@@ -298,7 +287,7 @@ fn reports_inconsistent_settings() {
         ("zones = 1", "`zones`: expected tables, such as `[serve.zones.NAME]`"),
         ("[serve.accounts.\"a b\"]\nnames = \"a.example\"", "a name can only contain letters, digits"),
     ] {
-        let errors = mistakes(&format!("version = 1\n[serve]\n{text}\n"));
+        let errors = rendered(&format!("version = 1\n[serve]\n{text}\n"));
         assert!(errors.contains(expected), "{text}\n{errors}");
     }
 }
@@ -314,7 +303,7 @@ fn reads_an_external_account_binding() {
     let Some(ServeTlsSettings::Acme(authority)) = tls else { panic!("a certificate by ACME") };
     let binding = authority.binding.expect("both settings are present");
     assert_eq!((binding.key_id.as_str(), binding.key.expose()), ("kid-1", "LV9f"));
-    let errors = mistakes(&format!("version = 1\n{}", config("eab_key_id = \"kid-1\"")));
+    let errors = rendered(&format!("version = 1\n{}", config("eab_key_id = \"kid-1\"")));
     assert!(errors.contains("`eab_key_id` and `eab_key` must be set together"), "{errors}");
 }
 
@@ -324,9 +313,7 @@ fn effective_settings_contain_no_hash() {
         "version = 1\n[serve]\n[serve.zones.\"example.org\"]\nprovider = \"cloudflare\"\n\
          [serve.accounts.nas]\npassword = \"{HASH}\"\nnames = [\"nas.example.org\", \"b.example.org\"]\n"
     );
-    let (mut layers, mut errors) = (Layers::default(), Vec::new());
-    let _ = file::parse(&"dynflare.toml".into(), &text, &mut layers, &mut errors);
-    let (settings, _) = from_layers(layers, errors, &Environment::default()).expect("a good configuration");
+    let (settings, _) = from_text(&text).expect("a good configuration");
     let rows: Vec<String> =
         settings.effective().iter().map(|row| format!("{} = {}", row.name, row.value)).collect();
     assert!(

@@ -1,0 +1,127 @@
+//! The arguments of the command line, as the topmost layer of the configuration.
+
+use super::accounts;
+use super::diagnostic::ConfigNotice;
+use super::general::find_setting;
+use super::layers::Layers;
+use super::origin::{ConfigInput, ConfigText};
+use super::secret::SecretReference;
+use super::value::{ConfigValue, LocatedValue};
+use dynflare_core::record_notation::{RecordNotation, split_options};
+use dynflare_net::secret::Secret;
+use dynflare_provider::registry::FieldVisibility;
+use std::path::{Path, PathBuf};
+
+/// The arguments that are part of the configuration.
+#[derive(Clone, Debug, Default)]
+pub struct ConfigArguments {
+    config: Option<PathBuf>,
+    values: Vec<(&'static str, &'static str, Vec<String>)>,
+    credentials: Vec<(&'static str, Secret)>,
+}
+
+impl ConfigArguments {
+    /// Sets the path of the file (`--config`).
+    pub fn set_config(&mut self, path: Option<PathBuf>) {
+        self.config = path;
+    }
+
+    /// Sets the values of an argument, which is named with its dashes. Without values, nothing changes.
+    ///
+    /// `key` is the setting's key in the file.
+    pub fn set_values(&mut self, key: &'static str, argument: &'static str, values: Vec<String>) {
+        let values = if key == "records" {
+            values.iter().flat_map(|text| split_records(text)).collect()
+        } else {
+            values
+        };
+        if !values.is_empty() {
+            self.values.push((key, argument, values));
+        }
+    }
+
+    /// Sets the value of an argument that the key of an account declares.
+    pub fn set_credential(&mut self, argument: &'static str, value: Option<Secret>) {
+        self.credentials.extend(value.map(|value| (argument, value)));
+    }
+
+    /// The path of the file (`--config`), if it is given.
+    pub fn file(&self) -> Option<&Path> {
+        self.config.as_deref()
+    }
+
+    /// Whether the command line contains a credential.
+    pub fn has_credentials(&self) -> bool {
+        !self.credentials.is_empty()
+    }
+
+    /// A copy without the path of the file and without records.
+    #[must_use]
+    pub fn without_file_and_records(&self) -> Self {
+        let values = self.values.iter().filter(|(key, ..)| *key != "records").cloned().collect();
+        Self { config: None, values, credentials: self.credentials.clone() }
+    }
+
+    /// The given values, by their keys in the file.
+    pub fn values(&self) -> impl Iterator<Item = (&'static str, &[String])> {
+        self.values.iter().map(|(key, _, values)| (*key, values.as_slice()))
+    }
+
+    /// The command-line arguments, without the path of the file and without credentials.
+    #[cfg(feature = "setup")]
+    pub fn words(&self) -> Vec<String> {
+        let words = |(key, argument, values): &(&'static str, &'static str, Vec<String>)| {
+            let with_argument = |value: &String| match *key {
+                "records" => vec![value.clone()],
+                _ => vec![(*argument).to_owned(), value.clone()],
+            };
+            values.iter().flat_map(with_argument).collect::<Vec<_>>()
+        };
+        self.values.iter().flat_map(words).collect()
+    }
+
+    /// Adds the arguments to the layers.
+    pub(super) fn add_to_layers(&self, layers: &mut Layers) {
+        for (key, argument, values) in &self.values {
+            let Some(row) = find_setting(key) else { continue };
+            let to_located =
+                |value: &String| LocatedValue::from_input(ConfigInput::Argument((*argument).into()), value);
+            let mut items: Vec<LocatedValue> = values.iter().map(to_located).collect();
+            let location = items[0].location.clone();
+            let combine = |items| LocatedValue { value: ConfigValue::List(items), location };
+            let combined = match (*key, items.len()) {
+                // The options of a record, a source and a path can contain commas.
+                ("ca_file" | "pool" | "records", _) => combine(items),
+                (_, 1) => items.remove(0),
+                _ => combine(items.iter().flat_map(|item| item.items().unwrap_or_default()).collect()),
+            };
+            layers.values.push((row.name, combined));
+        }
+        for (argument, value) in &self.credentials {
+            let declared =
+                accounts::variable_keys().into_iter().find(|(_, key)| key.argument == Some(argument));
+            let (account, key) = declared.expect("invariant: a key declares each argument");
+            let location = ConfigText::secret_location(ConfigInput::Argument((*argument).into()));
+            if key.visibility == FieldVisibility::Secret {
+                let message = format!("every user on this machine can see {} on the command line", key.noun);
+                let hint = format!("set {}, or use a configuration file", key.variables[0]);
+                layers.diagnostics.push(ConfigNotice::new_note(message, Some(&location)).with_hint(hint));
+            }
+            let reference = SecretReference::new(value.expose(), location, key.noun);
+            layers.credentials.entry(account).or_default().arguments.insert(key.name, reference);
+        }
+    }
+}
+
+/// Splits an argument at the commas before its options, if all parts are records.
+fn split_records(text: &str) -> Vec<String> {
+    let names = split_options(text).0;
+    let mut records: Vec<String> = names.split(',').map(|name| name.trim().to_owned()).collect();
+    let count = records.len();
+    records[count - 1].push_str(&text[names.len()..]);
+    records.retain(|record| !record.is_empty());
+    let is_list = count > 1
+        && !records.is_empty()
+        && records.iter().all(|record| RecordNotation::parse(record).is_some());
+    if is_list { records } else { vec![text.to_owned()] }
+}

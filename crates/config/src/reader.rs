@@ -1,0 +1,137 @@
+//! The context in which settings and tables are read. It collects all errors, so that one run reports all of them, and
+//! only reads the secrets that the command needs.
+
+use super::diagnostic::Diagnostic;
+use super::environment::Environment;
+use super::layers::Layers;
+use super::origin::Setting;
+use super::secret::{SecretReference, SecretReferenceFormat};
+use super::table::ConfigTable;
+use super::value::{LocatedValue, TableEntry};
+use dynflare_net::secret::Secret;
+use hyper::header::{HeaderName, HeaderValue};
+
+/// Replaces a secret that is not read. It is never sent.
+const PLACEHOLDER: &str = "00000000000000000000000000000000";
+
+/// The sources of the settings, and what has been found so far.
+pub(super) struct ConfigReader<'a> {
+    pub(super) layers: &'a Layers,
+    pub(super) environment: &'a Environment,
+    /// The errors and notes.
+    pub(super) diagnostics: Vec<Diagnostic>,
+    /// Whether [`Self::secret`] reads secrets. That depends on the command and on the part of the configuration.
+    pub(super) reads_secrets: bool,
+    /// The secrets that it has read.
+    pub(super) secrets: Vec<Secret>,
+    /// The number of secrets that it could not read.
+    pub(super) unreadable: usize,
+    /// Returns the errors for unknown keys. Their hints need the keys of all tables, which only the caller knows.
+    pub(super) unknown_keys: fn(&ConfigTable, &str, &[&'static str]) -> Vec<Diagnostic>,
+    /// Whether the value of a key may be shown, which also depends on all tables.
+    pub(super) is_harmless: fn(&str) -> bool,
+}
+
+impl ConfigReader<'_> {
+    /// Adds an error or a note.
+    pub(super) fn add(&mut self, diagnostic: Diagnostic) {
+        self.diagnostics.push(diagnostic);
+    }
+
+    /// Adds errors or notes.
+    pub(super) fn add_all(&mut self, diagnostics: impl IntoIterator<Item = Diagnostic>) {
+        self.diagnostics.extend(diagnostics);
+    }
+
+    /// Returns a value, or adds the error.
+    pub(super) fn report<T>(&mut self, result: Result<T, Diagnostic>) -> Option<T> {
+        result.map_err(|error| self.add(error)).ok()
+    }
+
+    /// The same for the value of a key, whose name is added to the error.
+    pub(super) fn report_key<T>(&mut self, key: &str, result: Result<T, Diagnostic>) -> Option<T> {
+        self.report(result.map_err(|error| error.with_key(key)))
+    }
+
+    /// Whether there is an error after this number of diagnostics.
+    pub(super) fn has_errors_since(&self, start: usize) -> bool {
+        self.diagnostics[start..].iter().any(Diagnostic::is_error)
+    }
+
+    /// Parses the value of a key. `None` if it is missing or invalid.
+    pub(super) fn read<T>(
+        &mut self,
+        table: &ConfigTable,
+        key: &str,
+        parse: impl FnOnce(&LocatedValue) -> Result<T, Diagnostic>,
+    ) -> Option<T> {
+        self.report(table.parse(key, parse)).flatten()
+    }
+
+    /// Parses the values of a setting outside of tables in all layers, and returns the topmost valid one.
+    pub(super) fn setting<T>(
+        &mut self,
+        key: &str,
+        default: T,
+        parse: impl Fn(&LocatedValue) -> Result<T, Diagnostic>,
+    ) -> Setting<T> {
+        self.topmost(key, self.layers.values(key), default, parse)
+    }
+
+    /// Parses all values of a key, and returns the last valid one.
+    pub(super) fn topmost<'v, T>(
+        &mut self,
+        key: &str,
+        values: impl IntoIterator<Item = &'v LocatedValue>,
+        default: T,
+        parse: impl Fn(&LocatedValue) -> Result<T, Diagnostic>,
+    ) -> Setting<T> {
+        let parse =
+            |value: &LocatedValue| Some(Setting::at(self.report_key(key, parse(value))?, &value.location));
+        values.into_iter().filter_map(parse).last().unwrap_or(Setting::from_default(default))
+    }
+
+    /// Reports all other keys than these. `place` describes the table in messages.
+    pub(super) fn check_keys(&mut self, table: &ConfigTable, place: &str, keys: &[&'static str]) {
+        self.add_all((self.unknown_keys)(table, place, keys));
+    }
+
+    /// Reads the value to which a reference refers, whichever secrets the command needs.
+    pub(super) fn resolve(&mut self, reference: &SecretReference) -> Result<Secret, Diagnostic> {
+        reference.read(self.environment, &mut self.diagnostics)
+    }
+
+    /// Reads a secret. If secrets are not read, it returns a placeholder. `noun` is its name in messages.
+    pub(super) fn secret(&mut self, value: &LocatedValue, noun: &'static str) -> Result<Secret, Diagnostic> {
+        self.secret_or_placeholder(&SecretReference::parse(value, noun)?)
+    }
+
+    /// Reads the key `headers` of a table.
+    pub(super) fn headers(&mut self, table: &ConfigTable) -> Vec<(HeaderName, HeaderValue)> {
+        let entries =
+            self.read(table, "headers", |value| value.entries("headers = { Authorization = \"file:…\" }"));
+        let headers: Vec<_> = entries.iter().flatten().map(|entry| self.header(entry)).collect();
+        headers.into_iter().filter_map(|header| self.report(header)).collect()
+    }
+
+    fn header(&mut self, entry: &TableEntry) -> Result<(HeaderName, HeaderValue), Diagnostic> {
+        let invalid_name = |_| Diagnostic::error("`headers`: invalid header name", &entry.key_location);
+        let name = entry.key.parse().map_err(invalid_name)?;
+        let reference = SecretReference::parse(&entry.value, "the value of the header")?;
+        let secret = self
+            .secret_or_placeholder(&SecretReference { kind: SecretReferenceFormat::Header, ..reference })?;
+        let mut value = HeaderValue::from_str(secret.expose())
+            .map_err(|_| entry.value.error("`headers`: invalid header value"))?;
+        value.set_sensitive(true);
+        Ok((name, value))
+    }
+
+    fn secret_or_placeholder(&mut self, reference: &SecretReference) -> Result<Secret, Diagnostic> {
+        if !self.reads_secrets {
+            return Ok(Secret::new(PLACEHOLDER));
+        }
+        let secret = self.resolve(reference).inspect_err(|_| self.unreadable += 1)?;
+        self.secrets.push(secret.clone());
+        Ok(secret)
+    }
+}

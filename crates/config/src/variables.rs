@@ -1,0 +1,142 @@
+//! The environment variables as a layer of the configuration.
+//!
+//! Dynflare's own variables are named `DYNFLARE_<KEY>`. An unknown one is an error, because it would have no
+//! effect. The others have the usual names of the providers, of the original program and of the system.
+
+use super::diagnostic::{ConfigNotice, Diagnostic};
+use super::environment::{Environment, NOTIFICATION_URLS};
+use super::general::KEYS;
+use super::layers::Layers;
+use super::options::OPTIONS;
+use super::origin::{ConfigInput, ConfigLocation, ConfigText};
+use super::secret::SecretReference;
+use super::value::LocatedValue;
+use super::{accounts, discovery, key, leftover_variables};
+use dynflare_net::suggest;
+use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
+use std::collections::BTreeSet;
+
+/// The address for the setup in the browser before the first start of a daemon.
+pub const SETUP_LISTEN: &str = "DYNFLARE_SETUP_LISTEN";
+
+/// Adds the environment variables to the layers.
+pub(super) fn read(environment: &Environment, layers: &mut Layers) {
+    for row in KEYS {
+        let variable = key::variable(row.name);
+        let names = row.variables.iter().copied().chain([variable.as_str()]);
+        let mut previous: Option<&str> = None;
+        for (name, value) in names.filter_map(|name| Some((name, environment.get(name)?))) {
+            let input = ConfigInput::Variable(name.into());
+            let value = match row.visibility {
+                FieldVisibility::Plain => LocatedValue::from_input(input, value),
+                FieldVisibility::Secret => {
+                    LocatedValue::new_untyped(value, ConfigText::secret_location(input))
+                }
+            };
+            // `ca_file` collects the values of all variables. Every other setting has a single value.
+            if let Some(previous) = previous.filter(|_| row.name != "ca_file") {
+                let message = format!("${previous} is ignored because ${name} is set");
+                layers.diagnostics.push(ConfigNotice::new_note(message, Some(&value.location)));
+            }
+            layers.values.push((row.name, value));
+            previous = Some(name);
+        }
+    }
+    discovery::read_variables(environment, layers);
+    let mut find = |names: &[&str], noun| {
+        SecretReference::from_variables(names, noun, environment, &mut layers.diagnostics)
+    };
+    for (account, key) in accounts::variable_keys() {
+        if let Some(reference) = find(key.variables, key.noun) {
+            layers.credentials.entry(account).or_default().environment.insert(key.name, reference);
+        }
+    }
+    layers.notification_urls = find(&[NOTIFICATION_URLS], "the notification URLs");
+    unknown(environment, &mut layers.diagnostics);
+    let of_accounts = accounts::key_variables().map(str::to_owned).collect();
+    layers.diagnostics.extend(environment.unreadable_errors(|name| is_setting(name, &of_accounts)));
+}
+
+fn unknown(environment: &Environment, errors: &mut Vec<Diagnostic>) {
+    let others = ["notify", "notify_file", "setup_listen", "config"];
+    let keys = KEYS.iter().map(|row| row.name).chain(others);
+    let known_names: Vec<String> = keys.map(key::variable).chain(discovery::variables()).collect();
+    for name in environment.values.keys().filter(|name| name.starts_with(key::PREFIX)) {
+        if known_names.contains(name) || is_service_link(name, environment) {
+            continue;
+        }
+        let suffix = &name[key::PREFIX.len()..];
+        let option = OPTIONS.iter().find(|option| option.key.eq_ignore_ascii_case(suffix));
+        let nearest = || suggest::nearest(name, known_names.iter().map(String::as_str));
+        let hint = (leftover_variables::replacement(suffix).map(str::to_owned))
+            .or_else(|| Some(format!("add the option `?{}=…` to each name", option?.key)))
+            .or_else(|| Some(format!("did you mean ${}?", nearest()?)))
+            .unwrap_or_else(|| "run `dynflare config` to list all settings".to_owned());
+        let location = ConfigLocation::of_text(ConfigInput::Variable(name.as_str().into()), name);
+        errors.push(Diagnostic::error(format!("unknown variable ${name}"), &location).with_hint(hint));
+    }
+}
+
+/// Whether Kubernetes has set this variable for a Service whose name begins with `dynflare`
+/// (<https://kubernetes.io/docs/concepts/services-networking/service/#environment-variables>).
+fn is_service_link(name: &str, environment: &Environment) -> bool {
+    let services = environment.values.keys().filter_map(|name| name.strip_suffix("_SERVICE_HOST"));
+    services
+        .filter_map(|service| name.strip_prefix(service))
+        .any(|suffix| suffix.starts_with("_SERVICE_") || suffix.starts_with("_PORT"))
+}
+
+/// Whether a variable belongs to the configuration, or is one of these credentials.
+fn is_setting(name: &str, credentials: &BTreeSet<String>) -> bool {
+    name.starts_with(key::PREFIX)
+        || KEYS.iter().any(|row| row.variables.contains(&name))
+        || is_credential(name, credentials)
+}
+
+/// The names of all variables for credentials, without the suffix `_FILE`.
+fn credential_variables() -> BTreeSet<String> {
+    let of_provider =
+        |info: &'static ProviderInfo| info.fields.iter().flat_map(|field| field.variables(info.id));
+    let of_providers = registry::all().into_iter().flat_map(of_provider);
+    accounts::key_variables().map(str::to_owned).chain(of_providers).collect()
+}
+
+fn is_credential(name: &str, credentials: &BTreeSet<String>) -> bool {
+    credentials.contains(name.strip_suffix("_FILE").unwrap_or(name))
+}
+
+impl Environment {
+    /// A copy without records, without the path of a configuration file and without credentials. The
+    /// interactive setup uses it, because its new configuration contains all of these.
+    #[must_use]
+    pub fn without_accounts(&self) -> Self {
+        let credentials = credential_variables();
+        let mut environment = self.with_cleared_opened_files();
+        environment.values.retain(|name, _| {
+            !is_credential(name, &credentials)
+                && !matches!(&**name, "RECORDS" | "DYNFLARE_RECORDS" | "DYNFLARE_CONFIG")
+        });
+        environment
+    }
+
+    /// The names of all variables that belong to the configuration.
+    #[cfg(feature = "setup")]
+    pub fn setting_variables(&self) -> Vec<&str> {
+        let credentials = credential_variables();
+        self.values.keys().map(String::as_str).filter(|name| is_setting(name, &credentials)).collect()
+    }
+
+    /// Adds to the first hint to set a credential's variable that `sudo` removes such variables.
+    pub(super) fn explain_removed_variables(&self, errors: &mut [Diagnostic]) {
+        if self.get("SUDO_USER").is_none() {
+            return;
+        }
+        let credentials = credential_variables();
+        let is_variable = |word: &str| is_credential(word, &credentials);
+        let is_separator = |character: char| !character.is_ascii_alphanumeric() && character != '_';
+        let mut hints = errors.iter_mut().filter_map(|error| error.hint.as_mut());
+        if let Some(hint) = hints.find(|hint| hint.split(is_separator).any(is_variable)) {
+            hint.push_str("; `sudo` removes variables, so write them after it: `sudo NAME=VALUE dynflare …`");
+        }
+    }
+}
