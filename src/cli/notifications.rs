@@ -8,9 +8,7 @@ use dynflare_net::Network;
 use dynflare_net::secret::Secret;
 use dynflare_notify::channel::START_PING_TITLE;
 use dynflare_notify::failure;
-use dynflare_notify::{
-    DeliveryOutcome, Notifier, PATIENCE, RecordHealth, RecordHealthState, RoundHealth, TargetDeliveryReport,
-};
+use dynflare_notify::{DeliveryOutcome, Notifier, PATIENCE, RecordHealth, TargetDeliveryReport};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::problem::{ListLength, list_records};
@@ -18,17 +16,14 @@ use dynflare_report::status::{DaemonStatus, RecordStatus};
 use dynflare_report::words::{group, pluralize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::task::ready;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 use tokio::sync::mpsc::Receiver;
 
 /// The notification targets of a configuration.
-#[derive(Debug)]
 pub(super) struct Notifications {
     notifier: Notifier,
     outcomes: Receiver<TargetDeliveryReport>,
-    /// The kind of each target. Removed targets stay, because their messages may still be pending.
-    kinds: BTreeMap<String, &'static str>,
+
     secrets: Vec<Secret>,
     cleaner: Cleaner,
     /// The errors that were logged since the last successful delivery to the target.
@@ -38,11 +33,11 @@ pub(super) struct Notifications {
 impl Notifications {
     /// Starts the notifier for the configured targets. Needs a tokio runtime.
     pub(super) fn new(settings: &Settings, network: &Network) -> Self {
-        let (secrets, kinds) = (settings.secrets(), titles(settings));
+        let secrets = settings.secrets();
         let cleaner = Cleaner::new(secrets.clone());
         let (notifier, outcomes) = Notifier::start(&settings.notify, network, cleaner.clone());
         notifier.reserve_capacity(settings.records.len());
-        Self { notifier, outcomes, kinds, secrets, cleaner, reported: BTreeSet::new() }
+        Self { notifier, outcomes, secrets, cleaner, reported: BTreeSet::new() }
     }
 
     /// Applies a new configuration. Pending messages for unchanged targets are kept.
@@ -52,7 +47,7 @@ impl Notifications {
         self.cleaner = Cleaner::new([self.secrets.clone(), old_secrets].concat());
         self.notifier.reconfigure(&settings.notify, &round_setup::network(settings), self.cleaner.clone());
         self.notifier.reserve_capacity(settings.records.len());
-        self.kinds.extend(titles(settings));
+
         self.reported.clear();
     }
 
@@ -69,26 +64,22 @@ impl Notifications {
         let cause = |record: &RecordStatus| record.cause.clone().unwrap_or_else(|| record.state.clone());
         let failing = status.records.iter().filter(|record| record.is_failing());
         let causes = group(failing.map(|record| (cause(record), &record.record)));
-        self.notifier.round_ended(&match causes.first() {
-            None => RoundHealth::Healthy,
-            Some((cause, records)) => {
-                RoundHealth::Failed(format!("{}: {cause}", list_records(records, ListLength::Short)))
-            }
-        });
+        let describe = |(cause, records): &(String, Vec<_>)| {
+            format!("{}: {cause}", list_records(records, ListLength::Short))
+        };
+        self.notifier.round_ended(causes.first().map(describe).as_deref());
         let records = status.records.iter().map(|record| RecordHealth {
             record: record.record.clone(),
             values: record.values.clone().filter(|values| !values.is_empty()),
-            health: if record.right { RecordHealthState::Healthy } else { RecordHealthState::Failing },
+            has_problem: !record.right,
         });
         self.notifier.notify_record_health(&records.collect::<Vec<_>>());
     }
 
     /// The numbers of delivered and failed messages.
     pub(super) fn delivery_counts(&self) -> [u64; 2] {
-        let add = |[sent, failed]: [u64; 2], (_, counts): (&str, dynflare_notify::DeliveryCounts)| {
-            [sent + counts.delivered, failed + counts.failed + counts.dropped]
-        };
-        self.notifier.delivery_counts().into_iter().fold([0; 2], add)
+        let counts = self.notifier.delivery_counts();
+        [counts.delivered, counts.failed]
     }
 
     pub(super) async fn stop(self) {
@@ -98,71 +89,60 @@ impl Notifications {
     /// The next target that cannot be reached, with the reason, in one line without secrets. Reported
     /// once until a delivery succeeds or the configuration is reloaded.
     pub(super) fn poll_undelivered(&mut self, context: &mut Context<'_>) -> Poll<String> {
-        while let Some(outcome) = ready!(self.outcomes.poll_recv(context)) {
-            if let Some(text) = self.undelivered_text(outcome) {
+        while let Some(report) = ready!(self.outcomes.poll_recv(context)) {
+            if let Some(text) = self.undelivered_text(report) {
                 return Poll::Ready(text);
             }
         }
         Poll::Pending
     }
 
-    fn undelivered_text(
-        &mut self,
-        TargetDeliveryReport { target, outcome }: TargetDeliveryReport,
-    ) -> Option<String> {
-        // A target without a message for the start of a round reports success even if it cannot be
-        // reached.
-        if matches!(&outcome, DeliveryOutcome::Delivered { title } if title != START_PING_TITLE) {
+    fn undelivered_text(&mut self, report: TargetDeliveryReport) -> Option<String> {
+        let TargetDeliveryReport { target, service, outcome } = report;
+        // A target without a message for the start of a round reports success even if it cannot be reached.
+        if matches!(&outcome, DeliveryOutcome::Delivered(title) if title != START_PING_TITLE) {
             self.reported.retain(|(name, _)| *name != target);
         }
         let fault = delivery_fault(outcome)?;
         let is_new = self.reported.insert((Arc::clone(&target), fault.class));
-        is_new.then(|| failure::log_line(&target, kind(&self.kinds, &target), &fault, &self.cleaner))
+        is_new.then(|| failure::log_line(&target, service, &fault, &self.cleaner))
     }
 
     /// Delivers all pending messages at the end of a single run, without a time limit. Returns an error
     /// for each target that could not be reached.
     pub(super) async fn finish(self, output: &Output) -> Vec<String> {
-        let Self { notifier, mut outcomes, kinds, .. } = self;
+        let Self { notifier, mut outcomes, .. } = self;
         let collect = async {
             let mut undelivered = BTreeMap::new();
-            while let Some(TargetDeliveryReport { target, outcome }) = outcomes.recv().await {
+            while let Some(TargetDeliveryReport { target, service, outcome }) = outcomes.recv().await {
                 // Dropped messages are reported in addition to a failed one.
-                let dropped = matches!(outcome, DeliveryOutcome::Dropped { .. });
+                let dropped = matches!(outcome, DeliveryOutcome::Dropped(_));
                 if let Some(fault) = delivery_fault(outcome) {
-                    undelivered.insert((target, dropped), fault);
+                    undelivered.insert((target, dropped, service), fault);
                 }
             }
             undelivered
         };
         let (unfinished, mut undelivered) = tokio::join!(notifier.finish(), collect);
-        for target in unfinished {
-            let fault = || {
-                Fault::new(FaultClass::Unconfirmed, format!("not finished within {} s", PATIENCE.as_secs()))
-            };
-            undelivered.entry((target, false)).or_insert_with(fault);
+        for (target, service) in unfinished {
+            let message = format!("not finished within {} s", PATIENCE.as_secs());
+            undelivered
+                .entry((target, false, service))
+                .or_insert(Fault::new(FaultClass::Unconfirmed, message));
         }
-        let failure_text = |((target, _), fault): (&(Arc<str>, bool), &Fault)| {
-            failure::error_text(target, kind(&kinds, target), fault, &output.cleaner)
-        };
-        undelivered.iter().map(failure_text).collect()
+        let faults = undelivered.iter();
+        faults
+            .map(|((name, _, service), fault)| failure::error_text(name, service, fault, &output.cleaner))
+            .collect()
     }
-}
-
-fn titles(settings: &Settings) -> BTreeMap<String, &'static str> {
-    settings.notify.iter().map(|(name, target)| (name.clone(), target.kind.title)).collect()
-}
-
-fn kind(kinds: &BTreeMap<String, &'static str>, target: &str) -> &'static str {
-    kinds.get(target).copied().unwrap_or_default()
 }
 
 /// Why a message was not delivered. `None` if it was.
 fn delivery_fault(outcome: DeliveryOutcome) -> Option<Fault> {
     match outcome {
-        DeliveryOutcome::Delivered { .. } => None,
-        DeliveryOutcome::Failed { fault, .. } => Some(fault),
-        DeliveryOutcome::Dropped { count } => {
+        DeliveryOutcome::Delivered(_) => None,
+        DeliveryOutcome::Failed(fault) => Some(fault),
+        DeliveryOutcome::Dropped(count) => {
             let messages = pluralize(usize::try_from(count).unwrap_or(usize::MAX), "message");
             let message = format!("{messages} dropped, because the target was too slow");
             Some(Fault::new(FaultClass::RateLimited, message))
@@ -178,15 +158,11 @@ mod tests {
     use std::ffi::OsString;
 
     fn failed() -> DeliveryOutcome {
-        DeliveryOutcome::Failed {
-            title: "x".to_owned(),
-            fault: Fault::new(FaultClass::Denied, "it is locked"),
-            attempts: 1,
-        }
+        DeliveryOutcome::Failed(Fault::new(FaultClass::Denied, "it is locked"))
     }
 
     fn delivered(title: &str) -> DeliveryOutcome {
-        DeliveryOutcome::Delivered { title: title.to_owned() }
+        DeliveryOutcome::Delivered(title.to_owned())
     }
 
     #[tokio::test]
@@ -197,9 +173,13 @@ mod tests {
         let loaded = config::load(&environment, &invocation.arguments, SecretsToRead::None);
         let (settings, _) = loaded.expect("the configuration is valid");
         let mut notifications = Notifications::new(&settings, &round_setup::network(&settings));
-        notifications.kinds.insert("phone".to_owned(), "ntfy");
+
         let mut report = |outcome| {
-            notifications.undelivered_text(TargetDeliveryReport { target: "phone".into(), outcome })
+            notifications.undelivered_text(TargetDeliveryReport {
+                target: "phone".into(),
+                service: "ntfy",
+                outcome,
+            })
         };
         let locked = Some("cannot notify phone (ntfy): it is locked".to_owned());
         assert_eq!(report(failed()), locked);
@@ -209,6 +189,6 @@ mod tests {
         assert_eq!(report(delivered("x")), None);
         assert_eq!(report(failed()), locked);
         let dropped = "cannot notify phone (ntfy): 14 messages dropped, because the target was too slow";
-        assert_eq!(report(DeliveryOutcome::Dropped { count: 14 }).as_deref(), Some(dropped));
+        assert_eq!(report(DeliveryOutcome::Dropped(14)).as_deref(), Some(dropped));
     }
 }

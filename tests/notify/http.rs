@@ -1,8 +1,8 @@
 //! Notification services with an HTTP API: the exact requests, and the handling of responses.
 
-use crate::notify::{changed, deliver, failing, network, of, secret, target, tested, text};
+use crate::notify::{WithValue, changed, deliver, failing, network, of, secret, target, tested, text};
 use dynflare::notify::settings::ChannelFieldValue as Field;
-use dynflare::notify::{NotificationSettings, Notifier, RoundHealth};
+use dynflare::notify::{NotificationSettings, Notifier};
 use dynflare::report::clean::Cleaner;
 use dynflare::report::history_event::HistoryEventDetails;
 use dynflare_core::fault::FaultClass;
@@ -92,7 +92,7 @@ async fn ntfy_receives_json_at_the_root_path() {
             let ntfy = of("ntfy")
                 .with_value("base_url", text(base))
                 .with_value("topic", secret("t"))
-                .with_value("priority", Field::Number(1));
+                .with_value("priority", text("1"));
             ntfy.with_value("username", text("me")).with_value("password", secret("pw"))
         },
         changed(),
@@ -174,7 +174,7 @@ async fn pushover_receives_its_keys_in_the_body() {
     let sent = seen(
         |base| {
             let app = of("pushover").with_value("base_url", text(base)).with_value("token", secret("app"));
-            app.with_value("user_key", secret("user")).with_value("priority", Field::Number(-1))
+            app.with_value("user_key", secret("user")).with_value("priority", text("-1"))
         },
         changed(),
     );
@@ -285,7 +285,7 @@ async fn a_message_goes_to_the_selected_topic_device_channel_or_thread() {
         of(kind).with_value("base_url", text(base)).with_value("token", secret("1:a"))
     };
     let telegram = |base: &str| {
-        api("telegram", base).with_value("chat_id", text("-1")).with_value("thread_id", Field::Number(7))
+        api("telegram", base).with_value("chat_id", text("-1")).with_value("thread_id", text("7"))
     };
     assert_eq!(seen(telegram, changed()).await.json()["message_thread_id"], 7);
     let pushover = |base: &str| {
@@ -364,8 +364,8 @@ async fn pinged(kind: &str, path: &str) -> Vec<(String, String)> {
     notifier.notify(&[changed()]);
     notifier.round_started();
     crate::notify::ended(&mut outcomes).await.expect("delivered");
-    for ended in [RoundHealth::Healthy, RoundHealth::Failed("no address was agreed on".to_owned())] {
-        notifier.round_ended(&ended);
+    for ended in [None, Some("no address was agreed on")] {
+        notifier.round_ended(ended);
         crate::notify::ended(&mut outcomes).await.expect("delivered");
     }
     tested(settings, &network()).await.expect("delivered");

@@ -1,6 +1,8 @@
 //! Mail notifications with a real server, aiosmtpd: without encryption, with STARTTLS and with TLS, and with a login.
 
-use crate::notify::{changed, deliver, failing, network, of, secret, target, tested, text, trusting};
+use crate::notify::{
+    WithValue, changed, deliver, failing, network, of, secret, target, tested, text, trusting,
+};
 use dynflare::notify::settings::ChannelFieldValue;
 use dynflare::notify::{NotificationSettings, Notifier, PATIENCE};
 use dynflare::report::clean::Cleaner;
@@ -315,7 +317,7 @@ async fn a_silent_mail_server_delays_the_shutdown_only_briefly_and_is_reported()
     let start = || Notifier::start(&target(settings.clone()), &network(), Cleaner::default()).0;
     let notifier = start();
     notifier.notify(&[failing()]);
-    assert_eq!(notifier.finish().await, ["x".into()]);
+    assert_eq!(notifier.finish().await, [("x".into(), "e-mail (SMTP)")]);
     assert_eq!(begin.elapsed().as_secs(), PATIENCE.as_secs());
     assert!(start().finish().await.is_empty());
     assert_eq!(

@@ -36,6 +36,18 @@ fn of(kind: &str) -> NotificationSettings {
     NotificationSettings::new(kinds::find(kind).expect("a kind of this build"))
 }
 
+/// Sets the values of a target.
+trait WithValue {
+    fn with_value(self, key: &'static str, value: ChannelFieldValue) -> Self;
+}
+
+impl WithValue for NotificationSettings {
+    fn with_value(mut self, key: &'static str, value: ChannelFieldValue) -> Self {
+        self.values.insert(key, value);
+        self
+    }
+}
+
 fn text(text: impl Into<String>) -> ChannelFieldValue {
     ChannelFieldValue::Text(text.into())
 }
@@ -82,9 +94,9 @@ async fn ended(
     outcomes: &mut tokio::sync::mpsc::Receiver<dynflare::notify::TargetDeliveryReport>,
 ) -> Result<(), Fault> {
     match outcomes.recv().await.expect("the target's task is running").outcome {
-        DeliveryOutcome::Delivered { .. } => Ok(()),
-        DeliveryOutcome::Failed { fault, .. } => Err(fault),
-        DeliveryOutcome::Dropped { count } => panic!("{count} dropped"),
+        DeliveryOutcome::Delivered(_) => Ok(()),
+        DeliveryOutcome::Failed(fault) => Err(fault),
+        DeliveryOutcome::Dropped(count) => panic!("{count} dropped"),
     }
 }
 

@@ -1,7 +1,9 @@
 //! MQTT notifications with a real mosquitto: without a login, with a login, and with TLS.
 
-use crate::notify::{changed, deliver, event, failing, network, of, secret, target, tested, text, trusting};
-use dynflare::notify::channel::RecordHealthState;
+use crate::notify::{
+    WithValue, changed, deliver, event, failing, network, of, secret, target, tested, text, trusting,
+};
+
 use dynflare::notify::{NotificationSettings, Notifier, RecordHealth};
 use dynflare::report::clean::Cleaner;
 use dynflare::report::history_event::{HistoryEventDetails, RecordIdentity};
@@ -68,8 +70,11 @@ async fn publishes_the_start_and_end_of_a_problem_and_no_unchanged_state() {
     let (notifier, mut outcomes) = Notifier::start(&target(settings), &network(), Cleaner::default());
     let record =
         RecordIdentity { account: "cloudflare".into(), name: "home.example.org".into(), rtype: "A".into() };
-    let stands =
-        |health| RecordHealth { record: record.clone(), values: Some(vec!["203.0.113.7".into()]), health };
+    let stands = |has_problem| RecordHealth {
+        record: record.clone(),
+        values: Some(vec!["203.0.113.7".into()]),
+        has_problem,
+    };
     let expect = |count| {
         let of = |BrokerMessage { topic, payload, .. }| {
             let payload = if topic.ends_with("news") { json(&payload)["kind"].to_string() } else { payload };
@@ -77,7 +82,7 @@ async fn publishes_the_start_and_end_of_a_problem_and_no_unchanged_state() {
         };
         listener.messages(count).into_iter().map(of).collect::<Vec<_>>()
     };
-    notifier.notify_record_health(&[stands(RecordHealthState::Healthy)]);
+    notifier.notify_record_health(&[stands(false)]);
     crate::notify::ended(&mut outcomes).await.expect("delivered");
     let below = "cloudflare/home.example.org/A";
     let online = "status online".to_owned();
@@ -85,7 +90,7 @@ async fn publishes_the_start_and_end_of_a_problem_and_no_unchanged_state() {
     notifier.notify(&[failing()]);
     crate::notify::ended(&mut outcomes).await.expect("delivered");
     assert_eq!(expect(2), ["news \"failing\"".to_owned(), format!("{below}/problem ON")]);
-    notifier.notify_record_health(&[stands(RecordHealthState::Failing)]);
+    notifier.notify_record_health(&[stands(true)]);
     crate::notify::ended(&mut outcomes).await.expect("an unchanged state needs no message");
     notifier.notify(&[event(HistoryEventDetails::Recovered { since: crate::notify::THEN })]);
     crate::notify::ended(&mut outcomes).await.expect("delivered");
@@ -95,7 +100,7 @@ async fn publishes_the_start_and_end_of_a_problem_and_no_unchanged_state() {
 
 fn healthy(name: &str) -> RecordHealth {
     let record = RecordIdentity { account: "cloudflare".into(), name: name.into(), rtype: "A".into() };
-    RecordHealth { record, values: Some(vec!["203.0.113.7".into()]), health: RecordHealthState::Healthy }
+    RecordHealth { record, values: Some(vec!["203.0.113.7".into()]), has_problem: false }
 }
 
 /// The retained topics below `dynflare`, sorted. A marker shows where they end.

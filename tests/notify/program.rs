@@ -1,6 +1,6 @@
 //! Notifications by running a program: its input, its exit code, and the end of all its processes.
 
-use crate::notify::{changed, deliver, network, of};
+use crate::notify::{WithValue, changed, deliver, network, of};
 use dynflare::notify::NotificationSettings;
 use dynflare::notify::settings::ChannelFieldValue;
 use dynflare_core::fault::FaultClass;

@@ -1,6 +1,6 @@
 //! Configuration reloads while a notification waits for its next attempt.
 
-use crate::notify::{changed, ended, failing, network, of, secret, target};
+use crate::notify::{WithValue, changed, ended, failing, network, of, secret, target};
 use dynflare::notify::{DeliveryCounts, Notifier};
 use dynflare::report::clean::Cleaner;
 use dynflare_core::fault::FaultClass;
@@ -30,7 +30,7 @@ async fn an_unchanged_target_still_receives_its_pending_notification() {
     notifier.reconfigure(&targets, &network(), Cleaner::default());
     ended(&mut outcomes).await.expect("delivered at the second attempt");
     assert_eq!(asked.recv().await.expect("a request"), "/news");
-    assert_eq!(notifier.delivery_counts(), [("x", DeliveryCounts { delivered: 1, failed: 0, dropped: 0 })]);
+    assert_eq!(notifier.delivery_counts(), DeliveryCounts { delivered: 1, failed: 0 });
 }
 
 #[tokio::test]
@@ -48,5 +48,5 @@ async fn a_changed_target_uses_its_new_url_and_the_old_one_is_not_tried_again() 
     notifier.notify(&[failing()]);
     ended(&mut outcomes).await.expect("delivered");
     assert_eq!(asked.recv().await.expect("a request"), "/new");
-    assert_eq!(notifier.delivery_counts(), [("x", DeliveryCounts { delivered: 1, failed: 1, dropped: 0 })]);
+    assert_eq!(notifier.delivery_counts(), DeliveryCounts { delivered: 1, failed: 1 });
 }

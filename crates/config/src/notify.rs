@@ -148,7 +148,7 @@ fn read_value(
         }
         ChannelFieldKind::Number(min, max) => match located.value {
             ConfigValue::Integer(number) if (min..=max).contains(&number) => {
-                ChannelFieldValue::Number(number)
+                ChannelFieldValue::Text(number.to_string())
             }
             _ => {
                 let message = format!("expected a whole number from {min} to {max}");

@@ -1,20 +1,11 @@
 //! The jobs for notification targets, and the trait that all channels implement.
 
 use super::message::NotificationMessage;
+use async_trait::async_trait;
 use dynflare_core::fault::Fault;
-use dynflare_net::BoxFuture;
 use dynflare_report::history_event::RecordIdentity;
-use std::fmt;
-use std::sync::Arc;
 
-/// The result of a round.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum RoundHealth {
-    /// All records are up to date.
-    Healthy,
-    /// Something failed. Contains the cause in one line.
-    Failed(String),
-}
+use std::sync::Arc;
 
 /// The state of one record.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,17 +14,8 @@ pub struct RecordHealth {
     pub record: RecordIdentity,
     /// Its values, or `None` if they are unknown.
     pub values: Option<Vec<String>>,
-    /// Whether it has a problem.
-    pub health: RecordHealthState,
-}
-
-/// Whether a record has a problem.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RecordHealthState {
-    /// It has none.
-    Healthy,
-    /// It fails, or the user has to act.
-    Failing,
+    /// Whether it fails, or the user has to act.
+    pub has_problem: bool,
 }
 
 /// A ping to a service that monitors whether rounds take place.
@@ -86,34 +68,22 @@ impl NotificationJob {
     }
 }
 
-/// The effect of sending a job again that may have arrived.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum NotificationResendEffect {
-    /// The same as sending it once.
-    None,
-    /// A duplicate message.
-    Duplicate,
-}
-
 /// Delivers jobs to a target.
+#[async_trait]
 pub(super) trait NotificationChannel: Send + Sync {
     /// Sends the job once, with its own timeout.
-    fn send<'a>(&'a self, job: &'a NotificationJob) -> BoxFuture<'a, Result<(), Fault>>;
+    async fn send(&self, job: &NotificationJob) -> Result<(), Fault>;
 
-    /// The effect of sending the job twice.
-    fn resend_effect(&self, job: &NotificationJob) -> NotificationResendEffect;
+    /// Whether sending the job twice has the same effect as sending it once.
+    fn is_idempotent(&self, _job: &NotificationJob) -> bool {
+        false
+    }
 
     /// Keeps an open connection alive between jobs. Never ends.
-    fn keep_alive(&self) -> BoxFuture<'_, ()> {
-        Box::pin(std::future::pending())
+    async fn keep_alive(&self) {
+        std::future::pending::<()>().await;
     }
 
     /// Ends an open connection because the work is done. Without this, the target learns that Dynflare has stopped.
     fn finish(&self) {}
-}
-
-impl fmt::Debug for dyn NotificationChannel {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("NotificationChannel")
-    }
 }

@@ -1,10 +1,11 @@
 //! The task of one target: sends the queued jobs, repeats failed ones, and counts the results.
 
 use super::channel::{NotificationChannel, NotificationJob};
-use super::queue::NotificationQueue;
-use super::retry::{self, DeliveryRetry};
+use super::queue::{NotificationQueue, QueuedJob};
+use super::retry::retry_delay;
 use dynflare_core::fault::Fault;
-use std::sync::{Arc, Mutex, PoisonError};
+use parking_lot::Mutex;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until};
@@ -14,6 +15,8 @@ use tokio::time::{Instant, sleep_until};
 pub struct TargetDeliveryReport {
     /// The target.
     pub target: Arc<str>,
+    /// The name of its service.
+    pub service: &'static str,
     /// The result.
     pub outcome: DeliveryOutcome,
 }
@@ -21,25 +24,12 @@ pub struct TargetDeliveryReport {
 /// The result of a job.
 #[derive(Clone, Debug)]
 pub enum DeliveryOutcome {
-    /// It was delivered.
-    Delivered {
-        /// The name of the job.
-        title: String,
-    },
-    /// It was not delivered, and will not be repeated.
-    Failed {
-        /// The name of the job.
-        title: String,
-        /// The cause of the last failure.
-        fault: Fault,
-        /// The number of attempts.
-        attempts: u32,
-    },
-    /// The target was too slow, and the oldest jobs were dropped.
-    Dropped {
-        /// The number of dropped jobs.
-        count: u64,
-    },
+    /// The job with this name was delivered.
+    Delivered(String),
+    /// It was not delivered, and will not be repeated. Contains the cause of the last failure.
+    Failed(Fault),
+    /// The target was too slow, and this number of the oldest jobs was dropped.
+    Dropped(u64),
 }
 
 /// The number of jobs by result.
@@ -47,20 +37,14 @@ pub enum DeliveryOutcome {
 pub struct DeliveryCounts {
     /// Delivered.
     pub delivered: u64,
-    /// Failed.
+    /// Failed, or dropped from a full queue.
     pub failed: u64,
-    /// Dropped from a full queue.
-    pub dropped: u64,
-}
-
-/// Returns the current numbers.
-pub(super) fn read_counts(counts: &Mutex<DeliveryCounts>) -> DeliveryCounts {
-    *counts.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The task of a target.
 pub(super) struct DeliveryTask {
     pub(super) name: Arc<str>,
+    pub(super) service: &'static str,
     pub(super) channel: Arc<dyn NotificationChannel>,
     pub(super) queue: Arc<NotificationQueue>,
     pub(super) counts: Arc<Mutex<DeliveryCounts>>,
@@ -77,11 +61,11 @@ impl DeliveryTask {
     }
 
     async fn deliver_all(&self) {
-        while let Some(queued) = self.queue.next().await {
-            if queued.dropped > 0 {
-                self.report(DeliveryOutcome::Dropped { count: queued.dropped });
+        while let Some(QueuedJob { job, dropped }) = self.queue.next().await {
+            if dropped > 0 {
+                self.report(DeliveryOutcome::Dropped(dropped));
             }
-            if let Some(outcome) = self.deliver(&queued.job).await {
+            if let Some(outcome) = self.deliver(&job).await {
                 self.report(outcome);
             }
         }
@@ -89,21 +73,18 @@ impl DeliveryTask {
 
     /// Sends one job. Returns `None` if a newer job has replaced it between two attempts.
     async fn deliver(&self, job: &NotificationJob) -> Option<DeliveryOutcome> {
-        let title = || job.title().to_owned();
         let mut attempts = 0;
         loop {
             attempts += 1;
             let Err(fault) = self.channel.send(job).await else {
-                return Some(DeliveryOutcome::Delivered { title: title() });
+                return Some(DeliveryOutcome::Delivered(job.title().to_owned()));
             };
-            let resend_effect = self.channel.resend_effect(job);
             // Without a source of randomness, all targets use the same delays.
-            match retry::decide_retry(attempts, &fault, resend_effect, getrandom::u64().unwrap_or_default()) {
-                DeliveryRetry::Wait(wait) if self.wait(wait, job).await => {}
-                DeliveryRetry::Wait(_) if self.queue.has_superseding(job) => return None,
-                DeliveryRetry::Wait(_) | DeliveryRetry::GiveUp => {
-                    return Some(DeliveryOutcome::Failed { title: title(), fault, attempts });
-                }
+            let random = getrandom::u64().unwrap_or_default();
+            match retry_delay(attempts, &fault, self.channel.is_idempotent(job), random) {
+                Some(wait) if self.wait(wait, job).await => {}
+                Some(_) if self.queue.has_superseding(job) => return None,
+                Some(_) | None => return Some(DeliveryOutcome::Failed(fault)),
             }
         }
     }
@@ -124,15 +105,14 @@ impl DeliveryTask {
     }
 
     fn report(&self, outcome: DeliveryOutcome) {
-        let mut counts = self.counts.lock().unwrap_or_else(PoisonError::into_inner);
         match &outcome {
-            DeliveryOutcome::Delivered { .. } => counts.delivered += 1,
-            DeliveryOutcome::Failed { .. } => counts.failed += 1,
-            DeliveryOutcome::Dropped { count } => counts.dropped += count,
+            DeliveryOutcome::Delivered(_) => self.counts.lock().delivered += 1,
+            DeliveryOutcome::Failed(_) => self.counts.lock().failed += 1,
+            DeliveryOutcome::Dropped(count) => self.counts.lock().failed += count,
         }
-        drop(counts);
+        let (target, service) = (Arc::clone(&self.name), self.service);
         // The report may remain unread, but every result is counted.
-        let _ = self.outcomes.try_send(TargetDeliveryReport { target: Arc::clone(&self.name), outcome });
+        let _ = self.outcomes.try_send(TargetDeliveryReport { target, service, outcome });
     }
 }
 

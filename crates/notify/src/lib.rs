@@ -26,7 +26,7 @@ pub mod retry;
 pub mod settings;
 pub mod template;
 
-pub use channel::{RecordHealth, RecordHealthState, RoundHealth};
+pub use channel::RecordHealth;
 pub use delivery_task::{DeliveryCounts, DeliveryOutcome, TargetDeliveryReport};
 pub use message::NotificationMessage;
 pub use settings::NotificationSettings;
@@ -38,10 +38,11 @@ use dynflare_net::Network;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::history_event::HistoryEvent;
 use kinds::{ChannelPurpose, ChannelTransport};
+use parking_lot::Mutex;
 use queue::NotificationQueue;
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio::task::{AbortHandle, JoinSet};
@@ -61,17 +62,15 @@ const REPORT_QUEUE: usize = 64;
 const EVENTS_PER_RECORD: usize = 2;
 
 /// The notification targets with their queues.
-#[derive(Debug)]
 pub struct Notifier {
     targets: Vec<Entry>,
     tasks: JoinSet<()>,
     cleaner: Cleaner,
     outcomes: mpsc::Sender<TargetDeliveryReport>,
-    /// By name, including targets that were removed.
-    counts: BTreeMap<Arc<str>, Arc<Mutex<DeliveryCounts>>>,
+    /// Includes the targets that were removed.
+    counts: Arc<Mutex<DeliveryCounts>>,
 }
 
-#[derive(Debug)]
 struct Entry {
     name: Arc<str>,
     settings: NotificationSettings,
@@ -92,7 +91,7 @@ impl Notifier {
         cleaner: Cleaner,
     ) -> (Self, mpsc::Receiver<TargetDeliveryReport>) {
         let (outcomes, receiver) = mpsc::channel(REPORT_QUEUE);
-        let (tasks, counts) = (JoinSet::new(), BTreeMap::new());
+        let (tasks, counts) = (JoinSet::new(), Arc::default());
         let mut notifier = Self { targets: Vec::new(), tasks, cleaner: Cleaner::default(), outcomes, counts };
         notifier.reconfigure(targets, network, cleaner);
         (notifier, receiver)
@@ -133,9 +132,10 @@ impl Notifier {
         let channel = open_channel(settings, network.subscribe());
         let target = DeliveryTask {
             name: Arc::clone(&name),
+            service: settings.kind.title,
             channel: Arc::clone(&channel),
             queue: Arc::clone(&queue),
-            counts: Arc::clone(self.counts.entry(Arc::clone(&name)).or_default()),
+            counts: Arc::clone(&self.counts),
             outcomes: self.outcomes.clone(),
         };
         let task = self.tasks.spawn(target.run());
@@ -173,23 +173,20 @@ impl Notifier {
         self.ping(&Ping::Started);
     }
 
-    /// Queues the ping for the end of a round. It replaces the pings that are still in the queue.
-    pub fn round_ended(&self, health: &RoundHealth) {
-        self.ping(&match health {
-            RoundHealth::Healthy => Ping::Succeeded,
-            RoundHealth::Failed(cause) => Ping::Failed(self.cleaner.clean(cause)),
-        });
+    /// Queues the ping for the end of a round, with the cause if it has failed. It replaces the pings that are still in the
+    /// queue.
+    pub fn round_ended(&self, failure: Option<&str>) {
+        self.ping(&failure.map_or(Ping::Succeeded, |cause| Ping::Failed(self.cleaner.clean(cause))));
     }
 
     /// Queues the state of all records for targets that store it (MQTT), and replaces an older job of this
     /// kind. The targets only send changes, so this can be called after every round.
     pub fn notify_record_health(&self, records: &[RecordHealth]) {
-        let mut targets = self.targets.iter().filter(|entry| entry.settings.keeps_state()).peekable();
-        if targets.peek().is_none() {
-            return;
+        for Entry { settings, queue, .. } in &self.targets {
+            if matches!(settings.kind.transport, ChannelTransport::Mqtt) {
+                queue.push(NotificationJob::RecordStates(records.into()));
+            }
         }
-        let records: Arc<[RecordHealth]> = records.into();
-        targets.for_each(|entry| entry.queue.push(NotificationJob::RecordStates(Arc::clone(&records))));
     }
 
     fn ping(&self, ping: &Ping) {
@@ -198,34 +195,31 @@ impl Notifier {
         targets.for_each(|entry| entry.queue.push(NotificationJob::Ping(ping.clone())));
     }
 
-    /// The number of deliveries by target, including targets that were removed.
-    pub fn delivery_counts(&self) -> Vec<(&str, DeliveryCounts)> {
-        self.counts.iter().map(|(name, counts)| (name.as_ref(), delivery_task::read_counts(counts))).collect()
+    /// The number of deliveries, including those to targets that were removed.
+    pub fn delivery_counts(&self) -> DeliveryCounts {
+        *self.counts.lock()
     }
 
     /// Delivers the queued jobs within [`STOP_TIMEOUT`], and ends: the process was asked to stop. Failed jobs
     /// are not repeated.
-    pub async fn stop(self) {
+    pub async fn stop(mut self) {
         self.end(Instant::now(), STOP_TIMEOUT).await;
     }
 
     /// Like [`Notifier::stop`], for a process that ends by itself. It has [`PATIENCE`], and repeats failed
-    /// jobs in this time. Returns the targets that are not finished by then.
-    pub async fn finish(self) -> Vec<Arc<str>> {
-        let channels: Vec<_> = self.targets.iter().map(|entry| Arc::clone(&entry.channel)).collect();
-        let unfinished = self.end(Instant::now() + PATIENCE, PATIENCE).await;
-        for channel in channels {
-            channel.finish();
-        }
-        unfinished
+    /// jobs in this time. Returns the targets that are not finished by then, each with the name of its service.
+    pub async fn finish(mut self) -> Vec<(Arc<str>, &'static str)> {
+        self.end(Instant::now() + PATIENCE, PATIENCE).await;
+        self.targets.iter().for_each(|entry| entry.channel.finish());
+        let unfinished = self.targets.into_iter().filter(|entry| !entry.task.is_finished());
+        unfinished.map(|entry| (entry.name, entry.settings.kind.title)).collect()
     }
 
-    async fn end(mut self, deadline: Instant, limit: Duration) -> Vec<Arc<str>> {
+    async fn end(&mut self, deadline: Instant, limit: Duration) {
         self.targets.iter().for_each(|entry| entry.queue.close(deadline));
         let tasks = async { while self.tasks.join_next().await.is_some() {} };
         // The remaining jobs are not delivered, because the process has to end.
         let _ = tokio::time::timeout(limit, tasks).await;
-        self.targets.into_iter().filter(|entry| !entry.task.is_finished()).map(|entry| entry.name).collect()
     }
 }
 
@@ -238,7 +232,7 @@ fn open_channel(
         ChannelTransport::Http(row) => {
             Arc::new(http::HttpChannel { row, settings: settings.clone(), network })
         }
-        ChannelTransport::Program => Arc::new(program::ProgramChannel::new(settings)),
+        ChannelTransport::Program => Arc::new(program::ProgramChannel(settings.clone())),
         ChannelTransport::Mail => Arc::new(mail::MailChannel::new(settings, network)),
         ChannelTransport::Mqtt => Arc::new(mqtt::MqttChannel::new(settings, network)),
     }

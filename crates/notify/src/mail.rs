@@ -3,12 +3,12 @@
 //! The library formats the e-mail and implements SMTP. Dynflare opens the connection itself, so that the same
 //! trust store and the same fallback between address families apply as everywhere else.
 
-use super::channel::{NotificationChannel, NotificationJob, NotificationResendEffect};
+use super::channel::{NotificationChannel, NotificationJob};
 use super::kinds::parse_mailbox;
-use super::message::{NotificationMessage, Urgency};
+use super::message::NotificationMessage;
 use super::settings::NotificationSettings;
+use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_net::BoxFuture;
 use dynflare_net::{
     ConnectionRoute, Endpoint, NetError, Network, RequestEffect, RequestPhase, TransportSecurity,
 };
@@ -21,8 +21,8 @@ use lettre::transport::smtp::client::AsyncSmtpConnection;
 use lettre::transport::smtp::commands::{Data, Mail, Rcpt};
 use lettre::transport::smtp::extension::{ClientId, Extension, MailParameter};
 use lettre::{Address, Message as Mime};
+use parking_lot::Mutex;
 use std::collections::BTreeSet;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
 use stream::SmtpStream;
 use tokio::sync::watch;
@@ -61,10 +61,6 @@ impl MailChannel {
         Self { settings: settings.clone(), network, delivered: Mutex::default() }
     }
 
-    fn text(&self, key: &str) -> String {
-        self.settings.text(key).unwrap_or_default()
-    }
-
     /// The sender and the recipients.
     fn mailboxes(&self) -> Result<(Mailbox, Vec<Mailbox>), Fault> {
         let parse = |key: &str, text: &str| {
@@ -72,7 +68,10 @@ impl MailChannel {
             parse_mailbox(text).ok_or_else(|| Fault::new(FaultClass::Invalid, message))
         };
         let recipients = self.settings.text_list("to").iter().map(|to| parse("to", to));
-        Ok((parse("from", &self.text("from"))?, recipients.collect::<Result<_, _>>()?))
+        Ok((
+            parse("from", &self.settings.text("from").unwrap_or_default())?,
+            recipients.collect::<Result<_, _>>()?,
+        ))
     }
 
     /// Formats the e-mail (RFC 5322), and marks it as automatic (RFC 3834).
@@ -84,33 +83,13 @@ impl MailChannel {
             .message_id(Some(id))
             .date(UNIX_EPOCH + Duration::from_secs(message.at))
             .raw_header(header("Auto-Submitted", "auto-generated"));
-        if message.urgency == Urgency::Urgent {
+        if message.is_urgent {
             mail = mail.raw_header(header("Importance", "high"));
         }
         let mail = recipients.iter().fold(mail, |mail, recipient| mail.to(recipient.clone()));
         let mail = mail.header(MIME_VERSION_1_0).header(ContentType::TEXT_PLAIN);
         mail.body(format!("{}\n", message.sentences()))
             .map_err(|error| Fault::new(FaultClass::Invalid, format!("cannot create the e-mail: {error}")))
-    }
-
-    async fn deliver(&self, message: &NotificationMessage) -> Result<(), Fault> {
-        let (from, recipients) = self.mailboxes()?;
-        let mail = Self::mime(message, &from, &recipients)?;
-        let (security, default_port) = match self.text("security").as_str() {
-            "tls" => (SmtpSecurity::Tls, 465),
-            "none" => (SmtpSecurity::Plain, 25),
-            _ => (SmtpSecurity::StartTls, 587),
-        };
-        let server = Endpoint::parse(&self.text("server"), default_port)
-            .map_err(|error| Fault::new(FaultClass::Invalid, error.to_string()))?;
-        let deadline = Instant::now() + TIMEOUT;
-        let mut phase = RequestPhase::Connect;
-        let login = timeout_at(deadline, self.log_in(&server, security, &from, &mut phase)).await;
-        let mut smtp = login.unwrap_or_else(|_| Err(self.timeout_fault(&server, phase)))?;
-        let result = self.submit(&mut smtp, &server, &mail, &message.id, deadline).await;
-        // The e-mail is either accepted or rejected now, so errors at the end of the connection do not matter.
-        let _ended = tokio::time::timeout(QUIT_TIMEOUT, smtp.quit()).await;
-        result
     }
 
     fn timeout_fault(&self, server: &Endpoint, phase: RequestPhase) -> Fault {
@@ -127,7 +106,20 @@ impl MailChannel {
     ) -> Result<AsyncSmtpConnection, Fault> {
         // This machine may have no public name.
         let name = ClientId::Domain(from.email.domain().to_owned());
-        let stream = self.connect(server, security, &name, phase).await?;
+        let to_fault = |error: NetError| error.into_fault(RequestEffect::Read);
+        let network = self.network.borrow().clone();
+        let transport =
+            if security == SmtpSecurity::Tls { TransportSecurity::Tls } else { TransportSecurity::Plain };
+        let stream =
+            server.connect(&network, ConnectionRoute::default(), transport, phase).await.map_err(to_fault)?;
+        let stream = if security == SmtpSecurity::StartTls {
+            let tcp = stream::request_starttls(stream, &name.to_string(), server).await?;
+            *phase = RequestPhase::TlsHandshake;
+            let tls = network.trust_store().handshake(tcp, server.certificate_name(), &[]).await;
+            SmtpStream::after_starttls(Box::new(tls.map_err(to_fault)?))
+        } else {
+            SmtpStream::new(stream)
+        };
         *phase = RequestPhase::Exchange;
         let connection = AsyncSmtpConnection::connect_with_transport(Box::new(stream), &name).await;
         let mut smtp = connection.map_err(|error| fault(&error, server))?;
@@ -167,57 +159,26 @@ impl MailChannel {
                     Some(Fault::new(FaultClass::Unconfirmed, message))
                 }
             };
-            let mut delivered = self.delivered();
+            let mut delivered = self.delivered.lock();
             delivered.recipients.extend(accepted);
             delivered.doubt = doubt.or(delivered.doubt.take());
         }
-        let doubt = self.delivered().doubt.clone();
+        let doubt = self.delivered.lock().doubt.clone();
         rejection_fault(rejected, recipients.len(), doubt.is_some()).or(doubt).map_or(Ok(()), Err)
-    }
-
-    fn delivered(&self) -> MutexGuard<'_, DeliveredMail> {
-        self.delivered.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The recipients that have not received this message yet.
     fn remaining_recipients(&self, all: &[Address], message_id: &str) -> Vec<Address> {
-        let mut delivered = self.delivered();
+        let mut delivered = self.delivered.lock();
         if delivered.message_id != message_id {
             *delivered = DeliveredMail { message_id: message_id.to_owned(), ..DeliveredMail::default() };
         }
         all.iter().filter(|recipient| !delivered.recipients.contains(recipient)).cloned().collect()
     }
-
-    /// Opens a connection. The server has not sent its greeting yet.
-    async fn connect(
-        &self,
-        server: &Endpoint,
-        smtp_security: SmtpSecurity,
-        name: &ClientId,
-        phase: &mut RequestPhase,
-    ) -> Result<SmtpStream, Fault> {
-        let to_fault = |error: NetError| error.into_fault(RequestEffect::Read);
-        let network = self.network.borrow().clone();
-        let security = match smtp_security {
-            SmtpSecurity::StartTls => {
-                let tcp =
-                    server.connect(&network, ConnectionRoute::default(), TransportSecurity::Plain, phase);
-                let tcp = tcp.await.map_err(to_fault)?;
-                let tcp = stream::request_starttls(tcp, &name.to_string(), server).await?;
-                *phase = RequestPhase::TlsHandshake;
-                let tls = network.trust_store().handshake(tcp, server.certificate_name(), &[]).await;
-                return Ok(SmtpStream::after_starttls(Box::new(tls.map_err(to_fault)?)));
-            }
-            SmtpSecurity::Tls => TransportSecurity::Tls,
-            SmtpSecurity::Plain => TransportSecurity::Plain,
-        };
-        let connection = server.connect(&network, ConnectionRoute::default(), security, phase).await;
-        connection.map(SmtpStream::new).map_err(to_fault)
-    }
 }
 
 /// The requested security of the connection.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 enum SmtpSecurity {
     StartTls,
     Tls,
@@ -312,17 +273,25 @@ fn login_fault(fault: Fault) -> Fault {
         .with_hint("check `username`, `password` and `security`")
 }
 
+#[async_trait]
 impl NotificationChannel for MailChannel {
-    fn send<'a>(&'a self, job: &'a NotificationJob) -> BoxFuture<'a, Result<(), Fault>> {
-        Box::pin(async move {
-            match job {
-                NotificationJob::Message(message) => self.deliver(message).await,
-                NotificationJob::Ping(_) | NotificationJob::RecordStates(_) => Ok(()),
-            }
-        })
-    }
-
-    fn resend_effect(&self, _job: &NotificationJob) -> NotificationResendEffect {
-        NotificationResendEffect::Duplicate
+    async fn send(&self, job: &NotificationJob) -> Result<(), Fault> {
+        let NotificationJob::Message(message) = job else { return Ok(()) };
+        let (from, recipients) = self.mailboxes()?;
+        let mail = Self::mime(message, &from, &recipients)?;
+        let (security, default_port) = match self.settings.text("security").as_deref() {
+            Some("tls") => (SmtpSecurity::Tls, 465),
+            Some("none") => (SmtpSecurity::Plain, 25),
+            _ => (SmtpSecurity::StartTls, 587),
+        };
+        let server = self.settings.server(default_port)?;
+        let deadline = Instant::now() + TIMEOUT;
+        let mut phase = RequestPhase::Connect;
+        let login = timeout_at(deadline, self.log_in(&server, security, &from, &mut phase)).await;
+        let mut smtp = login.unwrap_or_else(|_| Err(self.timeout_fault(&server, phase)))?;
+        let result = self.submit(&mut smtp, &server, &mail, &message.id, deadline).await;
+        // The e-mail is either accepted or rejected now, so errors at the end of the connection do not matter.
+        let _ended = tokio::time::timeout(QUIT_TIMEOUT, smtp.quit()).await;
+        result
     }
 }

@@ -3,11 +3,12 @@
 //! People get one message for all records with the same cause, as in `dynflare status`. Programs get one for each
 //! record.
 
+use dynflare_net::http_date;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, HistoryEventKind, RecordIdentity};
 use dynflare_report::shell::adapt_commands;
 use dynflare_report::words::group;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
 mod wording;
@@ -28,18 +29,9 @@ pub struct NotificationMessage {
     /// What the user can do, if necessary.
     pub hint: Option<String>,
     /// Whether the user has to act.
-    pub urgency: Urgency,
+    pub is_urgent: bool,
     /// The events: one for each record. Empty for a test.
     events: Vec<HistoryEvent>,
-}
-
-/// Whether the user has to act.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Urgency {
-    /// No.
-    Normal,
-    /// Yes.
-    Urgent,
 }
 
 impl NotificationMessage {
@@ -77,25 +69,23 @@ impl NotificationMessage {
     fn about(events: Vec<HistoryEvent>) -> Self {
         let (title, text) = wording::title_and_text(&events);
         let first = events.first().expect("invariant: a message has an event");
-        let (hint, urgency) = match &first.details {
+        let (hint, is_urgent) = match &first.details {
             HistoryEventDetails::Changed { .. }
             | HistoryEventDetails::Options { .. }
             | HistoryEventDetails::Recovered { .. }
-            | HistoryEventDetails::ConfigRight => (None, Urgency::Normal),
-            HistoryEventDetails::Warning { hint, .. } => (hint.as_deref(), Urgency::Urgent),
+            | HistoryEventDetails::ConfigRight => (None, false),
+            HistoryEventDetails::Warning { hint, .. } => (hint.as_deref(), true),
             HistoryEventDetails::Failing { .. } => {
-                (Some("run `dynflare status` to see whether it still fails"), Urgency::Urgent)
+                (Some("run `dynflare status` to see whether it still fails"), true)
             }
             HistoryEventDetails::Refused { .. } => {
-                (Some("run `dynflare plan` to see the pending changes"), Urgency::Urgent)
+                (Some("run `dynflare plan` to see the pending changes"), true)
             }
-            HistoryEventDetails::Config { .. } => {
-                (Some("run `dynflare check` to see the errors"), Urgency::Urgent)
-            }
+            HistoryEventDetails::Config { .. } => (Some("run `dynflare check` to see the errors"), true),
         };
         let hint = hint.map(|hint| adapt_commands(hint).into_owned());
         let (at, kind) = (first.at, first.details.kind().as_str());
-        Self { id: random_id(), at, kind, title, text, hint, urgency, events }
+        Self { id: random_id(), at, kind, title, text, hint, is_urgent, events }
     }
 
     /// A test message.
@@ -107,7 +97,7 @@ impl NotificationMessage {
             title: "dynflare: test message".to_owned(),
             text: "this is a test notification from dynflare".to_owned(),
             hint: None,
-            urgency: Urgency::Normal,
+            is_urgent: false,
             events: Vec::new(),
         }
     }
@@ -125,54 +115,48 @@ impl NotificationMessage {
         if let [event] = self.events.as_slice() { Some(event) } else { None }
     }
 
-    /// The record that the message is about, if it is a single one.
-    pub fn affected_record(&self) -> Option<&RecordIdentity> {
-        self.event()?.record.as_ref()
-    }
-
-    /// The cause, if the event has one.
-    pub fn cause(&self) -> &str {
-        self.events.first().and_then(|event| event.details.cause()).unwrap_or_default()
-    }
-
-    /// The values before a change.
-    pub fn values_before(&self) -> &[String] {
-        match self.event().map(|event| &event.details) {
-            Some(
-                HistoryEventDetails::Changed { from: Some(from), .. }
-                | HistoryEventDetails::Options { to: from, .. },
-            ) => from,
-            Some(_) | None => &[],
-        }
-    }
-
-    /// The values after a change.
-    pub fn values_after(&self) -> &[String] {
-        match self.event().map(|event| &event.details) {
-            Some(HistoryEventDetails::Changed { to, .. } | HistoryEventDetails::Options { to, .. }) => to,
-            Some(_) | None => &[],
-        }
+    /// The value of one of the [placeholders](super::kinds::PLACES), except for `{json}`. `None` for other names.
+    pub(super) fn placeholder(&self, name: &str) -> Option<String> {
+        let record = self.event().and_then(|event| event.record.clone()).unwrap_or_default();
+        let (from, to) = match self.event().map(|event| &event.details) {
+            Some(HistoryEventDetails::Changed { from, to }) => (from.as_ref(), Some(to)),
+            Some(HistoryEventDetails::Options { to, .. }) => (Some(to), Some(to)),
+            Some(_) | None => (None, None),
+        };
+        Some(match name {
+            "account" => record.account,
+            "at" => self.at.to_string(),
+            "cause" => self.events.first().and_then(|event| event.details.cause()).unwrap_or("").to_owned(),
+            "from" => from.map(|values| values.join(",")).unwrap_or_default(),
+            "hint" => self.hint.clone().unwrap_or_default(),
+            "id" => self.id.clone(),
+            "kind" => self.kind.to_owned(),
+            "message" => self.sentences(),
+            "name" => record.name,
+            "text" => self.text.clone(),
+            "time" => http_date::format_utc_minutes(self.at),
+            "title" => self.title.clone(),
+            "to" => to.map(|values| values.join(",")).unwrap_or_default(),
+            "type" => record.rtype,
+            _ => return None,
+        })
     }
 
     /// The JSON object for programs: the event as in the history, with `id`, `title`, `text` and `hint`.
     pub fn to_json(&self) -> Value {
         let event = self.event().and_then(|event| serde_json::to_value(event).ok());
-        let mut fields = match event {
-            Some(Value::Object(fields)) => fields,
-            Some(_) | None => Map::from_iter([("at".to_owned(), json!(self.at))]),
-        };
-        let kind = fields.remove("kind");
-        fields.insert("kind".to_owned(), json!(self.kind));
-        if let Some(kind) = kind.filter(|kind| kind != self.kind) {
-            fields.insert("what".to_owned(), kind);
+        let mut value = event.unwrap_or_else(|| json!({ "at": self.at }));
+        let kind = std::mem::replace(&mut value["kind"], json!(self.kind));
+        if !kind.is_null() && kind != self.kind {
+            value["what"] = kind;
         }
         for (name, text) in [("id", &self.id), ("title", &self.title), ("text", &self.text)] {
-            fields.insert(name.to_owned(), json!(text));
+            value[name] = json!(text);
         }
         if let Some(hint) = &self.hint {
-            fields.insert("hint".to_owned(), json!(hint));
+            value["hint"] = json!(hint);
         }
-        Value::Object(fields)
+        value
     }
 }
 
@@ -187,25 +171,17 @@ fn cause_key(event: &HistoryEvent) -> (HistoryEventKind, String) {
 
 fn clean_event(event: &HistoryEvent, cleaner: &Cleaner) -> HistoryEvent {
     let mut event = event.clone();
-    match &mut event.details {
-        HistoryEventDetails::Changed { from, to } => {
-            from.iter_mut().flatten().chain(to).for_each(|value| *value = cleaner.clean(value));
-        }
-        HistoryEventDetails::Options { change, to } => {
-            to.iter_mut().chain([change]).for_each(|text| *text = cleaner.clean(text));
-        }
-        HistoryEventDetails::Warning { cause, hint } => {
-            hint.iter_mut().chain([cause]).for_each(|text| *text = cleaner.clean(text));
-        }
+    let texts: Vec<&mut String> = match &mut event.details {
+        HistoryEventDetails::Changed { from, to } => from.iter_mut().flatten().chain(to).collect(),
+        HistoryEventDetails::Options { change, to } => to.iter_mut().chain([change]).collect(),
+        HistoryEventDetails::Warning { cause, hint } => hint.iter_mut().chain([cause]).collect(),
         HistoryEventDetails::Failing { cause, .. }
         | HistoryEventDetails::Refused { cause }
-        | HistoryEventDetails::Config { cause } => {
-            *cause = cleaner.clean(cause);
-        }
-        HistoryEventDetails::Recovered { .. } | HistoryEventDetails::ConfigRight => {}
-    }
-    for ballot in &mut event.ballots {
-        ballot.said = cleaner.clean(&ballot.said);
+        | HistoryEventDetails::Config { cause } => vec![cause],
+        HistoryEventDetails::Recovered { .. } | HistoryEventDetails::ConfigRight => Vec::new(),
+    };
+    for text in texts.into_iter().chain(event.ballots.iter_mut().map(|ballot| &mut ballot.said)) {
+        *text = cleaner.clean(text);
     }
     event
 }

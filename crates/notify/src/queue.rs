@@ -4,8 +4,9 @@
 
 use super::channel::NotificationJob;
 use super::message::NotificationMessage;
+use parking_lot::Mutex;
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout_at};
@@ -51,10 +52,6 @@ pub(super) struct QueuedJob {
 }
 
 impl NotificationQueue {
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Adds a job without blocking.
     pub(super) fn push(&self, job: NotificationJob) {
         self.add(WaitingJob { job, collects_until: None });
@@ -62,17 +59,14 @@ impl NotificationQueue {
 
     /// Adds a message for people, or adds its records to a waiting one with the same cause.
     pub(super) fn push_or_combine(&self, message: NotificationMessage) {
-        {
-            let mut state = self.state();
-            for waiting in state.waiting.iter_mut().rev().take(CAPACITY) {
-                let NotificationJob::Message(older) = &waiting.job else { continue };
-                if older.has_common_record(&message) {
-                    break;
-                }
-                if let Some(combined) = older.combine(&message) {
-                    waiting.job = NotificationJob::Message(Arc::new(combined));
-                    return;
-                }
+        for waiting in self.state.lock().waiting.iter_mut().rev().take(CAPACITY) {
+            let NotificationJob::Message(older) = &waiting.job else { continue };
+            if older.has_common_record(&message) {
+                break;
+            }
+            if let Some(combined) = older.combine(&message) {
+                waiting.job = NotificationJob::Message(Arc::new(combined));
+                return;
             }
         }
         let collects_until = Some(Instant::now() + COLLECTION_TIME);
@@ -80,7 +74,7 @@ impl NotificationQueue {
     }
 
     fn add(&self, new: WaitingJob) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.waiting.retain(|older| !new.job.supersedes(&older.job));
         while state.waiting.len() >= CAPACITY + state.reserved {
             state.waiting.pop_front();
@@ -93,12 +87,12 @@ impl NotificationQueue {
 
     /// Reserves room for more jobs.
     pub(super) fn reserve_capacity(&self, reserved: usize) {
-        self.state().reserved = reserved;
+        self.state.lock().reserved = reserved;
     }
 
     /// Closes the queue. The target ends when the queue is empty, and repeats failed jobs until `deadline`.
     pub(super) fn close(&self, deadline: Instant) {
-        self.state().deadline = Some(deadline);
+        self.state.lock().deadline = Some(deadline);
         self.changed.notify_one();
     }
 
@@ -106,17 +100,13 @@ impl NotificationQueue {
     pub(super) async fn next(&self) -> Option<QueuedJob> {
         loop {
             let collects_until = {
-                let mut state = self.state();
+                let mut state = self.state.lock();
                 let collects_until = state.waiting.front().and_then(|next| next.collects_until);
                 let is_complete =
                     state.deadline.is_some() || collects_until.is_none_or(|end| end <= Instant::now());
-                if is_complete {
-                    if let Some(WaitingJob { job, .. }) = state.waiting.pop_front() {
-                        return Some(QueuedJob { job, dropped: std::mem::take(&mut state.dropped) });
-                    }
-                    if state.deadline.is_some() {
-                        return None;
-                    }
+                if is_complete && (state.deadline.is_some() || !state.waiting.is_empty()) {
+                    let job = state.waiting.pop_front()?.job;
+                    return Some(QueuedJob { job, dropped: std::mem::take(&mut state.dropped) });
                 }
                 collects_until
             };
@@ -130,12 +120,12 @@ impl NotificationQueue {
 
     /// Whether a newer job in the queue makes `job` obsolete.
     pub(super) fn has_superseding(&self, job: &NotificationJob) -> bool {
-        self.state().waiting.iter().any(|newer| newer.job.supersedes(job))
+        self.state.lock().waiting.iter().any(|newer| newer.job.supersedes(job))
     }
 
     /// Whether the time for retries ends before `time`.
     pub(super) fn is_closed_before(&self, time: Instant) -> bool {
-        self.state().deadline.is_some_and(|deadline| deadline < time)
+        self.state.lock().deadline.is_some_and(|deadline| deadline < time)
     }
 
     /// Waits until a job is added or the queue is closed. May also return earlier.

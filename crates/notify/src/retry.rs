@@ -1,6 +1,5 @@
 //! Decides whether and when a failed message is sent again. The target's task does the waiting.
 
-use super::channel::NotificationResendEffect;
 use dynflare_core::fault::{Fault, FaultClass, RetryCondition};
 use std::time::Duration;
 
@@ -14,40 +13,22 @@ const FIRST_DELAY: Duration = Duration::from_secs(2);
 /// The maximum delay that a server can request. A message is outdated after an hour, and the queue is short.
 pub const MAX_DELAY: Duration = Duration::from_secs(3600);
 
-/// The decision after a failure.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DeliveryRetry {
-    /// Try again after this time.
-    Wait(Duration),
-    /// Give up.
-    GiveUp,
-}
-
-/// Decides after the `attempt`-th failure, counted from 1. `random` is a random number.
+/// The delay after the `attempt`-th failure, counted from 1, or `None` to give up. `random` is a random number.
 ///
 /// A message that may have arrived is not sent again if this could cause a duplicate, because each incident
 /// is reported only once. A delay that the server requests is respected. If it is longer than [`MAX_DELAY`],
 /// the message is given up.
-pub(super) fn decide_retry(
-    attempt: u32,
-    fault: &Fault,
-    resend_effect: NotificationResendEffect,
-    random: u64,
-) -> DeliveryRetry {
-    let would_duplicate =
-        fault.class == FaultClass::Unconfirmed && resend_effect == NotificationResendEffect::Duplicate;
+pub(super) fn retry_delay(attempt: u32, fault: &Fault, is_idempotent: bool, random: u64) -> Option<Duration> {
+    let would_duplicate = fault.class == FaultClass::Unconfirmed && !is_idempotent;
     let is_retryable = fault.class.policy().again == RetryCondition::Later && !would_duplicate;
     if !is_retryable || attempt >= MAX_ATTEMPTS {
-        return DeliveryRetry::GiveUp;
+        return None;
     }
     let delay = FIRST_DELAY * 4_u32.pow(attempt.saturating_sub(1));
     let half = u64::try_from(delay.as_millis() / 2).unwrap_or(u64::MAX).max(1);
     let delay = delay.saturating_sub(Duration::from_millis(random % half));
-    match fault.retry_after {
-        Some(requested) if requested > MAX_DELAY => DeliveryRetry::GiveUp,
-        Some(requested) => DeliveryRetry::Wait(requested.max(delay)),
-        None => DeliveryRetry::Wait(delay),
-    }
+    let delay = delay.max(fault.retry_after.unwrap_or_default());
+    (delay <= MAX_DELAY).then_some(delay)
 }
 
 #[cfg(test)]
@@ -58,24 +39,14 @@ mod tests {
         Fault::new(class, "it failed")
     }
 
-    fn seconds(next: DeliveryRetry) -> Option<u64> {
-        match next {
-            DeliveryRetry::Wait(wait) => Some(wait.as_secs()),
-            DeliveryRetry::GiveUp => None,
-        }
+    fn seconds(next: Option<Duration>) -> Option<u64> {
+        next.map(|wait| wait.as_secs())
     }
 
     #[test]
     fn delays_grow_until_the_last_attempt() {
         let waits: Vec<_> = (1..=5)
-            .map(|attempt| {
-                seconds(decide_retry(
-                    attempt,
-                    &fault(FaultClass::Unavailable),
-                    NotificationResendEffect::Duplicate,
-                    0,
-                ))
-            })
+            .map(|attempt| seconds(retry_delay(attempt, &fault(FaultClass::Unavailable), false, 0)))
             .collect();
         assert_eq!(waits, [Some(2), Some(8), Some(32), Some(128), None]);
     }
@@ -83,9 +54,7 @@ mod tests {
     #[test]
     fn a_delay_is_shortened_at_random_by_at_most_half() {
         for random in [1, 999, 1000, 15_999, 16_000, u64::MAX] {
-            let DeliveryRetry::Wait(wait) =
-                decide_retry(3, &fault(FaultClass::Unavailable), NotificationResendEffect::Duplicate, random)
-            else {
+            let Some(wait) = retry_delay(3, &fault(FaultClass::Unavailable), false, random) else {
                 panic!("the third attempt is not the last")
             };
             assert!((16..=32).contains(&wait.as_secs()), "{wait:?}");
@@ -96,39 +65,22 @@ mod tests {
     fn respects_a_requested_delay() {
         let rate_limited =
             |seconds| fault(FaultClass::RateLimited).with_retry_after(Some(Duration::from_secs(seconds)));
-        assert_eq!(
-            seconds(decide_retry(1, &rate_limited(37), NotificationResendEffect::Duplicate, 0)),
-            Some(37)
-        );
-        assert_eq!(
-            seconds(decide_retry(1, &rate_limited(0), NotificationResendEffect::Duplicate, 0)),
-            Some(2),
-            "there is always a delay"
-        );
-        assert_eq!(
-            seconds(decide_retry(1, &rate_limited(3601), NotificationResendEffect::Duplicate, 0)),
-            None
-        );
+        assert_eq!(seconds(retry_delay(1, &rate_limited(37), false, 0)), Some(37));
+        assert_eq!(seconds(retry_delay(1, &rate_limited(0), false, 0)), Some(2), "there is always a delay");
+        assert_eq!(seconds(retry_delay(1, &rate_limited(3601), false, 0)), None);
     }
 
     #[test]
     fn does_not_repeat_permanent_failures() {
         for class in [FaultClass::Denied, FaultClass::Invalid, FaultClass::Barred, FaultClass::NoSuchName] {
-            assert_eq!(
-                decide_retry(1, &fault(class), NotificationResendEffect::None, 0),
-                DeliveryRetry::GiveUp,
-                "{class}"
-            );
+            assert_eq!(retry_delay(1, &fault(class), true, 0), None, "{class}");
         }
     }
 
     #[test]
     fn does_not_repeat_a_message_that_may_have_arrived() {
         let unconfirmed = fault(FaultClass::Unconfirmed);
-        assert_eq!(
-            decide_retry(1, &unconfirmed, NotificationResendEffect::Duplicate, 0),
-            DeliveryRetry::GiveUp
-        );
-        assert_eq!(seconds(decide_retry(1, &unconfirmed, NotificationResendEffect::None, 0)), Some(2));
+        assert_eq!(retry_delay(1, &unconfirmed, false, 0), None);
+        assert_eq!(seconds(retry_delay(1, &unconfirmed, true, 0)), Some(2));
     }
 }

@@ -5,6 +5,7 @@ use super::kinds::{
     SINGLE_RECORD_PLACES,
 };
 use super::template::{self, EscapeFormat, Substitution};
+use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::resource::Resource;
 use dynflare_net::secret::Secret;
 use dynflare_net::{BaseUrl, Endpoint, Network, ProxyRules};
@@ -33,12 +34,11 @@ pub struct NotificationSettings {
 /// The value of a field.
 #[derive(Clone, Debug)]
 pub enum ChannelFieldValue {
-    /// A text.
+    /// A text, or a whole number.
     Text(String),
     /// A secret.
     Secret(Secret),
-    /// A whole number.
-    Number(i64),
+
     /// Several texts.
     List(Vec<String>),
     /// Headers of HTTP requests; their values are marked as sensitive.
@@ -52,7 +52,7 @@ impl PartialEq for ChannelFieldValue {
         match (self, other) {
             (Self::Text(value), Self::Text(other)) => value == other,
             (Self::Secret(value), Self::Secret(other)) => value.expose() == other.expose(),
-            (Self::Number(value), Self::Number(other)) => value == other,
+
             (Self::List(value), Self::List(other)) => value == other,
             (Self::Headers(value), Self::Headers(other)) => value == other,
             (Self::Duration(value), Self::Duration(other)) => value == other,
@@ -73,17 +73,9 @@ impl NotificationSettings {
         }
     }
 
-    /// Sets a value.
-    #[must_use]
-    pub fn with_value(mut self, key: &'static str, value: ChannelFieldValue) -> Self {
-        self.values.insert(key, value);
-        self
-    }
-
     /// The network for requests to this target.
     pub(super) fn network(&self, network: &Network) -> Network {
-        let proxies = self.proxies.as_ref().map(Arc::clone);
-        proxies.map_or_else(|| network.clone(), |proxies| network.with_proxies(proxies))
+        self.proxies.clone().map_or_else(|| network.clone(), |proxies| network.with_proxies(proxies))
     }
 
     /// The server or the program that receives the messages.
@@ -91,9 +83,7 @@ impl NotificationSettings {
         let key = match &self.kind.transport {
             ChannelTransport::Program => return Some(Resource::program(self.text_list("command"))),
             ChannelTransport::Mail | ChannelTransport::Mqtt => {
-                return Endpoint::parse(&self.text("server")?, 1)
-                    .ok()
-                    .map(|server| Resource::Host(server.host));
+                return Some(Resource::Host(self.server(1).ok()?.host));
             }
             ChannelTransport::Http(row) => match row.url {
                 HttpChannelUrl::Base(_) => "base_url",
@@ -133,11 +123,6 @@ impl NotificationSettings {
         self.kind.name == other.kind.name && self.values == other.values
     }
 
-    /// Whether it stores the state of every record.
-    pub(super) fn keeps_state(&self) -> bool {
-        matches!(self.kind.transport, ChannelTransport::Mqtt)
-    }
-
     /// The text of a field, or its default, if there is one.
     ///
     /// The text may be a secret.
@@ -145,15 +130,18 @@ impl NotificationSettings {
         match self.values.get(key) {
             Some(ChannelFieldValue::Text(text)) => Some(text.clone()),
             Some(ChannelFieldValue::Secret(secret)) => Some(secret.expose().to_owned()),
-            Some(ChannelFieldValue::Number(number)) => Some(number.to_string()),
-            Some(
-                ChannelFieldValue::List(_) | ChannelFieldValue::Headers(_) | ChannelFieldValue::Duration(_),
-            ) => None,
+            Some(_) => None,
             None => match self.kind.fields.iter().find(|field| field.key == key)?.requirement {
                 ChannelFieldRequirement::Default(text) => Some(text.to_owned()),
                 ChannelFieldRequirement::Required | ChannelFieldRequirement::Optional(_) => None,
             },
         }
+    }
+
+    /// The field `server`.
+    pub(super) fn server(&self, default_port: u16) -> Result<Endpoint, Fault> {
+        Endpoint::parse(&self.text("server").unwrap_or_default(), default_port)
+            .map_err(|error| Fault::new(FaultClass::Invalid, error.to_string()))
     }
 
     /// The texts of a field.
@@ -169,14 +157,6 @@ impl NotificationSettings {
         match self.values.get("headers") {
             Some(ChannelFieldValue::Headers(headers)) => headers,
             Some(_) | None => &[],
-        }
-    }
-
-    /// The duration in a field, or `default` if it is not set.
-    pub(super) fn duration(&self, key: &str, default: Duration) -> Duration {
-        match self.values.get(key) {
-            Some(ChannelFieldValue::Duration(duration)) => *duration,
-            Some(_) | None => default,
         }
     }
 }

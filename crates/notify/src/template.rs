@@ -33,10 +33,7 @@ pub enum Substitution {
 
 /// The placeholders in a template, in order.
 pub fn placeholders(template: &str) -> impl Iterator<Item = &str> {
-    segments(template).filter_map(|segment| match segment {
-        Segment::Placeholder(name) => Some(name),
-        Segment::Literal(_) => None,
-    })
+    template.split('{').skip(1).filter_map(split_placeholder).map(|(name, _)| name)
 }
 
 /// Replaces the placeholders in a template. Returns `None` if one of them has no value.
@@ -45,19 +42,19 @@ pub fn fill(
     escape: EscapeFormat,
     value: impl Fn(&str) -> Option<Substitution>,
 ) -> Option<String> {
-    let mut output = String::with_capacity(template.len());
-    for segment in segments(template) {
-        match segment {
-            Segment::Literal(text) => output.push_str(text),
-            Segment::Placeholder(name) => match value(name)? {
-                Substitution::Json(text) => match escape {
-                    EscapeFormat::Json => output.push_str(&text),
-                    EscapeFormat::JsonInForm => push_escaped(&text, EscapeFormat::Url, &mut output),
-                    _ => push_escaped(&text, escape, &mut output),
-                },
-                Substitution::Text(text) => push_escaped(&text, escape, &mut output),
-            },
-        }
+    let mut parts = template.split('{');
+    let mut output = parts.next()?.to_owned();
+    for part in parts {
+        let Some((name, rest)) = split_placeholder(part) else {
+            output.extend(["{", part]);
+            continue;
+        };
+        let text = match (value(name)?, escape) {
+            (Substitution::Json(text), EscapeFormat::Json) => text,
+            (Substitution::Json(text), EscapeFormat::JsonInForm) => escaped(&text, EscapeFormat::Url),
+            (Substitution::Json(text) | Substitution::Text(text), _) => escaped(&text, escape),
+        };
+        output.extend([&text, rest]);
     }
     Some(output)
 }
@@ -97,43 +94,19 @@ pub(super) fn is_json(template: &str) -> bool {
         || (start.starts_with('{') && !start[1..].starts_with(|c: char| c.is_ascii_lowercase()))
 }
 
-enum Segment<'t> {
-    Literal(&'t str),
-    Placeholder(&'t str),
-}
-
-fn segments(mut rest: &str) -> impl Iterator<Item = Segment<'_>> {
-    std::iter::from_fn(move || {
-        if rest.is_empty() {
-            return None;
-        }
-        if let Some(name) = placeholder(rest) {
-            rest = &rest[name.len() + 2..];
-            return Some(Segment::Placeholder(name));
-        }
-        let start = rest.chars().next().map_or(0, char::len_utf8);
-        let mut braces = rest[start..].match_indices('{').map(|(at, _)| start + at);
-        let end = braces.find(|at| placeholder(&rest[*at..]).is_some()).unwrap_or(rest.len());
-        let (literal, remaining) = rest.split_at(end);
-        rest = remaining;
-        Some(Segment::Literal(literal))
-    })
-}
-
-/// The placeholder at the start of the text, if there is one.
-fn placeholder(text: &str) -> Option<&str> {
-    let (name, _) = text.strip_prefix('{')?.split_once('}')?;
+/// Splits the text after a `{` into a placeholder and the rest, if it begins with one.
+fn split_placeholder(text: &str) -> Option<(&str, &str)> {
     let is_valid = |byte: u8| byte.is_ascii_lowercase() || byte == b'_';
-    (!name.is_empty() && name.bytes().all(is_valid)).then_some(name)
+    text.split_once('}').filter(|(name, _)| !name.is_empty() && name.bytes().all(is_valid))
 }
 
-fn push_escaped(text: &str, escape: EscapeFormat, output: &mut String) {
+fn escaped(text: &str, escape: EscapeFormat) -> String {
     match escape {
-        EscapeFormat::None => output.push_str(text),
-        EscapeFormat::Json => output.push_str(&encoding::json(text)),
-        EscapeFormat::Url => output.extend(utf8_percent_encode(text, ENCODED_CHARACTERS)),
-        EscapeFormat::JsonInForm => push_escaped(&encoding::json(text), EscapeFormat::Url, output),
-        EscapeFormat::Xml => output.push_str(&xml::escaped(text)),
+        EscapeFormat::None => text.to_owned(),
+        EscapeFormat::Json => encoding::json(text),
+        EscapeFormat::Url => utf8_percent_encode(text, ENCODED_CHARACTERS).to_string(),
+        EscapeFormat::JsonInForm => escaped(&encoding::json(text), EscapeFormat::Url),
+        EscapeFormat::Xml => xml::escaped(text),
     }
 }
 

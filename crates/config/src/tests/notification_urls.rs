@@ -35,8 +35,8 @@ fn pasted_urls_work_and_ignored_parameters_are_named() {
     let environment = Environment::from([("DYNFLARE_NOTIFY", urls)]);
     let loaded = load(&environment, &ConfigArguments::default(), SecretsToRead::Notifications);
     let (settings, notes) = loaded.map_err(|errors| shown(&errors)).expect("valid URLs");
-    assert_eq!(settings.notify["ntfy"].values["priority"], ChannelFieldValue::Number(4));
-    assert_eq!(settings.notify["telegram"].values["thread_id"], ChannelFieldValue::Number(7));
+    assert_eq!(settings.notify["ntfy"].values["priority"], ChannelFieldValue::Text("4".to_owned()));
+    assert_eq!(settings.notify["telegram"].values["thread_id"], ChannelFieldValue::Text("7".to_owned()));
     assert_eq!(settings.notify["slack"].values["channel"], ChannelFieldValue::Text("#d".to_owned()));
     let notes: Vec<String> = notes.iter().map(Diagnostic::sentence).collect();
     let note = "$DYNFLARE_NOTIFY: `ntfy`: the parameter `click` of the `ntfy://` URL is not supported, and is ignored";

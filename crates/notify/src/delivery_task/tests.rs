@@ -1,12 +1,12 @@
 //! Tests of targets that hang, fail or request a delay, with a simulated clock.
 
-use super::super::channel::{NotificationResendEffect, Ping};
+use super::super::channel::Ping;
 use super::super::message::NotificationMessage;
 use super::super::queue::CAPACITY;
 use super::*;
+use async_trait::async_trait;
 use dynflare_core::fault::Fault;
 use dynflare_core::fault::FaultClass;
-use dynflare_net::BoxFuture;
 use std::collections::VecDeque;
 use tokio::task::JoinHandle;
 
@@ -26,25 +26,20 @@ struct Scripted {
     begin: Instant,
 }
 
+#[async_trait]
 impl NotificationChannel for Scripted {
-    fn send<'a>(&'a self, job: &'a NotificationJob) -> BoxFuture<'a, Result<(), Fault>> {
-        Box::pin(async move {
-            let title = match job {
-                NotificationJob::Message(message) => message.at.to_string(),
-                NotificationJob::Ping(_) | NotificationJob::RecordStates(_) => job.title().to_owned(),
-            };
-            self.sent.lock().expect("the lock is not poisoned").push((self.begin.elapsed(), title));
-            let action = self.acts.lock().expect("the lock is not poisoned").pop_front().unwrap_or(Act::Take);
-            match action {
-                Act::Take => Ok(()),
-                Act::Fail(fault) => Err(fault),
-                Act::Hang => std::future::pending().await,
-            }
-        })
-    }
-
-    fn resend_effect(&self, _job: &NotificationJob) -> NotificationResendEffect {
-        NotificationResendEffect::Duplicate
+    async fn send(&self, job: &NotificationJob) -> Result<(), Fault> {
+        let title = match job {
+            NotificationJob::Message(message) => message.at.to_string(),
+            NotificationJob::Ping(_) | NotificationJob::RecordStates(_) => job.title().to_owned(),
+        };
+        self.sent.lock().push((self.begin.elapsed(), title));
+        let action = self.acts.lock().pop_front().unwrap_or(Act::Take);
+        match action {
+            Act::Take => Ok(()),
+            Act::Fail(fault) => Err(fault),
+            Act::Hang => std::future::pending().await,
+        }
     }
 }
 
@@ -64,6 +59,7 @@ impl World {
         let (sender, outcomes) = mpsc::channel(64);
         let target = DeliveryTask {
             name: "x".into(),
+            service: "a script",
             channel: Arc::new(channel.clone()),
             queue: Arc::clone(&queue),
             counts: Arc::clone(&tally),
@@ -78,23 +74,11 @@ impl World {
 
     /// The times of all attempts in whole seconds.
     fn seconds(&self) -> Vec<u64> {
-        self.scripted
-            .sent
-            .lock()
-            .expect("the lock is not poisoned")
-            .iter()
-            .map(|(at, _)| at.as_secs())
-            .collect()
+        self.scripted.sent.lock().iter().map(|(at, _)| at.as_secs()).collect()
     }
 
     fn sent(&self) -> Vec<String> {
-        self.scripted
-            .sent
-            .lock()
-            .expect("the lock is not poisoned")
-            .iter()
-            .map(|(_, outcome)| outcome.clone())
-            .collect()
+        self.scripted.sent.lock().iter().map(|(_, outcome)| outcome.clone()).collect()
     }
 
     async fn outcome(&mut self) -> DeliveryOutcome {
@@ -110,11 +94,11 @@ fn failing(class: FaultClass) -> Act {
 async fn repeats_a_job_after_a_temporary_failure_and_delivers_it_once() {
     let mut environment = World::new([failing(FaultClass::Unavailable), failing(FaultClass::Unavailable)]);
     environment.message(1);
-    assert!(matches!(environment.outcome().await, DeliveryOutcome::Delivered { .. }));
+    assert!(matches!(environment.outcome().await, DeliveryOutcome::Delivered(_)));
     let seconds = environment.seconds();
     assert_eq!(seconds.len(), 3);
     assert!((1..=2).contains(&seconds[1]) && (5..=10).contains(&seconds[2]), "{seconds:?}");
-    assert_eq!(read_counts(&environment.tally), DeliveryCounts { delivered: 1, ..DeliveryCounts::default() });
+    assert_eq!(*environment.tally.lock(), DeliveryCounts { delivered: 1, ..DeliveryCounts::default() });
 }
 
 #[tokio::test(start_paused = true)]
@@ -122,10 +106,11 @@ async fn gives_up_after_five_attempts_and_continues_with_the_next_message() {
     let mut environment = World::new(vec![failing(FaultClass::Unavailable); 5]);
     environment.message(1);
     environment.message(2);
-    assert!(matches!(environment.outcome().await, DeliveryOutcome::Failed { attempts: 5, .. }));
-    assert!(matches!(environment.outcome().await, DeliveryOutcome::Delivered { .. }));
+    assert!(matches!(environment.outcome().await, DeliveryOutcome::Failed(_)));
+    assert_eq!(environment.sent().iter().filter(|job| *job == "1").count(), 5);
+    assert!(matches!(environment.outcome().await, DeliveryOutcome::Delivered(_)));
     assert_eq!(environment.sent(), ["1", "1", "1", "1", "1", "2"]);
-    assert_eq!(read_counts(&environment.tally), DeliveryCounts { delivered: 1, failed: 1, dropped: 0 });
+    assert_eq!(*environment.tally.lock(), DeliveryCounts { delivered: 1, failed: 1 });
 }
 
 #[tokio::test(start_paused = true)]
@@ -134,7 +119,7 @@ async fn respects_a_requested_delay_exactly() {
         Fault::new(FaultClass::RateLimited, "slow down").with_retry_after(Some(Duration::from_secs(90)));
     let mut environment = World::new([Act::Fail(rate_limited)]);
     environment.message(1);
-    assert!(matches!(environment.outcome().await, DeliveryOutcome::Delivered { .. }));
+    assert!(matches!(environment.outcome().await, DeliveryOutcome::Delivered(_)));
     assert_eq!(environment.seconds(), [0, 90]);
 }
 
@@ -145,9 +130,9 @@ async fn a_hanging_target_blocks_neither_the_caller_nor_another_target() {
         // Adding a message does not even yield to the runtime.
         hanging.message(number);
         working.message(number);
-        assert!(matches!(working.outcome().await, DeliveryOutcome::Delivered { .. }));
+        assert!(matches!(working.outcome().await, DeliveryOutcome::Delivered(_)));
     }
-    assert_eq!(read_counts(&working.tally), DeliveryCounts { delivered: 100, ..DeliveryCounts::default() });
+    assert_eq!(*working.tally.lock(), DeliveryCounts { delivered: 100, ..DeliveryCounts::default() });
     assert_eq!(hanging.sent(), ["0"], "one message, once");
     assert_eq!(Instant::now().duration_since(working.scripted.begin), Duration::ZERO, "no time has passed");
 }
@@ -160,16 +145,13 @@ async fn drops_and_reports_the_jobs_that_a_slow_target_cannot_take() {
     for number in 1..=CAPACITY as u64 + 3 {
         environment.message(number);
     }
-    assert!(matches!(environment.outcome().await, DeliveryOutcome::Delivered { .. }));
-    assert!(matches!(environment.outcome().await, DeliveryOutcome::Dropped { count: 3 }));
+    assert!(matches!(environment.outcome().await, DeliveryOutcome::Delivered(_)));
+    assert!(matches!(environment.outcome().await, DeliveryOutcome::Dropped(3)));
     for _ in 0..CAPACITY {
-        assert!(matches!(environment.outcome().await, DeliveryOutcome::Delivered { .. }));
+        assert!(matches!(environment.outcome().await, DeliveryOutcome::Delivered(_)));
     }
     assert_eq!(environment.sent()[2], "4", "the oldest three are dropped");
-    assert_eq!(
-        read_counts(&environment.tally),
-        DeliveryCounts { delivered: CAPACITY as u64 + 1, failed: 0, dropped: 3 }
-    );
+    assert_eq!(*environment.tally.lock(), DeliveryCounts { delivered: CAPACITY as u64 + 1, failed: 3 });
 }
 
 #[tokio::test(start_paused = true)]
@@ -178,7 +160,7 @@ async fn a_newer_ping_replaces_one_that_waits_for_its_next_attempt() {
     environment.queue.push(NotificationJob::Ping(Ping::Failed("why".to_owned())));
     tokio::task::yield_now().await;
     environment.queue.push(NotificationJob::Ping(Ping::Succeeded));
-    assert!(matches!(environment.outcome().await, DeliveryOutcome::Delivered { .. }));
+    assert!(matches!(environment.outcome().await, DeliveryOutcome::Delivered(_)));
     assert_eq!((environment.seconds(), environment.sent().len()), (vec![0, 0], 2));
 }
 
@@ -189,8 +171,8 @@ async fn stopping_delivers_the_queue_without_retries() {
     environment.message(2);
     environment.queue.close(Instant::now());
     environment.task.await.expect("it ends");
-    assert_eq!(environment.scripted.sent.lock().expect("the lock is not poisoned").len(), 2);
-    assert_eq!(read_counts(&environment.tally), DeliveryCounts { delivered: 1, failed: 1, dropped: 0 });
+    assert_eq!(environment.scripted.sent.lock().len(), 2);
+    assert_eq!(*environment.tally.lock(), DeliveryCounts { delivered: 1, failed: 1 });
 }
 
 #[tokio::test(start_paused = true)]
@@ -199,9 +181,5 @@ async fn finishing_repeats_failed_jobs_until_the_deadline() {
     environment.message(1);
     environment.queue.close(Instant::now() + Duration::from_secs(15));
     environment.task.await.expect("it ends");
-    assert_eq!(
-        environment.scripted.sent.lock().expect("the lock is not poisoned").len(),
-        3,
-        "after 2 s and 8 s, not after 32 s"
-    );
+    assert_eq!(environment.scripted.sent.lock().len(), 3, "after 2 s and 8 s, not after 32 s");
 }

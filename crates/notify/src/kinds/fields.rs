@@ -3,6 +3,7 @@
 use super::{PLACES, template};
 use dynflare_net::{BaseUrl, Endpoint, idn};
 use dynflare_provider::registry::FieldVisibility;
+use itertools::Itertools;
 use lettre::Address;
 use lettre::message::Mailbox;
 use std::time::Duration;
@@ -97,20 +98,10 @@ pub(super) fn check_template(text: &str) -> Result<(), String> {
 }
 
 fn check_placeholders(text: &str, additional: &[&str]) -> Result<(), String> {
-    let is_known =
-        |name: &str| PLACES.iter().any(|(placeholder, _)| *placeholder == name) || additional.contains(&name);
-    match template::placeholders(text).find(|name| !is_known(name)) {
-        None => Ok(()),
-        Some(name) => {
-            let names: Vec<String> = PLACES
-                .iter()
-                .map(|row| row.0)
-                .chain(additional.iter().copied())
-                .map(|name| format!("{{{name}}}"))
-                .collect();
-            Err(format!("unknown placeholder `{{{name}}}`; available placeholders: {}", names.join(", ")))
-        }
-    }
+    let known = || PLACES.iter().map(|(name, _)| name).chain(additional);
+    let Some(name) = template::placeholders(text).find(|name| !known().contains(name)) else { return Ok(()) };
+    let names = known().map(|name| format!("{{{name}}}")).join(", ");
+    Err(format!("unknown placeholder `{{{name}}}`; available placeholders: {names}"))
 }
 
 /// Accepts a server of a protocol without URLs.

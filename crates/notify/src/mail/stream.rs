@@ -4,7 +4,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::ByteStream;
 use dynflare_net::{Endpoint, NetError, RequestEffect};
 use lettre::transport::smtp::client::AsyncTokioStream;
-use std::fmt;
+use parking_lot::Mutex;
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
@@ -15,16 +15,18 @@ use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWrite
 const MAX_REPLY_SIZE: u64 = 16 * 1024;
 
 /// A connection to a mail server.
+#[derive(derive_more::Debug)]
+#[debug("SmtpStream")]
 pub(super) struct SmtpStream {
     /// Data that is read before the data of the server.
     pending: &'static [u8],
-    stream: std::sync::Mutex<Box<dyn ByteStream>>,
+    stream: Mutex<Box<dyn ByteStream>>,
 }
 
 impl SmtpStream {
     /// Wraps a new connection, before the server has sent its greeting.
     pub(super) fn new(stream: Box<dyn ByteStream>) -> Self {
-        Self { pending: b"", stream: std::sync::Mutex::new(stream) }
+        Self { pending: b"", stream: Mutex::new(stream) }
     }
 
     /// A connection whose greeting was read before TLS was set up. The library expects a greeting, so it gets
@@ -34,14 +36,7 @@ impl SmtpStream {
     }
 
     fn stream(self: Pin<&mut Self>) -> Pin<&mut Box<dyn ByteStream>> {
-        let stream = self.get_mut().stream.get_mut();
-        Pin::new(stream.unwrap_or_else(std::sync::PoisonError::into_inner))
-    }
-}
-
-impl fmt::Debug for SmtpStream {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("SmtpStream").finish_non_exhaustive()
+        Pin::new(self.get_mut().stream.get_mut())
     }
 }
 

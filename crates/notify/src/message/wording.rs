@@ -41,38 +41,26 @@ pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
     let events: Vec<&HistoryEvent> = events.iter().collect();
     let subject = Subject::of(&events);
     let Subject { short, full, .. } = &subject;
+    let (is, was, needs) =
+        (subject.verb("is", "are"), subject.verb("was", "were"), subject.verb("needs", "need"));
+    let attention = format!("{short} {needs} your attention");
     let Some(first) = events.first() else { return Default::default() };
     match &first.details {
         HistoryEventDetails::Changed { .. } => (format!("{short} changed"), changes(&events)),
         HistoryEventDetails::Options { change, .. } => {
             (format!("{short} changed"), format!("{full}: {change}"))
         }
-        HistoryEventDetails::Warning { cause, .. } => {
-            (format!("{short} {} your attention", subject.verb("needs", "need")), format!("{full}: {cause}"))
-        }
+        HistoryEventDetails::Warning { cause, .. } => (attention, format!("{full}: {cause}")),
         HistoryEventDetails::Failing { cause, .. } => {
-            let (repetition, since) = failures(&events);
-            let text = format!(
-                "{full} {} failed{repetition} since {}: {cause}",
-                subject.verb("has", "have"),
-                http_date::format_utc_minutes(since)
-            );
-            (format!("{short} {} failing", subject.verb("is", "are")), text)
+            let text = format!("{full} {} failed{}: {cause}", subject.verb("has", "have"), failures(&events));
+            (format!("{short} {is} failing"), text)
         }
         HistoryEventDetails::Refused { cause } => {
-            let needs = subject.verb("needs", "need");
-            let was = subject.verb("was", "were");
-            (
-                format!("{short} {needs} your attention"),
-                format!("{full} {was} not updated and {needs} your attention: {cause}"),
-            )
+            (attention, format!("{full} {was} not updated and {needs} your attention: {cause}"))
         }
         HistoryEventDetails::Recovered { .. } => {
-            let (is, duration) = (subject.verb("is", "are"), outage(&events));
-            (
-                format!("{short} {is} up to date again"),
-                format!("{full} {is} up to date again after {duration}"),
-            )
+            let text = format!("{full} {is} up to date again after {}", outage(&events));
+            (format!("{short} {is} up to date again"), text)
         }
         HistoryEventDetails::Config { cause } => (
             "dynflare's new configuration is invalid".to_owned(),
@@ -117,8 +105,8 @@ fn change((from, to): &(Option<Vec<String>>, Vec<String>), events: &[&HistoryEve
     }
 }
 
-/// How often the records have failed, as a part of a sentence, and the time of the first failure.
-fn failures(events: &[&HistoryEvent]) -> (String, u64) {
+/// How often and since when the records have failed, as a part of a sentence.
+fn failures(events: &[&HistoryEvent]) -> String {
     let failures = events.iter().filter_map(|event| match &event.details {
         HistoryEventDetails::Failing { times, since, .. } => Some((*times, *since)),
         _ => None,
@@ -127,7 +115,8 @@ fn failures(events: &[&HistoryEvent]) -> (String, u64) {
     let times = failures.first().map_or(0, |(times, _)| *times);
     let is_same = failures.iter().all(|(other, _)| *other == times);
     let repetition = if is_same && times > 1 { format!(" {times} times in a row") } else { String::new() };
-    (repetition, failures.iter().map(|(_, since)| *since).min().unwrap_or_default())
+    let since = failures.iter().map(|(_, since)| *since).min().unwrap_or_default();
+    format!("{repetition} since {}", http_date::format_utc_minutes(since))
 }
 
 /// How long the records have failed: `3 hours`, or `up to 3 hours` if the durations differ by more than a tenth.

@@ -1,7 +1,7 @@
 //! A connection to the broker. It stays open between two deliveries, so that it shows whether the broker was
 //! restarted in the meantime.
 
-use super::packet::{self, MqttAck, Retain};
+use super::packet::{self, MqttAck};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::ByteStream;
 use dynflare_net::{Endpoint, NetError, RequestEffect};
@@ -26,8 +26,8 @@ const PING_TIMEOUT: Duration = Duration::from_secs(3);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Publication {
     pub(super) topic: String,
-    pub(super) payload: Vec<u8>,
-    pub(super) retain: Retain,
+    pub(super) payload: String,
+    pub(super) is_retained: bool,
 }
 
 /// A connection after the login.
@@ -100,21 +100,15 @@ impl MqttConnection {
             for publication in publications.by_ref().take(MAX_IN_FLIGHT) {
                 // 0 is not a valid identifier (MQTT 3.1.1 §2.3.1).
                 self.last_id = self.last_id.checked_add(1).unwrap_or(1);
-                let Publication { topic, payload, retain } = &publication;
-                let packet = packet::publish(topic, self.last_id, payload, *retain);
-                packets.extend(
-                    packet
-                        .map_err(|_| Fault::new(FaultClass::Invalid, "the message is too long for MQTT"))?,
-                );
+                let Publication { topic, payload, is_retained } = &publication;
+                let packet = packet::publish(topic, self.last_id, payload.as_bytes(), *is_retained);
+                let too_long = |_| Fault::new(FaultClass::Invalid, "the message is too long for MQTT");
+                packets.extend(packet.map_err(too_long)?);
                 in_flight.insert(self.last_id, publication);
             }
             let exchange = self.exchange(&packets, &mut in_flight, &mut acknowledged);
-            let result = timeout(TIMEOUT, exchange).await;
-            match result {
-                Ok(Ok(())) => {}
-                Ok(Err(error)) => return Err(self.publish_fault(&error, &in_flight)),
-                Err(_) => return Err(self.publish_fault(&io::ErrorKind::TimedOut.into(), &in_flight)),
-            }
+            let result = timeout(TIMEOUT, exchange).await.unwrap_or(Err(io::ErrorKind::TimedOut.into()));
+            result.map_err(|error| self.publish_fault(&error, &in_flight))?;
         }
         Ok(())
     }
@@ -128,12 +122,10 @@ impl MqttConnection {
     ) -> io::Result<()> {
         self.stream.write_all(packets).await?;
         while !in_flight.is_empty() {
-            let id = match read_ack(&mut self.stream).await? {
-                Some(MqttAck::Published(id)) => id,
-                Some(MqttAck::Connected(_)) | None => return Err(io::ErrorKind::InvalidData.into()),
+            let Some(MqttAck::Published(id)) = read_ack(&mut self.stream).await? else {
+                return Err(io::ErrorKind::InvalidData.into());
             };
-            let publication = in_flight.remove(&id).ok_or(io::ErrorKind::InvalidData)?;
-            acknowledged(publication);
+            acknowledged(in_flight.remove(&id).ok_or(io::ErrorKind::InvalidData)?);
         }
         Ok(())
     }

@@ -7,13 +7,9 @@ use serde_json::{Value, json};
 /// The prefix of a record's topics: `dynflare/ACCOUNT/NAME/TYPE`.
 pub(super) fn record_topic(prefix: &str, record: &RecordIdentity) -> String {
     // A name must create neither a wildcard nor a further level (MQTT 3.1.1 §4.7).
-    let topic_level = |text: &str| text.replace(['+', '#', '/', '\0'], "_");
-    format!(
-        "{prefix}/{}/{}/{}",
-        topic_level(&record.account),
-        topic_level(&record.name),
-        topic_level(&record.rtype)
-    )
+    let levels =
+        [&record.account, &record.name, &record.rtype].map(|text| text.replace(['+', '#', '/', '\0'], "_"));
+    format!("{prefix}/{}", levels.join("/"))
 }
 
 /// The topic that says whether Dynflare is running: `online` or `offline`. Home Assistant expects these words.
@@ -27,31 +23,20 @@ pub(super) fn discovery_messages(
     discovery: &str,
     prefix: &str,
     record: &RecordIdentity,
-    label: &str,
-) -> Vec<(String, Vec<u8>)> {
+) -> Vec<(String, String)> {
     if discovery.is_empty() {
         return Vec::new();
     }
-    let id = identifier(prefix, record);
+    let (id, label) = (identifier(prefix, record), record.name_and_type());
     let topic = record_topic(prefix, record);
-    let entity = |properties: Value| {
-        let mut entity = json!({
-            "availability_topic": status_topic(prefix),
-            "device": {
-                "identifiers": [escape_identifier(prefix)],
-                "name": "Dynflare",
-                "sw_version": env!("CARGO_PKG_VERSION"),
-            },
-            "origin": {
-                "name": "dynflare",
-                "sw_version": env!("CARGO_PKG_VERSION"),
-                "support_url": env!("CARGO_PKG_REPOSITORY"),
-            },
-        });
-        if let (Value::Object(entity), Value::Object(properties)) = (&mut entity, properties) {
-            entity.extend(properties);
-        }
-        entity.to_string().into_bytes()
+    let entity = |mut entity: Value| {
+        let version = env!("CARGO_PKG_VERSION");
+        entity["availability_topic"] = status_topic(prefix).into();
+        entity["device"] =
+            json!({ "identifiers": [escape_identifier(prefix)], "name": "Dynflare", "sw_version": version });
+        entity["origin"] =
+            json!({ "name": "dynflare", "sw_version": version, "support_url": env!("CARGO_PKG_REPOSITORY") });
+        entity.to_string()
     };
     let value = json!({
         "name": label,
@@ -103,7 +88,7 @@ mod tests {
     fn a_record_has_topics_and_two_entities() {
         let record = record("home.example.org");
         assert_eq!(record_topic("dynflare", &record), "dynflare/cloudflare/home.example.org/AAAA");
-        let messages = discovery_messages("homeassistant", "dynflare", &record, "home.example.org AAAA");
+        let messages = discovery_messages("homeassistant", "dynflare", &record);
         let [(value_topic, value), (problem_topic, problem)] = messages.as_slice() else {
             panic!("two entities")
         };
@@ -121,7 +106,7 @@ mod tests {
             "support_url": env!("CARGO_PKG_REPOSITORY"),
         });
         assert_eq!(
-            serde_json::from_slice::<Value>(value).expect("JSON"),
+            serde_json::from_str::<Value>(value).expect("JSON"),
             json!({
                 "name": "home.example.org AAAA",
                 "unique_id": "dynflare_cloudflare_home_example_org_AAAA",
@@ -133,7 +118,7 @@ mod tests {
             })
         );
         assert_eq!(
-            serde_json::from_slice::<Value>(problem).expect("JSON"),
+            serde_json::from_str::<Value>(problem).expect("JSON"),
             json!({
                 "name": "home.example.org AAAA problem",
                 "unique_id": "dynflare_cloudflare_home_example_org_AAAA_problem",
@@ -162,6 +147,6 @@ mod tests {
 
     #[test]
     fn announces_nothing_without_a_discovery_prefix() {
-        assert!(discovery_messages("", "dynflare", &record("home.example.org"), "x").is_empty());
+        assert!(discovery_messages("", "dynflare", &record("home.example.org")).is_empty());
     }
 }

@@ -9,20 +9,17 @@
 //! maintained crate publishes MQTT 3.1.1 over a connection of the caller without a permanent event loop, or without
 //! more dependencies than the 90 lines are worth.
 
-use super::channel::{
-    NotificationChannel, NotificationJob, NotificationResendEffect, RecordHealth, RecordHealthState,
-};
-use super::message::NotificationMessage;
+use super::channel::{NotificationChannel, NotificationJob, RecordHealth};
+use async_trait::async_trait;
+
 use super::settings::NotificationSettings;
 use connection::{MqttConnection, Publication};
-use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_net::{
-    BoxFuture, ConnectionRoute, Endpoint, Network, RequestEffect, RequestPhase, TransportSecurity,
-};
-use dynflare_report::history_event::{HistoryEventDetails, RecordIdentity};
-use packet::Retain;
+use dynflare_core::fault::Fault;
+use dynflare_net::{ConnectionRoute, Network, RequestEffect, RequestPhase, TransportSecurity};
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
+
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::watch;
 
@@ -60,40 +57,49 @@ struct BrokerState {
     network: watch::Receiver<Network>,
     connection: Option<MqttConnection>,
     /// The retained messages, by topic.
-    retained: BTreeMap<String, Vec<u8>>,
+    retained: BTreeMap<String, String>,
     /// Whether the last delivery was interrupted. The next one continues it, also on a new connection.
     is_interrupted: bool,
 }
 
 /// The content of a record's topics.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Debug, Default)]
 struct State {
     value: Option<String>,
-    problem: Option<&'static str>,
+    has_problem: bool,
 }
 
 impl KnownRecords {
-    /// Adds new states. What they do not contain stays as it was.
-    fn update(&mut self, states: Vec<(RecordIdentity, State)>) {
-        for (record, state) in states {
-            self.removed.remove(&record);
-            let entry = self.states.entry(record).or_default();
-            entry.value = state.value.or_else(|| entry.value.take());
-            entry.problem = state.problem.or(entry.problem);
+    /// Notes the state of a record. Without values, the previous ones stay.
+    fn note_state(&mut self, record: &RecordIdentity, values: Option<&[String]>, has_problem: bool) {
+        self.removed.remove(record);
+        let state = self.states.entry(record.clone()).or_default();
+        *state = State { value: values.map(state_text).or(state.value.take()), has_problem };
+    }
+
+    /// Notes the state of a record after an event.
+    fn note_event(&mut self, event: &HistoryEvent) {
+        let Some(record) = &event.record else { return };
+        match &event.details {
+            HistoryEventDetails::Changed { from: _, to } => self.note_state(record, Some(to), false),
+            HistoryEventDetails::Failing { .. } | HistoryEventDetails::Refused { .. } => {
+                self.note_state(record, None, true);
+            }
+            HistoryEventDetails::Recovered { .. } => self.note_state(record, None, false),
+            HistoryEventDetails::Options { .. }
+            | HistoryEventDetails::Warning { .. }
+            | HistoryEventDetails::Config { .. }
+            | HistoryEventDetails::ConfigRight => {}
         }
     }
 
-    /// Notes that only these records are configured.
-    fn retain(&mut self, configured: &[RecordHealth]) {
-        let Self { states, removed, .. } = self;
-        let configured: BTreeSet<&RecordIdentity> = configured.iter().map(|other| &other.record).collect();
-        states.retain(|record, _| {
-            let is_configured = configured.contains(record);
-            if !is_configured {
-                removed.insert(record.clone());
-            }
-            is_configured
-        });
+    /// Notes the states of all configured records. The others were removed.
+    fn note_configured(&mut self, configured: &[RecordHealth]) {
+        self.removed.extend(self.states.keys().cloned());
+        for RecordHealth { record, values, has_problem } in configured {
+            self.note_state(record, values.as_deref(), *has_problem);
+        }
+        self.states.retain(|record, _| !self.removed.contains(record));
     }
 }
 
@@ -108,90 +114,25 @@ impl MqttChannel {
         self.settings.text(key).unwrap_or_default()
     }
 
-    /// The state of a record after an event.
-    fn state(message: &NotificationMessage) -> Option<(RecordIdentity, State)> {
-        let event = message.event()?;
-        let state = match &event.details {
-            HistoryEventDetails::Changed { from: _, to } => {
-                State { value: Some(state_text(to)), problem: Some("OFF") }
-            }
-            HistoryEventDetails::Failing { .. } | HistoryEventDetails::Refused { .. } => {
-                State { value: None, problem: Some("ON") }
-            }
-            HistoryEventDetails::Recovered { .. } => State { value: None, problem: Some("OFF") },
-            HistoryEventDetails::Options { .. }
-            | HistoryEventDetails::Warning { .. }
-            | HistoryEventDetails::Config { .. }
-            | HistoryEventDetails::ConfigRight => return None,
-        };
-        Some((event.record.clone()?, state))
-    }
-
-    fn states(job: &NotificationJob) -> Vec<(RecordIdentity, State)> {
-        match job {
-            NotificationJob::Message(message) => Self::state(message).into_iter().collect(),
-            NotificationJob::Ping(_) => Vec::new(),
-            NotificationJob::RecordStates(records) => records
-                .iter()
-                .map(|RecordHealth { record, values, health }| {
-                    let problem = match health {
-                        RecordHealthState::Healthy => "OFF",
-                        RecordHealthState::Failing => "ON",
-                    };
-                    let value = values.as_ref().map(|values| state_text(values));
-                    (record.clone(), State { value, problem: Some(problem) })
-                })
-                .collect(),
-        }
-    }
-
-    fn records(&self) -> MutexGuard<'_, KnownRecords> {
-        self.records.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Notes the states that a job contains.
-    fn note_records(&self, job: &NotificationJob) {
-        let mut records = self.records();
-        records.update(Self::states(job));
-        if let NotificationJob::RecordStates(configured) = job {
-            records.retain(configured);
-        }
-    }
-
     /// The retained messages for all records. An empty one deletes the previous one (MQTT 3.1.1 §3.3.1.3).
     fn retained_publications(&self) -> Vec<Publication> {
         let (prefix, discovery) = (self.text("topic_prefix"), self.text("discovery_prefix"));
-        let records = self.records();
-        let mut publications = Vec::new();
-        let mut add = |topic: String, payload: Vec<u8>| {
-            publications.push(Publication { topic, payload, retain: Retain::Retained });
+        let records = self.records.lock();
+        let messages = |record, value: Option<String>, problem: &str| {
+            let topic = discovery::record_topic(&prefix, record);
+            let mut messages = discovery::discovery_messages(&discovery, &prefix, record);
+            messages.extend(value.map(|value| (format!("{topic}/value"), value)));
+            messages.push((format!("{topic}/problem"), problem.to_owned()));
+            messages
         };
-        let announce =
-            |record| discovery::discovery_messages(&discovery, &prefix, record, &record.name_and_type());
-        for record in &records.removed {
-            let topic = discovery::record_topic(&prefix, record);
-            for (topic, _) in announce(record) {
-                add(topic, Vec::new());
-            }
-            add(format!("{topic}/value"), Vec::new());
-            add(format!("{topic}/problem"), Vec::new());
-        }
-        for (record, state) in &records.states {
-            let topic = discovery::record_topic(&prefix, record);
-            for (topic, payload) in announce(record) {
-                add(topic, payload);
-            }
-            if let Some(value) = &state.value {
-                add(format!("{topic}/value"), value.clone().into_bytes());
-            }
-            if let Some(problem) = state.problem {
-                add(format!("{topic}/problem"), problem.as_bytes().to_vec());
-            }
-        }
-        if !records.states.is_empty() {
-            add(discovery::status_topic(&prefix), b"online".to_vec());
-        }
-        publications
+        let deleted = records.removed.iter().flat_map(|record| messages(record, Some(String::new()), ""));
+        let current = records.states.iter().flat_map(|(record, state)| {
+            messages(record, state.value.clone(), if state.has_problem { "ON" } else { "OFF" })
+        });
+        let online =
+            (!records.states.is_empty()).then(|| (discovery::status_topic(&prefix), "online".to_owned()));
+        let all = deleted.map(|(topic, _)| (topic, String::new())).chain(current).chain(online);
+        all.map(|(topic, payload)| Publication { topic, payload, is_retained: true }).collect()
     }
 
     /// Publishes what the broker has not received yet. Without a job, it repeats that Dynflare is online: the will of an
@@ -224,16 +165,17 @@ impl MqttChannel {
         if let Some(NotificationJob::Message(message)) = job
             && !self.has_received(&message.id)
         {
-            let (topic, payload) =
-                (format!("{}/news", self.text("topic_prefix")), message.to_json().to_string().into_bytes());
-            let event = Publication { topic, payload, retain: Retain::NotRetained };
-            connection.publish(vec![event], |_| self.records().last_event.clone_from(&message.id)).await?;
+            let topic = format!("{}/news", self.text("topic_prefix"));
+            let event = Publication { topic, payload: message.to_json().to_string(), is_retained: false };
+            connection
+                .publish(vec![event], |_| self.records.lock().last_event.clone_from(&message.id))
+                .await?;
         }
         let mut publications = self.retained_publications();
         publications.retain(|one| broker.retained.get(&one.topic) != Some(&one.payload));
         let retained = &mut broker.retained;
         connection.publish(publications, |one| drop(retained.insert(one.topic, one.payload))).await?;
-        self.records().removed.clear();
+        self.records.lock().removed.clear();
         if is_continued {
             // The broker may have been restarted during the interruption. The next delivery publishes all again.
             broker.retained.clear();
@@ -245,7 +187,7 @@ impl MqttChannel {
 
     /// Whether the broker has acknowledged the event with this identifier.
     fn has_received(&self, event: &str) -> bool {
-        self.records().last_event == event
+        self.records.lock().last_event == event
     }
 
     /// Opens a connection and logs in.
@@ -254,8 +196,7 @@ impl MqttChannel {
             "tls" => (TransportSecurity::Tls, 8883),
             _ => (TransportSecurity::Plain, 1883),
         };
-        let server = Endpoint::parse(&self.text("server"), default_port)
-            .map_err(|error| Fault::new(FaultClass::Invalid, error.to_string()))?;
+        let server = self.settings.server(default_port)?;
         let (name, password) = (self.settings.text("username"), self.settings.text("password"));
         let login = name.as_deref().map(|name| (name, password.as_deref()));
         let mut phase = RequestPhase::Connect;
@@ -266,10 +207,7 @@ impl MqttChannel {
             MqttConnection::log_in(stream, &server, (status_topic, b"offline"), login).await
         };
         let result = tokio::time::timeout(TIMEOUT, connect).await;
-        result.unwrap_or_else(|_| {
-            let error = server.timeout_error(network, phase, TIMEOUT);
-            Err(error.into_fault(RequestEffect::Read))
-        })
+        result.map_err(|_| server.timeout_error(network, phase, TIMEOUT).into_fault(RequestEffect::Read))?
     }
 }
 
@@ -279,33 +217,32 @@ fn state_text(values: &[String]) -> String {
     text.chars().take(MAX_STATE_LENGTH).collect()
 }
 
+#[async_trait]
 impl NotificationChannel for MqttChannel {
-    fn send<'a>(&'a self, job: &'a NotificationJob) -> BoxFuture<'a, Result<(), Fault>> {
-        self.note_records(job);
-        Box::pin(self.deliver(Some(job)))
+    async fn send(&self, job: &NotificationJob) -> Result<(), Fault> {
+        match job {
+            NotificationJob::Message(message) => {
+                message.event().into_iter().for_each(|event| self.records.lock().note_event(event));
+            }
+            NotificationJob::RecordStates(configured) => self.records.lock().note_configured(configured),
+            NotificationJob::Ping(_) => {}
+        }
+        self.deliver(Some(job)).await
     }
 
-    fn resend_effect(&self, job: &NotificationJob) -> NotificationResendEffect {
-        match job {
-            NotificationJob::Message(message) if !self.has_received(&message.id) => {
-                NotificationResendEffect::Duplicate
-            }
-            NotificationJob::Message(_) | NotificationJob::Ping(_) | NotificationJob::RecordStates(_) => {
-                NotificationResendEffect::None
+    fn is_idempotent(&self, job: &NotificationJob) -> bool {
+        let NotificationJob::Message(message) = job else { return true };
+        self.has_received(&message.id)
+    }
+
+    async fn keep_alive(&self) {
+        loop {
+            tokio::time::sleep(Duration::from_secs((packet::KEEP_ALIVE / 2).into())).await;
+            if !self.records.lock().states.is_empty() {
+                // The next job reports a failure that persists.
+                let _ = self.deliver(None).await;
             }
         }
-    }
-
-    fn keep_alive(&self) -> BoxFuture<'_, ()> {
-        Box::pin(async {
-            loop {
-                tokio::time::sleep(Duration::from_secs((packet::KEEP_ALIVE / 2).into())).await;
-                if !self.records().states.is_empty() {
-                    // The next job reports a failure that persists.
-                    let _ = self.deliver(None).await;
-                }
-            }
-        })
     }
 
     fn finish(&self) {

@@ -40,43 +40,28 @@ pub(super) fn connect(
     let mut body = PROTOCOL.to_vec();
     body.push(flags | RETAINED_WILL);
     body.extend(KEEP_ALIVE.to_be_bytes());
-    write_field(client.as_bytes(), &mut body)?;
-    write_field(will.0.as_bytes(), &mut body)?;
-    write_field(will.1, &mut body)?;
-    if let Some((name, password)) = login {
-        write_field(name.as_bytes(), &mut body)?;
-        if let Some(password) = password {
-            write_field(password.as_bytes(), &mut body)?;
-        }
+    let (name, password) = login.unzip();
+    let login = name.into_iter().chain(password.flatten()).map(str::as_bytes);
+    for field in [client.as_bytes(), will.0.as_bytes(), will.1].into_iter().chain(login) {
+        write_field(field, &mut body)?;
     }
     packet(0x10, &body)
 }
 
-/// Whether the broker stores a message for later subscribers (§3.3.1.3).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Retain {
-    /// It does, and replaces the previous message.
-    Retained,
-    /// It does not.
-    NotRetained,
-}
-
-/// PUBLISH (§3.3) with `QoS` 1: the broker acknowledges the message. `id` must not be 0.
+/// PUBLISH (§3.3) with `QoS` 1: the broker acknowledges the message. `id` must not be 0. The broker stores a
+/// retained message for later subscribers, instead of the previous one (§3.3.1.3).
 pub(super) fn publish(
     topic: &str,
     id: u16,
     payload: &[u8],
-    retain: Retain,
+    is_retained: bool,
 ) -> Result<Vec<u8>, PacketTooLong> {
     let mut body = Vec::new();
     write_field(topic.as_bytes(), &mut body)?;
     body.extend(id.to_be_bytes());
     body.extend(payload);
-    let retain = match retain {
-        Retain::Retained => 0x01,
-        Retain::NotRetained => 0x00,
-    };
-    packet(0x32 | retain, &body)
+
+    packet(0x32 | u8::from(is_retained), &body)
 }
 
 /// PINGREQ (§3.12) and its response PINGRESP (§3.13).
@@ -148,14 +133,8 @@ mod tests {
             connect("c", ("t", b"w"), Some(("u", None))).expect("fits"),
             b"\x10\x16\x00\x04MQTT\x04\xae\x00\x78\x00\x01c\x00\x01t\x00\x01w\x00\x01u".to_vec()
         );
-        assert_eq!(
-            publish("a/b", 10, b"x", Retain::Retained).expect("fits"),
-            b"\x33\x08\x00\x03a/b\x00\x0ax".to_vec()
-        );
-        assert_eq!(
-            publish("a", 1, b"", Retain::NotRetained).expect("fits"),
-            b"\x32\x05\x00\x01a\x00\x01".to_vec()
-        );
+        assert_eq!(publish("a/b", 10, b"x", true).expect("fits"), b"\x33\x08\x00\x03a/b\x00\x0ax".to_vec());
+        assert_eq!(publish("a", 1, b"", false).expect("fits"), b"\x32\x05\x00\x01a\x00\x01".to_vec());
     }
 
     #[test]
@@ -173,7 +152,7 @@ mod tests {
             assert_eq!(&packet[1..=encoded.len()], encoded, "{length}");
             assert_eq!(packet.len(), 1 + encoded.len() + length);
         }
-        assert_eq!(publish(&"t".repeat(65_536), 1, b"", Retain::NotRetained), Err(PacketTooLong));
+        assert_eq!(publish(&"t".repeat(65_536), 1, b"", false), Err(PacketTooLong));
     }
 
     #[test]
