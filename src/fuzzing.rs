@@ -8,10 +8,7 @@ use dynflare_net::interfaces::{NetworkSnapshot, wire};
 use dynflare_net::{forwarded, proxy_protocol};
 use std::path::Path;
 
-/// Responses to a STUN Binding request.
-pub fn stun(octets: &[u8]) {
-    dynflare_source::fuzzing::stun(octets);
-}
+pub use dynflare_source::fuzzing::{dns, nat_pmp, pcp, ssdp, stun, upnp};
 
 /// Requests to the STUN responder.
 #[cfg(feature = "serve")]
@@ -20,31 +17,6 @@ pub fn stun_server(octets: &[u8]) {
     dynflare_server::stun::fuzz(octets);
     #[cfg(not(unix))]
     let _ = octets;
-}
-
-/// Responses to a DNS query.
-pub fn dns(octets: &[u8]) {
-    dynflare_source::fuzzing::dns(octets);
-}
-
-/// Responses to a PCP MAP request.
-pub fn pcp(octets: &[u8]) {
-    dynflare_source::fuzzing::pcp(octets);
-}
-
-/// Responses to a NAT-PMP request.
-pub fn nat_pmp(octets: &[u8]) {
-    dynflare_source::fuzzing::nat_pmp(octets);
-}
-
-/// Responses to an SSDP search.
-pub fn ssdp(octets: &[u8]) {
-    dynflare_source::fuzzing::ssdp(octets);
-}
-
-/// UPnP descriptions and responses.
-pub fn upnp(octets: &[u8]) {
-    dynflare_source::fuzzing::upnp(octets);
 }
 
 /// Rtnetlink messages, as responses to the request with the same sequence number.

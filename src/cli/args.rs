@@ -11,7 +11,7 @@ use dynflare_command::options::{Invocation, OutputFormat, StepMode, Verbosity};
 use dynflare_config::ConfigArguments;
 use dynflare_net::secret::Secret;
 #[cfg(feature = "setup")]
-use dynflare_setup::reach::ServiceTarget;
+use dynflare_setup::{reach::ServiceTarget, service::ServiceCommand};
 use std::convert::Infallible;
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
@@ -135,7 +135,7 @@ pub enum CliCommand {
     Service {
         /// What to do
         #[command(subcommand)]
-        command: dynflare_setup::service::ServiceCommand,
+        command: ServiceCommand,
     },
     /// Generate service files for systemd, cron, Docker Compose, Kubernetes and others
     #[cfg(feature = "setup")]
@@ -250,22 +250,26 @@ fn secret(text: &str) -> Result<Secret, Infallible> {
     Ok(Secret::new(text))
 }
 
-/// The Cargo feature that brings a command, for commands that small builds lack.
-const FEATURES: &[(&str, &str)] = &[
-    ("add", "setup"),
-    ("completions", "setup"),
-    ("demo", "serve"),
-    ("doctor", "setup"),
-    ("generate", "setup"),
-    ("import", "setup"),
-    ("init", "setup"),
-    ("login", "setup"),
-    ("man", "setup"),
-    ("page", "setup"),
-    ("remove", "setup"),
-    ("serve", "serve"),
-    ("service", "setup"),
-    ("set", "setup"),
+/// The Cargo features, with the commands that builds without them lack.
+const FEATURES: [(&str, &[&str]); 2] = [
+    ("serve", &["demo", "serve"]),
+    (
+        "setup",
+        &[
+            "add",
+            "completions",
+            "doctor",
+            "generate",
+            "import",
+            "init",
+            "login",
+            "man",
+            "page",
+            "remove",
+            "service",
+            "set",
+        ],
+    ),
 ];
 
 /// Replaces "unrecognized subcommand" by what to do if this build lacks the command, or if the word is half a name.
@@ -274,30 +278,21 @@ fn early_exit(error: clap::Error, first_word: &OsStr) -> EarlyExit {
         return EarlyExit(error);
     };
     let mut clap_command = clap_command();
-    if let Some(advice) =
-        help::advice(word).filter(|_| first_word == word.as_str() || first_word == "service")
-    {
-        return EarlyExit(
-            clap_command.error(error.kind(), format!("there is no command `{word}`; {advice}")),
-        );
-    }
-    match FEATURES.iter().find(|(command, _)| command == word) {
+    let is_first = first_word == word.as_str();
+    let advice = help::advice(word).filter(|_| is_first || first_word == "service");
+    let message = match (advice, FEATURES.iter().find(|(_, commands)| commands.contains(&word.as_str()))) {
+        (Some(advice), _) => format!("there is no command `{word}`; {advice}"),
         // `notify serve` is a mistake in every build.
-        Some((command, feature)) if clap_command.find_subcommand(command).is_none() => {
-            let message = format!(
-                "this program was built without `{command}`; use a build with the feature `{feature}`"
-            );
-            EarlyExit(clap_command.error(error.kind(), message))
+        (None, Some((feature, _))) if clap_command.find_subcommand(word).is_none() => {
+            format!("this program was built without `{word}`; use a build with the feature `{feature}`")
         }
         // A short name, which is not one of the commands of another command.
-        None if first_word == word.as_str() && error.get(ContextKind::SuggestedSubcommand).is_none() => {
-            let message = format!(
-                "there is no command `{word}`; to update a name, write it completely, such as home.example.org"
-            );
-            EarlyExit(clap_command.error(error.kind(), message))
-        }
-        _ => EarlyExit(error),
-    }
+        (None, None) if is_first && error.get(ContextKind::SuggestedSubcommand).is_none() => format!(
+            "there is no command `{word}`; to update a name, write it completely, such as home.example.org"
+        ),
+        (None, _) => return EarlyExit(error),
+    };
+    EarlyExit(clap_command.error(error.kind(), message))
 }
 
 /// Why the command line was not executed: the user requested the help or version, or it is invalid.
@@ -362,36 +357,19 @@ pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<ParsedArgument
         (false, 1) => Verbosity::Verbose,
         (false, _) => Verbosity::Debug,
     };
-    #[cfg(feature = "setup")]
-    let global = with_names_of_service(global, &command);
+
     #[cfg(feature = "setup")]
     let (command, names) = with_service_target(command, names)
         .map_err(|message| EarlyExit(clap_command().error(ErrorKind::InvalidValue, message)))?;
-    let mut arguments = arguments(global, names);
-    if let CliCommand::Run(run) = &command {
-        arguments.set_values("listen", "--listen", run.listen.clone());
-    }
+    let arguments = arguments(global, &command, names);
     let is_command = |word: &str| clap_command().find_subcommand(word).is_some();
-    Ok(ParsedArguments {
-        command,
-        invocation: Invocation { arguments, steps, output, verbosity, is_command },
-    })
+    let invocation = Invocation { arguments, steps, output, verbosity, is_command };
+    Ok(ParsedArguments { command, invocation })
 }
 
 /// The commands that take names of records as arguments.
 const COMMANDS_WITH_NAMES: [&str; 8] =
     ["check", "config", "detect", "doctor", "plan", "records", "run", "update"];
-
-/// Adds the names of `service install` to the records.
-#[cfg(feature = "setup")]
-fn with_names_of_service(mut global: Global, command: &CliCommand) -> Global {
-    if let CliCommand::Service { command: dynflare_setup::service::ServiceCommand::Install { names, .. } } =
-        command
-    {
-        global.record.splice(..0, names.iter().cloned());
-    }
-    global
-}
 
 /// Separates a service, such as `home.example.org:443`, from the names of `doctor`.
 #[cfg(feature = "setup")]
@@ -426,30 +404,24 @@ fn parse_words(
     mut command: clap::Command,
     mut words: Vec<OsString>,
 ) -> Result<(CommandLine, Vec<String>), clap::Error> {
-    let mut parse = |words: &[OsString]| {
-        let matches = command.try_get_matches_from_mut(words)?;
-        let names = names(&matches);
-        Ok::<_, clap::Error>((matches, names))
-    };
-    let (mut matches, names, is_command_omitted) = match parse(&words) {
-        Ok((matches, names)) => (matches, names, false),
+    let (mut matches, is_command_omitted) = match command.try_get_matches_from_mut(&words) {
+        Ok(matches) => (matches, false),
         Err(error) => {
-            let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidSubcommand) else {
-                return Err(error);
+            let word = match error.get(ContextKind::InvalidSubcommand) {
+                Some(ContextValue::String(word)) if is_record(word) => word,
+                Some(_) | None => return Err(error),
             };
-            if !is_record(word) {
-                return Err(error);
-            }
             // Without a command, the names are those of `update`.
             words.insert(1, "update".into());
-            let (matches, names) = parse(&words)?;
-            if names.first() != Some(word) {
+            let matches = command.try_get_matches_from_mut(&words)?;
+            if names(&matches).first() != Some(word) {
                 // The word follows a command that has commands of its own.
                 return Err(error);
             }
-            (matches, names, true)
+            (matches, true)
         }
     };
+    let names = names(&matches);
     if let Some(word) = names.iter().find(|word| command.find_subcommand(word).is_some()) {
         let message = format!("write the command `{word}` before the names");
         return Err(command.error(ErrorKind::UnknownArgument, message));
@@ -464,11 +436,8 @@ fn parse_words(
 
 /// The names among the arguments of the command.
 fn names(matches: &ArgMatches) -> Vec<String> {
-    let Some((command, matches)) = matches.subcommand() else { return Vec::new() };
-    if !COMMANDS_WITH_NAMES.contains(&command) {
-        return Vec::new();
-    }
-    matches.get_many::<String>("names").into_iter().flatten().cloned().collect()
+    let command = matches.subcommand().filter(|(command, _)| COMMANDS_WITH_NAMES.contains(command));
+    command.and_then(|(_, matches)| matches.get_many("names")).into_iter().flatten().cloned().collect()
 }
 
 /// Whether a word is a record and not a command: it contains a dot or a colon.
@@ -482,12 +451,9 @@ fn rewrite_legacy_arguments(words: impl IntoIterator<Item = OsString>) -> Vec<Os
     let rewrite = |word: OsString| {
         literal |= word == "--";
         let Some(text) = word.to_str().filter(|_| !literal) else { return word };
-        match text {
-            "-dry" => "--dry-run".into(),
-            "-cloudflare-email" | "-cloudflare-api-key" => format!("-{text}").into(),
-            _ if text.starts_with("-cloudflare-email=") || text.starts_with("-cloudflare-api-key=") => {
-                format!("-{text}").into()
-            }
+        match text.split('=').next() {
+            _ if text == "-dry" => "--dry-run".into(),
+            Some("-cloudflare-email" | "-cloudflare-api-key") => format!("-{text}").into(),
             _ => word,
         }
     };
@@ -495,12 +461,17 @@ fn rewrite_legacy_arguments(words: impl IntoIterator<Item = OsString>) -> Vec<Os
 }
 
 /// Extracts the arguments that are part of the configuration.
-fn arguments(global: Global, names: Vec<String>) -> ConfigArguments {
+fn arguments(global: Global, command: &CliCommand, mut names: Vec<String>) -> ConfigArguments {
     let mut arguments = ConfigArguments::default();
     arguments.set_config(global.config);
     let list = |value: Option<String>| value.into_iter().collect();
     let origin = if names.is_empty() { "--record" } else { "command line" };
-    arguments.set_values("records", origin, [names, global.record].concat());
+    #[cfg(feature = "setup")]
+    if let CliCommand::Service { command: ServiceCommand::Install { names: of_service, .. } } = command {
+        names.extend_from_slice(of_service);
+    }
+    names.extend(global.record);
+    arguments.set_values("records", origin, names);
     arguments.set_values("pool", "--source", global.source);
     arguments.set_values("privacy", "--privacy", list(global.privacy));
     arguments.set_values("panel", "--panel", list(global.panel));
@@ -512,6 +483,9 @@ fn arguments(global: Global, names: Vec<String>) -> ConfigArguments {
     arguments.set_values("owner", "--owner", list(global.owner));
     arguments.set_values("state_dir", "--state-dir", list(global.state_dir));
     arguments.set_values("ca_file", "--ca-file", global.ca_file);
+    if let CliCommand::Run(run) = command {
+        arguments.set_values("listen", "--listen", run.listen.clone());
+    }
     arguments.set_credential("--cloudflare-api-token", global.cloudflare_api_token);
     arguments.set_credential("--cloudflare-email", global.cloudflare_email);
     arguments.set_credential("--cloudflare-api-key", global.cloudflare_api_key);

@@ -12,7 +12,7 @@ use dynflare_core::fault::Fault;
 use dynflare_core::quorum::AddressPart;
 use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_core::saved_state::SavedState;
-use dynflare_engine::round::{DetectionHistory, DetectionPath, DetectionSetup};
+use dynflare_engine::round::DetectionPath;
 use dynflare_report::block::Block;
 use dynflare_report::detection::DetectionReport;
 use dynflare_report::detection_text::{answer_blocks, detection_text};
@@ -21,7 +21,6 @@ use dynflare_report::nat::{self, NatReport};
 use dynflare_report::{json, words};
 use dynflare_source::router::{RouterProtocol, RouterReport};
 use serde_json::{Value, json};
-use std::sync::Arc;
 
 /// The options of `dynflare detect`.
 #[derive(clap::Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -37,8 +36,13 @@ pub(super) async fn run(settings: &Settings, arguments: Args, output: &Output) -
     let setup = round_setup::detection_setup(settings, &network, &SavedState::default());
     let needs: Vec<(Family, AddressPart)> =
         settings.records.iter().flat_map(|record| record.template.needs()).collect();
+    // The default route, and every uplink.
+    let uplinks = [None].into_iter().chain(setup.uplinks.keys().cloned().map(Some));
+    let paths = uplinks
+        .flat_map(|uplink| Family::BOTH.map(|family| DetectionPath { family, uplink: uplink.clone() }));
     let tasks = async {
-        let reports = detect_everything(&setup, &needs, &round_setup::detection_history(settings)).await;
+        let reports =
+            detect_all(&setup, paths.collect(), &needs, &round_setup::detection_history(settings)).await;
         let named = round_setup::ask_named_sources(settings, &setup).await;
         (reports, named, ask_router(settings, arguments.router, &network).await)
     };
@@ -126,17 +130,4 @@ fn router_value(report: &RouterReport, output: &Output) -> Value {
         "protocol": report.protocol.map(RouterProtocol::as_str),
         "faults": faults.collect::<Vec<_>>(),
     })
-}
-
-/// The answers of all sources over the default route and every uplink.
-async fn detect_everything(
-    setup: &DetectionSetup,
-    needs: &[(Family, AddressPart)],
-    history: &DetectionHistory,
-) -> Vec<DetectionReport> {
-    let uplinks = [None].into_iter().chain(setup.uplinks.keys().cloned().map(Some));
-    let paths_of = |uplink: Option<Arc<str>>| {
-        Family::BOTH.map(|family| DetectionPath { family, uplink: uplink.clone() })
-    };
-    detect_all(setup, uplinks.flat_map(paths_of).collect(), needs, history).await
 }

@@ -41,16 +41,10 @@ pub(super) async fn run(
     output: &Output,
 ) -> Exit {
     let formatter = TimeFormatter::local();
-    let since = match arguments
-        .since
-        .as_deref()
-        .map(|text| formatter.parse_past(text, dynflare_engine::now()))
-        .transpose()
-    {
-        Ok(since) => since.unwrap_or(0),
-        Err(reason) => {
-            return output.fail(&error_text("cannot use --since", &reason, None, ""), Exit::Usage);
-        }
+    let since = arguments.since.as_deref().map(|text| formatter.parse_past(text, dynflare_engine::now()));
+    let since = match since.unwrap_or(Ok(0)) {
+        Ok(since) => since,
+        Err(reason) => return output.fail(&error_text("cannot use --since", &reason, None, ""), Exit::Usage),
     };
     let folders = StateDirs::of(&settings.state_dir);
     let Some(folder) = folders.all.first() else {
@@ -58,31 +52,31 @@ pub(super) async fn run(
         let text = error_text("cannot show the history", "no state directory is set", Some(hint), "");
         return output.fail(&text, Exit::Usage);
     };
-    match history::read(folder) {
-        Ok(history) => {
-            let others = folders.all.iter().skip(1);
-            let others = others.filter_map(|folder| Some((folder, history::read(folder).ok()?)));
-            // The system service may have continued where single runs ended.
-            let mut histories: Vec<_> = std::iter::once((folder, history)).chain(others).collect();
-            // The sort is stable: without events, the configured directory counts.
-            histories.sort_by_key(|(_, history)| Reverse(history.events.last().map(|event| event.at)));
-            let (folder, history) = &histories[0];
-            let filter = Filter { since, names: &[arguments.only.as_slice(), &arguments.names].concat() };
-            show(history, &filter, verbosity, (folder, output));
-            if output.format == OutputFormat::Text && verbosity > Verbosity::Quiet {
-                let mut status = status::current(&folders, folder, settings).await;
-                status.records.retain(|record| record.is_failing() && filter.matches_record(&record.record));
-                for problem in record_problems(&status, dynflare_engine::now(), output.detail) {
-                    output.error(&problem);
-                }
-                folders.show_service_hint("history", output);
-            }
-            Exit::Success
-        }
+    let history = match history::read(folder) {
+        Ok(history) => history,
         Err(error) => {
-            output.fail(&error_text("cannot read the history", &error.to_string(), None, ""), Exit::Failed)
+            let text = error_text("cannot read the history", &error.to_string(), None, "");
+            return output.fail(&text, Exit::Failed);
         }
+    };
+    let others = folders.all.iter().skip(1);
+    let others = others.filter_map(|folder| Some((folder, history::read(folder).ok()?)));
+    // The system service may have continued where single runs ended.
+    let mut histories: Vec<_> = std::iter::once((folder, history)).chain(others).collect();
+    // The sort is stable: without events, the configured directory counts.
+    histories.sort_by_key(|(_, history)| Reverse(history.events.last().map(|event| event.at)));
+    let (folder, history) = &histories[0];
+    let filter = Filter { since, names: &[arguments.only.as_slice(), &arguments.names].concat() };
+    show(history, &filter, verbosity, folder, output);
+    if output.format == OutputFormat::Text && verbosity > Verbosity::Quiet {
+        let mut status = status::current(&folders, folder, settings).await;
+        status.records.retain(|record| record.is_failing() && filter.matches_record(&record.record));
+        for problem in record_problems(&status, dynflare_engine::now(), output.detail) {
+            output.error(&problem);
+        }
+        folders.show_service_hint("history", output);
     }
+    Exit::Success
 }
 
 struct Filter<'a> {
@@ -103,30 +97,25 @@ impl Filter<'_> {
 
 /// Whether `NAME` or `NAME:TYPE` matches the record. Case and a trailing dot are ignored.
 fn is_match(argument: &str, record: &RecordIdentity) -> bool {
-    let (name, rtype) = match argument.split_once(':') {
-        Some((name, rtype)) => (name, Some(rtype)),
-        None => (argument, None),
-    };
+    let (name, rtype) = argument.split_once(':').unwrap_or((argument, &record.rtype));
     let name = name.strip_suffix('.').unwrap_or(name);
-    name.eq_ignore_ascii_case(&record.name)
-        && rtype.is_none_or(|rtype| rtype.eq_ignore_ascii_case(&record.rtype))
+    name.eq_ignore_ascii_case(&record.name) && rtype.eq_ignore_ascii_case(&record.rtype)
 }
 
 fn show(
     history: &HistoryContents,
     filter: &Filter<'_>,
     verbosity: Verbosity,
-    (folder, output): (&Path, &Output),
+    folder: &Path,
+    output: &Output,
 ) {
     let formatter = TimeFormatter::local();
     let events: Vec<&HistoryEvent> = history.events.iter().filter(|event| filter.matches(event)).collect();
     let ballots = |event: &HistoryEvent| -> Vec<String> {
-        let ballot = event.ballots.iter().filter(|_| verbosity >= Verbosity::Verbose);
-        ballot
-            .map(|ballot| {
-                output.cleaner.clean(&format!("{} (IPv{}): {}", ballot.source, ballot.family, ballot.said))
-            })
-            .collect()
+        let ballots = event.ballots.iter().filter(|_| verbosity >= Verbosity::Verbose);
+        let texts =
+            ballots.map(|ballot| format!("{} (IPv{}): {}", ballot.source, ballot.family, ballot.said));
+        texts.map(|text| output.cleaner.clean(&text)).collect()
     };
     match output.format {
         OutputFormat::Json => {
@@ -146,45 +135,35 @@ fn show(
         }
         OutputFormat::Text => {
             for event in &events {
-                output.line(&format!(
-                    "{}  {}",
-                    formatter.format(event.at),
-                    output.cleaner.clean(&event.sentence())
-                ));
+                let sentence = output.cleaner.clean(&event.sentence());
+                output.line(&format!("{}  {sentence}", formatter.format(event.at)));
                 for ballot in ballots(event) {
                     output.line(&format!("  {ballot}"));
                 }
             }
         }
     }
-    let events = events.len();
-    if verbosity > Verbosity::Quiet {
-        if history.skipped > 0 {
-            let lines = dynflare_report::words::pluralize(history.skipped, "line");
-            output.error(&format!("note: skipped {lines} of the history that could not be read"));
-        }
-        if events == 0 && output.format == OutputFormat::Text {
-            let message = if history.events.is_empty() { "no events" } else { "no matching events" };
-            let suggestion =
-                suggestion(history, filter).map(|suggestion| format!("; did you mean `{suggestion}`?"));
-            output.error(&format!(
-                "{message} are recorded in {}{}",
-                folder.display(),
-                suggestion.unwrap_or_default()
-            ));
-            if history.events.is_empty() {
-                output.error("hint: changes will appear here; `dynflare status` shows the current state");
-            }
-        }
+    if verbosity == Verbosity::Quiet {
+        return;
+    }
+    if history.skipped > 0 {
+        let lines = dynflare_report::words::pluralize(history.skipped, "line");
+        output.error(&format!("note: skipped {lines} of the history that could not be read"));
+    }
+    if output.format == OutputFormat::Text && history.events.is_empty() {
+        output.error(&format!("no events are recorded in {}", folder.display()));
+        output.error("hint: changes will appear here; `dynflare status` shows the current state");
+    } else if output.format == OutputFormat::Text && events.is_empty() {
+        let hint =
+            suggestion(history, filter).map_or_else(String::new, |name| format!("; did you mean `{name}`?"));
+        output.error(&format!("no matching events are recorded in {}{hint}", folder.display()));
     }
 }
 
 /// Formats an event as a table row.
 fn row(event: &HistoryEvent, formatter: &TimeFormatter, cleaner: &Cleaner) -> Vec<String> {
-    let field =
-        |part: fn(&RecordIdentity) -> &String| event.record.as_ref().map(part).cloned().unwrap_or_default();
-    let message = event.details.sentence(event.at);
-    let cells = [field(|record| &record.name), field(|record| &record.rtype), message];
+    let record = event.record.clone().unwrap_or_default();
+    let cells = [record.name, record.rtype, event.details.sentence(event.at)];
     std::iter::once(formatter.format(event.at)).chain(cells.iter().map(|cell| cleaner.clean(cell))).collect()
 }
 

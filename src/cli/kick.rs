@@ -12,20 +12,15 @@ use std::path::Path;
 pub(super) async fn run(folders: &StateDirs, output: &Output) -> Exit {
     let mut reason = None;
     for folder in &folders.all {
-        match send_kick(folder).await {
-            Ok(()) => {
-                match output.format {
-                    OutputFormat::Text => output.line("the daemon is checking now"),
-                    OutputFormat::Json => {
-                        output.json(&json!({ "taken": true, "exit": Exit::Success.code() }));
-                    }
-                }
-                return Exit::Success;
-            }
-            Err(error) => {
-                reason.get_or_insert(error);
-            }
+        if let Err(error) = send_kick(folder).await {
+            reason.get_or_insert(error);
+            continue;
         }
+        match output.format {
+            OutputFormat::Text => output.line("the daemon is checking now"),
+            OutputFormat::Json => output.json(&json!({ "taken": true, "exit": Exit::Success.code() })),
+        }
+        return Exit::Success;
     }
     let reason = reason.unwrap_or_else(|| "no state directory is set".to_owned());
     let hint = folders.service_hint("kick").unwrap_or_else(|| {

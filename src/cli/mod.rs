@@ -22,6 +22,8 @@ mod sources;
 mod update;
 
 use args::{CliCommand, ParsedArguments};
+#[cfg(unix)]
+use dynflare_command::daemon_user::switch_user;
 pub use dynflare_command::exit;
 use dynflare_command::failure::{print_notices, report_errors};
 use dynflare_command::options::{Invocation, OutputFormat, StepMode, Verbosity};
@@ -45,6 +47,7 @@ use dynflare_setup::{doctor, generate, init, reach, service, terminal::TerminalS
 use exit::Exit;
 use std::ffi::OsString;
 use std::io::{self};
+use update::RoundCommand;
 
 /// The program to which the process belongs.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -110,13 +113,12 @@ fn dispatch(
 ) -> Exit {
     let format = invocation.output;
     let plain = Output::without_masking(format);
+    let detailed = Output { detail: Output::detail_level(invocation.verbosity), ..plain.clone() };
     let update_command = match invocation.steps {
-        StepMode::Apply => update::RoundCommand::Update,
-        StepMode::Show => update::RoundCommand::DryRun,
+        StepMode::Apply => RoundCommand::Update,
+        StepMode::Show => RoundCommand::DryRun,
     };
-    let with_config = |secrets, run: &dyn Fn(&Settings, &Output) -> Exit| {
-        with_settings(is_service(command), invocation, environment, (format, secrets), run)
-    };
+    let context = CommandContext { invocation, environment };
     #[cfg(feature = "setup")]
     let edit = |command| {
         block_on(format, manage::run(command, &TerminalSession::new(invocation, environment, &plain)))
@@ -136,53 +138,41 @@ fn dispatch(
         CliCommand::Notify { command: args::NotifyCommand::Add { url } } => {
             edit(EditCommand::AddNotification(url.as_deref()))
         }
-        CliCommand::Update(arguments) => round(owner, update_command, *arguments, invocation, environment),
-        CliCommand::Plan => {
-            round(owner, update::RoundCommand::Plan, update::Args::default(), invocation, environment)
-        }
-        CliCommand::Records => with_config(SecretsToRead::ReadRecords, &|settings, output| {
-            block_on(format, records::run(settings, output))
-        }),
+        CliCommand::Update(arguments) => context.run_round(owner, update_command, *arguments),
+        CliCommand::Plan => context.run_round(owner, RoundCommand::Plan, update::Args::default()),
+        CliCommand::Records => context.run(SecretsToRead::ReadRecords, records::run),
         CliCommand::Check => {
-            let exit = with_config(SecretsToRead::All, &|settings, output| {
-                check::run(settings, environment, output)
-            });
+            let check = |settings: &Settings, output: &Output| check::run(settings, environment, output);
+            let exit = context.run_blocking(SecretsToRead::All, check);
             StateDirs::find(environment, &invocation.arguments).show_service_hint("check", &plain);
             exit
         }
-        CliCommand::Detect(arguments) => with_config(SecretsToRead::Sources, &|settings, output| {
-            block_on(format, detect::run(settings, *arguments, output))
+        CliCommand::Detect(arguments) => context.run(SecretsToRead::Sources, async |settings, output| {
+            detect::run(settings, *arguments, output).await
         }),
         #[cfg(feature = "setup")]
         CliCommand::Doctor(arguments) => {
             block_on(format, doctor::run(*arguments, invocation, environment, format))
         }
         #[cfg(feature = "setup")]
-        CliCommand::Reach(target) => with_config(SecretsToRead::Sources, &|settings, output| {
-            block_on(format, reach::run(target, settings, output))
-        }),
-        CliCommand::Sources => with_config(SecretsToRead::None, &sources::run),
-        CliCommand::Config => with_config(SecretsToRead::None, &check::print_settings),
-        CliCommand::Notify { command: args::NotifyCommand::Test { names } } => {
-            with_config(SecretsToRead::Notifications, &|settings, output| {
-                block_on(format, notify::test(names, settings, output))
-            })
-        }
+        CliCommand::Reach(target) => context
+            .run(SecretsToRead::Sources, async |settings, output| reach::run(target, settings, output).await),
+        CliCommand::Sources => context.run_blocking(SecretsToRead::None, sources::run),
+        CliCommand::Config => context.run_blocking(SecretsToRead::None, check::print_settings),
+        CliCommand::Notify { command: args::NotifyCommand::Test { names } } => context
+            .run(SecretsToRead::Notifications, async |settings, output| {
+                notify::test(names, settings, output).await
+            }),
         CliCommand::Providers { id } => providers::run(id.as_deref(), &plain),
-        CliCommand::History(arguments) => with_config(SecretsToRead::None, &|settings, output| {
-            block_on(format, history::run(arguments, invocation.verbosity, settings, output))
+        CliCommand::History(arguments) => context.run(SecretsToRead::None, async |settings, output| {
+            history::run(arguments, invocation.verbosity, settings, output).await
         }),
         #[cfg_attr(not(unix), expect(unused_variables, reason = "only Unix has `--user`"))]
         CliCommand::Run(arguments) => {
             // The new program would not know of a signal that a handler has received.
             #[cfg(unix)]
             if let Some(user) = &arguments.user
-                && let Some(exit) = dynflare_command::daemon_user::switch_user(
-                    user,
-                    &invocation.arguments,
-                    environment,
-                    &plain,
-                )
+                && let Some(exit) = switch_user(user, &invocation.arguments, environment, &plain)
             {
                 return exit;
             }
@@ -191,8 +181,8 @@ fn dispatch(
             if let Some(exit) = init::prepare_first_start(invocation, environment, &plain) {
                 return exit;
             }
-            with_config(SecretsToRead::Run, &|settings, output| {
-                block_on(format, run::run(invocation, environment, settings, output))
+            context.run_service(SecretsToRead::Run, async |settings, output| {
+                run::run(invocation, environment, settings, output).await
             })
         }
         #[cfg(feature = "setup")]
@@ -202,32 +192,31 @@ fn dispatch(
             block_on(format, init::run(arguments, invocation, environment, &plain))
         }
         CliCommand::Status(arguments) => {
-            let output = Output { detail: Output::detail_level(invocation.verbosity), ..plain.clone() };
             let records = || status::configured_records(environment, &invocation.arguments);
             let state_dirs = StateDirs::find(environment, &invocation.arguments);
-            block_on(format, status::run(arguments, &state_dirs, records, &output))
+            block_on(format, status::run(arguments, &state_dirs, records, &detailed))
         }
         CliCommand::Kick => {
             block_on(format, kick::run(&StateDirs::find(environment, &invocation.arguments), &plain))
         }
         #[cfg(feature = "serve")]
+        CliCommand::Serve(arguments) if !arguments.needs_configuration() => {
+            block_on(format, serve::run_without_configuration((arguments, invocation), environment, &plain))
+        }
+        #[cfg(feature = "serve")]
         CliCommand::Serve(arguments) => {
-            if arguments.needs_configuration() {
-                install_early_handlers();
-                with_config(SecretsToRead::Serve, &|settings, output| {
-                    block_on(format, serve::run((arguments, invocation), environment, settings, output))
-                })
-            } else {
-                block_on(
-                    format,
-                    serve::run_without_configuration((arguments, invocation), environment, &plain),
-                )
+            install_early_handlers();
+            let serve = async |settings: &Settings, output: &Output| {
+                serve::run((arguments, invocation), environment, settings, output).await
+            };
+            match arguments.command {
+                Some(_) => context.run(SecretsToRead::Serve, serve),
+                None => context.run_service(SecretsToRead::Serve, serve),
             }
         }
         #[cfg(feature = "setup")]
         CliCommand::Service { command } => {
-            let output = Output { detail: Output::detail_level(invocation.verbosity), ..plain.clone() };
-            block_on(format, service::run(command, invocation, environment, &output))
+            block_on(format, service::run(command, invocation, environment, &detailed))
         }
         #[cfg(feature = "setup")]
         CliCommand::Generate(arguments) => generate::run(arguments, invocation, environment, &plain),
@@ -249,98 +238,79 @@ fn text(output: &Output, name: &str, text: &str) -> Exit {
     Exit::Success
 }
 
-/// Runs one round. It prints the notices itself because it omits those that an earlier run has printed.
-fn round(
-    owner: ProcessOwner,
-    command: update::RoundCommand,
-    arguments: update::Args,
-    invocation: &Invocation,
-    environment: &Environment,
-) -> Exit {
-    let format = invocation.output;
-    let secrets = if command == update::RoundCommand::Update {
-        SecretsToRead::Update
-    } else {
-        SecretsToRead::ReadRecords
-    };
-    with_notices(invocation, environment, (format, secrets), |settings, notices, output| {
-        let reminder = (command == update::RoundCommand::Update).then(|| reminder(settings, invocation));
-        // The runtime and its threads start afterwards.
-        let unconfined = (owner == ProcessOwner::Dynflare)
-            .then(|| sandbox::confine(settings, environment, command.mode()));
-        let notices = [notices, reminder.flatten().as_slice(), unconfined.flatten().as_slice()].concat();
-        block_on(format, update::run(settings, command, arguments, &notices, output))
-    })
+/// Runs the commands that need the configuration. If that is invalid, its errors are printed instead.
+struct CommandContext<'c> {
+    invocation: &'c Invocation,
+    environment: &'c Environment,
 }
 
-/// Tells a user who has typed a name that nothing keeps it up to date.
-#[cfg(feature = "setup")]
-fn reminder(settings: &Settings, invocation: &Invocation) -> Option<ConfigNotice> {
-    let is_typed = invocation.verbosity > Verbosity::Quiet
-        && invocation.arguments.values().any(|(key, _)| key == "records");
-    is_typed.then(|| manage::reminder(settings, io::IsTerminal::is_terminal(&io::stderr())))?
-}
+impl CommandContext<'_> {
+    /// Runs a command, and then prints the notices about the configuration.
+    fn run_blocking(&self, secrets: SecretsToRead, command: impl Fn(&Settings, &Output) -> Exit) -> Exit {
+        self.with_settings(secrets, &|settings, notices, output| {
+            let exit = command(settings, output);
+            print_notices(notices, output);
+            exit
+        })
+    }
 
-/// This program has no command that keeps a name.
-#[cfg(not(feature = "setup"))]
-fn reminder(_: &Settings, _: &Invocation) -> Option<ConfigNotice> {
-    None
-}
+    /// The same for an asynchronous command.
+    fn run(&self, secrets: SecretsToRead, command: impl AsyncFn(&Settings, &Output) -> Exit) -> Exit {
+        self.run_blocking(secrets, move |settings, output| block_on(output.format, command(settings, output)))
+    }
 
-/// Loads the configuration, and prints its errors, or runs a command with it and prints the notices.
-fn with_settings(
-    is_service: bool,
-    invocation: &Invocation,
-    environment: &Environment,
-    load_options: (OutputFormat, SecretsToRead),
-    command: impl Fn(&Settings, &Output) -> Exit,
-) -> Exit {
-    with_notices(invocation, environment, load_options, |settings, notices, output| {
-        if is_service {
-            // A service does not end, so its notices come first.
+    /// Runs a command until it is stopped. Its notices therefore come first.
+    fn run_service(&self, secrets: SecretsToRead, command: impl AsyncFn(&Settings, &Output) -> Exit) -> Exit {
+        self.with_settings(secrets, &move |settings, notices, output| {
             let output = output.in_background();
             print_notices(notices, &output);
-            let exit = command(settings, &output);
+            let exit = block_on(output.format, command(settings, &output));
             output.finish();
-            return exit;
-        }
-        let exit = command(settings, output);
-        print_notices(notices, output);
-        exit
-    })
-}
-
-/// Whether the command runs until it is stopped.
-fn is_service(command: &CliCommand) -> bool {
-    #[cfg(feature = "serve")]
-    if let CliCommand::Serve(arguments) = command {
-        return arguments.command.is_none();
+            exit
+        })
     }
-    matches!(command, CliCommand::Run(_))
-}
 
-/// Like [`with_settings`], for a command that prints the notices itself.
-fn with_notices(
-    invocation: &Invocation,
-    environment: &Environment,
-    (format, secrets): (OutputFormat, SecretsToRead),
-    command: impl Fn(&Settings, &[ConfigNotice], &Output) -> Exit,
-) -> Exit {
-    match config::load(environment, &invocation.arguments, secrets) {
-        Ok((settings, mut notices)) => {
-            let cleaner = Cleaner::new(settings.secrets());
-            let output =
-                Output { detail: Output::detail_level(invocation.verbosity), format, cleaner, writer: None };
-            notices.retain(|_| invocation.verbosity > Verbosity::Quiet);
-            let serves_only =
-                secrets == SecretsToRead::All && settings.serve_zone_and_account_counts().is_some();
-            let may_wait = secrets == SecretsToRead::Run && !settings.has_nothing_to_run();
-            if settings.is_without_records() && secrets.requires_records() && !serves_only && !may_wait {
-                print_notices(&notices, &output);
-                return report_errors(&[settings.no_records()], format);
+    /// Runs one round. It prints the notices itself because it omits those that an earlier run has printed.
+    fn run_round(&self, owner: ProcessOwner, command: RoundCommand, arguments: update::Args) -> Exit {
+        let is_update = command == RoundCommand::Update;
+        let secrets = if is_update { SecretsToRead::Update } else { SecretsToRead::ReadRecords };
+        self.with_settings(secrets, &|settings, notices, output| {
+            let mut notices = notices.to_vec();
+            // Tells a user who has typed a name that nothing keeps it up to date.
+            #[cfg(feature = "setup")]
+            if is_update
+                && self.invocation.verbosity > Verbosity::Quiet
+                && self.invocation.arguments.values().any(|(key, _)| key == "records")
+            {
+                notices.extend(manage::reminder(settings, io::IsTerminal::is_terminal(&io::stderr())));
             }
-            command(&settings, &notices, &output)
+            if owner == ProcessOwner::Dynflare {
+                // The runtime and its threads start afterwards.
+                notices.extend(sandbox::confine(settings, self.environment, command.mode()));
+            }
+            block_on(output.format, update::run(settings, command, arguments, &notices, output))
+        })
+    }
+
+    fn with_settings(
+        &self,
+        secrets: SecretsToRead,
+        command: &dyn Fn(&Settings, &[ConfigNotice], &Output) -> Exit,
+    ) -> Exit {
+        let Invocation { ref arguments, output: format, verbosity, .. } = *self.invocation;
+        let (settings, mut notices) = match config::load(self.environment, arguments, secrets) {
+            Ok(loaded) => loaded,
+            Err(errors) => return report_errors(&errors, format),
+        };
+        let cleaner = Cleaner::new(settings.secrets());
+        let output = Output { detail: Output::detail_level(verbosity), format, cleaner, writer: None };
+        notices.retain(|_| verbosity > Verbosity::Quiet);
+        let serves_only = secrets == SecretsToRead::All && settings.serve.is_some();
+        let may_wait = secrets == SecretsToRead::Run && !settings.has_nothing_to_run();
+        if settings.is_without_records() && secrets.requires_records() && !serves_only && !may_wait {
+            print_notices(&notices, &output);
+            return report_errors(&[settings.no_records()], format);
         }
-        Err(errors) => report_errors(&errors, format),
+        command(&settings, &notices, &output)
     }
 }

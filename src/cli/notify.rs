@@ -1,6 +1,7 @@
 //! `dynflare notify test`: sends a test notification.
 
 use dynflare_command::exit::Exit;
+use dynflare_command::failure::report_errors;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_command::progress;
@@ -8,39 +9,32 @@ use dynflare_command::state_dirs::StateDirs;
 use dynflare_config::round_setup;
 use dynflare_config::{Diagnostic, Settings};
 use dynflare_core::fault::Fault;
-use dynflare_net::suggest::nearest;
 use dynflare_notify as notify;
 use dynflare_report::words::fault_cause;
 use serde_json::{Value, json};
 
 /// Sends a test message to the named targets, or to all targets if `names` is empty.
 pub(super) async fn test(names: &[String], settings: &Settings, output: &Output) -> Exit {
-    let target_names = || settings.notify.keys().map(String::as_str).collect::<Vec<_>>().join(", ");
     if settings.notify.is_empty() {
         let service_hint = StateDirs::of(&settings.state_dir).service_hint("notify test");
-        return dynflare_command::failure::report_errors(&[no_targets_error(service_hint)], output.format);
+        return report_errors(&[no_targets_error(service_hint)], output.format);
     }
-    let unknown: Vec<Diagnostic> = names
-        .iter()
-        .filter(|name| !settings.notify.contains_key(*name))
-        .map(|name| {
-            let suggestion = nearest(name, settings.notify.keys().map(String::as_str));
-            let hint = suggestion.map_or_else(
-                || format!("the configured targets are {}", target_names()),
-                |suggestion| format!("did you mean `{suggestion}`?"),
-            );
-            Diagnostic::without_location(format!("unknown notification target `{name}`")).with_hint(hint)
-        })
-        .collect();
+    let known: Vec<&str> = settings.notify.keys().map(String::as_str).collect();
+    let unknown_error = |name: &String| {
+        Diagnostic::without_location(format!("unknown notification target `{name}`"))
+            .with_hint(format!("the configured targets are {}", known.join(", ")))
+            .with_suggestion(name, known.iter().copied())
+    };
+    let unknown = names.iter().filter(|name| !settings.notify.contains_key(*name));
+    let unknown: Vec<Diagnostic> = unknown.map(unknown_error).collect();
     if !unknown.is_empty() {
-        return dynflare_command::failure::report_errors(&unknown, output.format);
+        return report_errors(&unknown, output.format);
     }
     let mut targets = settings.notify.clone();
     targets.retain(|name, _| names.is_empty() || names.contains(name));
     let network = round_setup::network(settings);
-    let results =
-        progress::show_while("sending", output, notify::test(&targets, &network, dynflare_engine::now()))
-            .await;
+    let sending = notify::test(&targets, &network, dynflare_engine::now());
+    let results = progress::show_while("sending", output, sending).await;
     let exit = if results.iter().all(|(_, result)| result.is_ok()) { Exit::Success } else { Exit::Failed };
     match output.format {
         OutputFormat::Json => {

@@ -6,28 +6,19 @@ use dynflare_command::output::Output;
 use dynflare_command::table::table;
 use dynflare_config::Diagnostic;
 use dynflare_core::address::Family;
-use dynflare_net::suggest::nearest;
+
 use dynflare_provider::registry::{AdapterKind, ProviderInfo, all, find};
 use serde_json::{Value, json};
 
 /// Prints all providers, or the details of one.
 pub(super) fn run(id: Option<&str>, output: &Output) -> Exit {
-    let chosen: Vec<&ProviderInfo> = match id {
-        None => all(),
-        Some(id) => {
-            if let Some(info) = find(id) {
-                vec![info]
-            } else {
-                let known = all().into_iter().map(|info| info.id);
-                let hint = nearest(id, known).map_or_else(
-                    || "run `dynflare providers` to list all providers".to_owned(),
-                    |suggestion| format!("did you mean `{suggestion}`?"),
-                );
-                let error = Diagnostic::without_location(format!("unknown provider `{id}`")).with_hint(hint);
-                return dynflare_command::failure::report_errors(&[error], output.format);
-            }
-        }
-    };
+    let chosen = id.map_or_else(all, |id| find(id).into_iter().collect());
+    if let (Some(id), []) = (id, chosen.as_slice()) {
+        let error = Diagnostic::without_location(format!("unknown provider `{id}`"))
+            .with_hint("run `dynflare providers` to list all providers")
+            .with_suggestion(id, all().into_iter().map(|info| info.id));
+        return dynflare_command::failure::report_errors(&[error], output.format);
+    }
     match (output.format, id) {
         (OutputFormat::Json, _) => {
             let list: Vec<Value> = chosen.into_iter().map(value).collect();
@@ -35,12 +26,7 @@ pub(super) fn run(id: Option<&str>, output: &Output) -> Exit {
         }
         (OutputFormat::Text, None) => {
             let rows = chosen.into_iter().map(|info| {
-                vec![
-                    info.id.to_owned(),
-                    info.name.to_owned(),
-                    access(info).to_owned(),
-                    info.evidence.to_string(),
-                ]
+                [info.id, info.name, access(info), &info.evidence.to_string()].map(str::to_owned).to_vec()
             });
             output.line(&table(&["id", "provider", "records", "verified against"], rows.collect()));
         }
@@ -64,31 +50,23 @@ fn attributes(info: &ProviderInfo) -> Vec<&'static str> {
 fn page(info: &ProviderInfo, output: &Output) {
     let types: Vec<&str> = info.types.iter().map(|rtype| rtype.as_str()).collect();
     output.line(&format!("{} ({})", info.name, info.id));
-    output.line(&format!("  record       {}", info.example_record()));
-    output.line(&format!("  access       {}", access(info)));
-    output.line(&format!("  types        {}", types.join(", ")));
-    if !info.attributes.is_empty() {
-        output.line(&format!("  attributes   {}", attributes(info).join(", ")));
-        output.line(&format!("  shortest TTL {}", info.shortest_ttl()));
-    }
-    let limitations = info.limitations();
-    if !limitations.is_empty() {
-        output.line(&format!("  unsupported  {}", limitations.join(", ")));
-    }
-    if !info.rates.is_empty() {
-        let rates: Vec<String> = info.rates.iter().map(ToString::to_string).collect();
-        output.line(&format!("  limits       {}", rates.join(", ")));
-    }
-    if let Some(warning) = info.warning {
-        output.line(&format!("  warning      {warning}"));
-    }
-    if let Some(note) = info.note {
-        output.line(&format!("  note         {note}"));
-    }
-    output.line(&format!("  verified     {}", info.evidence));
-    output.line(&format!("  API          {}", info.docs));
-    if let Some(page) = info.credential_page() {
-        output.line(&format!("  credentials  {page}"));
+    let rates: Vec<String> = info.rates.iter().map(ToString::to_string).collect();
+    let rows = [
+        ("record", info.example_record()),
+        ("access", access(info).to_owned()),
+        ("types", types.join(", ")),
+        ("attributes", attributes(info).join(", ")),
+        ("shortest TTL", if info.attributes.is_empty() { String::new() } else { info.shortest_ttl() }),
+        ("unsupported", info.limitations().join(", ")),
+        ("limits", rates.join(", ")),
+        ("warning", info.warning.unwrap_or_default().to_owned()),
+        ("note", info.note.unwrap_or_default().to_owned()),
+        ("verified", info.evidence.to_string()),
+        ("API", info.docs.to_owned()),
+        ("credentials", info.credential_page().unwrap_or_default().to_owned()),
+    ];
+    for (label, value) in rows.iter().filter(|(_, value)| !value.is_empty()) {
+        output.line(&format!("  {label:12} {value}"));
     }
     let variables = info.variables();
     if !variables.is_empty() {

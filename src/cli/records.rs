@@ -10,7 +10,7 @@ use dynflare_config::round_setup;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{AccountRrSetKey, Record, RecordAttributes, RrSetKey};
+use dynflare_core::record::{RecordAttributes, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::state_file::LoadedState;
 use dynflare_provider::{Adapter, ProviderZone, RecordFilter};
@@ -28,9 +28,8 @@ struct Row {
     is_disabled: bool,
 }
 
-impl From<Record> for Row {
-    fn from(record: Record) -> Self {
-        let Record { key, content, attributes, .. } = record;
+impl Row {
+    fn enabled(key: RrSetKey, content: String, attributes: RecordAttributes) -> Self {
         Self { key, content, attributes, is_disabled: false }
     }
 }
@@ -88,12 +87,16 @@ async fn find_records(settings: &Settings, saved_state: &SavedState) -> Listing 
         }
         if matches!(adapter, Adapter::Push(_)) {
             let published = listing.published.entry(record.account.clone()).or_default();
-            published.extend(published_rows(saved_state, record));
+            let values = saved_state.published(&record.account_rrset_key()).unwrap_or_default();
+            let row = |value: &String| {
+                Row::enabled(record.key().clone(), value.clone(), RecordAttributes::default())
+            };
+            published.extend(values.iter().map(row));
             continue;
         }
         match find_zone(adapter, record).await {
             Ok(zone) => {
-                zones.entry((record.account.clone(), zone)).or_default().push(record.template.key().clone());
+                zones.entry((record.account.clone(), zone)).or_default().push(record.key().clone());
             }
             Err(fault) => {
                 failed_zones.extend(record.zone.as_ref().map(|zone| (record.account.as_str(), zone)));
@@ -119,7 +122,7 @@ async fn find_zone(adapter: &Adapter, record: &RecordSettings) -> Result<Provide
     if let (Some(name), Some(id)) = (&record.zone, &record.zone_id) {
         return Ok(ProviderZone { name: name.clone(), id: id.clone() });
     }
-    let name = &record.template.key().name;
+    let name = &record.key().name;
     match adapter {
         Adapter::Records(records) => records.find_zone(record.zone.as_ref(), name).await,
         Adapter::RrSets(rrsets) => rrsets.find_zone(record.zone.as_ref(), name).await,
@@ -142,7 +145,11 @@ async fn list_rows(adapter: &Adapter, zone: &ProviderZone, keys: &[RrSetKey]) ->
     let (mut rows, mut faults) = (Vec::new(), Vec::new());
     match adapter {
         Adapter::Records(records) => match records.list_records(zone, RecordFilter::All).await {
-            Ok(records) => rows.extend(records.into_iter().map(Row::from)),
+            Ok(records) => {
+                rows.extend(
+                    records.into_iter().map(|one| Row::enabled(one.key, one.content, one.attributes)),
+                );
+            }
             Err(fault) => faults.push(fault),
         },
         Adapter::RrSets(rrsets) => {
@@ -170,20 +177,6 @@ async fn list_rows(adapter: &Adapter, zone: &ProviderZone, keys: &[RrSetKey]) ->
     (rows, faults)
 }
 
-/// The values last sent for a record.
-fn published_rows(saved_state: &SavedState, record: &RecordSettings) -> Vec<Row> {
-    let key = record.template.key();
-    let record_key = AccountRrSetKey { account: record.account.clone(), key: key.clone() };
-    let values = saved_state.published(&record_key).unwrap_or_default().iter();
-    let row = |content: &String| Row {
-        key: key.clone(),
-        content: content.clone(),
-        attributes: RecordAttributes::default(),
-        is_disabled: false,
-    };
-    values.map(row).collect()
-}
-
 fn print(listing: &Listing, output: &Output) {
     for (account, zone, rows) in &listing.listed {
         output.line(&format!("{} at {account}", zone.name));
@@ -200,20 +193,13 @@ fn print_rows(rows: &[Row], output: &Output) {
     records.sort_by_key(|row| (&row.key, &row.content));
     let rows = records.into_iter().map(|record| {
         let RecordAttributes { ttl, proxied, comment, tags: _ } = &record.attributes;
+        let disabled = if record.is_disabled { " (disabled)" } else { "" };
         vec![
             format!("  {}", record.key.name),
             record.key.rtype.to_string(),
             ttl.map(|ttl| if ttl == 1 { "auto".to_owned() } else { ttl.to_string() }).unwrap_or_default(),
-            match proxied {
-                Some(true) => "yes".to_owned(),
-                Some(false) => "no".to_owned(),
-                None => String::new(),
-            },
-            format!(
-                "{}{}",
-                output.cleaner.excerpt(&record.content),
-                if record.is_disabled { " (disabled)" } else { "" }
-            ),
+            proxied.map_or("", |is_proxied| if is_proxied { "yes" } else { "no" }).to_owned(),
+            output.cleaner.excerpt(&record.content) + disabled,
             output.cleaner.excerpt(comment.as_deref().unwrap_or_default()),
         ]
     });
@@ -233,22 +219,13 @@ fn value(Listing { published, listed, faults }: &Listing, exit: Exit, output: &O
             "disabled": row.is_disabled,
         })
     };
-    let zones: Vec<Value> = listed
-        .iter()
-        .map(|(account, zone, rows)| {
-            let records: Vec<Value> = rows.iter().map(row_json).collect();
-            json!({ "account": account, "zone": zone.name.as_str(), "id": zone.id, "records": records })
-        })
-        .collect();
-    let published: Vec<Value> = published
-        .iter()
-        .map(|(account, rows)| {
-            json!({ "account": account, "records": rows.iter().map(row_json).collect::<Vec<Value>>() })
-        })
-        .collect();
-    let faults: Vec<Value> = faults
-        .iter()
-        .map(|(account, fault)| json!({ "account": account, "fault": report::fault(fault, &output.cleaner) }))
-        .collect();
-    json!({ "zones": zones, "sent": published, "faults": faults, "exit": exit.code() })
+    let records = |rows: &[Row]| rows.iter().map(row_json).collect::<Value>();
+    let zones = listed.iter().map(|(account, zone, rows)| json!({ "account": account, "zone": zone.name.as_str(), "id": zone.id, "records": records(rows) }));
+    let sent =
+        published.iter().map(|(account, rows)| json!({ "account": account, "records": records(rows) }));
+    let faults = faults.iter().map(
+        |(account, fault)| json!({ "account": account, "fault": report::fault(fault, &output.cleaner) }),
+    );
+    let (zones, sent, faults): (Value, Value, Value) = (zones.collect(), sent.collect(), faults.collect());
+    json!({ "zones": zones, "sent": sent, "faults": faults, "exit": exit.code() })
 }

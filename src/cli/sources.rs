@@ -27,9 +27,9 @@ pub(super) fn run(settings: &Settings, output: &Output) -> Exit {
         OutputFormat::Json => {
             let with_memory = |source: &Source| {
                 let mut object = value(source);
-                let families = Family::BOTH.into_iter().filter(|family| source.supports_family(*family));
+
                 let breaker_value = |family| breakers::value(family, &breakers.of(&source.id, family), now);
-                object["memory"] = families.map(breaker_value).collect();
+                object["memory"] = families(source).map(breaker_value).collect();
                 object
             };
             let pool: Vec<Value> = settings.pool.value.iter().map(with_memory).collect();
@@ -57,10 +57,8 @@ pub(super) fn run(settings: &Settings, output: &Output) -> Exit {
             output.line(&table(&HEADINGS, rows));
             let others: Vec<&str> = SOURCES.iter().filter(|row| !is_in_pool(row)).map(|row| row.id).collect();
             if !others.is_empty() {
-                output.line(&wrap_text_to_terminal(&format!(
-                    "available, but not in the pool: {}",
-                    others.join(", ")
-                )));
+                let text = format!("available, but not in the pool: {}", others.join(", "));
+                output.line(&wrap_text_to_terminal(&text));
             }
         }
     }
@@ -80,19 +78,16 @@ const HEADINGS: [&str; 10] = [
     "privacy",
 ];
 
-fn families(source: &Source) -> Vec<&'static str> {
-    Family::BOTH.into_iter().filter(|family| source.supports_family(*family)).map(Family::as_str).collect()
+fn families(source: &Source) -> impl Iterator<Item = Family> {
+    Family::BOTH.into_iter().filter(|family| source.supports_family(*family))
 }
 
 /// One row for each address family. Cells that are the same for both are only in the first row.
 fn rows(source: &Source, breakers: &SourceBreakers, now: u64) -> Vec<Vec<String>> {
     let built_in = BuiltInSource::find(&source.id);
-    let votes = match source.vote {
-        VotingRight::Full => "yes",
-        VotingRight::Witness => "no",
-    };
+    let votes = if source.vote == VotingRight::Full { "yes" } else { "no" };
     let mut common = vec![
-        format!("  {}", output_id(source)),
+        format!("  {}", source.id.replace(char::is_control, "")),
         source.operator.clone(),
         source.kind().to_owned(),
         built_in.and_then(|row| row.country).unwrap_or_default().to_owned(),
@@ -100,7 +95,7 @@ fn rows(source: &Source, breakers: &SourceBreakers, now: u64) -> Vec<Vec<String>
     ];
     let mut privacy = built_in.and_then(|row| row.privacy).unwrap_or_default().to_owned();
     let mut rows = Vec::new();
-    for family in Family::BOTH.into_iter().filter(|family| source.supports_family(*family)) {
+    for family in families(source) {
         let breaker = breakers.of(&source.id, family);
         let mut row = common.clone();
         row.extend([
@@ -116,10 +111,6 @@ fn rows(source: &Source, breakers: &SourceBreakers, now: u64) -> Vec<Vec<String>
     rows
 }
 
-fn output_id(source: &Source) -> String {
-    source.id.chars().filter(|c| !c.is_control()).collect()
-}
-
 fn value(source: &Source) -> Value {
     let built_in = BuiltInSource::find(&source.id);
     json!({
@@ -127,7 +118,7 @@ fn value(source: &Source) -> Value {
         "operator": source.operator,
         "kind": source.kind(),
         "country": built_in.and_then(|row| row.country),
-        "families": families(source),
+        "families": families(source).map(Family::as_str).collect::<Value>(),
         "votes": source.vote == VotingRight::Full,
         "privacy": built_in.and_then(|row| row.privacy),
         "note": built_in.map(|row| row.note),

@@ -5,9 +5,10 @@
 //! written. Then, a message with their number is written in their place.
 
 use dynflare_report::human::StandardStream;
+use parking_lot::{Condvar, Mutex};
 use std::collections::VecDeque;
 use std::io;
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
@@ -58,7 +59,7 @@ impl BackgroundWriter {
         thread::Builder::new().name("log".to_owned()).spawn(move || {
             loop {
                 write(&queue.next(&describe_gap));
-                let mut state = queue.lock();
+                let mut state = queue.state.lock();
                 state.is_writing = false;
                 state.written_count += 1;
                 queue.changed.notify_all();
@@ -69,7 +70,7 @@ impl BackgroundWriter {
 
     /// Adds a text to the output. Never waits for the reader.
     pub fn add(&self, text: OutputText) {
-        let mut state = self.0.lock();
+        let mut state = self.0.state.lock();
         let size = text.1.len();
         if state.dropped_count > 0 || (state.size + size > MAX_SIZE && !state.texts.is_empty()) {
             state.dropped_count += 1;
@@ -83,34 +84,27 @@ impl BackgroundWriter {
     /// Whether everything is written.
     #[cfg(any(target_os = "linux", test))]
     pub fn is_empty(&self) -> bool {
-        self.0.lock().is_empty()
+        self.0.state.lock().is_empty()
     }
 
     /// Waits until everything is written, or until the reader has stopped reading.
     pub fn finish(&self) {
-        let mut state = self.0.lock();
+        let mut state = self.0.state.lock();
         while !state.is_empty() {
             let written_count = state.written_count;
             let is_unchanged = |state: &mut QueueState| state.written_count == written_count;
-            let waited = self.0.changed.wait_timeout_while(state, FINISH_TIMEOUT, is_unchanged);
-            let (next, timeout) = waited.unwrap_or_else(PoisonError::into_inner);
-            if timeout.timed_out() {
+            if self.0.changed.wait_while_for(&mut state, is_unchanged, FINISH_TIMEOUT).timed_out() {
                 return;
             }
-            state = next;
         }
     }
 }
 
 impl Queue {
-    fn lock(&self) -> MutexGuard<'_, QueueState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Waits for the next text to write.
     fn next(&self, describe_gap: &impl Fn(usize) -> OutputText) -> OutputText {
-        let is_idle = |state: &mut QueueState| state.texts.is_empty() && state.dropped_count == 0;
-        let mut state = self.changed.wait_while(self.lock(), is_idle).unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
+        self.changed.wait_while(&mut state, |state| state.texts.is_empty() && state.dropped_count == 0);
         state.is_writing = true;
         if let Some(text) = state.texts.pop_front() {
             state.size -= text.1.len();

@@ -6,6 +6,7 @@ use dynflare_net::resolv_conf;
 use dynflare_net::resource::Resource;
 use dynflare_source::Source;
 use dynflare_source::router::{self, events::RouterEventMode};
+use itertools::Itertools;
 
 /// Why hosts are contacted, and what they learn.
 #[derive(Debug)]
@@ -21,9 +22,7 @@ pub(crate) fn contacts(settings: &Settings) -> Vec<ContactGroup> {
     let mut groups = Vec::new();
     let mut add = |purpose: &str, learns, resources: Vec<Resource>| {
         let host = |resource| if let Resource::Host(host) = resource { Some(host) } else { None };
-        let mut hosts: Vec<String> = resources.into_iter().filter_map(host).collect();
-        hosts.sort();
-        hosts.dedup();
+        let hosts: Vec<String> = resources.into_iter().filter_map(host).sorted().dedup().collect();
         if !hosts.is_empty() {
             groups.push(ContactGroup { purpose: purpose.to_owned(), learns, hosts });
         }
@@ -32,9 +31,8 @@ pub(crate) fn contacts(settings: &Settings) -> Vec<ContactGroup> {
     let sources: Vec<Resource> = settings.all_sources().flat_map(Source::resources).collect();
     let mut of_daemon = Vec::new();
     if general.sentinel.value.is_some() {
-        of_daemon.extend(
-            sentinel::sources(&settings.pool, general.privacy.value).iter().flat_map(Source::resources),
-        );
+        let sentinels = sentinel::sources(&settings.pool, general.privacy.value);
+        of_daemon.extend(sentinels.iter().flat_map(Source::resources));
     }
     if settings.router_events.value == RouterEventMode::Subscribe {
         of_daemon.push(Resource::host(router::DEFAULT_HOST));
@@ -59,23 +57,15 @@ pub(crate) fn contacts(settings: &Settings) -> Vec<ContactGroup> {
         proxies,
     );
     let platforms = settings.discovery.iter().flat_map(|discovery| &discovery.platforms);
-    add(
-        "`[discovery]`",
-        "that its services are listed",
-        platforms.flat_map(PlatformSettings::resources).collect(),
-    );
-    let lease = general.lease.value.iter().map(|_| Resource::host("the API server of the cluster"));
-    add(
-        "`lease`, only by the daemon",
-        "the saved state, with your address and your records",
-        lease.collect(),
-    );
+    let platforms = platforms.flat_map(PlatformSettings::resources).collect();
+    add("`[discovery]`", "that its services are listed", platforms);
+    if general.lease.value.is_some() {
+        let server = vec![Resource::host("the API server of the cluster")];
+        add("`lease`, only by the daemon", "the saved state, with your address and your records", server);
+    }
     if general.confirm.value {
-        add(
-            "`confirm`",
-            "your address and your names",
-            vec![Resource::host("the name servers of your zones")],
-        );
+        let servers = vec![Resource::host("the name servers of your zones")];
+        add("`confirm`", "your address and your names", servers);
     }
     let mut resolvers: Vec<Resource> = resolv_conf::name_servers().into_iter().map(Resource::Host).collect();
     if resolvers.is_empty() {

@@ -52,18 +52,9 @@ pub fn switch_user(
     match prepared {
         Ok((user, program)) => {
             let mut command = Command::new(program);
-            let error = command
-                .args(std::env::args_os().skip(1))
-                .env("USER", name)
-                .uid(user.id)
-                .gid(user.group)
-                .exec();
-            Some(
-                output.fail(
-                    &format!("error: cannot run as {name}\n  cause: {}", error_text(&error)),
-                    Exit::Failed,
-                ),
-            )
+            command.args(std::env::args_os().skip(1)).env("USER", name).uid(user.id).gid(user.group);
+            let cause = error_text(&command.exec());
+            Some(output.fail(&format!("error: cannot run as {name}\n  cause: {cause}"), Exit::Failed))
         }
         Err(reason) => {
             output.error(&format!("note: the daemon does not run as the user {name}: {reason}"));

@@ -82,11 +82,9 @@ fn parse_error_text(text: &str) -> Vec<Diagnostic> {
         if let Some(hint) = line.strip_prefix("  hint: ") {
             last.hint = Some(hint.to_owned());
         } else if let Some(cause) = line.strip_prefix("  cause: ") {
-            last.message.push_str(": ");
-            last.message.push_str(cause);
+            last.message.extend([": ", cause]);
         } else {
-            last.message.push_str("; ");
-            last.message.push_str(line.trim());
+            last.message.extend(["; ", line.trim()]);
         }
     }
     diagnostics

@@ -24,13 +24,6 @@ struct ProgressLine {
     visible: bool,
 }
 
-impl ProgressLine {
-    fn write(&mut self, text: &str) {
-        self.visible = true;
-        write_to_stderr(&format!("{CLEAR_LINE}{text}"));
-    }
-}
-
 impl Drop for ProgressLine {
     fn drop(&mut self) {
         if self.visible {
@@ -62,7 +55,8 @@ pub async fn show_while<T>(message: &str, output: &Output, future: impl Future<O
             done = &mut future => return done,
             _ = ticks.tick() => {
                 let text = format!("{message} … {} s", start.elapsed().as_secs());
-                line.write(&text.chars().take(width).collect::<String>());
+                line.visible = true;
+                write_to_stderr(&format!("{CLEAR_LINE}{text:.width$}"));
             }
         }
     }

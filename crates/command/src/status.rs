@@ -71,12 +71,10 @@ fn records_of(settings: &Settings) -> ConfiguredRecords {
 
 /// The status of the first daemon that answers, or what the last run has saved in `last_run`.
 pub async fn current(folders: &StateDirs, last_run: &Path, settings: &Settings) -> DaemonStatus {
-    for folder in &folders.all {
-        if let Ok(status) = query_status(folder).await {
-            return status;
-        }
+    match find_daemon(folders).await {
+        Ok((status, _)) => status,
+        Err(_) => LastRun::read(last_run, Some(&records_of(settings))).status(),
     }
-    LastRun::read(last_run, Some(&records_of(settings))).status()
 }
 
 /// Prints the status of the first daemon that answers. `configured` returns the configured records: without a
@@ -87,17 +85,14 @@ pub async fn run(
     configured: impl FnOnce() -> Option<ConfiguredRecords>,
     output: &Output,
 ) -> Exit {
-    let mut reasons = Vec::new();
-    for folder in &folders.all {
-        match query_status(folder).await {
-            Ok(_) if arguments.alive => return report_alive(Ok(()), output),
-            Ok(status) => {
-                let selected = arguments.select(status, output);
-                return selected.map_or_else(|exit| exit, |status| show(arguments, status, folder, output));
-            }
-            Err(error) => reasons.push(error),
+    let reasons = match find_daemon(folders).await {
+        Ok(_) if arguments.alive => return report_alive(Ok(()), output),
+        Ok((status, folder)) => {
+            let selected = arguments.select(status, output);
+            return selected.map_or_else(|exit| exit, |status| show(arguments, status, folder, output));
         }
-    }
+        Err(reasons) => reasons,
+    };
     let no_directory = || "no state directory is set: set `state_dir` or the variable HOME".to_owned();
     let reason = reasons.first().cloned().unwrap_or_else(no_directory);
     let show_hint = || folders.show_service_hint("status", output);
@@ -215,12 +210,19 @@ fn show(arguments: &Args, mut status: DaemonStatus, folder: &Path, output: &Outp
 
 /// Whether a daemon answers in one of these directories.
 pub async fn is_daemon_running(folders: &StateDirs) -> bool {
+    find_daemon(folders).await.is_ok()
+}
+
+/// The status and the directory of the first daemon that answers. The error has a reason for each directory.
+async fn find_daemon(folders: &StateDirs) -> Result<(DaemonStatus, &Path), Vec<String>> {
+    let mut reasons = Vec::new();
     for folder in &folders.all {
-        if query_status(folder).await.is_ok() {
-            return true;
+        match query_status(folder).await {
+            Ok(status) => return Ok((status, folder)),
+            Err(reason) => reasons.push(reason),
         }
     }
-    false
+    Err(reasons)
 }
 
 #[cfg(unix)]

@@ -4,6 +4,7 @@
 use crate::terminal;
 use dynflare_report::human::StandardStream;
 use dynflare_report::style::{self, Style};
+use itertools::Itertools;
 use std::iter;
 
 /// The minimum width. The text would be unreadable on a narrower terminal.
@@ -37,7 +38,7 @@ fn layout(headings: &[&str], mut rows: Vec<Vec<String>>, width: Option<usize>) -
     let is_empty = |rows: &[Vec<String>], column: usize| {
         rows.iter().skip(usize::from(has_headings)).all(|row| row.get(column).is_none_or(String::is_empty))
     };
-    if !has_headings || total_width(&natural_widths(&rows)) > width {
+    if !has_headings || total_width(&widths(&rows, style::width)) > width {
         // Empty columns are removed first.
         let visible_columns: Vec<usize> =
             (0..columns).filter(|column| *column == 0 || !is_empty(&rows, *column)).collect();
@@ -46,7 +47,7 @@ fn layout(headings: &[&str], mut rows: Vec<Vec<String>>, width: Option<usize>) -
         };
         rows = rows.iter().map(cells).collect();
     }
-    let natural = natural_widths(&rows);
+    let natural = widths(&rows, style::width);
     let longest_words = widths(&rows, longest_word);
     let limited = |limit: usize| -> Vec<usize> {
         natural.iter().zip(&longest_words).map(|(natural, word)| (*natural).min(limit.max(*word))).collect()
@@ -56,10 +57,11 @@ fn layout(headings: &[&str], mut rows: Vec<Vec<String>>, width: Option<usize>) -
     } else {
         (MIN_COLUMN..width).rev().map(limited).find(|widths| total_width(widths) <= width)
     };
+    let joined = |row: &[String]| row.iter().filter(|cell| !cell.is_empty()).join("  ");
     let mut lines = match widths {
         Some(widths) => rows.iter().flat_map(|row| align(row, &widths)).collect(),
         None if has_headings => blocks(&rows[0], &rows[1..], width),
-        None => rows.iter().flat_map(|row| wrap(&join_cells(row), width, 4)).collect::<Vec<String>>(),
+        None => rows.iter().flat_map(|row| wrap(&joined(row), width, 4)).collect::<Vec<String>>(),
     };
     if let Some(heading) = lines.first_mut().filter(|_| has_headings) {
         *heading = Style::Strong.paint(&heading);
@@ -73,10 +75,6 @@ fn widths(rows: &[Vec<String>], width_of: fn(&str) -> usize) -> Vec<usize> {
     let width =
         |column: usize| rows.iter().filter_map(|row| row.get(column)).map(|cell| width_of(cell)).max();
     (0..columns).map(|column| width(column).unwrap_or(0)).collect()
-}
-
-fn natural_widths(rows: &[Vec<String>]) -> Vec<usize> {
-    widths(rows, style::width)
 }
 
 fn total_width(widths: &[usize]) -> usize {
@@ -105,11 +103,6 @@ fn align(row: &[String], widths: &[usize]) -> Vec<String> {
     (0..height).map(line).collect()
 }
 
-fn join_cells(row: &[String]) -> String {
-    let cells: Vec<&str> = row.iter().filter(|cell| !cell.is_empty()).map(String::as_str).collect();
-    cells.join("  ")
-}
-
 /// Formats each row as a block: the first cell, and below it the other non-empty cells with their headings.
 fn blocks(headings: &[String], rows: &[Vec<String>], width: usize) -> Vec<String> {
     let label_width = headings.iter().skip(1).map(|heading| heading.chars().count()).max().unwrap_or(0);
@@ -131,7 +124,7 @@ fn blocks(headings: &[String], rows: &[Vec<String>], width: usize) -> Vec<String
 /// Wraps each line of a text at the width of a terminal. Continuation lines are indented.
 pub(crate) fn wrap_text(text: &str, width: Option<usize>) -> String {
     let Some(width) = width.map(|width| width.max(MIN_WIDTH)) else { return text.to_owned() };
-    text.split('\n').flat_map(|line| wrap(line, width, 2)).collect::<Vec<_>>().join("\n")
+    text.split('\n').flat_map(|line| wrap(line, width, 2)).join("\n")
 }
 
 /// Breaks a line between words, so that each piece has at most `width` characters. All pieces have the indentation

@@ -132,12 +132,9 @@ fn colourize_line(line: &str) -> String {
 const TIMESTAMP_LENGTH: usize = 26;
 
 fn is_timestamp(text: &str) -> bool {
-    let bytes = text.as_bytes();
-    bytes.len() == TIMESTAMP_LENGTH
-        && bytes[4] == b'-'
-        && bytes[10] == b' '
-        && bytes[13] == b':'
-        && bytes[25] == b' '
+    [(4, b'-'), (10, b' '), (13, b':'), (25, b' ')]
+        .iter()
+        .all(|(at, byte)| text.as_bytes().get(*at) == Some(byte))
 }
 
 #[cfg(test)]

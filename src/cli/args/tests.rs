@@ -232,7 +232,9 @@ fn an_error_does_not_contain_a_secret() {
 #[test]
 fn names_the_feature_that_a_missing_command_needs() {
     let built = [("serve", cfg!(feature = "serve")), ("setup", cfg!(feature = "setup"))];
-    for (command, feature) in FEATURES {
+    let commands =
+        FEATURES.iter().flat_map(|(feature, commands)| commands.iter().map(move |name| (name, feature)));
+    for (command, feature) in commands {
         let is_built = built.contains(&(*feature, true));
         assert_eq!(clap_command().find_subcommand(command).is_some(), is_built, "{command}");
         let refusal =
