@@ -136,9 +136,10 @@ macro_rules! declare_keys {
     (@type $type:ty, { parse: $parse:expr, default: $($rest:tt)* }) => { $crate::Setting<$type> };
     (@type $type:ty, { parse: $($rest:tt)* }) => { Option<$type> };
     (@type $type:ty, { read: $($rest:tt)* }) => { $type };
-    (@value $table:ident $reader:ident $key:ident { parse: $parse:expr, default: $default:literal, $($rest:tt)* }) => {
-        $reader.topmost(stringify!($key), $table.get(stringify!($key)), $crate::key::parse_default($default, $parse), $parse)
-    };
+    (@value $table:ident $reader:ident $key:ident { parse: $parse:expr, default: $default:literal, $($rest:tt)* }) => {{
+        let key = stringify!($key).trim_start_matches("r#");
+        $reader.topmost(key, $table.get(key), $crate::key::parse_default($default, $parse), $parse)
+    }};
     (@value $table:ident $reader:ident $key:ident { parse: $parse:expr, $($rest:tt)* }) => {{
         let parsed = $table.parse(stringify!($key).trim_start_matches("r#"), $parse);
         $reader.report(parsed).flatten()

@@ -9,6 +9,7 @@ mod cloudflare;
 mod discovery;
 mod encodings;
 mod large;
+mod lease;
 mod leftover_variables;
 mod mistakes;
 mod name_only;
