@@ -306,7 +306,6 @@ fn round(update: Update, adapter: Adapter, network: Network, state: StateHandle)
         now: NOW,
         mode: RoundMode::Apply,
         interrupt: Interrupt::default(),
-        late_results: None,
         name_servers: None,
     }
 }

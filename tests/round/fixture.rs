@@ -2,10 +2,10 @@
 
 use async_trait::async_trait;
 use dynflare::confirm::Confirmer;
+use dynflare::daemon::{LateResultSender, run_with_late_results};
 use dynflare::report::event::RecordOutcome;
 use dynflare::round::{
-    AddressInput, DetectionSetup, Interrupt, LateResultSender, ManagedRecord, ReviewSetup, Round, RoundMode,
-    Uplink,
+    AddressInput, DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode, Uplink,
 };
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::desired::{DesiredRrSet, OwnerMark, RecordTemplate};
@@ -431,10 +431,12 @@ impl Play {
             now: self.now,
             mode: self.mode,
             interrupt: self.interrupt,
-            late_results: self.late,
             name_servers: self.name_servers,
         };
-        let outcome = round.run().await;
+        let outcome = match self.late {
+            Some(sender) => run_with_late_results(round, sender).await,
+            None => round.run().await,
+        };
         let saved_state = state.lock().clone();
         FinishedRound { records: outcome.records, detections: outcome.detections, saved_state }
     }

@@ -8,10 +8,12 @@ use dynflare::config::{self, Environment, SecretsToRead, Settings};
 use dynflare::confirm;
 use dynflare::daemon::service::ServiceManager;
 use dynflare::daemon::trigger::{ReloadCause as Reason, Sentinel, Trigger};
-use dynflare::daemon::{self, ConfigLoadResult, ConfigLoader, DaemonActions, DaemonDependencies, RoundEvent};
+use dynflare::daemon::{
+    self, ConfigLoadResult, ConfigLoader, DaemonActions, DaemonDependencies, LateResultSender, RoundEvent,
+};
 use dynflare::report::event::{LogEvent, OutcomeSeverity, RecordEvent, RecordOutcome};
 use dynflare::report::status::DaemonStatus;
-use dynflare::round::{LateResultSender, ManagedRecord, Round, RoundOutcome};
+use dynflare::round::{ManagedRecord, Round, RoundOutcome};
 use dynflare_core::address::Family;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RrSetKey;
@@ -161,7 +163,12 @@ impl Drop for Whole {
 }
 
 impl DaemonActions for Scripted {
-    fn round(&self, round: Round, cause: RoundCause) -> BoxFuture<'static, RoundOutcome> {
+    fn round(
+        &self,
+        round: Round,
+        cause: RoundCause,
+        late: LateResultSender,
+    ) -> BoxFuture<'static, RoundOutcome> {
         let place = |managed: &ManagedRecord| {
             let look = if managed.up_to_date_rrset.is_some() { "" } else { "!" };
             format!(" {}{look}", initial(managed))
@@ -172,8 +179,7 @@ impl DaemonActions for Scripted {
         let mut world = self.world();
         world.done.push(format!("round {}{places}", cause.as_str()));
         world.interrupted = false;
-        world.round =
-            Some((round.records, round.late_results.expect("the daemon always sets this channel"), end));
+        world.round = Some((round.records, late, end));
         let (whole, interrupt) = (Whole { scripted: self.clone(), ended: false }, round.interrupt);
         let interrupted = self.clone();
         Box::pin(async move {

@@ -3,6 +3,7 @@
 use super::provider::{self, ACCOUNTS};
 use super::referee::{Referee, Situation};
 use dynflare::daemon::trigger::{ReloadCause, Trigger};
+use dynflare::daemon::{LateResultSender, run_with_late_results};
 use dynflare::report::status::DaemonStatus;
 use dynflare::round::{Round, RoundOutcome};
 use dynflare_core::address::Family;
@@ -220,8 +221,8 @@ impl Home {
         std::mem::take(&mut home.triggers).into_iter().chain(resumed).collect()
     }
 
-    /// Runs a round with the simulated sources and providers, and lets the referee judge it.
-    pub(super) async fn check(self, mut round: Round) -> RoundOutcome {
+    /// Runs a round with the simulated sources and providers, and lets the referee judge it. Only the daemon has `late`.
+    pub(super) async fn check(self, mut round: Round, late: Option<LateResultSender>) -> RoundOutcome {
         let situation = self.lock().situation();
         let vpn = situation.has_vpn.then(|| (Family::V4, "tun0".to_owned()));
         let network = LocalNetwork { vpn_interfaces: vpn.into_iter().collect(), ..LocalNetwork::default() };
@@ -231,7 +232,10 @@ impl Home {
         round.detection.seed = self.lock().minute;
         (round.accounts, round.now) = (Arc::new(provider::adapters(&self)), now());
         let duties = self.lock().referee.duties(&round.records, &situation);
-        let outcome = round.run().await;
+        let outcome = match late {
+            Some(sender) => run_with_late_results(round, sender).await,
+            None => round.run().await,
+        };
         self.lock().referee.judge_check(duties, &situation);
         outcome
     }

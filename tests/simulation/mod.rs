@@ -13,7 +13,9 @@ use dynflare::config::{self, ConfigArguments, Environment, SecretsToRead, Settin
 use dynflare::confirm::ConfirmationSettings;
 use dynflare::daemon::service::ServiceManager;
 use dynflare::daemon::trigger::Sentinel;
-use dynflare::daemon::{self, ConfigLoadResult, ConfigLoader, DaemonActions, DaemonDependencies};
+use dynflare::daemon::{
+    self, ConfigLoadResult, ConfigLoader, DaemonActions, DaemonDependencies, LateResultSender,
+};
 use dynflare::report::clean::Cleaner;
 use dynflare::report::status::DaemonStatus;
 use dynflare::report::status::last_run::LastRunRecords;
@@ -68,7 +70,7 @@ async fn month_with_cron(seed: u64) {
             let LoadedState { file, saved_state, .. } = StateFile::open(folder.path());
             let state = StateHandle::new(saved_state, file).for_single_run();
             let round = setup.round(&settings, setup.records.clone(), state.clone(), RoundMode::Apply);
-            let records = home.clone().check(round).await.records;
+            let records = home.clone().check(round, None).await.records;
             let run = daemon::evaluate_single_run(
                 &settings,
                 &setup,
@@ -90,8 +92,8 @@ async fn month_with_cron(seed: u64) {
 }
 
 impl DaemonActions for Home {
-    fn round(&self, round: Round, _: RoundCause) -> BoxFuture<'static, RoundOutcome> {
-        Box::pin(self.clone().check(round))
+    fn round(&self, round: Round, _: RoundCause, late: LateResultSender) -> BoxFuture<'static, RoundOutcome> {
+        Box::pin(self.clone().check(round, Some(late)))
     }
 
     fn withdraw(&self, _: Round) -> BoxFuture<'static, RoundOutcome> {

@@ -218,7 +218,6 @@ impl RoundSetup {
             now: now(),
             mode,
             interrupt: Interrupt::default(),
-            late_results: None,
             name_servers: settings
                 .general
                 .confirm

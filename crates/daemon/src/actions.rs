@@ -3,6 +3,7 @@
 //! The loop starts these actions and never waits for them. Tests can replace them, to control their duration
 //! and result.
 
+use super::late_results::{LateResultSender, run_with_late_results};
 use super::trigger::Sentinel;
 use dynflare_config::Settings;
 use dynflare_core::scheduler::{DetectionPath, RoundCause};
@@ -40,9 +41,9 @@ pub type ConfigLoader = Arc<dyn Fn() -> ConfigLoadResult + Send + Sync>;
 
 /// The actions, by default those of the real daemon. Dropping a future cancels its action.
 pub trait DaemonActions: Send + Sync {
-    /// Runs a round that has started for this cause.
-    fn round(&self, round: Round, _cause: RoundCause) -> BoxFuture<'static, RoundOutcome> {
-        Box::pin(round.run())
+    /// Runs a round that has started for this cause. `late` receives the results of slow providers.
+    fn round(&self, round: Round, _: RoundCause, late: LateResultSender) -> BoxFuture<'static, RoundOutcome> {
+        Box::pin(run_with_late_results(round, late))
     }
 
     /// Runs the last round, which deletes managed records.

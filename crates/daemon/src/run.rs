@@ -13,6 +13,7 @@ use super::actions::ConfigLoadResult;
 use super::clock::DaemonClock;
 use super::confirmation::{ConfirmationResults, Confirmations};
 use super::dependencies::{DaemonDependencies, RoundEvent};
+use super::late_results::LateResultSender;
 use super::lease::{LeaseStateWriter, Replica};
 use super::recorder::{RecordNews, Recorder};
 use super::translate;
@@ -25,7 +26,7 @@ use dynflare_core::scheduler::{
     SchedulerAction,
 };
 use dynflare_engine::confirm::Confirmer;
-use dynflare_engine::round::{Interrupt, LateResultSender, ManagedRecord, RoundOutcome};
+use dynflare_engine::round::{Interrupt, ManagedRecord, RoundOutcome};
 use dynflare_engine::state::StateHandle;
 use dynflare_provider::RequestBudgets;
 use dynflare_report::breakers::describe_open_breaker;
@@ -284,11 +285,10 @@ impl Daemon {
             self.state.lock().lift_suspensions();
         }
         self.adopt_writer_state();
-        let mut round = self.setup.round(&self.settings, managed, self.state.clone(), self.round_mode());
+        let round = self.setup.round(&self.settings, managed, self.state.clone(), self.round_mode());
         self.notify_round(&RoundEvent::Began);
         let interrupt = round.interrupt.clone();
-        round.late_results = Some(self.late_sender.clone());
-        let task = tokio::spawn(self.dependencies.actions.round(round, cause));
+        let task = tokio::spawn(self.dependencies.actions.round(round, cause, self.late_sender.clone()));
         let records = records.into_iter().map(|(record, _)| record).collect();
         self.running = Some(RoundTask { task, interrupt, records, cause, started: Instant::now() });
     }

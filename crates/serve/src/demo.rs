@@ -184,7 +184,6 @@ impl DemoEnvironment {
             now: 0,
             mode,
             interrupt: Interrupt::default(),
-            late_results: None,
             name_servers: None,
         };
         Ok(round.run().await)

@@ -49,8 +49,7 @@ pub use interrupt::Interrupt;
 use isolation::isolate;
 pub use managed_record::{AddressInput, ManagedRecord};
 use parking_lot::MutexGuard;
-pub use results::LateResultSender;
-use results::RecordResults;
+pub use results::RecordResults;
 pub use review::{DetectionHistory, LocalNetworkReader, ReviewSetup};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -94,8 +93,6 @@ pub struct Round {
     pub mode: RoundMode,
     /// Interrupts the detections.
     pub interrupt: Interrupt,
-    /// Receives late results of slow providers. Without it, the round waits for all providers.
-    pub late_results: Option<LateResultSender>,
     /// Asks the name servers whether the last updates at write-only providers are still in effect, and whether a zone
     /// delegates a new name. Without it, the former is assumed, and the latter is not.
     pub name_servers: Option<Confirmer>,
@@ -103,8 +100,7 @@ pub struct Round {
 
 /// The result of a round.
 pub struct RoundOutcome {
-    /// The outcome of each record, in the order of the input. Records whose outcome [`Round::late_results`]
-    /// will receive are missing.
+    /// The outcomes of the records, in the order of the input.
     pub records: Vec<RecordEvent>,
     /// The results of the detections: those of the pool first, and IPv4 before IPv6.
     pub detections: Vec<Arc<DetectionReport>>,
@@ -259,7 +255,7 @@ impl Round {
     }
 
     /// Starts the detections, and a task for each group of records.
-    fn start(self) -> (Arc<RoundContext>, JoinSet<IndexedRecordEvents>) {
+    fn spawn_tasks(self) -> (Arc<RoundContext>, JoinSet<IndexedRecordEvents>) {
         let mut first_records = BTreeMap::new();
         for (index, managed) in self.records.iter().enumerate() {
             first_records.entry(managed.account_and_name()).or_insert(index);
@@ -294,14 +290,23 @@ impl Round {
         (context, tasks)
     }
 
-    /// Runs the round.
-    pub async fn run(self) -> RoundOutcome {
-        let (context, tasks) = self.start();
+    /// Runs the round until its detections have finished. Returns their outcome, which has no records yet, and the
+    /// stream of the records' outcomes.
+    pub async fn start(self) -> (RoundOutcome, RecordResults) {
+        let (context, tasks) = self.spawn_tasks();
         let detections = context.detections.wait_for_all().await;
         let open_breakers =
             if context.round.mode.writes() { context.note_detections(&detections) } else { Vec::new() };
         let open = (0..context.round.records.len()).collect();
         let results = RecordResults { context, tasks, detections: detections.clone(), open };
-        RoundOutcome { records: results.collect().await, detections, open_breakers }
+        (RoundOutcome { records: Vec::new(), detections, open_breakers }, results)
+    }
+
+    /// Runs the round until every record has an outcome.
+    pub async fn run(self) -> RoundOutcome {
+        let (outcome, mut results) = self.start().await;
+        let mut records = BTreeMap::new();
+        results.read_to_end(&mut records).await;
+        RoundOutcome { records: records.into_values().collect(), ..outcome }
     }
 }

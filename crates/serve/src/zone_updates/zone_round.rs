@@ -95,7 +95,6 @@ impl ZoneRound<'_> {
             now: self.now,
             mode,
             interrupt: Interrupt::default(),
-            late_results: None,
             name_servers: None,
         }
     }

@@ -43,7 +43,12 @@ fn outcome(round: &Round) -> RoundOutcome {
 }
 
 impl DaemonActions for Actions {
-    fn round(&self, round: Round, _: RoundCause) -> BoxFuture<'static, RoundOutcome> {
+    fn round(
+        &self,
+        round: Round,
+        _: RoundCause,
+        _: crate::LateResultSender,
+    ) -> BoxFuture<'static, RoundOutcome> {
         self.has_failed.notify_one();
         Box::pin(std::future::ready(outcome(&round)))
     }
