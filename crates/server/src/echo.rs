@@ -10,7 +10,7 @@ use crate::options::DEFAULT_LISTEN;
 use crate::sockets::{InheritedSockets, open_each};
 use dynflare_net::connect_back;
 use dynflare_net::echo_signature::{EchoSigner, EchoStatement, Nonce};
-use dynflare_net::http_server::client_address::{ForwardingMethod, TrustedProxies};
+use dynflare_net::http_server::client_address::{ForwardingMethod, TrustedProxies, UNKNOWN_CLIENT};
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::http_server::tls::TlsIdentity;
 use dynflare_net::http_server::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
@@ -19,9 +19,6 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::net::TcpListener;
-
-/// The message if the address of the client cannot be determined.
-pub(crate) const UNKNOWN_CLIENT: &str = "the proxy does not forward the client's address correctly";
 
 /// The echo service.
 #[derive(Debug, Default)]

@@ -10,6 +10,9 @@ use crate::proxy_protocol::ProxyHeader;
 use dynflare_core::address::Prefix;
 use std::net::IpAddr;
 
+/// The message if the address of the client cannot be determined.
+pub const UNKNOWN_CLIENT: &str = "the proxy does not forward the client's address correctly";
+
 /// How a proxy forwards the client's address.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ForwardingMethod {

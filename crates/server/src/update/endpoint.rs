@@ -17,9 +17,8 @@ use super::request::{Dyndns2Request, MOST_NAMES};
 use super::requested_updates::{NameInRequest, RequestedUpdates, UpdateClient};
 use super::return_codes::{self, Dyndns2Code, Dyndns2Line};
 use super::shared_logins::SharedLoginStore;
-use crate::echo::UNKNOWN_CLIENT;
 use dynflare_core::address::Prefix;
-use dynflare_net::http_server::client_address::TrustedProxies;
+use dynflare_net::http_server::client_address::{TrustedProxies, UNKNOWN_CLIENT};
 use dynflare_net::http_server::connection_slots::client_prefix;
 use dynflare_net::http_server::{
     EventualResponse, HttpService, IncomingRequest, ServerResponse, header_values,
