@@ -1,12 +1,12 @@
 //! Settings of a provider account: its fields by key, and an optional base URL of the API.
 
+use crate::fingerprint::fingerprint;
 use crate::info::ProviderInfo;
 use dynflare_core::account_field::FieldVisibility;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::BaseUrl;
 use dynflare_net::http::header::HeaderValue;
 use dynflare_net::secret::Secret;
-use ring::digest;
 use std::collections::BTreeMap;
 
 /// One account at a provider.
@@ -55,17 +55,6 @@ impl ProviderAccount {
         let fields = self.fields.iter().flat_map(|(key, value)| [*key, value.expose()]);
         fingerprint([self.provider.id, &base].into_iter().chain(fields), salt)
     }
-}
-
-/// The SHA-256 digest of several texts and a salt.
-pub(crate) fn fingerprint<'p>(parts: impl IntoIterator<Item = &'p str>, salt: &[u8]) -> [u8; 32] {
-    let mut context = digest::Context::new(&digest::SHA256);
-    for part in parts {
-        context.update(&(part.len() as u64).to_le_bytes());
-        context.update(part.as_bytes());
-    }
-    context.update(salt);
-    context.finish().as_ref().try_into().expect("invariant: SHA-256 gives 32 octets")
 }
 
 /// Replaces secrets in a provider's text, also where they are encoded as in a form.

@@ -7,7 +7,7 @@
 //! A budget also paces the requests, so that a single run finishes within the provider's limits: it waits up to a minute
 //! for a documented rate, and repeats a request after a short `Retry-After`. Longer waits are errors.
 
-use crate::account::fingerprint;
+use crate::fingerprint::fingerprint;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::pacing::{MonotonicTime, RequestBudget};
 use dynflare_net::{RequestCounter, RequestEffect};

@@ -14,6 +14,7 @@ mod budgets;
 pub mod cloudflare;
 pub mod custom_api;
 pub mod exec;
+mod fingerprint;
 mod info;
 mod json_body;
 pub mod name_servers;
