@@ -155,9 +155,16 @@ impl PushUpdateError {
     /// Whether the provider may have applied the update anyway. A missing or incomprehensible reply leaves
     /// that open.
     pub fn may_have_been_taken(&self) -> bool {
-        let class = self.fault.class;
-        self.may_have_been_sent
-            && matches!(class, FaultClass::Unconfirmed | FaultClass::Unexpected | FaultClass::Unavailable)
+        let is_unclear = match self.fault.class {
+            FaultClass::Unconfirmed | FaultClass::Unexpected | FaultClass::Unavailable => true,
+            FaultClass::Denied
+            | FaultClass::NoSuchZone
+            | FaultClass::NoSuchName
+            | FaultClass::Invalid
+            | FaultClass::RateLimited
+            | FaultClass::Barred => false,
+        };
+        self.may_have_been_sent && is_unclear
     }
 
     /// The provider's reply does not show whether the update was applied.

@@ -52,7 +52,7 @@ impl ContentFields {
 /// rejects it.
 pub(super) fn with_data(body: Value, rtype: RecordType, text: &str) -> Value {
     let fields = in_parts(rtype, text).unwrap_or_else(|| json!({ "content": text }));
-    body.with_members_of(&fields, &["content", "data", "priority"])
+    fields.as_object().into_iter().flatten().fold(body, |body, (name, value)| body.with(name, value.clone()))
 }
 
 fn in_parts(rtype: RecordType, text: &str) -> Option<Value> {

@@ -23,8 +23,7 @@ pub(super) enum ApiAuth {
         name: &'static str,
         field: &'static str,
     },
-    /// Parameters of the request contain fields: the name of each, and the key of its field. They are in the body if
-    /// the request has one.
+    /// Parameters in the body contain fields: the name of each, and the key of its field.
     Parameters(&'static [(&'static str, &'static str)]),
     /// A function signs the request with two fields: the ID of a key, and its secret.
     Signature(SignWithKey, &'static str, &'static str),

@@ -97,12 +97,12 @@ impl ApiRequest {
         self.field(key, value)
     }
 
-    /// Adds a parameter to the body if that is a form or JSON, otherwise to the query.
+    /// Adds a parameter to the body if that is a form or JSON. Never to the URL, because it may be a secret.
     pub(super) fn parameter(&mut self, key: &str, value: &str) {
         match &mut self.body {
             RequestBody::Form(fields) => fields.push((key.to_owned(), value.to_owned())),
             RequestBody::Json(body) => body[key] = value.into(),
-            RequestBody::None | RequestBody::Text(..) => self.query.push((key.to_owned(), value.to_owned())),
+            RequestBody::None | RequestBody::Text(..) => {}
         }
     }
 

@@ -99,7 +99,8 @@ fn suits(
     }
     let family = step.key.rtype.family().filter(|family| definition.families.contains(family));
     let family = family.ok_or_else(|| format!("{name} does not support {} records", step.key.rtype))?;
-    if let count @ 2.. = step.values.len() {
+    let count = step.values.len();
+    if count > 1 {
         return Err(format!("{name} supports one address per name, but this record has {count}"));
     }
     if step.key.name.is_wildcard() && matches!(variant.wildcard, WildcardHandling::None) {

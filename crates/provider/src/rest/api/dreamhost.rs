@@ -22,7 +22,13 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(in crate::rest) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.dreamhost.com",
-    api: RestApi { auth: ApiAuth::Parameters(&[("key", "api_key")]), refusal_in_body, ..RestApi::DEFAULT },
+    api: RestApi {
+        auth: ApiAuth::Custom(|account, request, _| {
+            request.query.push(("key".to_owned(), account.value("api_key").to_owned()));
+        }),
+        refusal_in_body,
+        ..RestApi::DEFAULT
+    },
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |_| list(),

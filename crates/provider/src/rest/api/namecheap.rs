@@ -127,7 +127,8 @@ fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<P
     let root = response.xml()?;
     let names = found(&root, "DomainGetListResult")?.all("Domain").map(|zone| zone.attribute("Name"));
     let names: Vec<&str> = names.collect::<Result<_, _>>()?;
-    Ok(PAGES.next.page(json_list::named_zones(names.clone()).items, names.len(), query.page, response))
+    let zones = json_list::named_zones(names.iter().copied()).items;
+    Ok(PAGES.next.page(zones, names.len(), query.page, response))
 }
 
 fn read_zone_entries(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ZoneEntry> {
