@@ -3,7 +3,6 @@
 use crate::cli::lab::{Folder, Lab, Ran, program};
 use dynflare_provider::registry;
 use dynflare_source::SOURCES;
-use dynflare_source::privacy::{PROVIDER_OPERATORS, operator_of_provider};
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 
@@ -76,12 +75,12 @@ async fn provider_only_asks_each_provider_that_runs_a_source_but_not_for_a_serve
 #[test]
 fn every_provider_with_the_name_of_an_operator_is_known_to_run_its_sources() {
     let providers = registry::all();
-    for (provider, _) in PROVIDER_OPERATORS {
-        assert!(providers.iter().any(|info| info.id == *provider), "{provider} does not exist");
+    for operator in providers.iter().filter_map(|info| info.source_operator) {
+        assert!(SOURCES.iter().any(|row| row.operator == operator), "{operator} runs no source");
     }
     for (info, row) in providers.iter().flat_map(|info| SOURCES.iter().map(move |row| (info, row))) {
         if info.name.to_lowercase().starts_with(row.operator) {
-            assert_eq!(operator_of_provider(info.id), Some(row.operator), "{}", info.id);
+            assert_eq!(info.source_operator, Some(row.operator), "{}", info.id);
         }
     }
 }

@@ -14,8 +14,8 @@ use super::value::LocatedValue;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{QuorumRules, VotingRight};
 use dynflare_net::suggest;
+use dynflare_provider::cloudflare;
 use dynflare_source::Source;
-use dynflare_source::privacy::operator_of_provider;
 use itertools::Itertools;
 
 /// The operators that receive the address anyway, in addition to the user.
@@ -32,9 +32,9 @@ impl AllowedOperators {
         records: &[RecordSettings],
         layers: &Layers,
     ) -> Option<Self> {
-        let providers = records.iter().filter_map(|record| hosted_provider(&record.account, layers));
+        let operators = records.iter().filter_map(|record| source_operator(&record.account, layers));
         (privacy == AddressDisclosure::ProviderOnly).then(|| Self {
-            operators: providers.filter_map(operator_of_provider).sorted().dedup().collect(),
+            operators: operators.sorted().dedup().collect(),
             location: layers.location("privacy").cloned(),
         })
     }
@@ -141,9 +141,12 @@ impl AllowedOperators {
     }
 }
 
-/// The provider of an account, unless `base_url` may lead to another operator: anyone can run the software of deSEC or
-/// nsupdate.info, but not that of Cloudflare.
-fn hosted_provider(account: &str, layers: &Layers) -> Option<&'static str> {
+/// The operator of the sources that the provider of an account runs, unless `base_url` may lead to another one: anyone
+/// can run the software of deSEC or nsupdate.info, but not that of Cloudflare.
+fn source_operator(account: &str, layers: &Layers) -> Option<&'static str> {
     let has_other_server = layers.providers.get(account).is_some_and(|table| table.has("base_url"));
-    layers.provider(account).map(|info| info.id).filter(|id| *id == "cloudflare" || !has_other_server)
+    layers
+        .provider(account)
+        .filter(|info| info.id == cloudflare::INFO.id || !has_other_server)?
+        .source_operator
 }

@@ -12,6 +12,9 @@ pub struct ProviderInfo {
     pub id: &'static str,
     /// The name in the provider's own spelling.
     pub name: &'static str,
+    /// If the provider also runs sources, their operator. They may be asked with `privacy = "provider-only"`, because the
+    /// provider learns the address anyway.
+    pub source_operator: Option<&'static str>,
     /// The kind of its API.
     pub adapter: AdapterKind,
     /// The record types that it supports, sorted. By default, those of addresses and texts, whose format is the same
@@ -204,6 +207,7 @@ impl ProviderInfo {
     pub(crate) const DEFAULT: Self = Self {
         id: "",
         name: "",
+        source_operator: None,
         adapter: AdapterKind::RrSet,
         types: &[RecordType::A, RecordType::Aaaa, RecordType::Txt],
         attributes: &[AttributeKind::Ttl],

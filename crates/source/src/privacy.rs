@@ -7,29 +7,6 @@ use super::{BuiltInSource, Source, router};
 /// The `operator` that marks a source as run by the user.
 const OWN_OPERATOR: &str = "self";
 
-/// Providers that also run sources, and the operator name of these sources. A provider learns the address
-/// anyway, from the record. Sorted.
-pub const PROVIDER_OPERATORS: &[(&str, &str)] = &[
-    ("cloudflare", "cloudflare"),
-    ("cloudflare-access", "cloudflare"),
-    ("cloudflare-gateway", "cloudflare"),
-    ("cloudflare-list", "cloudflare"),
-    ("cloudflare-pool", "cloudflare"),
-    ("desec", "desec"),
-    ("desec-dyndns", "desec"),
-    ("dnsomatic", "opendns"),
-    ("dynu", "dynu"),
-    ("dynu-dyndns", "dynu"),
-    ("edgedns", "akamai"),
-    ("googleclouddns", "google"),
-    ("hetzner-cloud", "hetzner"),
-    ("lightsail", "amazon"),
-    ("linode", "akamai"),
-    ("nsupdate-info", "nsupdate.info"),
-    ("opendns", "opendns"),
-    ("route53", "amazon"),
-];
-
 /// The kinds of source that only involve the user's own machines: this machine, its router, and the user's
 /// servers and tunnels. Sorted.
 ///
@@ -37,11 +14,6 @@ pub const PROVIDER_OPERATORS: &[(&str, &str)] = &[
 /// what a program does.
 const OWN_KINDS: &[&str] =
     &["command", "echo", "file", "interface", "nat-pmp", "pcp", "router", "static", "tunnel", "upnp"];
-
-/// The operator name of a provider's own sources, if it runs any.
-pub fn operator_of_provider(provider: &str) -> Option<&'static str> {
-    PROVIDER_OPERATORS.iter().find(|(known, _)| *known == provider).map(|(_, operator)| *operator)
-}
 
 impl Source {
     /// Whether only the user's own machines and these operators learn the address from a question.
@@ -81,7 +53,7 @@ mod tests {
 
     #[test]
     fn only_sources_run_by_the_user_are_own() {
-        assert!(OWN_KINDS.is_sorted() && PROVIDER_OPERATORS.is_sorted());
+        assert!(OWN_KINDS.is_sorted());
         for spec in [
             "interface:eth0",
             "router",
@@ -119,11 +91,6 @@ mod tests {
             Source::pool_for_operators(&["cloudflare"])
                 .iter()
                 .all(|one| one.is_limited_to_operators(&["cloudflare"]))
-        );
-        assert!(
-            PROVIDER_OPERATORS
-                .iter()
-                .all(|(_, operator)| SOURCES.iter().any(|row| row.operator == *operator))
         );
     }
 }

@@ -42,6 +42,7 @@ use dynflare_net::Network;
 pub const INFO: ProviderInfo = ProviderInfo {
     id: "cloudflare",
     name: "Cloudflare",
+    source_operator: Some("cloudflare"),
     adapter: AdapterKind::Records,
     types: ALL_TYPES,
     attributes: &[AttributeKind::Comment, AttributeKind::Proxied, AttributeKind::Tags, AttributeKind::Ttl],

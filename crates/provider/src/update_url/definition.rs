@@ -29,6 +29,8 @@ pub struct UpdateUrlDefinition {
     pub id: String,
     /// The name in the provider's own spelling.
     pub name: String,
+    /// See [`ProviderInfo::source_operator`](crate::registry::ProviderInfo::source_operator).
+    pub(super) source_operator: Option<String>,
     /// The documentation page of its API.
     pub docs: String,
     /// The web page where users create credentials.
@@ -412,6 +414,7 @@ impl UpdateUrlDefinition {
         Self {
             id: form.id,
             name: form.name,
+            source_operator: form.source_operator,
             docs: form.docs,
             credential_page: form.credential_page,
             example_target: form.example.map(|example| (example.zone, example.name)),

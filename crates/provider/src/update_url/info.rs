@@ -90,6 +90,7 @@ fn of(definition: &'static UpdateUrlDefinition) -> ProviderInfo {
     ProviderInfo {
         id: &definition.id,
         name: &definition.name,
+        source_operator: definition.source_operator.as_deref(),
         types,
         // Users cannot have the apex of a provider's own zone.
         capabilities: ProviderCapabilities {

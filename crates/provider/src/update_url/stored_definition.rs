@@ -16,6 +16,7 @@ use std::collections::BTreeMap;
 pub(super) struct StoredDefinition {
     pub(super) id: String,
     pub(super) name: String,
+    pub(super) source_operator: Option<String>,
     pub(super) docs: String,
     pub(super) credential_page: Option<String>,
     pub(super) verified: String,

@@ -10,6 +10,7 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "desec",
     name: "deSEC",
+    source_operator: Some("desec"),
     types: ALL_TYPES,
     min_ttl: 3600,
     min_ttl_kind: MinTtlKind::PerAccount,

@@ -10,6 +10,7 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "dynu",
     name: "Dynu",
+    source_operator: Some("dynu"),
     min_ttl: 60,
     capabilities: ProviderCapabilities { wildcard: false, apex: false, ..ProviderCapabilities::ALL },
     note: Some("use `dynu-dyndns` for a domain itself, which includes free names such as `example.dynu.net`"),

@@ -12,6 +12,7 @@ use ring::digest;
 const INFO: ProviderInfo = ProviderInfo {
     id: "edgedns",
     name: "Akamai Edge DNS",
+    source_operator: Some("akamai"),
     types: ALL_TYPES,
     min_ttl: 30,
     docs: "https://techdocs.akamai.com/edge-dns/reference/edge-dns-api",

@@ -13,6 +13,7 @@ use std::slice::from_ref;
 const INFO: ProviderInfo = ProviderInfo {
     id: "googleclouddns",
     name: "Google Cloud DNS",
+    source_operator: Some("google"),
     types: ALL_TYPES,
     docs: "https://cloud.google.com/dns/docs/reference/rest/v1",
     credential_page: Some("https://console.cloud.google.com/iam-admin/serviceaccounts"),

@@ -10,6 +10,7 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "hetzner-cloud",
     name: "Hetzner Cloud DNS",
+    source_operator: Some("hetzner"),
     types: ALL_TYPES,
     min_ttl: 60,
     // The default for a project, according to the API description.

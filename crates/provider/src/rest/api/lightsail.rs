@@ -11,6 +11,7 @@ use crate::rest::sign::sigv4::{AwsSigningContext, sign};
 const INFO: ProviderInfo = ProviderInfo {
     id: "lightsail",
     name: "Amazon Lightsail",
+    source_operator: Some("amazon"),
     attributes: &[],
     docs: "https://docs.aws.amazon.com/lightsail/2016-11-28/api-reference/API_GetDomain.html",
     credential_page: Some("https://console.aws.amazon.com/iam/home?#/users"),

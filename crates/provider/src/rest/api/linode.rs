@@ -8,6 +8,7 @@ use crate::rest::prelude::*;
 const INFO: ProviderInfo = ProviderInfo {
     id: "linode",
     name: "Linode (Akamai)",
+    source_operator: Some("akamai"),
     min_ttl: 30,
     docs: "https://techdocs.akamai.com/linode-api/reference/get-domain-records",
     credential_page: Some("https://cloud.linode.com/profile/tokens"),

@@ -17,6 +17,7 @@ use std::slice::from_ref;
 const INFO: ProviderInfo = ProviderInfo {
     id: "route53",
     name: "Amazon Route 53",
+    source_operator: Some("amazon"),
     types: ALL_TYPES,
     // A burst of 50, then 10 per second:
     // <https://docs.aws.amazon.com/Route53/latest/DeveloperGuide/throttling-api-requests.html>.

@@ -18,6 +18,7 @@ const BASE: &str = "https://api.cloudflare.com/client/v4";
 
 /// What the providers for these resources have in common.
 const COMMON_INFO: ProviderInfo = ProviderInfo {
+    source_operator: Some("cloudflare"),
     types: ADDRESSES,
     attributes: &[],
     publication: PublicationKind::NoDns,
