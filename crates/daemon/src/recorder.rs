@@ -5,9 +5,9 @@ use super::clock::DaemonClock;
 use super::record_tracker::{NEW, RecordTracker, paused_status};
 use super::translate;
 use super::trigger::TriggerKind;
-use dynflare_config::Settings;
 use dynflare_config::calendar::Schedule;
 use dynflare_config::round_setup::RoundSetup;
+use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::incident::Incidents;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
@@ -95,7 +95,7 @@ impl Recorder {
                 self.positions.get(&record.account_rrset_key()).and_then(|index| old[*index].take());
             self.records.push(RecordTracker::new(record, previous, now));
         }
-        self.positions = setup.records.iter().map(ManagedRecord::account_rrset_key).zip(0..).collect();
+        self.positions = settings.records.iter().map(RecordSettings::account_rrset_key).zip(0..).collect();
         let paths: BTreeSet<_> = setup.records.iter().flat_map(ManagedRecord::pool_paths).collect();
         self.addresses.retain(|path, _| paths.contains(path));
     }
@@ -120,11 +120,10 @@ impl Recorder {
         if let Some(fault) = event.outcome.fault() {
             *counters.failures.entry(fault.class.as_str().to_owned()).or_default() += 1;
         }
-        RecordNews {
-            is_new: self.records[index].note_outcome(event, now, cleaner),
-            changes: history::unreported_changes(event, state, now, cleaner),
-            warnings: self.records[index].note_details(event, state, now, cleaner),
-        }
+        let is_new = self.records[index].note_outcome(event, now, cleaner);
+        let changes = history::unreported_changes(event, state, now, cleaner);
+        let warnings = self.records[index].note_details(event, state, now, cleaner);
+        RecordNews { is_new, changes, warnings }
     }
 
     /// The events for the incidents that start or end according to these actions of the scheduler.

@@ -37,6 +37,7 @@ use dynflare_report::status::{DaemonStatus, RoundStatus};
 use dynflare_report::words::pluralize;
 use futures_util::future::OptionFuture;
 use services::ServiceReports;
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::slice;
@@ -205,6 +206,7 @@ impl Daemon {
                 self.recorder.scheduler.next_wake_up().map(|due| sleep_until(self.clock.instant_of(due)));
             let round = self.running.as_mut().map(|running| &mut running.task);
             let replica = self.dependencies.replica.as_mut().map(Replica::changed);
+            // A missing or closed source disables its branch. A branch without an event for the scheduler returns `None`.
             let event = tokio::select! {
                 biased;
                 () = self.dependencies.service.wait_for_watchdog() => {
@@ -310,10 +312,10 @@ impl Daemon {
         let was_interrupted = running.interrupt.is_set();
         let mut endings = self.note_results(round.records, |_, _| was_interrupted);
         for record in running.records {
-            endings.entry(record).or_insert_with(|| {
+            if let Entry::Vacant(ending) = endings.entry(record) {
+                ending.insert(AttemptOutcome::Unanswered);
                 self.recorder.records[record].status.unanswered = Some(now);
-                AttemptOutcome::Unanswered
-            });
+            }
         }
         report.endings = endings.clone().into_iter().collect();
         self.forget_deleted_services(&endings);

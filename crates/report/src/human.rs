@@ -42,8 +42,7 @@ pub enum StandardStream {
 
 /// Formats an event as one or more lines, without the last line break. `None` if the event is not shown.
 pub fn render(event: &LogEvent, detail: DetailLevel, cleaner: &Cleaner) -> Option<(StandardStream, String)> {
-    // With the lowest detail level at which the text is shown.
-    let (stream, min_detail, text) = match event {
+    let (stream, shown_from, text) = match event {
         LogEvent::Notice(text) | LogEvent::Lifecycle(text) => {
             (StandardStream::Err, DetailLevel::Changes, format!("note: {}", cleaner.mask_secrets(text)))
         }
@@ -76,7 +75,7 @@ pub fn render(event: &LogEvent, detail: DetailLevel, cleaner: &Cleaner) -> Optio
             }
         },
     };
-    (detail >= min_detail).then(|| (stream, cleaner.mask_secrets(&text)))
+    (detail >= shown_from).then(|| (stream, cleaner.mask_secrets(&text)))
 }
 
 fn record_text(record: &RecordEvent, detail: DetailLevel, cleaner: &Cleaner) -> (StandardStream, String) {

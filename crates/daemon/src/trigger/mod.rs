@@ -69,7 +69,7 @@ pub type TriggerSender = mpsc::Sender<Trigger>;
 /// Whether a trigger is active, or the reason in one line why not.
 pub type WatcherState = Result<(), String>;
 
-/// The triggers, in the order and with the names that `dynflare status` shows.
+/// The triggers, with the names that `dynflare status` shows, and in its alphabetical order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::Display)]
 #[strum(serialize_all = "kebab-case")]
 pub enum TriggerKind {

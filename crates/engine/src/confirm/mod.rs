@@ -161,6 +161,7 @@ impl Confirmer {
         for server in extra_servers {
             add_server(&mut confirmations, server, None);
         }
+        // The search ends when this set is dropped.
         let _search = JoinSet::from_iter([search(self.clone(), zone, sender.clone())]);
         let mut reported = None;
         while !confirmations.is_complete() {

@@ -72,8 +72,9 @@ impl RoundContext {
         }
     }
 
-    /// The event of a record without an address. `left_values` returns its remaining managed values.
-    pub(super) fn event_without_address(
+    /// Ends the grace period of a record that has no address and is not deleted, and returns its event. `left_values`
+    /// returns its remaining managed values.
+    pub(super) fn note_missing_address(
         &self,
         (index, zone): (usize, Option<&ProviderZone>),
         family: Family,

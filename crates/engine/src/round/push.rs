@@ -73,7 +73,9 @@ impl ZoneReconciler<'_> {
             let index = target.index;
             match self.prepare_push(target, decision, (&together, undecided)) {
                 Ok(push) => pushes.push(push),
-                Err(event) => drop(events.insert(index, *event)),
+                Err(event) => {
+                    events.insert(index, *event);
+                }
             }
         }
         if pushes.is_empty() {
@@ -202,7 +204,8 @@ impl ZoneReconciler<'_> {
                 state.note_accepted_push(&record_key, &step.values, now, seal);
                 state.note_push_reason(&record_key, &step.reason, now);
                 // The provider may have accepted the same update from a run that was interrupted.
-                if is_changed || earlier.is_some_and(|earlier| earlier.outcome == PushCertainty::No) {
+                let was_unconfirmed = earlier.is_some_and(|earlier| earlier.outcome == PushCertainty::No);
+                if is_changed || was_unconfirmed {
                     state.note_change(&record_key, &planned.effect, now);
                 }
                 if is_changed {

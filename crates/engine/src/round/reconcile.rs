@@ -20,6 +20,7 @@ use dynflare_core::safety::{self, SafetyLimits};
 use dynflare_core::saved_state::{PastChange, SavedState};
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_provider::{Adapter, ProviderZone, RecordFilter, RrSetAdapter};
+use futures_util::future::OptionFuture;
 use itertools::Itertools;
 use parking_lot::MutexGuard;
 use std::collections::{BTreeMap, BTreeSet};
@@ -134,8 +135,10 @@ impl ZoneReconciler<'_> {
     pub(super) async fn read(&self, keys: Vec<RrSetKey>) -> ExistingRecords {
         match self.adapter {
             Adapter::Records(adapter) => {
-                let listed =
-                    isolate(adapter.list_records(self.required_zone(), RecordFilter::Keys(&keys))).await;
+                let listed = isolate(async {
+                    adapter.list_records(self.required_zone(), RecordFilter::Keys(&keys)).await
+                })
+                .await;
                 let by_name = |records: Vec<Record>| {
                     records.into_iter().into_group_map_by(|record| record.key.name.clone())
                 };
@@ -308,9 +311,9 @@ impl ZoneReconciler<'_> {
         let mut results = AttemptResults::default();
         for pending in open {
             let decision = self.decide(listing, &pending.target, pending.last_change());
-            let is_final = matches!(decision, Ok(UpdateDecision::Keep(_) | UpdateDecision::Refuse(_)));
+            let needs_no_write = matches!(decision, Ok(UpdateDecision::Keep(_) | UpdateDecision::Refuse(_)));
             match pending.failed_attempt.as_deref() {
-                Some((_, fault)) if !is_final => {
+                Some((_, fault)) if !needs_no_write => {
                     let event = self.event(pending.target.index, RecordOutcome::Unconfirmed(fault.clone()));
                     results.events.insert(pending.target.index, event);
                 }
@@ -481,10 +484,12 @@ impl ZoneReconciler<'_> {
     }
 
     /// Sends a write as long as it is permitted. After a panic, its result is unknown and the records must be listed
-    /// again.
+    /// again. Callers pass an `async` block, so that the adapter is not called before the permission is checked.
     pub(super) async fn write<T>(&self, request: impl Future<Output = T>) -> Result<T, Fault> {
-        let result = isolate(while_permitted(&self.context.round.state, request)).await;
-        result.map_err(|fault| Fault { class: FaultClass::Unconfirmed, ..fault })?
+        match isolate(while_permitted(&self.context.round.state, request)).await {
+            Ok(result) => result,
+            Err(panic) => Err(Fault { class: FaultClass::Unconfirmed, ..panic }),
+        }
     }
 
     async fn apply(&self, planned: &[PlannedRecord]) -> Vec<ApplyOutcome> {
@@ -495,11 +500,13 @@ impl ZoneReconciler<'_> {
         let reported = match self.adapter {
             Adapter::Records(adapter) => {
                 let changes: Vec<_> = steps.iter().flat_map(|steps| steps.changes()).cloned().collect();
-                self.write(adapter.apply(self.required_zone(), &changes)).await
+                self.write(async { adapter.apply(self.required_zone(), &changes).await }).await
             }
             Adapter::RrSets(adapter) => {
-                let replacements: Vec<_> =
-                    steps.iter().filter_map(|steps| steps.replace()).cloned().collect();
+                let replacements: Vec<_> = steps
+                    .iter()
+                    .map(|steps| steps.replace().expect("invariant: this adapter replaces sets").clone())
+                    .collect();
                 self.replace(&**adapter, &replacements).await
             }
             Adapter::Push(_) => unreachable!("pushed, not applied"),
@@ -523,13 +530,16 @@ impl ZoneReconciler<'_> {
         steps: &[RrSetReplacement],
     ) -> Result<Vec<Result<(), Fault>>, Fault> {
         let zone = self.required_zone();
-        if let Some(results) = self.write(async { Some(adapter.replace_all(zone, steps)?.await) }).await? {
+        let in_one_call = async { OptionFuture::from(adapter.replace_all(zone, steps)).await };
+        if let Some(results) = self.write(in_one_call).await? {
             return Ok(results);
         }
-        let replace = |step| async move { self.write(adapter.replace(zone, step)).await? };
+        let replace = |step| async move {
+            self.write(async { adapter.replace(zone, step).await }).await.and_then(identity)
+        };
         let mut results = run_all(steps.iter().map(replace).enumerate().collect()).await;
         results.sort_by_key(|(position, _)| *position);
-        Ok(results.into_iter().map(|(_, result)| result?).collect())
+        Ok(results.into_iter().map(|(_, result)| result.and_then(identity)).collect())
     }
 
     /// The event of a record whose changes were made.

@@ -41,8 +41,10 @@ impl RoundContext {
         while let Some(ready) = waiting.next().await {
             let mut changed = Vec::new();
             for (index, known) in ready {
-                match self.unread_event(index, known) {
-                    Some(event) => drop(events.insert(index, event)),
+                match self.note_unread(index, known) {
+                    Some(event) => {
+                        events.insert(index, event);
+                    }
                     None => changed.push(index),
                 }
             }
@@ -53,8 +55,9 @@ impl RoundContext {
         events
     }
 
-    /// The event of a record that needs no other values than when it was last read. `None` if it does.
-    fn unread_event(&self, index: usize, known: KnownAddresses) -> Option<RecordEvent> {
+    /// For a record that needs no other values than when it was last read: updates its grace period, and returns its event.
+    /// `None` if it needs other values.
+    fn note_unread(&self, index: usize, known: KnownAddresses) -> Option<RecordEvent> {
         let managed = &self.round.records[index];
         let settled = managed.up_to_date_rrset.as_ref()?;
         let deletes = managed.policy.on_no_address == CleanupPolicy::Delete;
@@ -65,7 +68,7 @@ impl RoundContext {
             DesiredRrSetOutcome::Absent(_) if deletes => return None,
             DesiredRrSetOutcome::Unknown(family) | DesiredRrSetOutcome::Absent(family) => {
                 let left_values = || settled.values.clone();
-                return Some(self.event_without_address((index, None), family, known.reports, left_values));
+                return Some(self.note_missing_address((index, None), family, known.reports, left_values));
             }
         }
         Some(RecordEvent {
@@ -150,8 +153,10 @@ impl RoundContext {
         let mut waiting = WaitingRecords::new(self, indices);
         let mut events = IndexedRecordEvents::new();
         while let Some(mut ready) = waiting.next().await {
-            while needs_all && let Some(more) = waiting.next().await {
-                ready.extend(more);
+            if needs_all {
+                while let Some(more) = waiting.next().await {
+                    ready.extend(more);
+                }
             }
             events.extend(reconciler.update_records(&listing, ready).await);
         }
@@ -221,7 +226,7 @@ impl ZoneReconciler<'_> {
                     }
                     let left_values = || self.remaining_values(listing, index, family);
                     let event =
-                        context.event_without_address((index, self.zone), family, reports, left_values);
+                        context.note_missing_address((index, self.zone), family, reports, left_values);
                     events.insert(index, event);
                     continue;
                 }

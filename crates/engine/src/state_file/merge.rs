@@ -24,7 +24,8 @@ pub(super) fn merge(mut merged: SavedState, base: &SavedState, current: &SavedSt
         }
     }
     for (text, last) in changes(base.notices.all(), current.notices.all()) {
-        // A removed hint has not applied for a long time, so every other process removes it as well.
+        // Removals are not applied: a removed hint has not applied for a long time, so every other process removes it
+        // as well.
         if let Some(last) = last {
             merged.notices.put(text.to_owned(), last);
         }
