@@ -161,6 +161,7 @@ impl NameKey {
             for octet in &name[start + 1..][..usize::from(name[start])] {
                 if matches!(*octet, SEPARATOR | ESCAPE) {
                     key.push(ESCAPE);
+                    // They become 1 and 2, so that the order of names stays the same.
                     key.push(octet + 1);
                 } else {
                     key.push(octet.to_ascii_lowercase());

@@ -68,7 +68,7 @@ impl TsigHmacKey {
     }
 }
 
-/// Errors in a TSIG record (IANA registry "TSIG Error").
+// Errors in a TSIG record (IANA registry "TSIG Error").
 const NO_ERROR: u16 = 0;
 const BAD_SIG: u16 = 16;
 const BAD_KEY: u16 = 17;
@@ -235,7 +235,8 @@ impl TsigSigner {
         self.owner.len() + 10 + self.fields.algorithm.len() + 16 + mac + self.fields.other.len()
     }
 
-    /// Signs a message with the current time, because the time of its request may no longer be valid.
+    /// Signs a message with the current time, because the time of its request may no longer be valid. The request
+    /// must have been verified: the answer to an invalid one keeps its time.
     pub(crate) fn sign_now(&mut self, message: &mut Vec<u8>) {
         self.fields.time = now();
         self.sign(message, 0);

@@ -180,7 +180,8 @@ impl ConnectionPool {
                 return Ok(PooledConnection { sender, is_reused: true, _permit: permit });
             }
         }
-        Ok(PooledConnection { _permit: permit, ..self.add(open(target, progress).await?) })
+        let opened = self.add(open(target, progress).await?);
+        Ok(PooledConnection { _permit: permit, ..opened })
     }
 
     /// Removes the shared connection, because it has closed or did not respond in time. Requests that are

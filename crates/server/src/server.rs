@@ -119,7 +119,8 @@ impl Server {
             identity: None,
         };
         let parts = server.prepare(options)?;
-        server.apply(options, parts, configure_writer).pop().map_or(Ok(server), |reason| Err(reason.into()))
+        let mut problems = server.apply(options, parts, configure_writer);
+        problems.pop().map_or(Ok(server), |reason| Err(reason.into()))
     }
 
     /// Messages about sockets from the service manager that are not used.

@@ -263,7 +263,7 @@ fn no_answer(gateway: IpAddr) -> Fault {
 }
 
 fn no_gateway() -> SourceError {
-    SourceError::unroutable(unavailable("no IPv4 routerfound: there is no default route with a gateway"))
+    SourceError::unroutable(unavailable("no IPv4 router found: there is no default route with a gateway"))
 }
 
 /// The fault of a router without an external address. `status` is the UPnP connection status, or empty.

@@ -38,7 +38,7 @@ pub struct DnsCounters {
     pub truncated: usize,
 }
 
-/// The same, for all threads that count.
+/// The counters that all threads share.
 #[derive(Debug, Default)]
 struct Count {
     datagrams: AtomicUsize,

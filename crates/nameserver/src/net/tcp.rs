@@ -132,16 +132,16 @@ pub(super) async fn accept_connections(
             (free, listener.accept().await)
         };
         tokio::select! {
-                    (free, accepted) = accepted => match (free, accepted) {
-                        (Ok(free), Ok((stream, peer))) => {
-                            let Some(slot) = slots.take(free, peer.ip()) else { continue };
-                            // An error only concerns this client, so the result is ignored.
-        connections.spawn(TcpConnection::new(stream, peer, slot, Arc::clone(&handler)).run());
-        }
-                        (_, _) => tokio::time::sleep(ACCEPT_PAUSE).await,
-                    },
-                    Some(_) = connections.join_next() => {}
+            (free, accepted) = accepted => match (free, accepted) {
+                (Ok(free), Ok((stream, peer))) => {
+                    let Some(slot) = slots.take(free, peer.ip()) else { continue };
+                    // An error only concerns this client, so the result is ignored.
+                    connections.spawn(TcpConnection::new(stream, peer, slot, Arc::clone(&handler)).run());
                 }
+                (_, _) => tokio::time::sleep(ACCEPT_PAUSE).await,
+            },
+            Some(_) = connections.join_next() => {}
+        }
     }
 }
 

@@ -89,8 +89,8 @@ pub(super) fn generate(name: &str, hosts: &[String], kind: SecretKind) -> Result
     let mut file = ConfigEditor::default();
     file.set(&["serve", "accounts", name, key], &hash);
     file.set(&["serve", "accounts", name, "names"], hosts.iter().collect::<toml_edit::Value>());
-    let [password, token] =
-        [SecretKind::Password, SecretKind::Token].map(|other| (kind == other).then(|| Secret::new(&hash)));
+    let password = (kind == SecretKind::Password).then(|| Secret::new(&hash));
+    let token = (kind == SecretKind::Token).then(|| Secret::new(&hash));
     let options =
         UpdateAccountOptions { password, token, names, types: vec![RecordType::A, RecordType::Aaaa] };
     Ok(GeneratedAccount { file, secret, options })

@@ -65,7 +65,7 @@ fn fault(error: &ChangeError) -> Fault {
 #[async_trait]
 impl RrSetAdapter for LocalProvider {
     async fn find_zone(&self, zone: Option<&DomainName>, name: &DomainName) -> Result<ProviderZone, Fault> {
-        // Rounds always name their zone.
+        // The records of a round always name their zone, so no zone is searched.
         let none = || Fault::new(FaultClass::NoSuchZone, format!("{name} is not in a zone of this server"));
         zone.map(|zone| ProviderZone { id: zone.to_string(), name: zone.clone() }).ok_or_else(none)
     }

@@ -451,7 +451,11 @@ impl Worker {
         self.queue.update_pending_keys(self.pending.keys());
         if let Some(mut file) = self.pending_file.take() {
             let updates = self.pending.values().map(|pending| pending.update.clone()).collect();
-            if let Ok((written, file)) = spawn_blocking(move || (file.write(updates), file)).await {
+            let write = move || {
+                let written = file.write(updates);
+                (written, file)
+            };
+            if let Ok((written, file)) = spawn_blocking(write).await {
                 self.pending_file = Some(file);
                 if let Err(reason) = written {
                     self.notice(format!("{reason}; pending updates will be lost if the server stops now"));
