@@ -258,7 +258,7 @@ impl ImportDraft {
             "the zone `{zone}` was guessed from `{name}`; if it is wrong, import again with `--zone`"
         );
         self.report_changed(label, reason);
-        Ok(split_at(zone).expect("invariant: a guessed zone is the end of the name"))
+        split_at(zone).ok_or_else(|| format!("cannot find the zone of `{name}`; import again with `--zone`"))
     }
 
     /// Converts an option to what the provider supports. `None` if it is not needed. The error says why it is lost.

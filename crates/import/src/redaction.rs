@@ -114,11 +114,11 @@ impl Redactor {
         let mut url = if scheme.is_empty() { host.to_owned() } else { format!("{scheme}://{host}") };
         for piece in pieces {
             url.push('/');
-            url += &if is_random(piece) {
-                self.placeholder("token", piece.to_owned())
+            if is_random(piece) {
+                url.push_str(&self.placeholder("token", piece.to_owned()));
             } else {
-                piece.to_owned()
-            };
+                url.push_str(piece);
+            }
         }
         url.extend(query.map(|query| format!("?{}", self.redact_parameters(query))));
         Some(url)
@@ -150,10 +150,8 @@ impl Redactor {
             let literal = &rest[at..at + length];
             let after = &rest[at + length..];
             body.push_str(between);
-            match (
-                name.take().filter(|_| between.trim() == ":"),
-                serde_json::from_str::<String>(literal).ok(),
-            ) {
+            let member = name.take().filter(|_| between.trim() == ":");
+            match (member, serde_json::from_str::<String>(literal).ok()) {
                 (Some(name), Some(value)) if is_secret(&name, &value) => {
                     body.extend(["\"", &self.placeholder(&name, value), "\""]);
                 }

@@ -151,6 +151,7 @@ pub(crate) fn set_crontab_times(draft: &mut ImportDraft, words: &[ShellWord]) {
 /// Converts the part after the time zone.
 fn expression(draft: &mut ImportDraft, text: &str, scalar: &NamedScalar) {
     let fields = match text {
+        // An interval of 0 also means a single run.
         "@once" => return set_interval(draft, Some(0), scalar),
         "@disabled" | "@nevermore" => return set_check_times(draft, "schedule", "on events only", scalar),
         "@hourly" => "0 * * * *",

@@ -56,7 +56,7 @@ pub async fn run(
     // For every command, it is an error if there is nothing to do.
     let is_usable = worst(&findings) < FindingLevel::Error;
     if arguments.write {
-        if let Some((settings, _)) = loaded.filter(|_| is_usable) {
+        if let Some((settings, _)) = loaded.filter(|_| has_accounts && is_usable) {
             return Box::pin(write_test::run(settings, arguments.yes, &output)).await;
         }
         render::print_findings(&findings, &[], Exit::Usage, &output);

@@ -56,8 +56,9 @@ pub fn run(arguments: &Args, invocation: &Invocation, environment: &Environment,
             return output.fail(&text, Exit::Usage);
         }
     }
+    let installs_config = kind.secret_prefix().is_some();
     if let Some((_, config)) = &selected_config
-        && kind.secret_prefix().is_some()
+        && installs_config
         && belongs_to_other_client(config)
     {
         let path = shell::quote_path(config);

@@ -162,10 +162,12 @@ pub(crate) fn replace_content(
     let temporary = path.with_file_name(format!(".{name}.{}", std::process::id()));
     let mut options = OpenOptions::new();
     mode.apply(&mut options);
-    let file = options.write(true).create_new(true).open(&temporary)?;
-    let written = adjust(&file).and_then(|()| atomic_file::write_and_sync(file, content));
+    let written = options.write(true).create_new(true).open(&temporary).and_then(|file| {
+        adjust(&file)?;
+        atomic_file::write_and_sync(file, content)
+    });
     written.and_then(|()| fs::rename(&temporary, path)).inspect_err(|_| {
-        // The caller reports the first error.
+        // It may also be left by a killed process with the same ID. The caller reports the first error.
         fs::remove_file(&temporary).ok();
     })
 }

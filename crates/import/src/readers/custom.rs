@@ -94,6 +94,7 @@ fn placed(value: &str, used: &mut Vec<&'static str>) -> String {
             Some('i') => "ip",
             Some('u') => "username",
             Some('p') => "password",
+            // `%%` is one percent sign.
             Some(_) | None => {
                 converted.push(character);
                 continue;

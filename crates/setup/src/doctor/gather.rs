@@ -77,9 +77,10 @@ async fn check_with_accounts(
     let now = dynflare_engine::now();
     let LoadedState { mut saved_state, warning, .. } = round_setup::read_saved_state(settings);
     let problems = discovery::find_services(settings, network, &mut saved_state, now).await;
-    let history = settings.state_dir.value.as_deref().map(history::read).transpose();
-    let history_error = history.as_ref().err().map(|error| format!("cannot read the history: {error}"));
-    let history = history.ok().flatten().unwrap_or_default();
+    let (history, history_error) = match settings.state_dir.value.as_deref().map(history::read).transpose() {
+        Ok(history) => (history.unwrap_or_default(), None),
+        Err(error) => (Vec::new(), Some(format!("cannot read the history: {error}"))),
+    };
     let incidents = saved_state.troubles.clone();
     let ((mut findings, is_offline), (events, plan_error), (permissions, permissions_error)) = tokio::join!(
         check_detection(settings, arguments, network, cleaner),

@@ -261,6 +261,16 @@ mod tests {
     }
 
     #[test]
+    fn a_temporary_fault_is_a_warning_and_any_other_an_error() {
+        for class in FaultClass::ALL {
+            let expected =
+                if class.policy().is_temporary() { FindingLevel::Warning } else { FindingLevel::Error };
+            let found = findings(&token(Err(Fault::new(class, "it has failed")), Vec::new()));
+            assert_eq!(found[0].0, expected, "{class:?}");
+        }
+    }
+
+    #[test]
     fn each_state_of_a_token_has_its_level_and_sentence() {
         let zones = || vec![zone("example.org", Some(true), &[])];
         let denied = Fault::new(FaultClass::Denied, "the token was rejected").with_hint("make a new one");

@@ -165,6 +165,7 @@ impl<'i> ListSearch<'i> {
         let rank = |item: &ListItem| {
             let name = item.name.to_lowercase();
             let is_exact = item.id == text || name == text;
+            // An exact match comes first, then those that begin with the text.
             Reverse((is_exact, item.id.starts_with(&text) || name.starts_with(&text)))
         };
         let is_match = |item: &&ListItem| {

@@ -20,7 +20,9 @@ use std::process::{Command, Stdio};
 /// This program with these arguments as root, and its command line.
 fn as_root(arguments: &[&str]) -> (Command, String) {
     let program = program();
-    let words = [if is_root() { &[] } else { &["sudo"][..] }, &[&program], arguments].concat();
+    let mut words = if is_root() { Vec::new() } else { vec!["sudo"] };
+    words.push(&program);
+    words.extend(arguments);
     let mut command = Command::new(words[0]);
     command.args(&words[1..]);
     (command, words.into_iter().map(shell::quote).join(" "))
