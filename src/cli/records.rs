@@ -220,7 +220,10 @@ fn value(Listing { published, listed, faults }: &Listing, exit: Exit, output: &O
         })
     };
     let records = |rows: &[Row]| rows.iter().map(row_json).collect::<Value>();
-    let zones = listed.iter().map(|(account, zone, rows)| json!({ "account": account, "zone": zone.name.as_str(), "id": zone.id, "records": records(rows) }));
+    let zones = listed.iter().map(|(account, zone, rows)| {
+        let name = zone.name.as_str();
+        json!({ "account": account, "zone": name, "id": zone.id, "records": records(rows) })
+    });
     let sent =
         published.iter().map(|(account, rows)| json!({ "account": account, "records": records(rows) }));
     let faults = faults.iter().map(

@@ -35,8 +35,6 @@ pub struct Diagnostic {
     /// The location.
     pub location: Option<ConfigLocation>,
 
-    /// A short text about the location, only in JSON.
-    pub label: Option<String>,
     /// A hint for the user.
     pub hint: Option<String>,
     /// Whether the problem is that other users can read a secret.
@@ -60,7 +58,6 @@ impl Diagnostic {
             severity: Severity::Error,
             message: mask_message(&message.into()),
             location: None,
-            label: None,
 
             hint: None,
             exposes_secret: false,
@@ -147,7 +144,7 @@ impl Diagnostic {
             "line": self.location.as_ref().map(ConfigLocation::line),
             "column": self.location.as_ref().map(ConfigLocation::column),
             "text": self.location.as_ref().map(ConfigLocation::shown_text),
-            "label": self.label,
+            "label": null,
             "hint": self.hint,
         })
     }

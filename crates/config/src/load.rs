@@ -261,6 +261,9 @@ impl<'a> ConfigReader<'a> {
             self.setting("router_events", default_events, |value| value.one_of(RouterEventMode::WORDS));
         let domains = self.discovery_domains(records.split_off(configured), general.max_deletions.value);
         let leftovers = leftover_variables::notices(environment, layers);
+        // All secrets are read by now, so these lists are complete.
+        let loaded_files = environment.opened_files.lock().iter().cloned().collect();
+        let secret_programs = environment.started_programs.lock().iter().cloned().collect();
         let mut settings = Settings {
             has_leftover_variables: !leftovers.is_empty(),
             named_files,
@@ -284,9 +287,8 @@ impl<'a> ConfigReader<'a> {
             page_password,
             has_record_list: layers.location("records").and_then(ConfigLocation::file).is_some(),
             config_file: Err(Vec::new()),
-            // All secrets are read by now, so the list is complete.
-            loaded_files: environment.opened_files.lock().iter().cloned().collect(),
-            secret_programs: environment.started_programs.lock().iter().cloned().collect(),
+            loaded_files,
+            secret_programs,
             owner,
             ca_files: self.ca_files(),
             proxies,

@@ -96,6 +96,7 @@ fn read_tables(
         let read = if is_built_in(name) { with_other_url } else { custom_source };
         sources.insert(name.clone(), read(name, table, reader).filter(|_| !reader.has_errors_since(start)));
     }
+    reader.reads_secrets = reads_secrets;
     sources
 }
 

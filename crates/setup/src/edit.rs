@@ -56,7 +56,7 @@ impl EditError {
 
     /// The errors in a draft. They lose their locations, because the file does not have these lines.
     pub(crate) fn in_draft(errors: Vec<Diagnostic>) -> Self {
-        let without_location = |error| Diagnostic { location: None, label: None, ..error };
+        let without_location = |error| Diagnostic { location: None, ..error };
         Self::Invalid(errors.into_iter().map(without_location).collect())
     }
 

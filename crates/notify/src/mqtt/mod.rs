@@ -95,6 +95,7 @@ impl KnownRecords {
 
     /// Notes the states of all configured records. The others were removed.
     fn note_configured(&mut self, configured: &[RecordHealth]) {
+        // Noting the state of a record takes it off this list.
         self.removed.extend(self.states.keys().cloned());
         for RecordHealth { record, values, has_problem } in configured {
             self.note_state(record, values.as_deref(), *has_problem);
@@ -125,6 +126,7 @@ impl MqttChannel {
             messages.push((format!("{topic}/problem"), problem.to_owned()));
             messages
         };
+        // An empty message deletes the retained one.
         let deleted = records.removed.iter().flat_map(|record| messages(record, Some(String::new()), ""));
         let current = records.states.iter().flat_map(|(record, state)| {
             messages(record, state.value.clone(), if state.has_problem { "ON" } else { "OFF" })
@@ -222,7 +224,9 @@ impl NotificationChannel for MqttChannel {
     async fn send(&self, job: &NotificationJob) -> Result<(), Fault> {
         match job {
             NotificationJob::Message(message) => {
-                message.event().into_iter().for_each(|event| self.records.lock().note_event(event));
+                if let Some(event) = message.event() {
+                    self.records.lock().note_event(event);
+                }
             }
             NotificationJob::RecordStates(configured) => self.records.lock().note_configured(configured),
             NotificationJob::Ping(_) => {}
