@@ -48,7 +48,8 @@ pub(super) fn can_delete(record: &RecordSettings, layers: &Layers) -> bool {
     update_url::find(info.id).zip(family).is_none_or(|(definition, family)| definition.can_remove(family))
 }
 
-/// Reports contradictory settings: records are to be deleted, but deletions are not possible or not allowed.
+/// Reports contradictory settings: records are to be deleted, but deletions are not possible, not allowed, or
+/// would undo the work of another replica.
 pub(super) fn check_cleanup_policies(
     general: &GeneralSettings,
     records: &[RecordSettings],

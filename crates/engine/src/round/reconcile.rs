@@ -597,6 +597,7 @@ impl ApplyOutcome {
     /// one.
     fn of(results: impl Iterator<Item = Result<(), Fault>>) -> Self {
         let results: Vec<_> = results.collect();
+        assert!(!results.is_empty(), "invariant: a planned change has at least one step");
         let is_done = results.iter().map(Result::is_ok).collect();
         let faults = results.into_iter().filter_map(Result::err);
         match faults.min_by_key(|fault| !fault.class.policy().relist) {
