@@ -13,10 +13,7 @@ pub use dynflare_source::fuzzing::{dns, nat_pmp, pcp, ssdp, stun, upnp};
 /// Requests to the STUN responder.
 #[cfg(feature = "serve")]
 pub fn stun_server(octets: &[u8]) {
-    #[cfg(unix)]
     dynflare_server::stun::fuzz(octets);
-    #[cfg(not(unix))]
-    let _ = octets;
 }
 
 /// Rtnetlink messages, as responses to the request with the same sequence number.

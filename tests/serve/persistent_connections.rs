@@ -32,10 +32,6 @@ impl HttpService for Parrot {
         }
     }
 
-    fn begins_with_proxy_header(&self, _: SocketAddr) -> bool {
-        false
-    }
-
     fn max_form_size(&self, path: &str) -> Option<usize> {
         (path == "/form").then_some(16)
     }

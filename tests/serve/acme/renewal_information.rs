@@ -31,10 +31,6 @@ impl HttpService for Front {
             .with_header(RETRY_AFTER, HeaderValue::from_static("21600"))
             .into()
     }
-
-    fn begins_with_proxy_header(&self, _: SocketAddr) -> bool {
-        false
-    }
 }
 
 #[tokio::test]

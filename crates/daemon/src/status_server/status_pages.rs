@@ -156,10 +156,6 @@ impl HttpService for StatusPageService {
         self.reply(request, toolbar.as_ref()).into()
     }
 
-    fn begins_with_proxy_header(&self, _: SocketAddr) -> bool {
-        false
-    }
-
     fn max_form_size(&self, path: &str) -> Option<usize> {
         self.data.tasks.as_ref()?.max_form_size(path)
     }

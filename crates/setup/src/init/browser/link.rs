@@ -112,10 +112,6 @@ impl HttpService for LinkService {
             .map_or_else(Into::into, |page| EventualResponse::Later(Box::pin(self.ask_setup(page))))
     }
 
-    fn begins_with_proxy_header(&self, _: SocketAddr) -> bool {
-        false
-    }
-
     fn max_form_size(&self, path: &str) -> Option<usize> {
         matches!(path, "/add" | "/save").then_some(MAX_FORM_SIZE)
     }
