@@ -6,9 +6,8 @@
 use dynflare_config::{ColourMode, ConfigArguments, Environment, SecretsToRead, load_text};
 use dynflare_net::interfaces::{NetworkSnapshot, wire};
 use dynflare_net::{forwarded, proxy_protocol};
-use std::path::Path;
-
 pub use dynflare_source::fuzzing::{dns, nat_pmp, pcp, ssdp, stun, upnp};
+use std::path::Path;
 
 /// Requests to the STUN responder.
 #[cfg(feature = "serve")]

@@ -23,7 +23,6 @@ use tokio::sync::mpsc::Receiver;
 pub(super) struct Notifications {
     notifier: Notifier,
     outcomes: Receiver<TargetDeliveryReport>,
-
     secrets: Vec<Secret>,
     cleaner: Cleaner,
     /// The errors that were logged since the last successful delivery to the target.

@@ -6,7 +6,6 @@ use dynflare_command::output::Output;
 use dynflare_command::table::table;
 use dynflare_config::Diagnostic;
 use dynflare_core::address::Family;
-
 use dynflare_provider::registry::{AdapterKind, ProviderInfo, all, find};
 use serde_json::{Value, json};
 

@@ -116,7 +116,8 @@ pub(super) async fn run(
         let is_done = |record: usize| outcome.records.get(record).is_some_and(is_up_to_date);
         let (now, mut saved_state) = (dynflare_engine::now(), state.lock());
         discovery::forget_deleted_names(settings, &mut saved_state, is_done);
-        let (records, cleaner) = (&outcome.records, &output.cleaner);
+        let records = &outcome.records;
+        let cleaner = &output.cleaner;
         let SingleRunOutcome { events, status } =
             daemon::evaluate_single_run(settings, &setup, records, &mut saved_state, now, cleaner);
         // The state contains which changes are in the history, so the history is written first.

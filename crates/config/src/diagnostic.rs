@@ -34,7 +34,6 @@ pub struct Diagnostic {
     pub message: String,
     /// The location.
     pub location: Option<ConfigLocation>,
-
     /// A hint for the user.
     pub hint: Option<String>,
     /// Whether the problem is that other users can read a secret.
@@ -58,7 +57,6 @@ impl Diagnostic {
             severity: Severity::Error,
             message: mask_message(&message.into()),
             location: None,
-
             hint: None,
             exposes_secret: false,
             precedes_changes: false,
@@ -162,8 +160,9 @@ fn excerpt(location: &ConfigLocation) -> String {
     let (text, range) = (location.config_text().shown(), location.shown_range());
     let start = text[..range.start].rfind('\n').map_or(0, |at| at + 1);
     let end = text[range.start..].find('\n').map_or(text.len(), |at| range.start + at);
-    let (before, marked, after) =
-        (&text[start..range.start], &text[range.start..range.end.min(end)], &text[range.end.min(end)..end]);
+    let before = &text[start..range.start];
+    let marked = &text[range.start..range.end.min(end)];
+    let after = &text[range.end.min(end)..end];
     let before = match before.char_indices().nth_back(CONTEXT_WIDTH) {
         Some((at, hidden)) => format!("…{}", &before[at + hidden.len_utf8()..]),
         None => before.to_owned(),
@@ -173,7 +172,8 @@ fn excerpt(location: &ConfigLocation) -> String {
         None => after.to_owned(),
     };
     let line = format!("{before}{marked}{after}").replace(char::is_control, " ");
-    let (indent, underline) = (before.chars().count(), "^".repeat(marked.chars().count().max(1)));
+    let indent = before.chars().count();
+    let underline = "^".repeat(marked.chars().count().max(1));
     format!("\n  --> {}\n   | {line}\n   | {:indent$}{underline}", location.origin(), "")
 }
 

@@ -96,7 +96,8 @@ fn table_rows(section: &str, tables: &BTreeMap<String, ConfigTable>, rows: &mut 
 /// Adds the rows of a table such as `[serve]` and its subtables.
 fn nested_rows(owner: &str, entries: &[TableEntry], rows: &mut Vec<EffectiveSetting>) {
     for TableEntry { key, value, .. } in entries {
-        let (name, origin) = (format!("{owner}.{key}"), value.location.origin());
+        let name = format!("{owner}.{key}");
+        let origin = value.location.origin();
         match &value.value {
             ConfigValue::Table(entries) => nested_rows(&name, entries, rows),
             ConfigValue::List(items) => {

@@ -209,7 +209,8 @@ impl<'a> ConfigReader<'a> {
 
     /// Reads all settings. They are incomplete if there are errors.
     fn settings(&mut self, named_files: Vec<NamedFile>, secrets: SecretsToRead) -> Settings {
-        let (layers, environment) = (self.layers, self.environment);
+        let layers = self.layers;
+        let environment = self.environment;
         let general = GeneralSettings::read(self);
         let owner = self.setting("owner", OwnerMark::unnamed(), parse_owner);
         let panel = self.setting("panel", None, |value| value.integer(1..=MAX_OPERATORS).map(Some));

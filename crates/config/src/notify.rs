@@ -30,7 +30,8 @@ pub(super) fn read(
 ) -> BTreeMap<String, NotificationSettings> {
     let mut targets = BTreeMap::new();
     for (name, table) in &reader.layers.notify {
-        let (start, unreadable_before) = (reader.diagnostics.len(), reader.unreadable);
+        let start = reader.diagnostics.len();
+        let unreadable_before = reader.unreadable;
         let Some(kind) = reader.report(read_kind(name, table)) else { continue };
         let settings = read_target(kind, name, table, reader);
         let errors: Vec<_> = reader.diagnostics.extract_if(start.., |found| found.is_error()).collect();

@@ -41,7 +41,6 @@ pub struct RecordSettings {
     pub template: RecordTemplate,
     /// The attributes, which `template` contains as well.
     pub attributes: RecordAttributes,
-
     /// The record string as written.
     pub text: String,
     /// The exact location, for errors that are found later.
@@ -173,17 +172,14 @@ pub(super) fn parse_record_settings(
                     policy: RecordPolicy::default(),
                     service: None,
                     is_paused: options.paused == Some(true),
-
                     uplink_selection: options.uplink_selection.clone(),
 
                     source: None,
-
                     account: fields.account.map_or("", |account| account.text).to_owned(),
                     zone: zone.clone(),
                     zone_id: options.zone_id.clone(),
                     family_requirement,
                     template,
-
                     attributes: options.attributes(),
                     text: text.to_owned(),
                     location: value.location.part(0..text.len()),

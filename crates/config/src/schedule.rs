@@ -22,7 +22,8 @@ const MAX_INTERVAL: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 /// Reads all settings of the schedule. The origin shows which key is used.
 pub(super) fn read(reader: &mut ConfigReader<'_>) -> Setting<Schedule> {
-    let (layers, environment) = (reader.layers, reader.environment);
+    let layers = reader.layers;
+    let environment = reader.environment;
     let interval =
         reader.setting("interval", None, |value| value.duration(MIN_INTERVAL..=MAX_INTERVAL).map(Some));
     let zone = reader.setting("schedule_timezone", None, |value| parse_time_zone(value).map(Some));

@@ -143,7 +143,8 @@ impl SecretReference {
         });
         let first = references.next()?;
         for other in references {
-            let (first_name, name) = (first.location.origin(), other.location.origin());
+            let first_name = first.location.origin();
+            let name = other.location.origin();
             if [first.kind, other.kind].contains(&SecretReferenceFormat::Path) {
                 let error =
                     Diagnostic::error(format!("{first_name} and {name} both set {noun}"), &other.location);

@@ -78,7 +78,8 @@ fn read_uplink(name: &str, table: &ConfigTable, reader: &mut ConfigReader<'_>) -
     let UplinkTable { address, hold_down, interface, mark, provider_calls } =
         UplinkTable::read(table, reader);
     let mut binding = address.unwrap_or_default();
-    (binding.device, binding.mark) = (interface, mark);
+    binding.device = interface;
+    binding.mark = mark;
     let uplink = UplinkSettings { binding, hold_down: hold_down.value, provider_calls: provider_calls.value };
     (!reader.has_errors_since(start)).then_some(uplink)
 }

@@ -103,7 +103,8 @@ pub fn confirmation_request(
     let removed_values = effect.removed.iter().filter(|value| !values.contains(value)).cloned().collect();
     // The server that received the update may not be listed in the zone's NS records.
     let extra_servers = account.and_then(|account| account.name_server()?.address()).into_iter().collect();
-    let (zone, key) = (zone.clone(), event.key.clone());
+    let zone = zone.clone();
+    let key = event.key.clone();
     Some(Ok(ConfirmationRequest { zone, key, values, removed_values, extra_servers }))
 }
 

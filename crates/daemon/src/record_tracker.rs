@@ -124,7 +124,8 @@ impl RecordTracker {
         let (is_up_to_date, values) = match &event.outcome {
             RecordOutcome::Unchanged(values) => (true, Some(values.clone())),
             RecordOutcome::Changed(..) => {
-                (status.changed, status.confirmation) = (Some(now), None);
+                status.changed = Some(now);
+                status.confirmation = None;
                 (true, event.desired.as_ref().map(|desired| desired.values.clone()))
             }
             RecordOutcome::Absent(_) => (true, Some(Vec::new())),

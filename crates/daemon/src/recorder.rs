@@ -62,7 +62,8 @@ impl Recorder {
         seed: u64,
     ) -> Self {
         let scheduler = Scheduler::new(translate::scheduler_settings(settings, setup), now, seed);
-        let (version, pid) = (env!("CARGO_PKG_VERSION").to_owned(), std::process::id());
+        let version = env!("CARGO_PKG_VERSION").to_owned();
+        let pid = std::process::id();
         let mut recorder = Self {
             scheduler: scheduler.with_incidents(&state.troubles, now),
             records: Vec::new(),
@@ -202,7 +203,8 @@ impl Recorder {
 
     /// Creates the status report.
     pub(super) fn status(&self, now: CurrentTime) -> Arc<DaemonStatus> {
-        let (scheduler, to_wall_clock) = (&self.scheduler, |moment| DaemonClock::wall_of(now, moment));
+        let scheduler = &self.scheduler;
+        let to_wall_clock = |moment| DaemonClock::wall_of(now, moment);
         let record = |(index, record): (usize, &RecordTracker)| RecordStatus {
             failures: scheduler.failures(index),
             next_try: scheduler.next_try(index).map(to_wall_clock),

@@ -325,7 +325,8 @@ impl Daemon {
             return report;
         }
         let took_ms = u64::try_from(running.started.elapsed().as_millis()).unwrap_or(u64::MAX);
-        let (status, cause) = (&mut self.recorder.daemon, running.cause.as_str().to_owned());
+        let status = &mut self.recorder.daemon;
+        let cause = running.cause.as_str().to_owned();
         status.counters.rounds += 1;
         status.counters.add_round(took_ms);
         status.round = Some(RoundStatus { at: now, took_ms, cause, fine: true });
@@ -358,7 +359,9 @@ impl Daemon {
         events: Vec<RecordEvent>,
         was_interrupted: impl Fn(&Scheduler, usize) -> bool,
     ) -> BTreeMap<usize, AttemptOutcome> {
-        let (now, mut endings, mut news) = (self.clock.now().wall, BTreeMap::new(), Vec::new());
+        let now = self.clock.now().wall;
+        let mut endings = BTreeMap::new();
+        let mut news = Vec::new();
         for mut event in events {
             // The record may have been removed from the configuration.
             let Some(&record) = self.recorder.positions.get(&event.account_rrset_key()) else { continue };

@@ -35,7 +35,8 @@ pub fn evaluate_single_run(
     recorder.scheduler = recorder.scheduler.for_single_run();
     // The scheduler first requests a round for all records, which is the run that has just ended.
     recorder.scheduler.handle_event(now, DaemonEvent::Tick);
-    let (mut report, mut events) = (RoundReport::default(), Vec::new());
+    let mut report = RoundReport::default();
+    let mut events = Vec::new();
     for (record, event) in records.iter().enumerate() {
         report.endings.push((record, recorder.records[record].note_attempt(event)));
         let news = recorder.note_result(record, event, state, now.wall, cleaner);

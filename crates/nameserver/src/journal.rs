@@ -90,7 +90,8 @@ impl JournalStore {
         let length = file.metadata().map_err(error_text("read"))?.len();
         let mut records =
             Records { file: io::BufReader::new(&mut file), seed, at: HEADER_SIZE as u64, length };
-        let (mut state, mut snapshot) = (ZoneTable::default(), HEADER_SIZE as u64);
+        let mut state = ZoneTable::default();
+        let mut snapshot = HEADER_SIZE as u64;
         while let Some(record) = records.next().map_err(error_text("read"))? {
             let kind = replay(&mut state, &record).ok_or_else(|| {
                 JournalError::Invalid(format!("is damaged: invalid record before byte {}", records.at))

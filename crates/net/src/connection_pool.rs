@@ -237,7 +237,8 @@ async fn connect(target: &ConnectionTarget, progress: &ExchangeProgress) -> Resu
             if let Err(NetError::Proxy { reason: ProxyError::NotAllowed { .. }, .. }) = &result
                 && let Some(proxy) = proxy.as_ref().filter(|proxy| proxy.is_http())
             {
-                (result, is_forwarded) = (proxy.connect_to_proxy(network, *route).await, true);
+                result = proxy.connect_to_proxy(network, *route).await;
+                is_forwarded = true;
             }
             let mut stream = result?;
             if !header_spelling.is_empty() {

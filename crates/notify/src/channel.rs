@@ -4,7 +4,6 @@ use super::message::NotificationMessage;
 use async_trait::async_trait;
 use dynflare_core::fault::Fault;
 use dynflare_report::history_event::RecordIdentity;
-
 use std::sync::Arc;
 
 /// The state of one record.

@@ -110,7 +110,8 @@ impl DeliveryTask {
             DeliveryOutcome::Failed(_) => self.counts.lock().failed += 1,
             DeliveryOutcome::Dropped(count) => self.counts.lock().failed += count,
         }
-        let (target, service) = (Arc::clone(&self.name), self.service);
+        let target = Arc::clone(&self.name);
+        let service = self.service;
         // The report may remain unread, but every result is counted.
         let _ = self.outcomes.try_send(TargetDeliveryReport { target, service, outcome });
     }

@@ -91,7 +91,8 @@ impl Notifier {
         cleaner: Cleaner,
     ) -> (Self, mpsc::Receiver<TargetDeliveryReport>) {
         let (outcomes, receiver) = mpsc::channel(REPORT_QUEUE);
-        let (tasks, counts) = (JoinSet::new(), Arc::default());
+        let tasks = JoinSet::new();
+        let counts = Arc::default();
         let mut notifier = Self { targets: Vec::new(), tasks, cleaner: Cleaner::default(), outcomes, counts };
         notifier.reconfigure(targets, network, cleaner);
         (notifier, receiver)

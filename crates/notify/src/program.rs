@@ -2,9 +2,8 @@
 //! variables.
 
 use super::channel::{NotificationChannel, NotificationJob};
-use async_trait::async_trait;
-
 use super::settings::{ChannelFieldValue, NotificationSettings};
+use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::program::{ProgramCommand, ProgramCommandError};
 use std::time::Duration;

@@ -38,7 +38,6 @@ pub enum ChannelFieldValue {
     Text(String),
     /// A secret.
     Secret(Secret),
-
     /// Several texts.
     List(Vec<String>),
     /// Headers of HTTP requests; their values are marked as sensitive.
@@ -52,7 +51,6 @@ impl PartialEq for ChannelFieldValue {
         match (self, other) {
             (Self::Text(value), Self::Text(other)) => value == other,
             (Self::Secret(value), Self::Secret(other)) => value.expose() == other.expose(),
-
             (Self::List(value), Self::List(other)) => value == other,
             (Self::Headers(value), Self::Headers(other)) => value == other,
             (Self::Duration(value), Self::Duration(other)) => value == other,

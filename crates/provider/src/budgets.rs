@@ -149,7 +149,8 @@ impl CredentialRequestBudget {
             }
             let outcome = attempt().await;
             let Some(wait) = requested_wait(&outcome) else { return Ok(outcome) };
-            let (now, mut state) = (self.now(), self.state.lock());
+            let now = self.now();
+            let mut state = self.state.lock();
             if wait > MAX_RETRY_WAIT || retries == MAX_RETRIES {
                 state.total.start_cooldown(now + wait, now);
                 return Ok(outcome);
@@ -161,7 +162,8 @@ impl CredentialRequestBudget {
 
     /// Counts a request that is about to be sent, or returns how long it must wait.
     fn take(&self, effect: RequestEffect) -> Result<Option<Duration>, BudgetError> {
-        let (now, mut state) = (self.now(), self.state.lock());
+        let now = self.now();
+        let mut state = self.state.lock();
         if let Some(wait) = state.total.cooldown_left(now) {
             return Err(BudgetError::CoolingDown(wait));
         }

@@ -273,8 +273,9 @@ pub fn why_not_agreed(detection: &DetectionReport, cleaner: &Cleaner) -> String 
     }
     let verdict = detection.verdict();
     let family = detection.family();
-    let (voters, witnesses, failures) =
-        (detection.opinions(), detection.non_voting_answers(), detection.failures());
+    let voters = detection.opinions();
+    let witnesses = detection.non_voting_answers();
+    let failures = detection.failures();
     let (problem, opinions) = match verdict.outcome {
         QuorumOutcome::Agreed(_) => return no_address(detection.named_source.as_deref(), family),
         QuorumOutcome::Split => (format!("the services disagree about the {family} address"), voters),

@@ -202,7 +202,8 @@ impl DaemonStatus {
 
     /// The health in one line, which starts with `healthy:` or `not healthy:`.
     pub fn health_text(&self, now: u64) -> String {
-        let (healthy, uptime) = (Style::Good.paint("healthy:"), now.saturating_sub(self.started));
+        let healthy = Style::Good.paint("healthy:");
+        let uptime = now.saturating_sub(self.started);
         match self.health(now) {
             Ok(()) if self.fine.is_some() => format!("{healthy} {}", self.last_success(now)),
             Ok(()) => {
@@ -269,7 +270,8 @@ impl AddressStatus {
 
     /// Stores the result of a detection that has ended at `now`.
     pub fn note_detection(&mut self, report: &DetectionReport, now: u64, cleaner: &Cleaner) {
-        let (verdict, to_u32) = (report.verdict(), |count| u32::try_from(count).unwrap_or(u32::MAX));
+        let verdict = report.verdict();
+        let to_u32 = |count| u32::try_from(count).unwrap_or(u32::MAX);
         let agreed = verdict.outcome.agreed().is_some();
         self.family = family_number(report.family());
         self.uplink = report.uplink.as_deref().map(str::to_owned);
@@ -280,13 +282,15 @@ impl AddressStatus {
         };
         name.clone_into(&mut self.verdict);
         self.ballots = StoredBallot::from_detection(report, cleaner);
-        (self.panel, self.quorum) = (to_u32(verdict.panel), to_u32(verdict.quorum));
+        self.panel = to_u32(verdict.panel);
+        self.quorum = to_u32(verdict.quorum);
         let took_ms = u64::try_from(report.detection.duration.as_millis()).unwrap_or(u64::MAX);
         self.recent.push(DetectionSummary { at: now, took_ms, agreed });
         self.recent.drain(..self.recent.len().saturating_sub(Self::RECENT));
         if agreed && !report.is_held() {
             if self.address != report.address() || self.agreed_at.is_none() {
-                (self.address, self.since) = (report.address(), Some(now));
+                self.address = report.address();
+                self.since = Some(now);
             }
             self.agreed_at = Some(now);
         }

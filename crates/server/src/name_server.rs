@@ -98,7 +98,8 @@ impl NameServerService {
 
     /// The zones and the counters, for the metrics.
     pub(crate) fn stats_fn(&self) -> NameServerStatsFn {
-        let (server, listener) = (self.server.clone(), Arc::downgrade(&self.listener));
+        let server = self.server.clone();
+        let listener = Arc::downgrade(&self.listener);
         Arc::new(move || {
             let counters = listener.upgrade().map(|listener| listener.counters()).unwrap_or_default();
             NameServerStats { zones: server.load().zones(), counters }

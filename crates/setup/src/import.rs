@@ -5,7 +5,7 @@
 
 mod service;
 
-use crate::output_file::{self, FileToWrite, error_text};
+use crate::output_file::{self, FileToWrite};
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use dynflare_command::exit::Exit;
@@ -15,6 +15,7 @@ use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_config::{ConfigArguments, Diagnostic, Environment, SecretsToRead, load_text};
 use dynflare_import::{ImportError, ImportFile, ImportOptions, ImportedConfig, LIMIT, SecretPlacement, Tool};
+use dynflare_net::error::os_error_text;
 use dynflare_report::shell::quote_path;
 use serde_json::{Value, json};
 use std::fs;
@@ -121,7 +122,7 @@ fn read_error(path: &Path, cause: &io::Error) -> Diagnostic {
     // With sudo for the whole command, the new files would belong to root.
     let needs_root = cfg!(unix) && cause.kind() == io::ErrorKind::PermissionDenied && path != Path::new("-");
     let hint = format!("run `sudo cat {} | dynflare import -` with your other options", quote_path(path));
-    let message = format!("cannot read `{}`: {}", display_path(path), error_text(cause));
+    let message = format!("cannot read `{}`: {}", display_path(path), os_error_text(cause));
     Diagnostic::without_location(message).with_optional_hint(needs_root.then_some(hint))
 }
 
@@ -151,7 +152,7 @@ fn exists_error(path: &Path, end: &str) -> Diagnostic {
 }
 
 fn io_error(action: &str, path: &Path, cause: &io::Error) -> Diagnostic {
-    Diagnostic::without_location(format!("cannot {action} `{}`: {}", path.display(), error_text(cause)))
+    Diagnostic::without_location(format!("cannot {action} `{}`: {}", path.display(), os_error_text(cause)))
 }
 
 /// Writes a file. An existing one is replaced atomically, or kept.

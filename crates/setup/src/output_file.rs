@@ -86,11 +86,6 @@ pub(crate) fn paths_in(directory: impl AsRef<Path>) -> impl Iterator<Item = Path
     fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path())
 }
 
-/// The error message of the system, without the error number.
-pub(crate) fn error_text(error: &io::Error) -> String {
-    error.to_string().split(" (os error").next().unwrap_or_default().to_lowercase()
-}
-
 /// Writes all files. The previous content of a replaced file is saved next to it. If a file cannot be written, everything
 /// is undone, and the path and the error are returned.
 pub(crate) fn write(files: &[FileToWrite]) -> Result<WrittenFiles, (PathBuf, io::Error)> {

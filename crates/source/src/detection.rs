@@ -253,7 +253,9 @@ impl<'a> DetectionRun<'a> {
         let timeout = self.context.rules.times().source_timeout;
         let filters = self.context.filters.clone();
         let question = async move {
-            let (network, filters, details) = (&network, &filters, Mutex::default());
+            let network = &network;
+            let filters = &filters;
+            let details = Mutex::default();
             let result = source
                 .ask(SourceQuestion { family, route, network, timeout, filters, details: &details })
                 .await;
@@ -389,8 +391,8 @@ impl<'a> DetectionRun<'a> {
     fn finish(mut self, mut verdict: Verdict) -> Detection {
         self.dropped.retain(|(candidate, ..)| verdict.late.contains(candidate));
         for (candidate, duration, unresolved_name) in self.dropped {
-            let (source, result) =
-                (self.source_indexes[candidate], Err(late_fault(duration, unresolved_name).into()));
+            let source = self.source_indexes[candidate];
+            let result = Err(late_fault(duration, unresolved_name).into());
             self.answers.push(SourceAnswer { source, result, duration, details: AnswerDetails::default() });
         }
         // A service that is down must not hide that there is no route.

@@ -185,7 +185,9 @@ impl Source {
     /// Creates a source that votes, has no group and is its own operator.
     pub fn new(id: impl Into<String>, engine: impl Engine + 'static) -> Self {
         let id = id.into();
-        let (operator, priorities, engine) = (id.clone(), Default::default(), Arc::new(engine));
+        let operator = id.clone();
+        let priorities = Default::default();
+        let engine = Arc::new(engine);
         Self { id, operator, vote: VotingRight::Full, groups: &[], family: None, priorities, engine }
     }
 

@@ -151,7 +151,8 @@ fn of_url(text: &str, settings: &SourceSettings) -> Result<Source, SpecError> {
     };
     let (v4, v6) = (settings.ipv4.as_deref().unwrap_or(url), settings.ipv6.as_deref().unwrap_or(url));
     let mut http = HttpEngine::new(Some(v4), Some(v6), format).map_err(SpecError::Url)?;
-    (http.headers, http.proxy) = (settings.headers.clone(), settings.proxy.clone());
+    http.headers.clone_from(&settings.headers);
+    http.proxy.clone_from(&settings.proxy);
     // The id omits the query, which may contain a key.
     let path = path.split('?').next().unwrap_or_default().trim_end_matches('/');
     let host_name = canonical_host(base.host());
@@ -198,7 +199,8 @@ fn of_stun(text: &str) -> Result<Source, SpecError> {
 /// The operator of a server, by the name in its certificate or by its address. An unknown server is its own
 /// operator.
 fn operator_of_either((name, server_host): (&str, &str)) -> String {
-    let (name, server_host) = (canonical_host(name), canonical_host(server_host));
+    let name = canonical_host(name);
+    let server_host = canonical_host(server_host);
     operator_of(&name).or_else(|| operator_of(&server_host)).unwrap_or(&name).to_owned()
 }
 

@@ -8,7 +8,6 @@ use dynflare_net::http_server::{EventualResponse, HttpService, IncomingRequest, 
 use dynflare_server::acme::ChallengeKind;
 use hyper::header::{HeaderValue, RETRY_AFTER};
 use serde_json::json;
-use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 use tokio::net::TcpListener;
 

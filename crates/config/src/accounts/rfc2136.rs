@@ -85,7 +85,8 @@ fn read(account: &mut AccountReader<'_, '_>) -> Option<AccountSettings> {
     if !account.is_used {
         return None;
     }
-    let (server, transport) = (read_server(&values, account), values.transport.value);
+    let server = read_server(&values, account);
+    let transport = values.transport.value;
     let reference = account.variable("key").or(values.key.as_ref());
     let key = match (reference, &values.key_name, &values.key_secret) {
         (Some(reference), _, _) => {

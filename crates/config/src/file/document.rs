@@ -275,8 +275,8 @@ impl DocumentReader<'_> {
             let name: &str = key.get_ref();
             let is_table = matches!(value.get_ref(), DeValue::Table(_));
             let is_harmless = if is_table { !mask::is_secret_table(name) } else { mask::is_text_key(name) };
-            let (key_location, value) =
-                (self.source.location(key.span()), self.value(value, is_public && is_harmless));
+            let key_location = self.source.location(key.span());
+            let value = self.value(value, is_public && is_harmless);
             entries.push(TableEntry { key: name.to_owned(), key_location, value });
         }
         entries.sort_by_key(|entry| entry.key_location.shown_range().start);

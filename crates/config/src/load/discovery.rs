@@ -64,7 +64,6 @@ impl ConfigReader<'_> {
         item: &LocatedValue,
         owner: &OwnerMark,
         takeover: TakeoverPolicy,
-
         secrets: SecretsToRead,
     ) -> Option<Vec<RecordSettings>> {
         let text = self.report_key("domains", item.text())?.trim().trim_start_matches("*.");

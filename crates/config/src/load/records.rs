@@ -75,7 +75,8 @@ impl ConfigReader<'_> {
         let (mut item, mut first_error) = (None, 0);
         for record in records.drain(..) {
             if item.as_ref() != Some(&record.location) {
-                (item, first_error) = (Some(record.location.clone()), self.diagnostics.len());
+                item = Some(record.location.clone());
+                first_error = self.diagnostics.len();
             }
             let errors = match self.layers.provider(&record.account) {
                 Some(info) => check_provider_support(&record, info),

@@ -130,7 +130,8 @@ impl ApiServer {
         ];
         headers.extend(body.map(|(kind, _)| (header::CONTENT_TYPE, header::HeaderValue::from_static(kind))));
         let body = body.map(|(_, value)| value.to_string().into_bytes());
-        let (path, timeout) = (path.to_owned(), self.timeout);
+        let path = path.to_owned();
+        let timeout = self.timeout;
         let request = HttpRequest { method, path, headers, body, timeout, limit: MAX_RESPONSE };
         let response = self.client.send(request).await?;
         if !(200..300).contains(&response.status) {
@@ -144,7 +145,8 @@ impl ApiServer {
         let server = ServerAddress::Url(self.client.base().clone());
         let headers = [(header::AUTHORIZATION, self.authorization()?)];
         let request = streamed_response::get(&self.network, &server, path, &headers);
-        let (phase, after) = (RequestPhase::Exchange, self.timeout);
+        let phase = RequestPhase::Exchange;
+        let after = self.timeout;
         let timed_out = |_| NetError::TimedOut { to: self.client.base().authority(), phase, after };
         let response = tokio::time::timeout(self.timeout, request).await.map_err(timed_out)??;
         let status = response.status;

@@ -45,7 +45,9 @@ pub(super) struct LeaseKeeper {
 impl LeaseKeeper {
     /// Starts the task. `identity` is the name of this replica in the lease.
     pub(super) fn start(store: LeaseStore, identity: String) -> Replica {
-        let (name, replica, since) = (store.name.clone(), replica_name(&identity), dynflare_engine::now());
+        let name = store.name.clone();
+        let replica = replica_name(&identity);
+        let since = dynflare_engine::now();
         let status = LeaseStatus { name, replica, since, ..LeaseStatus::default() };
         let current = LeaseUpdate { role: LeaseRole::Unknown, status, term: 0, inherited: None };
         let (sender, requests) = mpsc::unbounded_channel();

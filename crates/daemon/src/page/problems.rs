@@ -94,7 +94,8 @@ fn render_title(problem: &PageProblem<'_>) -> Markup {
         [] => html! { (problem.title) },
         [record] => html! { (records::format_name(record)) " at " (text(&record.record.account)) },
         [first, ..] => {
-            let (count, account) = (pluralize(problem.records.len(), "record"), text(&first.record.account));
+            let count = pluralize(problem.records.len(), "record");
+            let account = text(&first.record.account);
             html! { (count) " at " (account) ": " (records::list_names(problem.records.iter().copied())) }
         }
     }

@@ -40,7 +40,8 @@ impl Daemon {
                 DaemonEvent::Loaded(Err(reason))
             }
             Ok((mut settings, notices)) => {
-                (self.recorder.daemon.config_mistake, self.recorder.daemon.config_hint) = (None, None);
+                self.recorder.daemon.config_mistake = None;
+                self.recorder.daemon.config_hint = None;
                 self.cleaner = Cleaner::new(settings.secrets());
                 (self.dependencies.reconfigure)(&settings);
                 for notice in notices {

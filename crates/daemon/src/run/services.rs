@@ -49,7 +49,8 @@ impl Daemon {
     /// Notes the services of a platform. Returns whether they request other names or options.
     pub(super) fn note_services(&mut self, report: &Arc<ServiceReport>) -> bool {
         let now = self.clock.now();
-        let (before, confirmed) = (self.service_requests(&self.settings), self.confirmed_failures());
+        let before = self.service_requests(&self.settings);
+        let confirmed = self.confirmed_failures();
         self.service_reports.insert(report.kind, (now.wall, Arc::clone(report)));
         let problems = note_reports(&mut self.service_reports, &self.settings, &mut self.state.lock());
         self.log_new_problems(&problems, &self.service_problems);

@@ -57,7 +57,8 @@ impl Daemon {
         for (kind, state) in states {
             let status = self.trigger_status(kind);
             let was_inactive = status.why.is_some();
-            (status.watching, status.why) = (state.is_ok(), state.clone().err());
+            status.watching = state.is_ok();
+            status.why = state.clone().err();
             match state {
                 Err(reason) if kind.is_platform() && !was_inactive => {
                     self.log_notice(format!(

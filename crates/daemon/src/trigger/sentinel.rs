@@ -145,7 +145,8 @@ impl Sentinel {
     async fn ask_source(&self, source: &Source, family: Family, network: &Network) -> Option<IpAddr> {
         let details = std::sync::Mutex::default();
         let route = detection::route(family, network.socket_binding());
-        let (filters, times) = (&self.setup.filters, self.setup.rules.times());
+        let filters = &self.setup.filters;
+        let times = self.setup.rules.times();
         let network = &network.with_connection_log(time_limits::connection_log(times));
         let timeout = times.source_timeout;
         let question = SourceQuestion { family, route, network, timeout, filters, details: &details };

@@ -56,7 +56,8 @@ impl ExpectedValues {
 
     /// Checks that an answer contains the values. The error continues a sentence that begins with the server.
     fn check(&self, message: &Message<Vec<u8>>) -> Result<(), String> {
-        let (header, RrSetKey { name, rtype }) = (message.header(), &self.key);
+        let header = message.header();
+        let RrSetKey { name, rtype } = &self.key;
         if !matches!(header.rcode(), Rcode::NOERROR | Rcode::NXDOMAIN) {
             return Err(format!("refused the query ({})", header.rcode()));
         }

@@ -24,7 +24,8 @@ pub struct OpenBreaker {
 /// has answered, because otherwise this machine may be the cause.
 pub(super) fn note(breakers: &mut SourceBreakers, report: &DetectionReport, now: u64) -> Vec<OpenBreaker> {
     let mut opened = Vec::new();
-    let (family, agreed) = (report.family(), report.verdict().outcome.agreed());
+    let family = report.family();
+    let agreed = report.verdict().outcome.agreed();
     let any_answered = report.detection.answers.iter().any(|answer| answer.result.is_ok());
     for answer in &report.detection.answers {
         let outcome = match &answer.result {
@@ -45,8 +46,9 @@ pub(super) fn note(breakers: &mut SourceBreakers, report: &DetectionReport, now:
             && breaker.failures == PATIENCE
             && !Family::BOTH.iter().any(is_reported)
         {
-            let (source, fault, pause_seconds) =
-                (id.clone(), failure.fault.clone(), until.saturating_sub(now));
+            let source = id.clone();
+            let fault = failure.fault.clone();
+            let pause_seconds = until.saturating_sub(now);
             opened.push(OpenBreaker { source, family, failures: breaker.failures, pause_seconds, fault });
         }
     }

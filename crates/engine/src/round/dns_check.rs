@@ -56,7 +56,8 @@ impl ZoneReconciler<'_> {
             let desired = event.desired.as_ref()?;
             Some((*index, name_servers.look_up(&desired.key, &desired.values, deadline)))
         });
-        let (mut in_dns, mut targets) = (BTreeMap::new(), Vec::new());
+        let mut in_dns = BTreeMap::new();
+        let mut targets = Vec::new();
         for (index, rrset) in run_lookups(lookups.collect(), deadline).await {
             let Some(desired) = events[&index].desired.clone() else { continue };
             self.context.note(|state| state.note_rrset_in_dns(&self.account_rrset_key(&rrset.key), &rrset));

@@ -51,7 +51,8 @@ impl ZoneReconciler<'_> {
         let mut events = IndexedRecordEvents::new();
         let mut pushes: Vec<PendingPush> = Vec::new();
         // The records that are included in the call for their name.
-        let (mut together, mut blocked) = (BTreeSet::new(), BTreeSet::new());
+        let mut together = BTreeSet::new();
+        let mut blocked = BTreeSet::new();
         let mut decided = Vec::new();
         for target in targets {
             let decision = self.decide(&ExistingRecords::Unavailable, &target, None);

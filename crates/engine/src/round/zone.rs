@@ -206,8 +206,10 @@ impl ZoneReconciler<'_> {
         ready: Vec<(usize, KnownAddresses)>,
     ) -> IndexedRecordEvents {
         let context = self.context;
-        let (mut targets, mut undecided) = (Vec::new(), BTreeSet::new());
-        let (mut events, mut evidence) = (IndexedRecordEvents::new(), BTreeMap::new());
+        let mut targets = Vec::new();
+        let mut undecided = BTreeSet::new();
+        let mut events = IndexedRecordEvents::new();
+        let mut evidence = BTreeMap::new();
         for (index, KnownAddresses { addresses, reports }) in ready {
             let managed = &context.round.records[index];
             let deletes = managed.policy.on_no_address == CleanupPolicy::Delete;
@@ -240,7 +242,8 @@ impl ZoneReconciler<'_> {
             if let Some((desired, reports)) = evidence.remove(index) {
                 // These records still have outdated values.
                 let is_kept = matches!(event.outcome, RecordOutcome::Grace(..) | RecordOutcome::LeftOver(..));
-                (event.desired, event.detections) = (Some(desired).filter(|_| !is_kept), reports);
+                event.desired = Some(desired).filter(|_| !is_kept);
+                event.detections = reports;
             }
         }
         events

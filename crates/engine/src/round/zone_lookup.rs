@@ -92,7 +92,8 @@ impl RoundContext {
             return Ok((zone, ZoneOrigin::Earlier));
         }
         let managed = &self.round.records[index];
-        let (configured, name) = (group.zone.as_ref(), &managed.template.key().name);
+        let configured = group.zone.as_ref();
+        let name = &managed.template.key().name;
         let zone = match self.adapter(&group.account) {
             Adapter::Records(records) => {
                 let zone = records.find_zone(configured, name).await?;

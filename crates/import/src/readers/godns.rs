@@ -54,7 +54,8 @@ const TARGET_KEYS: &[(&str, &str, &str, FieldVisibility)] = &[
 pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
     let keys = draft.ledger.table_of(&Syntax::of(text).read(text)?, "");
     let (provider, proxied) = (keys.scalar("provider"), keys.scalar("proxied"));
-    let (credentials, providers) = (keys.credentials_or_files(CREDENTIALS), keys.table("providers"));
+    let credentials = keys.credentials_or_files(CREDENTIALS);
+    let providers = keys.table("providers");
     let of_provider = |name| (name, providers.table(name).credentials_or_files(CREDENTIALS));
     let by_provider: BTreeMap<&str, _> = providers.keys().into_iter().map(of_provider).collect();
     let families = keys.choice("ip_type", &[("IPv4", Families::V4), ("IPv6", Families::V6)]);

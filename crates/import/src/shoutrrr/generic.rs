@@ -39,8 +39,9 @@ pub(super) fn convert(
     let is_json = url.take_word("template", &["json"]).is_some();
     let [content_type, title_key, message_key] =
         ["contenttype", "titlekey", "messagekey"].map(|name| url.take(&[name]));
-    let (mut target, mut query, mut fields) =
-        (DraftTarget::new("webhook"), Vec::new(), serde_json::Map::new());
+    let mut target = DraftTarget::new("webhook");
+    let mut query = Vec::new();
+    let mut fields = serde_json::Map::new();
     let is_setting = |key: &str| SETTINGS.iter().any(|name| key.eq_ignore_ascii_case(name));
     for pair in std::mem::take(&mut url.raw_parameters) {
         let (key, value) = pair.split_once('=').unwrap_or((&pair, ""));

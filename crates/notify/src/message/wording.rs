@@ -41,8 +41,9 @@ pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
     let events: Vec<&HistoryEvent> = events.iter().collect();
     let subject = Subject::of(&events);
     let Subject { short, full, .. } = &subject;
-    let (is, was, needs) =
-        (subject.verb("is", "are"), subject.verb("was", "were"), subject.verb("needs", "need"));
+    let is = subject.verb("is", "are");
+    let was = subject.verb("was", "were");
+    let needs = subject.verb("needs", "need");
     let attention = format!("{short} {needs} your attention");
     let Some(first) = events.first() else { return Default::default() };
     match &first.details {

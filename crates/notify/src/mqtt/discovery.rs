@@ -27,7 +27,8 @@ pub(super) fn discovery_messages(
     if discovery.is_empty() {
         return Vec::new();
     }
-    let (id, label) = (identifier(prefix, record), record.name_and_type());
+    let id = identifier(prefix, record);
+    let label = record.name_and_type();
     let topic = record_topic(prefix, record);
     let entity = |mut entity: Value| {
         let version = env!("CARGO_PKG_VERSION");

@@ -10,14 +10,12 @@
 //! more dependencies than the 90 lines are worth.
 
 use super::channel::{NotificationChannel, NotificationJob, RecordHealth};
-use async_trait::async_trait;
-
 use super::settings::NotificationSettings;
+use async_trait::async_trait;
 use connection::{MqttConnection, Publication};
 use dynflare_core::fault::Fault;
 use dynflare_net::{ConnectionRoute, Network, RequestEffect, RequestPhase, TransportSecurity};
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
-
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -195,7 +195,8 @@ impl Writer<'_> {
             }
             RecordChange::Delete { record } => (Method::DELETE, record_path(self.zone, &record.id), None),
         };
-        let (zone, key) = (Some(self.zone.name.as_str()), Some(key(change)));
+        let zone = Some(self.zone.name.as_str());
+        let key = Some(key(change));
         let answer = self.cloudflare.api.write(CloudflareRequest { method, path, body, zone, key }).await?;
         self.check_made(&[answer], &[change]).await
     }

@@ -41,7 +41,9 @@ impl ContentFields {
             }
             RecordType::Mx => Some(format!("{} {}", self.priority?, self.content.as_ref()?)),
             RecordType::Srv => {
-                let (priority, weight, port) = (number("priority")?, number("weight")?, number("port")?);
+                let priority = number("priority")?;
+                let weight = number("weight")?;
+                let port = number("port")?;
                 Some(format!("{priority} {weight} {port} {}", word("target")?))
             }
         }

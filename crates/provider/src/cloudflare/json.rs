@@ -93,7 +93,9 @@ impl CloudflareRecord {
         let name = parse_name(&self.name)?;
         let shown = ContentFields { content: self.content, priority: self.priority, data: self.data };
         let content = shown.canonical_text(rtype)?;
-        let (ttl, proxied, tags) = (self.ttl, self.proxied, self.tags.into_iter().sorted().collect());
+        let ttl = self.ttl;
+        let proxied = self.proxied;
+        let tags = self.tags.into_iter().sorted().collect();
         let attributes = RecordAttributes { ttl, proxied, comment: self.comment, tags: Some(tags) };
         Some(Record { id: self.id, key: RrSetKey { name, rtype }, content, attributes })
     }

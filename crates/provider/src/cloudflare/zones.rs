@@ -196,7 +196,8 @@ fn longest(known: &[CachedZone], name: &DomainName) -> Option<ProviderZone> {
 
 /// The fault if no zone contains `name`. `zones` contains the first of the account's `total` zones.
 fn unseen_beside(api: &CloudflareClient, name: &DomainName, zones: &[String], total: u64) -> Fault {
-    let (credential, page) = (api.credential.noun(), api.credential.token_page());
+    let credential = api.credential.noun();
+    let page = api.credential.token_page();
     let prefix = api.credential.permission_hint_prefix();
     let give = format!("{prefix} Zone.Zone:Read and Zone.DNS:Edit on the zone ({page})");
     let fault = |description: String| Fault::new(FaultClass::NoSuchZone, description);

@@ -39,7 +39,8 @@ impl RestAdapter {
 
     /// The records with this name and type, and the other data that a write must send back.
     async fn read(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<(CurrentRecords, Vec<Value>), Fault> {
-        let (row, query) = (self.client.row, self.query(zone, key));
+        let row = self.client.row;
+        let query = self.query(zone, key);
         let request = |page: Option<&str>| (row.list_records)(&RecordQuery { page, ..query });
         let read = |response: &ApiResponse, page: Option<&str>| {
             let entries = row.read_records.read(&RecordQuery { page, ..query }, response);

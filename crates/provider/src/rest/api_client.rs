@@ -455,6 +455,7 @@ fn request(request: &ApiRequest, timeout: Duration) -> Result<HttpRequest, Fault
     {
         headers.push((CONTENT_TYPE, HeaderValue::from_static(media)));
     }
-    let (method, body) = (request.method.clone(), payload.map(|(_, body)| body));
+    let method = request.method.clone();
+    let body = payload.map(|(_, body)| body);
     Ok(HttpRequest { method, path: request.target(), headers, body, timeout, limit: LIMIT })
 }

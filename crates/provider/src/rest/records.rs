@@ -20,7 +20,8 @@ pub(super) struct RecordQuery<'a> {
 impl<'a> RecordQuery<'a> {
     /// The name relative to the zone. `apex` is the result for the name of the zone.
     pub(super) fn relative_name(&self, apex: &'a str) -> &'a str {
-        let (name, zone) = (&self.key.name, &self.zone.name);
+        let name = &self.key.name;
+        let zone = &self.zone.name;
         if name == zone { apex } else { name.relative_to(zone).unwrap_or(name.as_str()) }
     }
 

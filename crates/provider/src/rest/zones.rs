@@ -47,7 +47,8 @@ impl RestZoneCache {
 impl RestAdapter {
     /// The zone with this name.
     pub(super) async fn zone_named(&self, name: &DomainName) -> Result<ProviderZone, Fault> {
-        let (account, named) = (&self.client.account, ProviderZone::named(name));
+        let account = &self.client.account;
+        let named = ProviderZone::named(name);
         let Some(list) = &self.client.row.zones else { return Ok(named) };
         let request = match list.search {
             ZoneSearch::ByName => return Ok(named),

@@ -128,7 +128,8 @@ fn check_variant(
     at: &str,
     errors: &mut DefinitionErrors,
 ) {
-    let (url_key, query_key) = (format!("{at}url"), format!("{at}query"));
+    let url_key = format!("{at}url");
+    let query_key = format!("{at}query");
     for url in variant.urls.values() {
         let plain = matches!(&url.base, UrlBase::Fixed(base) if base.scheme() == UrlScheme::Http);
         if plain && definition.insecure.is_none() {

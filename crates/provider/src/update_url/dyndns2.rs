@@ -119,7 +119,8 @@ fn line_of(line: &str, sent: &[IpAddr]) -> Option<ParsedReply> {
     // Some servers add punctuation: `good:` or `good;`.
     let code = words.next()?.trim_end_matches([':', ';', ',']).to_ascii_lowercase();
     if let Some(wait) = wait_of(&code) {
-        let (meaning, scope) = (Some(ReplyMeaning::RetryLater), ReplyScope::Account);
+        let meaning = Some(ReplyMeaning::RetryLater);
+        let scope = ReplyScope::Account;
         return Some(ParsedReply {
             wait: Some(wait),
             ..ParsedReply::new(meaning, scope, "the server asks to wait", line)

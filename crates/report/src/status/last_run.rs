@@ -65,7 +65,8 @@ impl LastRunRecords {
         let mut records: BTreeMap<RecordIdentity, KnownRecord> = BTreeMap::new();
         for (record_key, entry) in saved_state.entries() {
             let known = records.entry(record_key.into()).or_default();
-            (known.values, known.is_saved) = (entry.published.clone(), entry.written.is_some());
+            known.values.clone_from(&entry.published);
+            known.is_saved = entry.written.is_some();
             known.written = entry.changes.last().map(|change| change.at);
             known.left_over = entry.left_over.is_some();
         }

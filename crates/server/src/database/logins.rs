@@ -57,7 +57,8 @@ impl SharedLoginStore for Database {
     }
 
     async fn save_login(&self, network: IpAddr, account: CredentialDigest, wrong: Option<CredentialDigest>) {
-        let (account, wrong) = (account.cast_signed(), wrong.map(CredentialDigest::cast_signed));
+        let account = account.cast_signed();
+        let wrong = wrong.map(CredentialDigest::cast_signed);
         // The connection reports its errors.
         let _saved = self.connection.query(ADD, &[&network.to_string(), &account, &wrong]).await;
     }

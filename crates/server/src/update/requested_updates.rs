@@ -176,7 +176,8 @@ impl UpdateClient<'_> {
 
     /// The sent addresses that can be published. The records of the others are kept.
     fn publishable(&self, v4: SentAddress<Ipv4Addr>, v6: SentAddress<Ipv6Addr>) -> DesiredAddresses {
-        let (v4, v6) = (self.check(Family::V4, v4), self.check(Family::V6, v6));
+        let v4 = self.check(Family::V4, v4);
+        let v6 = self.check(Family::V6, v6);
         let refusal = v4.as_ref().err().or(v6.as_ref().err()).cloned();
         DesiredAddresses { v4: v4.unwrap_or_default(), v6: v6.unwrap_or_default(), refusal }
     }

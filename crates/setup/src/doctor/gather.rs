@@ -79,7 +79,9 @@ async fn check_with_accounts(
     let problems = discovery::find_services(settings, network, &mut saved_state, now).await;
     let (history, history_error) = match settings.state_dir.value.as_deref().map(history::read).transpose() {
         Ok(history) => (history.unwrap_or_default(), None),
-        Err(error) => (Vec::new(), Some(format!("cannot read the history: {error}"))),
+        Err(error) => {
+            (history::HistoryContents::default(), Some(format!("cannot read the history: {error}")))
+        }
     };
     let incidents = saved_state.troubles.clone();
     let ((mut findings, is_offline), (events, plan_error), (permissions, permissions_error)) = tokio::join!(

@@ -42,7 +42,8 @@ impl StartMethod {
 
     /// Reads the argument `--generate`, which only creates files.
     pub(super) fn parse_files(text: &str) -> Result<Self, String> {
-        let (word, kinds) = (text.trim().to_lowercase(), DeploymentKind::NAMES);
+        let word = text.trim().to_lowercase();
+        let kinds = DeploymentKind::NAMES;
         if matches!(word.as_str(), "" | "none" | "no" | "nothing") {
             return Ok(Self::Manual);
         }

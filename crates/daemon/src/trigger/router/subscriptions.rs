@@ -206,7 +206,8 @@ impl<'a> Subscriptions<'a> {
         for entry in self.subscriptions.iter_mut().filter(|entry| filter(entry)) {
             let renewed = entry.service.renew(&entry.id, TIMEOUT).await;
             let renewed = renewed.map_err(|fault| SubscriptionEnd::Router(fault.what))?;
-            (entry.id, entry.due) = (renewed.id, Instant::now() + renewed.renew_after);
+            entry.id = renewed.id;
+            entry.due = Instant::now() + renewed.renew_after;
         }
         Ok(())
     }

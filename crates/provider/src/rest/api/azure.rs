@@ -73,7 +73,8 @@ fn zones_path(account: &ProviderAccount) -> String {
 }
 
 fn rrset(method: Method, query: &RecordQuery<'_>) -> ApiRequest {
-    let (zones, name) = (zones_path(query.account), query.name_segment());
+    let zones = zones_path(query.account);
+    let name = query.name_segment();
     let path = format!("{zones}/{}/{}/{name}", query.zone.id, query.rtype());
     ApiRequest::new(method, path).query(VERSION.0, VERSION.1)
 }

@@ -64,7 +64,8 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         let host = record.text("/host")?;
         let is_here = query.has_name(host) || query.has_relative_name(host);
         if is_here && query.has_type(record.text("/type")?) {
-            let (id, ttl) = (record.id("/recordid")?, record.ttl("/ttl"));
+            let id = record.id("/recordid")?;
+            let ttl = record.ttl("/ttl");
             items.push(ApiRecord { id, ttl, json: host.into(), ..ApiRecord::new(record.text("/data")?) });
         }
     }

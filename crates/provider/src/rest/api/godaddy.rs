@@ -71,7 +71,8 @@ const CLASSIC: RestProvider = RestProvider {
                 .then(|| "`api_key` also needs `api_secret`".to_owned())
         },
         auth: ApiAuth::Custom(|account, request, _| {
-            let (key, secret) = (account.value("api_key"), account.value("api_secret"));
+            let key = account.value("api_key");
+            let secret = account.value("api_secret");
             request.header("authorization", format!("sso-key {key}:{secret}"));
         }),
         refusal: classic_refusal,

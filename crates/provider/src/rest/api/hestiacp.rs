@@ -32,7 +32,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         texts: TextFormat::Quoted,
         base_url: |account| Some(server_base_url(account.find_value("server")?, "/api")),
         auth: ApiAuth::Custom(|account, request, _| {
-            let (key, secret) = (account.value("access_key"), account.value("secret_key"));
+            let key = account.value("access_key");
+            let secret = account.value("secret_key");
             request.parameter("hash", &format!("{key}:{secret}"));
         }),
         refusal,

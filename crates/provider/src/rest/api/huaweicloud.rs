@@ -80,7 +80,8 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             continue;
         }
         for value in set.items("/records")? {
-            let (id, ttl) = (set.id("/id")?, set.ttl("/ttl"));
+            let id = set.id("/id")?;
+            let ttl = set.ttl("/ttl");
             let item = ApiRecord { id, ttl, json: set.clone(), ..ApiRecord::new(value.text("")?) };
             let is_disabled = set.optional_text("/status") == Some("DISABLE");
             items.push(item.on_line(set.optional_text("/line"), "default_view").disabled_if(is_disabled));

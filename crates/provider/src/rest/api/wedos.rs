@@ -82,7 +82,8 @@ fn hour(now: u64) -> i8 {
 
 fn authorize(account: &ProviderAccount, api_request: &mut ApiRequest, signing: &SigningContext<'_>) {
     let RequestBody::Json(request) = &api_request.body else { return };
-    let (user, password) = (account.value("username"), sha1_hex(account.value("wapi_password")));
+    let user = account.value("username");
+    let password = sha1_hex(account.value("wapi_password"));
     let auth = sha1_hex(format!("{user}{password}{:02}", hour(signing.now)));
     let request = request.clone().with("user", user).with("auth", auth);
     api_request.body =

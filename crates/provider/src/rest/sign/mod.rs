@@ -74,7 +74,8 @@ pub(super) fn canonical_request(request: &ApiRequest, path: &str, base: &BaseUrl
     let headers = signed_headers(request, base);
     let names = headers.iter().map(|(name, _)| name).join(";");
     let lines = headers.iter().map(|(name, value)| format!("{name}:{value}\n")).join("");
-    let (query, body) = (canonical_query(request), sha256_hex(&body_bytes(request)));
+    let query = canonical_query(request);
+    let body = sha256_hex(&body_bytes(request));
     let text = format!("{}\n{path}\n{query}\n{lines}\n{names}\n{body}", request.method);
     CanonicalRequest { digest: sha256_hex(text.as_bytes()), headers: names }
 }

@@ -24,7 +24,8 @@ impl<'a> AwsSigningContext<'a> {
         region: &'a str,
         service: &'a str,
     ) -> Self {
-        let (key_id, secret) = (account.value("access_key_id"), account.value("secret_access_key"));
+        let key_id = account.value("access_key_id");
+        let secret = account.value("secret_access_key");
         Self { key_id, secret, token: account.find_value("session_token"), region, service }
     }
 }

@@ -1,8 +1,8 @@
 //! Checks of the local disk: the permissions of the configuration files, and the state directory.
 
 use crate::findings::{Finding, files};
-use crate::output_file::error_text;
 use dynflare_config::{Diagnostic, Settings};
+use dynflare_net::error::os_error_text;
 use dynflare_report::clean::Cleaner;
 use std::io::ErrorKind;
 use std::path::Path;
@@ -47,14 +47,14 @@ fn check_state_dir(path: &Path) -> Result<bool, String> {
                 .map_err(|reason| format!("it cannot be created in {}: {reason}", parent.display()))?;
             Ok(false)
         }
-        Err(error) => Err(error_text(&error)),
+        Err(error) => Err(os_error_text(&error)),
     }
 }
 
 #[cfg(unix)]
 fn writable(folder: &Path) -> Result<(), String> {
     use rustix::fs::{Access, access};
-    access(folder, Access::WRITE_OK | Access::EXEC_OK).map_err(|error| error_text(&error.into()))
+    access(folder, Access::WRITE_OK | Access::EXEC_OK).map_err(|error| os_error_text(&error.into()))
 }
 
 #[cfg(not(unix))]
@@ -62,6 +62,6 @@ fn writable(folder: &Path) -> Result<(), String> {
     match std::fs::metadata(folder) {
         Ok(metadata) if metadata.permissions().readonly() => Err("it is read-only".to_owned()),
         Ok(_) => Ok(()),
-        Err(error) => Err(error_text(&error)),
+        Err(error) => Err(os_error_text(&error)),
     }
 }

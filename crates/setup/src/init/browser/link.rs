@@ -16,7 +16,6 @@ use dynflare_net::secret::Secret;
 use hyper::Method;
 use hyper::header::SET_COOKIE;
 use parking_lot::Mutex;
-use std::net::SocketAddr;
 use tokio::sync::{mpsc, oneshot};
 
 /// The number of wrong keys that ends the setup before the link is opened.

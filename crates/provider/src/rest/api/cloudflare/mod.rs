@@ -73,7 +73,8 @@ fn read_things(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
     let all = response.items("/result")?;
     let mut zones = Vec::new();
     for value in all {
-        let (id, name) = (value.id("/id")?, DomainName::parse(&slug(value.text("/name")?)));
+        let id = value.id("/id")?;
+        let name = DomainName::parse(&slug(value.text("/name")?));
         zones.extend(name.ok().map(|name| ProviderZone { name, id }));
     }
     // Responses without pagination do not contain the number of pages.
