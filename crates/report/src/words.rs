@@ -104,13 +104,14 @@ pub fn note(note: &PlanNote, cleaner: &Cleaner) -> Option<String> {
              the provider if you do not need it",
             content(observed)
         )),
-        PlanNote::Left(observed, reason) => {
-            let reason = match reason {
-                UnmanagedReason::OtherOwner => "it belongs to another owner",
-                UnmanagedReason::Unmarked => "Dynflare does not manage it",
-            };
-            Some(format!("the existing record {} is kept, because {reason}", content(observed)))
-        }
+        PlanNote::Left(observed, UnmanagedReason::OtherOwner) => Some(format!(
+            "the existing record {} is kept, because it belongs to another owner",
+            content(observed)
+        )),
+        PlanNote::Left(observed, UnmanagedReason::Unmarked) => Some(format!(
+            "the existing record {} is kept, because Dynflare does not manage it",
+            content(observed)
+        )),
         PlanNote::Replaces(family) => Some(format!(
             "each update replaces all addresses of the name, so an {family} address from another client is deleted"
         )),
