@@ -172,6 +172,18 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_temporary_file_of_a_killed_process_only_makes_one_attempt_fail() {
+        let id = std::process::id();
+        let folder = std::env::temp_dir().join(format!("dynflare-stale-file-{id}"));
+        fs::create_dir_all(&folder).expect("the temporary directory can be written");
+        fs::write(folder.join(format!(".a.{id}")), "stale").expect("a file");
+        let replace = || replace_content(&folder.join("a"), b"new", FileMode::Secret, |_| Ok(())).is_ok();
+        assert_eq!([replace(), replace()], [false, true]);
+        assert_eq!(fs::read_to_string(folder.join("a")).expect("a file"), "new");
+        fs::remove_dir_all(&folder).expect("the folder exists");
+    }
+
+    #[test]
     fn keeps_a_copy_of_each_replaced_file_and_can_restore_it() {
         let folder = std::env::temp_dir().join(format!("dynflare-output-file-{}", std::process::id()));
         fs::create_dir_all(&folder).expect("the temporary directory can be written");
