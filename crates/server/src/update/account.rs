@@ -325,8 +325,8 @@ mod tests {
         assert!(accounts.check_cached(&shown("home", "right")).is_some());
         assert!(accounts.check_cached(&shown("home", "wrong")).is_none());
         assert!(accounts.check_cached(&shown("away", "right")).is_none());
-        assert!(accounts.check_cached(&shown("nobody", "right")).is_none());
-        let decoy = accounts.password_hash(&shown("nobody", "right")).clone();
+        assert!(accounts.check_cached(&shown("unknown", "right")).is_none());
+        let decoy = accounts.password_hash(&shown("unknown", "right")).clone();
         assert!(
             decoy != right_hash && decoy.as_str().contains("m=8,t=1,p=1"),
             "the decoy takes as long to check as a real hash"
@@ -335,7 +335,7 @@ mod tests {
         assert!(
             accounts.check_cached(&token("token of away")).is_some_and(|account| &*account.name == "away")
         );
-        assert!(accounts.check_cached(&token("token of nobody")).is_none());
+        assert!(accounts.check_cached(&token("unknown token")).is_none());
         assert!(accounts.check_cached(&shown("away", "token of away")).is_some());
         assert!(accounts.check_cached(&shown("home", "token of away")).is_none());
     }
