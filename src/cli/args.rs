@@ -47,16 +47,16 @@ pub enum CliCommand {
     /// Add names, and update them at once
     #[cfg(feature = "setup")]
     #[command(
-        after_help = "Examples:\n  sudo dynflare add nas.example.org\n  sudo dynflare add 'lan.example.org?source=interface:eth0'"
+        after_help = "Examples:\n  sudo dynflare add nas.example.org\n  sudo dynflare add 'lan.example.org?source=interface:eth0'\n  sudo dynflare add nas.example.org --provider desec --move"
     )]
     Add(dynflare_setup::manage::AddArgs),
     /// Change the options of a name, or pause it
     #[cfg(feature = "setup")]
     #[command(
-        after_help = "Examples:\n  sudo dynflare set nas.example.org proxied=true\n  sudo dynflare set nas.example.org paused=true"
+        after_help = "Examples:\n  sudo dynflare set nas.example.org proxied=true\n  sudo dynflare set nas.example.org paused=true\n  sudo dynflare set nas.example.org type=A+AAAA"
     )]
     Set(dynflare_setup::manage::SetArgs),
-    /// Remove names, with or without their DNS records
+    /// Remove names, with or without their DNS records, or an unused account
     #[cfg(feature = "setup")]
     Remove(dynflare_setup::manage::RemoveArgs),
     /// Replace the token or the password of an account
@@ -89,7 +89,7 @@ pub enum CliCommand {
     Check,
     /// List the services that report your address, with their past results
     Sources,
-    /// Add and test notifications
+    /// Add, list, remove and test notifications
     Notify {
         /// What to do
         #[command(subcommand)]
@@ -164,6 +164,15 @@ pub enum NotifyCommand {
     Add {
         /// A notification URL; every user of this machine can see arguments [default: asks for it]
         url: Option<String>,
+    },
+    /// List the notification targets
+    List,
+    /// Remove notification targets
+    #[cfg(feature = "setup")]
+    Remove {
+        /// The targets, as `dynflare notify list` shows them
+        #[arg(value_name = "TARGET", required = true)]
+        names: Vec<String>,
     },
     /// Send a test message to your notification targets and show the results
     Test {

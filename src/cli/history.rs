@@ -8,7 +8,7 @@ use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::status;
 use dynflare_command::table::table;
 use dynflare_command::terminal;
-use dynflare_config::Settings;
+use dynflare_config::{RecordSelector, Settings};
 use dynflare_net::suggest::nearest;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::history::{self, HistoryContents};
@@ -66,7 +66,8 @@ pub(super) async fn run(
     // The sort is stable: without events, the configured directory counts.
     histories.sort_by_key(|(_, history)| Reverse(history.events.last().map(|event| event.at)));
     let (folder, history) = &histories[0];
-    let filter = Filter { since, names: &[arguments.only.as_slice(), &arguments.names].concat() };
+    let names = arguments.only.iter().chain(&arguments.names);
+    let filter = Filter { since, selectors: names.map(|name| RecordSelector::parse(name)).collect() };
     show(history, &filter, verbosity, folder, output);
     if output.format == OutputFormat::Text && verbosity > Verbosity::Quiet {
         let mut status = status::current(&folders, folder, settings).await;
@@ -79,36 +80,23 @@ pub(super) async fn run(
     Exit::Success
 }
 
-struct Filter<'a> {
+struct Filter {
     since: u64,
-    names: &'a [String],
+    selectors: Vec<RecordSelector>,
 }
 
-impl Filter<'_> {
+impl Filter {
     fn matches(&self, event: &HistoryEvent) -> bool {
         let matches_record = |record| self.matches_record(record);
-        event.at >= self.since && (self.names.is_empty() || event.record.as_ref().is_some_and(matches_record))
+        event.at >= self.since && (self.selectors.is_empty() || event.records().any(matches_record))
     }
 
     fn matches_record(&self, record: &RecordIdentity) -> bool {
-        self.names.is_empty() || self.names.iter().any(|name| is_match(name, record))
+        self.selectors.is_empty() || self.selectors.iter().any(|selector| selector.matches(record))
     }
 }
 
-/// Whether `NAME` or `NAME:TYPE` matches the record. Case and a trailing dot are ignored.
-fn is_match(argument: &str, record: &RecordIdentity) -> bool {
-    let (name, rtype) = argument.split_once(':').unwrap_or((argument, &record.rtype));
-    let name = name.strip_suffix('.').unwrap_or(name);
-    name.eq_ignore_ascii_case(&record.name) && rtype.eq_ignore_ascii_case(&record.rtype)
-}
-
-fn show(
-    history: &HistoryContents,
-    filter: &Filter<'_>,
-    verbosity: Verbosity,
-    folder: &Path,
-    output: &Output,
-) {
+fn show(history: &HistoryContents, filter: &Filter, verbosity: Verbosity, folder: &Path, output: &Output) {
     let formatter = TimeFormatter::local();
     let events: Vec<&HistoryEvent> = history.events.iter().filter(|event| filter.matches(event)).collect();
     let ballots = |event: &HistoryEvent| -> Vec<String> {
@@ -168,29 +156,10 @@ fn row(event: &HistoryEvent, formatter: &TimeFormatter, cleaner: &Cleaner) -> Ve
 }
 
 /// The recorded name that is most similar to an unknown one.
-fn suggestion<'p>(history: &'p HistoryContents, filter: &Filter<'_>) -> Option<&'p str> {
-    let records = || history.events.iter().filter_map(|event| event.record.as_ref());
-    let unmatched = filter.names.iter().find(|name| !records().any(|record| is_match(name, record)))?;
-    let name = unmatched.split_once(':').map_or(unmatched.as_str(), |(name, _)| name);
-    nearest(name, records().map(|record| record.name.as_str())).filter(|suggestion| *suggestion != name)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_record_is_matched_by_name_and_optional_type() {
-        let record = RecordIdentity {
-            account: "cloudflare".into(),
-            name: "home.example.org".into(),
-            rtype: "AAAA".into(),
-        };
-        for name in ["home.example.org", "HOME.example.org.", "home.example.org:aaaa"] {
-            assert!(is_match(name, &record), "{name}");
-        }
-        for name in ["example.org", "home.example.org:A", "home"] {
-            assert!(!is_match(name, &record), "{name}");
-        }
-    }
+fn suggestion<'p>(history: &'p HistoryContents, filter: &Filter) -> Option<&'p str> {
+    let records = || history.events.iter().flat_map(HistoryEvent::records);
+    let unmatched =
+        filter.selectors.iter().find(|selector| !records().any(|record| selector.matches(record)))?;
+    nearest(&unmatched.name, records().map(|record| record.name.as_str()))
+        .filter(|name| *name != unmatched.name)
 }

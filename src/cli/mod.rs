@@ -22,6 +22,7 @@ mod sources;
 mod update;
 
 use args::{CliCommand, ParsedArguments};
+use dynflare_command::daemon_config::DaemonConfig;
 #[cfg(unix)]
 use dynflare_command::daemon_user::switch_user;
 pub use dynflare_command::exit;
@@ -138,12 +139,22 @@ fn dispatch(
         CliCommand::Notify { command: args::NotifyCommand::Add { url } } => {
             edit(EditCommand::AddNotification(url.as_deref()))
         }
+        #[cfg(feature = "setup")]
+        CliCommand::Notify { command: args::NotifyCommand::Remove { names } } => {
+            edit(EditCommand::RemoveNotifications(names))
+        }
+        CliCommand::Notify { command: args::NotifyCommand::List } => {
+            context.run_blocking(SecretsToRead::Notifications, notify::list)
+        }
         CliCommand::Update(arguments) => context.run_round(owner, update_command, *arguments),
         CliCommand::Plan => context.run_round(owner, RoundCommand::Plan, update::Args::default()),
         CliCommand::Records => context.run(SecretsToRead::ReadRecords, records::run),
         CliCommand::Check => {
-            let check = |settings: &Settings, output: &Output| check::run(settings, environment, output);
-            let exit = context.run_blocking(SecretsToRead::All, check);
+            let exit = context.run(SecretsToRead::All, async |settings, output| {
+                let exit = check::run(settings, environment, output);
+                DaemonConfig::find(environment, &invocation.arguments).await.warn(output);
+                exit
+            });
             StateDirs::find(environment, &invocation.arguments).show_service_hint("check", &plain);
             exit
         }
@@ -194,7 +205,8 @@ fn dispatch(
         CliCommand::Status(arguments) => {
             let records = || status::configured_records(environment, &invocation.arguments);
             let state_dirs = StateDirs::find(environment, &invocation.arguments);
-            block_on(format, status::run(arguments, &state_dirs, records, &detailed))
+            let daemon_config = DaemonConfig::find(environment, &invocation.arguments);
+            block_on(format, status::run(arguments, &state_dirs, daemon_config, records, &detailed))
         }
         CliCommand::Kick => {
             block_on(format, kick::run(&StateDirs::find(environment, &invocation.arguments), &plain))

@@ -1,4 +1,4 @@
-//! `dynflare notify test`: sends a test notification.
+//! `dynflare notify list` and `dynflare notify test`.
 
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::report_errors;
@@ -6,12 +6,48 @@ use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_command::progress;
 use dynflare_command::state_dirs::StateDirs;
+use dynflare_command::table::table;
 use dynflare_config::round_setup;
 use dynflare_config::{Diagnostic, Settings};
 use dynflare_core::fault::Fault;
+use dynflare_net::resource::Resource;
 use dynflare_notify as notify;
+use dynflare_notify::kinds::ChannelPurpose;
 use dynflare_report::words::fault_cause;
 use serde_json::{Value, json};
+
+/// Lists the targets, without their secrets.
+pub(super) fn list(settings: &Settings, output: &Output) -> Exit {
+    let rows = settings.notify.iter().map(|(name, target)| {
+        let destination = match target.resource() {
+            Some(Resource::Host(text) | Resource::Program(text)) => output.cleaner.clean(&text),
+            Some(_) | None => String::new(),
+        };
+        let events = target.event_kinds.iter().map(|kind| kind.as_str()).collect::<Vec<_>>();
+        let events = if target.kind.purpose == ChannelPurpose::Pings { vec!["every check"] } else { events };
+        (name, target.kind.name, destination, events)
+    });
+
+    match output.format {
+        OutputFormat::Json => {
+            let row = |(name, kind, to, on)| json!({ "name": name, "type": kind, "to": to, "on": on });
+            output
+                .json(&json!({ "targets": rows.map(row).collect::<Vec<_>>(), "exit": Exit::Success.code() }));
+        }
+        OutputFormat::Text if settings.notify.is_empty() => {
+            let error = no_targets_error(StateDirs::of(&settings.state_dir).service_hint("notify list"));
+            output.line(&error.message);
+            output.error(&format!("hint: {}", error.hint.unwrap_or_default()));
+        }
+        OutputFormat::Text => {
+            let rows = rows.map(|(name, kind, to, on)| {
+                vec![output.cleaner.clean(name), kind.to_owned(), to, on.join(", ")]
+            });
+            output.line(&table(&["target", "type", "to", "on"], rows.collect()));
+        }
+    }
+    Exit::Success
+}
 
 /// Sends a test message to the named targets, or to all targets if `names` is empty.
 pub(super) async fn test(names: &[String], settings: &Settings, output: &Output) -> Exit {

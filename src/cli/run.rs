@@ -107,16 +107,14 @@ pub(super) async fn run(
         seed: dynflare_engine::seed(),
     };
     let (daemon, status) = daemon::run(settings.clone(), dependencies);
+    #[cfg(feature = "setup")]
+    let tasks = Arc::new(BrowserTasks::new(settings, (environment, &invocation.arguments), sender.clone()));
     let data = StatusPageData {
         status: status.clone(),
         recent_events,
         allowed_hosts: AllowedHostHeaders::default(),
         #[cfg(feature = "setup")]
-        tasks: Some(Arc::new(BrowserTasks::new(
-            settings,
-            (environment, &invocation.arguments),
-            sender.clone(),
-        ))),
+        tasks: Some(Arc::<BrowserTasks>::clone(&tasks)),
         #[cfg(not(feature = "setup"))]
         tasks: None,
     };
@@ -140,7 +138,10 @@ pub(super) async fn run(
         () = Box::pin(daemon) => {}
         () = run_services::log_undelivered(&services) => {}
     }
-    drop((control_socket, inherited));
+    drop(control_socket);
+    #[cfg(feature = "setup")]
+    tasks.finish().await;
+    drop(inherited);
     // The daemon has ended, so no other reference is left.
     if let Ok(services) = Rc::try_unwrap(services) {
         services.into_inner().stop().await;

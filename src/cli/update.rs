@@ -98,7 +98,7 @@ pub(super) async fn run(
     }
     let settings = &*settings;
     let setup = RoundSetup::with_network(network, settings, &RequestBudgets::new());
-    let state = StateHandle::new(saved_state, file).for_single_run();
+    let state = StateHandle::new(saved_state, file).for_single_run().with_guard(settings.guard());
     let mut round = setup.round(settings, setup.records.clone(), state.clone(), mode);
     if arguments.force {
         round.skip_waiting_times();

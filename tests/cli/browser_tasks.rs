@@ -1,8 +1,10 @@
 //! Changes in the browser at a running daemon: every task in a real browser, and the login over HTTP.
 
-use crate::cli::everyday::{ADDRESS, Home, NET_TOKEN, NEW_TOKEN, ntfy};
+use crate::cli::everyday::{ADDRESS, Home, NET_TOKEN, NEW_TOKEN, ORG_TOKEN, ntfy};
 use crate::cli::visitor::{PHONE, Response, Visitor, activate, fill, inspect, wait_for_text};
 use dynflare_testkit::browser::Browser;
+use dynflare_testkit::cloudflare::{FakePermissions, RequestFilter, ScriptedFailure};
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::json;
 use std::process::Stdio;
 use std::sync::atomic::Ordering;
@@ -213,7 +215,7 @@ async fn change_names(browser: &mut Browser, home: &Home, width: u64) {
     for (button, is_paused) in [("Pause", true), ("Resume", false)] {
         back(browser).await;
         activate(browser, "www.example.org", "Remove, and keep").await;
-        activate(browser, button, "Set paused").await;
+        activate(browser, button, &format!("{button}d ")).await;
         assert_eq!(home.read("dynflare.toml").contains("paused=true"), is_paused);
     }
     back(browser).await;
@@ -253,4 +255,43 @@ async fn change_accounts(browser: &mut Browser, home: &Home, width: u64) {
     }
     assert!(count.load(Ordering::Relaxed) >= 3 && !home.read("dynflare.toml").contains("ntfy"));
     back(browser).await;
+}
+
+#[tokio::test]
+async fn a_daemon_that_stops_undoes_an_unfinished_change() {
+    let home = Home::new().await;
+    let (mut daemon, mut visitor) = start_with_password(&home).await;
+    let page = log_in(&mut visitor).await;
+    home.lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::AppliedThenSilence);
+
+    let stop = async {
+        wait_until("the record is created", || home.record("nas.example.org").is_some()).await;
+        let id = daemon.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)).expect("it is running");
+        kill_process(id, Signal::TERM).expect("it belongs to the test");
+        daemon.wait().await.expect("it ends")
+    };
+    let (result, _) = tokio::join!(visitor.submit(&page, "/add", "names=nas.example.org"), stop);
+
+    result.shows(&["The configuration was not changed"]);
+    assert!(home.record("nas.example.org").is_none() && !home.read("dynflare.toml").contains("nas"));
+}
+
+#[tokio::test]
+async fn a_name_that_the_saved_credentials_may_not_write_gets_a_further_account() {
+    let home = Home::new().await;
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let page = log_in(&mut visitor).await;
+    home.lab.cloudflare.add_token(ORG_TOKEN, FakePermissions::all().read_only());
+
+    let names = "names=nas.example.org";
+    visitor
+        .submit(&page, "/add", names)
+        .await
+        .shows(&["The saved credentials may not change nas.example.org"]);
+    let answers = format!("{names}&provider=cloudflare&has_credentials=true&token={NEW_TOKEN}");
+    visitor
+        .submit(&page, "/add", &answers)
+        .await
+        .shows(&["Added nas.example.org, and the account cloudflare-2"]);
+    assert_eq!(home.addresses("nas.example.org"), [ADDRESS]);
 }

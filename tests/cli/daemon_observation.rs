@@ -124,7 +124,7 @@ async fn names_the_records_that_a_new_configuration_no_longer_contains() {
     };
     timeout(Duration::from_secs(60), is_reloaded).await.expect("the daemon uses the new configuration");
     let output = daemon.stop().await;
-    let notice = "nas.example.org A at cloudflare is no longer updated; if you do not need it, delete it at the provider";
+    let notice = "nas.example.org A at cloudflare is no longer updated; a record that was not deleted keeps its last address";
     assert!(output.contains(notice), "{output}");
     assert!(!output.contains("home.example.org A at cloudflare is no longer"), "{output}");
 }

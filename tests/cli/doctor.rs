@@ -53,7 +53,7 @@ fn headline(ran: &Ran) -> &str {
 async fn reports_ok_for_every_subject_if_everything_works_and_writes_nothing() {
     let lab = right().await;
     let ran = exits(lab.run(RECORD, &["doctor", "-v"]).await.warns(""), 0);
-    assert_eq!(about(&ran, "configuration"), ["ok: configuration: valid: 1 record at 1 account"]);
+    assert_eq!(about(&ran, "configuration"), ["ok: configuration: valid: 1 name at 1 account"]);
     let token =
         "ok: credential: `cloudflare`: the token is valid and does not expire; it has access to example.org";
     assert_eq!(about(&ran, "credential"), [token]);
@@ -557,7 +557,7 @@ async fn works_with_arguments_and_variables_only() {
     let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
     let arguments = ["doctor", "-v", "-r", "cloudflare:example.org:A:home"].map(str::to_owned).to_vec();
     let ran = exits(program(arguments, variables.clone()).await, 0);
-    assert_eq!(about(&ran, "configuration"), ["ok: configuration: valid: 1 record at 1 account"]);
+    assert_eq!(about(&ran, "configuration"), ["ok: configuration: valid: 1 name at 1 account"]);
     let ran = exits(program(vec!["doctor".to_owned()], variables).await, 2);
     assert!(about(&ran, "configuration")[0].contains("no records are configured"), "{}", ran.stdout);
 }

@@ -65,7 +65,7 @@ impl Home {
         self.run_with(words, &[]).await
     }
 
-    async fn run_with(&self, words: &[&str], variables: &[(&str, &str)]) -> Ran {
+    pub(crate) async fn run_with(&self, words: &[&str], variables: &[(&str, &str)]) -> Ran {
         let variables = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
         let ran = program(self.words(words), variables.collect()).await;
         assert!(!ran.stdout.contains("cfut_") && !ran.stderr.contains("cfut_"), "{ran:?}");
@@ -82,7 +82,7 @@ impl Home {
     }
 
     /// The files next to the configuration with their contents, and the number of writes at the provider.
-    fn everything(&self) -> (Vec<(String, String)>, usize) {
+    pub(crate) fn everything(&self) -> (Vec<(String, String)>, usize) {
         let entries = fs::read_dir(self.lab.folder.path()).expect("a folder").flatten();
         let names = entries.map(|entry| entry.file_name().to_string_lossy().into_owned());
         let mut files: Vec<_> = names.map(|name| (self.read(&name), name)).collect();

@@ -319,6 +319,8 @@ fn adds_a_name_with_the_saved_credentials_and_keeps_the_rest_of_the_configuratio
         &["install", "duckdns:duckdns.org:A:home", "cloudflare:example.org:A:office"],
     );
     let text = system.read(config);
+    // The list has become too long for one line.
+    let extended = extended.replace("[\"", "[\n  \"").replace("\", \"", "\",\n  \"");
     assert!(text.starts_with(&extended[..extended.find(']').expect("a list")]), "{text}");
     assert!(text.ends_with("\n[providers.duckdns]\ntoken = \"credential:duckdns-token\"\n"), "{text}");
     assert_eq!(system.read("etc/dynflare/duckdns-token"), "a-b-c\n");

@@ -172,7 +172,7 @@ fn does_not_confirm_what_it_cannot_test() {
     let result = site.doctor("home", "home.example.org:8000");
     result
         .reports(0, [untested; 2])
-        .shows("not tested from outside: `pool` contains no")
+        .shows("not tested from outside: only a server of your own")
         .hints("mobile data");
     let mut peers =
         std::iter::from_fn(|| service.accept().ok()).map(|(_, peer)| peer.ip().to_canonical().to_string());

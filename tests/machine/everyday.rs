@@ -75,6 +75,15 @@ async fn each_task_is_one_command_and_the_service_follows_it() {
         TOKENS[0].0
     );
 
+    // An account that has lost its last name gets its secret back with the next one.
+    succeed(&machine, "dynflare remove vpn.example.net --delete-records");
+    succeed(
+        &machine,
+        "test ! -e /run/credentials/dynflare.service/cloudflare-2-token || systemctl restart dynflare",
+    );
+    succeed(&machine, "dynflare add vpn.example.net");
+    assert!(succeed(&machine, "dynflare status").contains("vpn.example.net"));
+
     // The service cannot write its configuration, so root saves what the browser has changed.
     succeed(&machine, "echo correct-horse | dynflare page --password-file -");
     assert!(submit(&machine, "login", "password=correct-horse").contains("Add a name"));
@@ -90,7 +99,7 @@ async fn each_task_is_one_command_and_the_service_follows_it() {
     };
     wait_for_secret("cloudflare-3-token");
     let page = submit(&machine, "name", "name=nas.example.org&task=pause");
-    assert!(page.contains("Set paused=true"), "the session survives the restart: {page}");
+    assert!(page.contains("Paused nas.example.org"), "the session survives the restart: {page}");
     // Until its restart, the service would use the old secret for the same file name.
     submit(&machine, "credentials", &format!("account=cloudflare&0.token={}", TOKENS[1].0));
     assert_eq!([read("cloudflare-token"), read("cloudflare-token-3")], [TOKENS[0].0, TOKENS[1].0]);

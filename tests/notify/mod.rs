@@ -71,7 +71,7 @@ fn changed() -> HistoryEvent {
 
 fn failing() -> HistoryEvent {
     let cause = "the token was rejected (HTTP 403, \"<no> & *never*\")".to_owned();
-    event(history_event::HistoryEventDetails::Failing { times: 3, since: THEN, cause })
+    event(history_event::HistoryEventDetails::Failing { times: 3, since: THEN, cause, hint: None })
 }
 
 fn target(settings: NotificationSettings) -> BTreeMap<String, NotificationSettings> {

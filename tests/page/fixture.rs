@@ -332,7 +332,10 @@ pub(crate) fn past(now: u64) -> Vec<HistoryEvent> {
         ballots: Vec::new(),
     };
     let cause = "the provider is not available (HTTP 503)".to_owned();
-    news.push(about(3 * DAY, HistoryEventDetails::Failing { times: 3, since: now - 3 * DAY - 720, cause }));
+    news.push(about(
+        3 * DAY,
+        HistoryEventDetails::Failing { times: 3, since: now - 3 * DAY - 720, cause, hint: None },
+    ));
     news.push(about(3 * DAY - 1_900, HistoryEventDetails::Recovered { since: now - 3 * DAY - 720 }));
     news.sort_by_key(|one| one.at);
     news

@@ -27,6 +27,7 @@ pub(crate) fn words(news: &HistoryEvent) -> String {
         HistoryEventDetails::ConfigRight => "tell configuration right".to_owned(),
         HistoryEventDetails::Changed { .. }
         | HistoryEventDetails::Options { .. }
+        | HistoryEventDetails::Task { .. }
         | HistoryEventDetails::Warning { .. } => {
             unreachable!("{news:?} is no incident")
         }
@@ -87,6 +88,7 @@ pub(crate) fn ended(managed: &ManagedRecord, word: &str) -> RecordEvent {
         },
         service: None,
         had_unclear_write: false,
+        is_superseded: false,
         next_try: None,
     }
 }

@@ -27,7 +27,7 @@ impl AccessReport {
         let clean = |text: &str| output.cleaner.clean(text);
         let row = |access, purpose: &str, path: &str| ((access, clean(purpose)), clean(path));
         let files =
-            settings.loaded_files.iter().map(|path| row("read", CONFIGURATION, &path.to_string_lossy()));
+            settings.loaded_files.paths().map(|path| row("read", CONFIGURATION, &path.to_string_lossy()));
         let secret_programs =
             settings.secret_programs.iter().map(|program| row("start", CONFIGURATION, program));
         let rules = policy.rules.iter().map(|rule| {

@@ -113,7 +113,7 @@ impl User {
             return Err(reason.to_owned());
         }
         let program = std::env::current_exe().map_err(|error| error_text(&error))?;
-        let files = settings.loaded_files.iter().chain(policy.rules.iter().map(|rule| &rule.path));
+        let files = settings.loaded_files.paths().chain(policy.rules.iter().map(|rule| &rule.path));
         let state = settings.state_dir.value.iter().map(|directory| (directory, READ | WRITE | EXECUTE));
         for (path, rights) in files.map(|file| (file, READ)).chain([(&program, EXECUTE)]).chain(state) {
             self.grant(path, rights)

@@ -8,6 +8,7 @@ mod access_report;
 pub mod background_writer;
 pub mod check;
 mod contacts;
+pub mod daemon_config;
 #[cfg(unix)]
 pub mod daemon_user;
 pub mod detection;

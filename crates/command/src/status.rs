@@ -1,18 +1,21 @@
 //! `dynflare status`: the status of the daemon, or of the last run if none is running.
 
+use crate::daemon_config::DaemonConfig;
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::output::Output;
 use crate::state_dirs::StateDirs;
-use dynflare_config::record::full_name;
-use dynflare_config::{self as config, Environment, RecordSettings, SecretsToRead, Settings};
+use dynflare_config::{self as config, Environment, RecordSelector, RecordSettings, SecretsToRead, Settings};
 use dynflare_engine::state_file::{self, LoadedState, StateFileWarning};
+use dynflare_net::suggest::nearest;
 use dynflare_report::history;
 use dynflare_report::history_event::RecordIdentity;
 use dynflare_report::human::DetailLevel;
+use dynflare_report::shell::quote;
 use dynflare_report::status::last_run::{ConfiguredRecords, LastRunRecords};
 use dynflare_report::status::{DaemonStatus, text};
 use dynflare_report::style::Style;
+use dynflare_report::words::join_and;
 use serde_json::json;
 use std::path::Path;
 
@@ -35,19 +38,46 @@ pub struct Args {
 }
 
 impl Args {
-    fn includes(&self, name: &str) -> bool {
-        self.names.is_empty() || self.names.iter().any(|wanted| full_name(wanted) == name)
+    /// Returns whether a record is one of the requested ones.
+    fn filter(&self) -> impl Fn(&RecordIdentity) -> bool {
+        let selectors: Vec<RecordSelector> =
+            self.names.iter().map(|name| RecordSelector::parse(name)).collect();
+        move |record| selectors.is_empty() || selectors.iter().any(|selector| selector.matches(record))
     }
 
     /// The status with only the requested names. The error is the exit code if it lacks one of them.
     fn select(&self, mut status: DaemonStatus, output: &Output) -> Result<DaemonStatus, Exit> {
-        status.records.retain(|record| self.includes(&record.record.name));
-        let is_missing =
-            |name: &&String| status.records.iter().all(|record| record.record.name != full_name(name));
-        let Some(name) = self.names.iter().find(is_missing) else { return Ok(status) };
-        let text =
-            format!("error: Dynflare does not update {name}\n  hint: to add it, run `dynflare add {name}`");
-        Err(output.fail(&text, Exit::Usage))
+        for name in &self.names {
+            let selector = RecordSelector::parse(name);
+            if !status.records.iter().any(|record| selector.matches(&record.record)) {
+                let hint = missing_name_hint(&selector, status.records.iter().map(|record| &record.record));
+                return Err(output
+                    .fail(&format!("error: Dynflare does not update {name}\n  hint: {hint}"), Exit::Usage));
+            }
+        }
+
+        let is_included = self.filter();
+        status.records.retain(|record| is_included(&record.record));
+        Ok(status)
+    }
+}
+
+/// What the user may have meant by a selector that matches none of these records.
+pub fn missing_name_hint<'r>(
+    selector: &RecordSelector,
+    records: impl Iterator<Item = &'r RecordIdentity>,
+) -> String {
+    let (same, others): (Vec<_>, Vec<_>) = records.partition(|record| record.name == selector.name);
+    if !same.is_empty() {
+        return format!("the records of this name are {}", join_and(&same));
+    }
+    match nearest(&selector.name, others.iter().map(|record| record.name.as_str())) {
+        Some(name) => format!("did you mean `{name}`?"),
+        None if !selector.name.contains('.') => "`dynflare status` lists the complete names".to_owned(),
+        None => format!(
+            "`dynflare status` lists the names, and `dynflare add {}` adds this one",
+            quote(&selector.name)
+        ),
     }
 }
 
@@ -73,8 +103,13 @@ fn records_of(settings: &Settings) -> ConfiguredRecords {
 pub async fn current(folders: &StateDirs, last_run: &Path, settings: &Settings) -> DaemonStatus {
     match find_daemon(folders).await {
         Ok((status, _)) => status,
-        Err(_) => LastRun::read(last_run, Some(&records_of(settings))).status(),
+        Err(_) => of_last_run(last_run, settings),
     }
+}
+
+/// What the last run has saved in a state directory.
+pub fn of_last_run(folder: &Path, settings: &Settings) -> DaemonStatus {
+    LastRun::read(folder, Some(&records_of(settings))).status()
 }
 
 /// Prints the status of the first daemon that answers. `configured` returns the configured records: without a
@@ -82,14 +117,17 @@ pub async fn current(folders: &StateDirs, last_run: &Path, settings: &Settings) 
 pub async fn run(
     arguments: &Args,
     folders: &StateDirs,
+    daemon_config: impl Future<Output = DaemonConfig>,
     configured: impl FnOnce() -> Option<ConfiguredRecords>,
     output: &Output,
 ) -> Exit {
     let reasons = match find_daemon(folders).await {
         Ok(_) if arguments.alive => return report_alive(Ok(()), output),
         Ok((status, folder)) => {
+            let daemon_config = daemon_config.await;
             let selected = arguments.select(status, output);
-            return selected.map_or_else(|exit| exit, |status| show(arguments, status, folder, output));
+            return selected
+                .map_or_else(|exit| exit, |status| show(arguments, status, &daemon_config, folder, output));
         }
         Err(reasons) => reasons,
     };
@@ -143,7 +181,10 @@ pub async fn run(
         OutputFormat::Json => {
             let mut records = last_run.records.to_json();
             if let Some(records) = records.as_array_mut() {
-                records.retain(|record| arguments.includes(record["name"].as_str().unwrap_or_default()));
+                let is_included = arguments.filter();
+                records.retain(|record| {
+                    serde_json::from_value(record.clone()).is_ok_and(|record| is_included(&record))
+                });
             }
             output.json(&json!({
                 "running": false, "why": reason, "last_run": last_run.at, "records": records,
@@ -184,20 +225,34 @@ fn report_alive(result: Result<(), &str>, output: &Output) -> Exit {
     exit
 }
 
-fn show(arguments: &Args, mut status: DaemonStatus, folder: &Path, output: &Output) -> Exit {
+fn show(
+    arguments: &Args,
+    mut status: DaemonStatus,
+    config: &DaemonConfig,
+    folder: &Path,
+    output: &Output,
+) -> Exit {
     let now = dynflare_engine::now();
     let health = status.health(now);
     let exit = if arguments.check && health.is_err() { Exit::Failed } else { Exit::Success };
     match (output.format, arguments.check) {
-        (OutputFormat::Text, true) => output.line(&status.health_text(now)),
+        (OutputFormat::Text, true) => {
+            output.line(&status.health_text(now));
+            config.warn(output);
+        }
         (OutputFormat::Text, false) => {
             // This user may not be able to read the history.
             status.add_earlier_changes(&history::read(folder).unwrap_or_default().events);
             output.blocks(&text::status_blocks(&status, now, output.detail));
+            // The status itself contains the errors of a rejected configuration.
+            if !matches!(config, DaemonConfig::Rejected { .. }) {
+                config.warn(output);
+            }
         }
         (OutputFormat::Json, check) => {
             let mut value = json!({
                 "running": true, "healthy": health.is_ok(), "why": health.err(), "exit": exit.code(),
+                "config_problem": config.problem().map(|(message, _)| message),
             });
             if !check {
                 value["status"] = serde_json::to_value(status).expect("a status can be serialized");

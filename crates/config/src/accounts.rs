@@ -26,6 +26,7 @@ use dynflare_net::secret::Secret;
 use dynflare_net::suggest;
 use dynflare_provider::AccountSettings;
 use dynflare_provider::registry::{self, ProviderInfo};
+use dynflare_report::shell;
 use itertools::Itertools;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -117,13 +118,18 @@ pub(super) fn key_variables() -> impl Iterator<Item = &'static str> {
     variable_keys().into_iter().flat_map(|(_, key)| key.variables).copied()
 }
 
+/// The accounts that are used. See [`Settings`](crate::Settings) for the fields.
+#[derive(Default)]
+pub(super) struct Accounts {
+    pub(super) accounts: BTreeMap<String, AccountSettings>,
+    pub(super) credential_sources: BTreeMap<String, String>,
+    pub(super) credential_overrides: BTreeMap<String, String>,
+}
+
 /// Opens the accounts that are used, and checks the tables of all others. `used` has the location of a record or zone for
-/// each name. Also returns a sentence for each account that says where its credentials are set.
-pub(super) fn read(
-    used: &[(&str, &ConfigLocation)],
-    reader: &mut ConfigReader<'_>,
-) -> (BTreeMap<String, AccountSettings>, BTreeMap<String, String>) {
-    let (mut accounts, mut credential_sources) = (BTreeMap::new(), BTreeMap::new());
+/// each name.
+pub(super) fn read(used: &[(&str, &ConfigLocation)], reader: &mut ConfigReader<'_>) -> Accounts {
+    let mut found = Accounts::default();
     let layers = reader.layers;
     // Missing credentials would be reported as a second error with the same cause.
     let used = if layers.has_misplaced_credentials { &[] } else { used };
@@ -138,16 +144,23 @@ pub(super) fn read(
         };
         let empty = ConfigTable::empty(location);
         let table = table.unwrap_or(&empty);
-        let mut account = AccountReader { name, provider, table, is_used, sources: BTreeMap::new(), reader };
-        accounts
-            .extend((format_of(provider.id).read)(&mut account).map(|settings| (name.to_owned(), settings)));
-        if !account.sources.is_empty() {
-            let sources =
-                account.sources.iter().map(|(noun, source)| format!("{noun} from {source}")).join(" and ");
-            credential_sources.insert(name.to_owned(), format!("Dynflare reads {sources}"));
-        }
+        let mut account = AccountReader {
+            name,
+            provider,
+            table,
+            is_used,
+            sources: BTreeMap::new(),
+            overriding: None,
+            reader,
+        };
+        let settings = (format_of(provider.id).read)(&mut account);
+
+        let with_name = |text| (name.to_owned(), text);
+        found.accounts.extend(settings.map(|settings| (name.to_owned(), settings)));
+        found.credential_sources.extend(account.describe_sources().map(with_name));
+        found.credential_overrides.extend(account.overriding.map(with_name));
     }
-    (accounts, credential_sources)
+    found
 }
 
 /// An account while it is read.
@@ -160,6 +173,8 @@ struct AccountReader<'r, 'c> {
     is_used: bool,
     /// The credentials that were read: the name of each in messages, and where it is set.
     sources: BTreeMap<String, String>,
+    /// The variable or argument that sets one of them.
+    overriding: Option<String>,
     reader: &'r mut ConfigReader<'c>,
 }
 
@@ -203,6 +218,17 @@ impl<'c> AccountReader<'_, 'c> {
     /// Notes where a credential is set. `noun` is its name in messages.
     fn note_source(&mut self, noun: &str, reference: &SecretReference) {
         self.sources.insert(noun.to_owned(), reference.source(self.reader.environment));
+        self.overriding = self.overriding.take().or_else(|| reference.location.overriding_origin());
+    }
+
+    /// Where the credentials are set, and the command that replaces them if it can.
+    fn describe_sources(&self) -> Option<String> {
+        let sources = self.sources.iter().map(|(noun, source)| format!("{noun} from {source}")).join(" and ");
+        let can_log_in =
+            cfg!(feature = "setup") && self.overriding.is_none() && !self.provider.setup_fields().is_empty();
+        let command = format!("; to enter new credentials, run `dynflare login {}`", shell::quote(self.name));
+        (!sources.is_empty())
+            .then(|| format!("Dynflare reads {sources}{}", if can_log_in { &command } else { "" }))
     }
 
     /// Reads a credential, and notes where it is set.

@@ -3,8 +3,12 @@
 //! A path consists of the keys from the top of the file, such as `["providers", "cloudflare", "token"]`. The editor does
 //! not check the settings: callers load the result before they save it.
 
+mod comments;
+mod encoding;
 mod records;
 
+use encoding::FileEncoding;
+use itertools::Itertools;
 use std::fmt;
 use toml_edit::visit::Visit;
 use toml_edit::visit_mut::{self, VisitMut};
@@ -14,6 +18,7 @@ use toml_edit::{Decor, DocumentMut, Formatted, Item, RawString, Table, TableLike
 #[derive(Clone, Debug, Default)]
 pub struct ConfigEditor {
     document: DocumentMut,
+    encoding: FileEncoding,
     /// Whether lines end with CR LF.
     has_carriage_returns: bool,
     /// A position after all tables.
@@ -25,9 +30,23 @@ impl ConfigEditor {
     pub fn parse(text: &str) -> Option<Self> {
         Some(Self {
             document: text.replace("\r\n", "\n").parse().ok()?,
+            encoding: FileEncoding::default(),
             has_carriage_returns: text.contains("\r\n"),
             end: isize::try_from(text.len()).ok()?,
         })
+    }
+
+    /// Reads a file in any encoding that a configuration can have. [`Self::to_bytes`] keeps it.
+    pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
+        let (text, encoding) = FileEncoding::decode(bytes);
+        // Outside of comments and texts, TOML allows no non-breaking spaces.
+        let file = Self::parse(&text).or_else(|| Self::parse(&text.replace('\u{a0}', " ")))?;
+        Some(Self { encoding, ..file })
+    }
+
+    /// The content of the file.
+    pub fn to_bytes(&self) -> Vec<u8> {
+        self.encoding.encode(&self.to_string())
     }
 
     /// The value or table at a path.
@@ -67,13 +86,24 @@ impl ConfigEditor {
         }
     }
 
-    /// Removes a value or a table, with the comments above it.
+    /// Removes a value or a table. The comments around a value stay, and so do those that are not directly above a table.
     pub fn remove(&mut self, path: &[&str]) {
-        if self.get(path).is_some()
-            && let Some((table, key)) = self.parent(path)
-        {
-            table.remove(key);
+        if self.get(path).is_none() {
+            return;
         }
+        let removed = self.parent(path).and_then(|(table, key)| comments::remove_key(table, key));
+        if let Some(Item::Table(table)) = removed {
+            comments::keep_above_tables(&mut self.document, &[table]);
+        }
+    }
+
+    /// Gives a file without settings its first one. Its comments stay at the top.
+    pub fn begin(&mut self, key: &str, value: impl Into<Value>) {
+        let comments =
+            text_of(Some(self.document.trailing())).lines().map(|line| format!("{line}\n")).join("");
+        self.document.set_trailing("");
+        self.set(&[key], value);
+        self.add_above(&[key], &comments);
     }
 
     /// Adds a comment directly above a key or a table.
@@ -143,6 +173,11 @@ impl ConfigEditor {
     }
 
     fn add_above(&mut self, path: &[&str], lines: &str) {
+        // Before TOML 1.1, an inline table cannot contain line breaks.
+        if (1..path.len()).any(|length| self.get(&path[..length]).is_some_and(Item::is_inline_table)) {
+            return;
+        }
+
         let add = |decor: &mut Decor| decor.set_prefix(format!("{}{lines}", text_of(decor.prefix())));
         match self.parent(path).and_then(|(table, key)| table.get_key_value_mut(key)) {
             Some((_, Item::Table(table))) => add(table.decor_mut()),

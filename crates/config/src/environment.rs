@@ -2,11 +2,11 @@
 
 use super::diagnostic::Diagnostic;
 use super::origin::{ConfigInput, ConfigText};
+use dynflare_net::file_versions::FileVersions;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fmt;
-use std::path::PathBuf;
 use std::sync::Arc;
 
 /// The environment of the process. Its values are never printed.
@@ -16,7 +16,7 @@ pub struct Environment {
     /// The names of the variables whose values are not UTF-8.
     unreadable: BTreeSet<String>,
     /// The files that were read while loading the settings, or could not be opened. Clones share this set.
-    pub(super) opened_files: Arc<Mutex<BTreeSet<PathBuf>>>,
+    pub(super) opened_files: Arc<Mutex<FileVersions>>,
     /// The same for the programs that print secrets.
     pub(super) started_programs: Arc<Mutex<BTreeSet<String>>>,
 }
@@ -45,6 +45,13 @@ impl Environment {
     #[must_use]
     pub fn with(mut self, name: &str, value: &str) -> Self {
         self.values.insert(name.to_owned(), value.to_owned());
+        self
+    }
+
+    /// Removes a variable.
+    #[must_use]
+    pub fn without(mut self, name: &str) -> Self {
+        self.values.remove(name);
         self
     }
 

@@ -31,7 +31,7 @@ pub use other_client::belongs_to_other_client;
 pub(super) use other_client::parse_file;
 
 /// The maximum size of the file in bytes.
-const MAX_SIZE: u64 = 4 * 1024 * 1024;
+pub const MAX_SIZE: u64 = 4 * 1024 * 1024;
 
 /// The configuration file.
 pub(super) struct ConfigFilePath {
@@ -105,8 +105,13 @@ pub fn read_config_text(path: &Path) -> Result<String, String> {
     load(path).map(|(text, _)| text)
 }
 
+/// The same without decoding it.
+pub fn read_config_bytes(path: &Path) -> Result<Vec<u8>, String> {
+    load_bytes(path).map(|(bytes, _)| bytes)
+}
+
 /// Reads the file. Also returns whether every user can read it.
-pub(super) fn load(path: &Path) -> Result<(String, bool), String> {
+fn load_bytes(path: &Path) -> Result<(Vec<u8>, bool), String> {
     let file = std::fs::File::open(path).map_err(|error| error_text(&error))?;
     let is_public = is_readable_by_all(&file);
     let mut bytes = Vec::new();
@@ -114,10 +119,20 @@ pub(super) fn load(path: &Path) -> Result<(String, bool), String> {
     if bytes.len() as u64 > MAX_SIZE {
         return Err("the file is larger than 4 MiB".to_owned());
     }
-    // Text copied from a web page can contain non-breaking spaces.
-    let text = decode_text(&bytes).replace('\u{a0}', " ");
+    Ok((bytes, is_public))
+}
+
+/// The same as a text.
+pub(super) fn load(path: &Path) -> Result<(String, bool), String> {
+    let (bytes, is_public) = load_bytes(path)?;
+    let text = with_plain_spaces(&decode_text(&bytes));
     if text.contains('\0') {
         return Err("it is not a text file; if it is one, save it as UTF-8".to_owned());
     }
     Ok((text, is_public))
+}
+
+/// Text copied from a web page can contain non-breaking spaces.
+pub(super) fn with_plain_spaces(text: &str) -> String {
+    text.replace('\u{a0}', " ")
 }

@@ -34,6 +34,7 @@ mod load;
 mod mask;
 mod names;
 mod notify;
+pub mod open_adapters;
 mod options;
 pub mod origin;
 mod pasted;
@@ -50,6 +51,7 @@ pub mod round_setup;
 mod schedule;
 mod secret;
 mod secret_detection;
+mod selector;
 #[cfg(feature = "setup")]
 mod separate_secrets;
 #[cfg_attr(not(feature = "serve"), path = "without_serve.rs")]
@@ -78,16 +80,21 @@ pub use editor::ConfigEditor;
 pub use environment::Environment;
 #[cfg(feature = "setup")]
 pub use file::belongs_to_other_client;
-pub use file::{default_config_paths, read_config_text};
+pub use file::{MAX_SIZE as MAX_CONFIG_SIZE, default_config_paths, read_config_bytes, read_config_text};
 pub use general::{AddressDisclosure, GeneralSettings, KEYS};
 pub use inherited::{InheritedSocket, inherited};
 pub use key::ConfigKey;
 pub use load::{MIN_PASSWORD_LENGTH, SecretsToRead, config_path, load, load_text, service_notice, state_dir};
-pub use options::{OPTIONS, RecordOption};
+pub use options::{AUTOMATIC_TTL, OPTIONS, RecordOption};
 pub use origin::{Origin, Setting};
+pub use provider_support::supports_option;
 pub use proxies::ProxySettings;
 pub use record::RecordSettings;
-pub use secret::{NEW_SECRET_HINT, secret_from_argument, secret_from_prompt_answer, secret_from_variables};
+pub use secret::{
+    NEW_SECRET_HINT, is_readable_by_all, secret_from_argument, secret_from_prompt_answer,
+    secret_from_variables,
+};
+pub use selector::RecordSelector;
 #[cfg(feature = "setup")]
 pub use separate_secrets::{SeparatedConfig, separate_secrets};
 pub use serve::ServeSettings;

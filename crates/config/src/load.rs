@@ -27,6 +27,7 @@ use dynflare_source::time_limits;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+mod configured_names;
 mod default_account;
 mod discovery;
 mod pool;
@@ -86,7 +87,6 @@ pub fn load(
 ) -> Result<(Settings, Vec<ConfigNotice>), Vec<Diagnostic>> {
     let environment = &environment.with_cleared_opened_files();
     let mut layers = read_file(environment, arguments);
-    environment.opened_files.lock().extend(layers.file.clone());
     layers.diagnostics.extend(service_notice(environment, arguments));
     let config_file = layers.file.clone().ok_or_else(|| file::default_config_paths(environment));
     let (settings, notes) = load_layers(layers, environment, arguments, secrets)?;
@@ -124,7 +124,7 @@ pub fn load_text(
 ) -> Result<(Settings, Vec<ConfigNotice>), Vec<Diagnostic>> {
     let environment = &environment.with_cleared_opened_files();
     let mut layers = Layers { file: Some(path.to_owned()), ..Layers::default() };
-    file::parse_file(&path.to_string_lossy(), text, &mut layers);
+    file::parse_file(&path.to_string_lossy(), &file::with_plain_spaces(text), &mut layers);
     load_layers(layers, environment, arguments, secrets)
 }
 
@@ -146,6 +146,7 @@ pub fn state_dir(
 fn read_file(environment: &Environment, arguments: &ConfigArguments) -> Layers {
     let mut layers = Layers::default();
     if let Some(file) = file::find(arguments.file(), environment) {
+        environment.opened_files.lock().note(&file.path);
         file::read_config(&file, &mut layers);
         layers.file = Some(file.path);
     }
@@ -256,14 +257,15 @@ impl<'a> ConfigReader<'a> {
             self.unused_accounts(&of_records().chain(of_zones()).map(|(name, _)| name).collect());
         let needed = of_records().filter(|_| secrets.requires_records());
         let needed: Vec<_> = needed.chain(of_zones().filter(|_| secrets.includes_serve())).collect();
-        let (accounts, credential_sources) = accounts::read(&needed, self);
+        let accounts::Accounts { accounts, credential_sources, credential_overrides } =
+            accounts::read(&needed, self);
         let default_events = RouterEventMode::default_for_sources(&pool.value);
         let router_events =
             self.setting("router_events", default_events, |value| value.one_of(RouterEventMode::WORDS));
         let domains = self.discovery_domains(records.split_off(configured), general.max_deletions.value);
         let leftovers = leftover_variables::notices(environment, layers);
         // All secrets are read by now, so these lists are complete.
-        let loaded_files = environment.opened_files.lock().iter().cloned().collect();
+        let loaded_files = environment.opened_files.lock().clone();
         let secret_programs = environment.started_programs.lock().iter().cloned().collect();
         let mut settings = Settings {
             has_leftover_variables: !leftovers.is_empty(),
@@ -276,6 +278,8 @@ impl<'a> ConfigReader<'a> {
             uplinks,
             accounts,
             credential_sources,
+            credential_overrides,
+            records_override: layers.location("records").and_then(ConfigLocation::overriding_origin),
             notify,
             serve,
             other_secrets: std::mem::take(&mut self.secrets),

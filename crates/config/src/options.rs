@@ -9,12 +9,12 @@ use dynflare_core::address::HostId;
 use dynflare_core::desired::{
     ContentTemplate, DriftPolicy, HostIdSet, OwnerMark, RecordTemplate, RecordTemplateError,
 };
+use dynflare_core::quantity::parse_duration;
 use dynflare_core::record::{RecordAttributes, RecordType, RrSetKey};
 use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_net::encoding::from_form;
 use dynflare_net::suggest;
-use itertools::Itertools;
 use std::borrow::Cow;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -97,21 +97,32 @@ pub const OPTIONS: &[RecordOption] = &[
     },
     RecordOption {
         key: "source",
-        description: "where the address comes from, instead of the public one: `interface:eth0`, or the name of a table \
-                      `[sources.NAME]`; a source on this machine may report a private address",
+        description: "where the address comes from, instead of the public one: `interface:eth0`, a fixed address, or the \
+                      name of a table `[sources.NAME]`; a source on this machine may report a private address",
         // It is checked with the tables of the sources.
         set: |options, value| store(&mut options.source, Ok(value.clone())),
     },
     RecordOption {
         key: "tags",
-        description: "tags of the record (Cloudflare), separated by commas",
-        set: |options, value| store(&mut options.tags, parse_tags(value)),
+        description: "tags of the record (Cloudflare), separated by commas; can be repeated",
+        set: |options, value| {
+            let tags = options.tags.get_or_insert_default();
+            tags.extend(value.list(|item| non_empty(item).map(str::to_owned))?);
+            tags.sort();
+            tags.dedup();
+            Ok(())
+        },
     },
     RecordOption {
         key: "ttl",
-        description: "time to live in seconds, 0 to 2147483647; 1 means automatic at Cloudflare",
-        // RFC 2181 §8: a TTL is an unsigned number of 31 bits.
-        set: |options, value| store(&mut options.ttl, value.integer(0..=0x7fff_ffff)),
+        description: "time to live: seconds, 0 to 2147483647, or a duration such as `5m`; at Cloudflare, also `auto` or 1",
+        set: |options, value| {
+            options.is_ttl_automatic = value.text().is_ok_and(|text| text.trim() == "auto");
+            store(
+                &mut options.ttl,
+                if options.is_ttl_automatic { Ok(AUTOMATIC_TTL) } else { parse_ttl(value) },
+            )
+        },
     },
     RecordOption {
         key: "uplink",
@@ -138,6 +149,12 @@ fn store<T>(field: &mut Option<T>, value: Result<T, Diagnostic>) -> Result<(), D
 /// The usual length of a network's prefix, in bits (RFC 4291 §2.5.1).
 const DEFAULT_PREFIX_LEN: u8 = 64;
 
+/// The TTL that Cloudflare calls automatic.
+pub const AUTOMATIC_TTL: u32 = 1;
+
+/// A TTL is an unsigned number of 31 bits (RFC 2181 §8).
+const MAX_TTL: u32 = 0x7fff_ffff;
+
 /// The options of one record.
 #[derive(Debug, Default)]
 pub(super) struct RecordOptions {
@@ -154,6 +171,7 @@ pub(super) struct RecordOptions {
     pub(super) source: Option<LocatedValue>,
     tags: Option<Vec<String>>,
     ttl: Option<u32>,
+    pub(super) is_ttl_automatic: bool,
     pub(super) uplink_selection: UplinkSelection,
     /// The names of uplinks, as written.
     pub(super) uplinks: Vec<LocatedValue>,
@@ -205,7 +223,7 @@ impl RecordOptions {
         let TableEntry { key, key_location, value } = entry;
         let is_repeated = self.has_option(key);
         self.given.push((key.clone(), key_location.clone()));
-        if is_repeated && !matches!(key.as_str(), "content" | "host_id") {
+        if is_repeated && !matches!(key.as_str(), "content" | "host_id" | "tags") {
             return Err(Diagnostic::error(format!("the option `{key}` is set twice"), key_location));
         }
         let Some(option) = OPTIONS.iter().find(|option| option.key == key) else {
@@ -323,8 +341,13 @@ fn parse_comment(value: &LocatedValue) -> Result<String, Diagnostic> {
     Ok(text.to_owned())
 }
 
-fn parse_tags(value: &LocatedValue) -> Result<Vec<String>, Diagnostic> {
-    Ok(value.list(|item| non_empty(item).map(str::to_owned))?.into_iter().sorted().dedup().collect())
+fn parse_ttl(value: &LocatedValue) -> Result<u32, Diagnostic> {
+    let duration = value.text().ok().and_then(|text| parse_duration(text.trim()));
+    let seconds = duration.filter(|duration| duration.subsec_nanos() == 0).map(|duration| duration.as_secs());
+    match seconds.and_then(|seconds| u32::try_from(seconds).ok()) {
+        Some(seconds) if seconds <= MAX_TTL => Ok(seconds),
+        Some(_) | None => value.integer(0..=MAX_TTL),
+    }
 }
 
 fn parse_template(value: &LocatedValue) -> Result<ContentTemplate, Diagnostic> {

@@ -214,6 +214,11 @@ impl ConfigLocation {
         }
     }
 
+    /// The variable or argument, if it is not in the file and therefore has priority over it.
+    pub fn overriding_origin(&self) -> Option<String> {
+        self.file().is_none().then(|| self.origin().to_string())
+    }
+
     /// The line, counted from 1.
     pub fn line(&self) -> usize {
         let start = self.shown_range().start;

@@ -3,7 +3,7 @@
 use super::diagnostic::Diagnostic;
 use super::record::RecordSettings;
 use dynflare_core::record::RecordType;
-use dynflare_provider::registry::{AdapterKind, ProviderInfo};
+use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
 use dynflare_provider::update_url;
 
 /// Whether a record at this provider must contain its zone.
@@ -57,25 +57,35 @@ fn missing_zone(record: &RecordSettings, info: &ProviderInfo) -> Option<Diagnost
     Some(Diagnostic::error(message, &record.location).with_hint(hint))
 }
 
+/// Whether records at this provider can have an option.
+pub fn supports_option(info: &ProviderInfo, option: &str) -> bool {
+    match option {
+        "comment" | "proxied" | "tags" | "ttl" => {
+            info.attributes.iter().any(|attribute| attribute.as_str() == option)
+        }
+        "zone_id" => info.supports_zone_id(),
+        "refresh_after" => info.adapter != AdapterKind::Records,
+        _ => true,
+    }
+}
+
 /// The properties and options of a record that its provider does not support, or not with this value.
 pub(super) fn check_provider_support(record: &RecordSettings, info: &ProviderInfo) -> Vec<Diagnostic> {
-    let has_attribute = |name: &str| info.attributes.iter().any(|attribute| attribute.as_str() == name);
     let mut errors = unsupported_features(record, info);
     for (option, location) in &record.options.given {
-        let is_missing = match option.as_str() {
-            "comment" | "proxied" | "tags" | "ttl" => !has_attribute(option),
-            "zone_id" => !info.supports_zone_id(),
-            "refresh_after" => info.adapter == AdapterKind::Records,
-            _ => false,
-        };
-        if is_missing {
+        if !supports_option(info, option) {
             let message = format!("{} does not support `{option}`", info.name);
             let reason =
                 (option == "refresh_after").then_some("records do not expire there; remove the option");
             errors.push(Diagnostic::error(message, location).with_optional_hint(reason));
         }
-        if option == "ttl"
-            && has_attribute(option)
+        if option == "ttl" && record.options.is_ttl_automatic && !info.supports(AttributeKind::Proxied) {
+            errors.push(
+                Diagnostic::error("`ttl`: only Cloudflare has `auto`", location)
+                    .with_hint("write a number of seconds"),
+            );
+        } else if option == "ttl"
+            && supports_option(info, option)
             && let Some(ttl) = record.attributes.ttl
             && let Err(accepted) = info.check_ttl(ttl)
         {

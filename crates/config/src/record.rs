@@ -9,7 +9,7 @@
 use super::diagnostic::Diagnostic;
 use super::names;
 use super::options::RecordOptions;
-use super::origin::ConfigLocation;
+use super::origin::{ConfigInput, ConfigLocation};
 use super::value::{LocatedValue, TableEntry};
 use dynflare_core::address::Family;
 use dynflare_core::desired::{OwnerMark, RecordTemplate};
@@ -43,6 +43,8 @@ pub struct RecordSettings {
     pub attributes: RecordAttributes,
     /// The record string as written.
     pub text: String,
+    /// The texts of further entries that list the same record.
+    pub duplicate_texts: Vec<String>,
     /// The exact location, for errors that are found later.
     pub location: ConfigLocation,
     /// The uplinks whose addresses it contains.
@@ -73,6 +75,11 @@ impl RecordSettings {
     /// Whether the record is deleted because its service has ended.
     pub fn has_ended(&self) -> bool {
         self.service.as_ref().is_some_and(|service| service.need == ServiceNeed::Ended)
+    }
+
+    /// The keys of the options that are set.
+    pub fn option_keys(&self) -> impl Iterator<Item = &str> {
+        self.options.given.iter().map(|(key, _)| key.as_str())
     }
 
     /// The value of the option `source`.
@@ -173,7 +180,6 @@ pub(super) fn parse_record_settings(
                     service: None,
                     is_paused: options.paused == Some(true),
                     uplink_selection: options.uplink_selection.clone(),
-
                     source: None,
                     account: fields.account.map_or("", |account| account.text).to_owned(),
                     zone: zone.clone(),
@@ -182,6 +188,7 @@ pub(super) fn parse_record_settings(
                     template,
                     attributes: options.attributes(),
                     text: text.to_owned(),
+                    duplicate_texts: Vec::new(),
                     location: value.location.part(0..text.len()),
                     options: Arc::clone(&options),
                 }),
@@ -195,6 +202,37 @@ pub(super) fn parse_record_settings(
     }
     errors.sort_by_key(|error| error.location.as_ref().map(|location| location.shown_range().start));
     Err(errors)
+}
+
+/// Parses a record that the user has typed.
+pub fn parse_typed(text: &str, owner: &OwnerMark) -> Result<Vec<RecordSettings>, Vec<Diagnostic>> {
+    let value = LocatedValue::from_input(ConfigInput::Argument("command line".into()), text);
+    parse_record_settings(&value, &[], owner)
+}
+
+/// The keys and values of options that are written as in a record.
+pub fn option_pairs(options: &str) -> impl Iterator<Item = (&str, &str)> {
+    let options = options.split('&').filter(|option| !option.is_empty());
+    options.map(|option| option.split_once('=').unwrap_or((option, "")))
+}
+
+/// Whether setting an option to this value removes it.
+pub fn removes_option(option: (&str, &str)) -> bool {
+    matches!(option, (_, "") | ("paused", "false"))
+}
+
+/// The text of a record with further options, which replace those with the same keys. The order of the others stays.
+pub fn with_options(record: &str, options: &str) -> String {
+    let (head, previous) = split_options(record);
+    let keys = option_pairs(previous).chain(option_pairs(options)).map(|(key, _)| key).unique();
+    let with_key = |key| {
+        let is_set = option_pairs(options).any(|(other, _)| other == key);
+        let current = option_pairs(if is_set { options } else { previous });
+        current.filter(move |option| option.0 == key && !(is_set && removes_option(*option)))
+    };
+
+    let options = keys.flat_map(with_key).map(|(key, value)| format!("{key}={value}")).join("&");
+    if options.is_empty() { head.to_owned() } else { format!("{head}?{options}") }
 }
 
 /// The complete name in a record, in lower case. If the record is invalid, its text without the options.

@@ -1,4 +1,4 @@
-//! The option `source` of a record: an interface, or the name of a table `[sources.NAME]`.
+//! The option `source` of a record: an interface, a fixed address, or the name of a table `[sources.NAME]`.
 //!
 //! Records also come from the labels of containers and from forms. The option therefore cannot contain a program, a file
 //! or a URL. Only the tables of the configuration file define those.
@@ -12,6 +12,7 @@ use dynflare_core::quorum::VotingRight;
 use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_source::{Source, SourceSettings};
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 
 /// Why records cannot name a source, as the end of a sentence, and a hint.
 type Refusal = (&'static str, &'static str);
@@ -51,7 +52,10 @@ impl RecordSources {
         // The record of an ended service is deleted, whatever its source.
         for record in records.iter_mut().filter(|record| !record.has_ended()) {
             let Some(value) = &record.options.source else { continue };
-            match self.find(value).and_then(|source| check_families(source, record, value)) {
+            match self
+                .find(value, record.service.is_none())
+                .and_then(|source| check_families(source, record, value))
+            {
                 Ok(source) => record.source = Some(source),
                 Err(error) => errors.push(error.with_key("source")),
             }
@@ -61,8 +65,16 @@ impl RecordSources {
         errors
     }
 
-    fn find(&self, value: &LocatedValue) -> Result<Source, Diagnostic> {
+    /// A label cannot choose a fixed address, because a container could then lead visitors anywhere.
+    fn find(&self, value: &LocatedValue, is_configured: bool) -> Result<Source, Diagnostic> {
         let name = value.text()?.trim();
+        let fixed = format!("static:{}", name.trim_start_matches("static:"));
+        if is_configured && (name == fixed || name.parse::<IpAddr>().is_ok()) {
+            return parse_spec(
+                &LocatedValue::new_untyped(fixed, value.location.clone()),
+                &SourceSettings::default(),
+            );
+        }
 
         // The rest of another kind of source may contain a secret.
         let kind = name.split([':', '?']).next().unwrap_or_default();

@@ -1,10 +1,11 @@
 //! Creates what a round needs from the settings: adapters, sources, network and saved state.
 
+use super::open_adapters::OpenAdapters;
+pub use super::open_adapters::open;
 use super::record::RecordSettings;
 use super::settings::Settings;
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::desired::AgreedAddresses;
-use dynflare_core::quorum::QuorumTimeouts;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
@@ -21,6 +22,7 @@ use dynflare_provider::push::PushFamilyScope;
 use dynflare_provider::{Adapter, RequestBudgets};
 use dynflare_source::interface::local_network::LocalNetwork;
 use dynflare_source::{AddressFilters, Source};
+use itertools::Itertools;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -35,29 +37,6 @@ pub fn network(settings: &Settings) -> Network {
     .with_unused_proxy(settings.proxies.name())
 }
 
-/// The adapters of the accounts that records use, by [`ManagedRecord::adapter_key`].
-fn adapters(
-    settings: &Settings,
-    records: &[ManagedRecord],
-    network: &Network,
-    budgets: &RequestBudgets,
-) -> BTreeMap<String, Adapter> {
-    let adapter = |record: &ManagedRecord| {
-        let uplink = record.provider_uplink.as_ref().and_then(|uplink| settings.uplinks.get(uplink));
-        let network =
-            uplink.map_or_else(|| network.clone(), |uplink| network.with_socket_binding(uplink.binding));
-        let network = network.with_request_counter(budgets.request_counter(&record.account));
-        Some((record.adapter_key(), open(settings, &record.account, &network, budgets)?))
-    };
-    let mut adapters = BTreeMap::new();
-    for record in records {
-        if !adapters.contains_key(&record.adapter_key()) {
-            adapters.extend(adapter(record));
-        }
-    }
-    adapters
-}
-
 /// The adapters of all accounts, over the system's default route.
 pub fn open_accounts(settings: &Settings, network: &Network) -> BTreeMap<String, Adapter> {
     let budgets = RequestBudgets::new();
@@ -70,20 +49,6 @@ pub async fn close_accounts(accounts: &BTreeMap<String, Adapter>) {
     for adapter in accounts.values() {
         adapter.close().await;
     }
-}
-
-/// The adapter of an account, which uses the account's proxy. Its requests get the time by which `deadline` is longer
-/// than usual. `None` if there is no such account.
-pub fn open(
-    settings: &Settings,
-    account: &str,
-    network: &Network,
-    budgets: &RequestBudgets,
-) -> Option<Adapter> {
-    let extra_time = settings.general.deadline.value.saturating_sub(QuorumTimeouts::default().deadline);
-    let network = &network.with_proxies(settings.proxies.for_account(account)).with_extra_time(extra_time);
-    let adapter = settings.accounts.get(account)?.open(network, budgets, now);
-    Some(adapter.expect("the configuration only accepts valid accounts"))
 }
 
 /// The setup of detections. `saved_state` contains the past results of the sources.
@@ -175,8 +140,19 @@ impl RoundSetup {
 
     /// Like [`RoundSetup::new`], with an existing network.
     pub fn with_network(network: Network, settings: &Settings, budgets: &RequestBudgets) -> Self {
+        Self::with_adapters(network, settings, &OpenAdapters::new(budgets))
+    }
+
+    /// The same with adapters that may be open already.
+    pub fn with_adapters(network: Network, settings: &Settings, adapters: &OpenAdapters) -> Self {
         let records = managed_records(settings);
-        let accounts = Arc::new(adapters(settings, &records, &network, budgets));
+        let accounts = records.iter().unique_by(|record| record.adapter_key());
+        let accounts = accounts.filter_map(|record| {
+            let adapter =
+                adapters.get(settings, &record.account, record.provider_uplink.as_deref(), &network)?;
+            Some((record.adapter_key(), adapter))
+        });
+        let accounts = Arc::new(accounts.collect());
         let credential_sources = Arc::new(settings.credential_sources.clone());
         Self { records, accounts, credential_sources, network }
     }

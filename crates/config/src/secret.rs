@@ -197,9 +197,9 @@ impl SecretReference {
         match kind {
             "env" => match environment.get(target) {
                 Some(text) => Ok(Secret::new(text)),
-                None => Err(self
-                    .error(&format!("the variable `{target}` is not set"))
-                    .with_hint("set it for this command, or save the secret in a file and use `file:PATH`")),
+                None => Err(self.error(&format!("the variable `{target}` is not set")).with_hint(
+                    "set it wherever Dynflare is started, or save the secret in a file and use `file:PATH`",
+                )),
             },
             "cmd" => {
                 let target = &expand_home(target, environment).unwrap_or_else(|| target.to_owned());
@@ -273,7 +273,7 @@ impl SecretReference {
         environment: &Environment,
         notes: &mut Vec<ConfigNotice>,
     ) -> Result<Secret, Diagnostic> {
-        environment.opened_files.lock().insert(path.to_owned());
+        environment.opened_files.lock().note(path);
         let path_text = path.display();
         let to_error = |error: std::io::Error| {
             let message = self.error(&format!("`{path_text}`: {}", error_text(&error)));
@@ -489,14 +489,15 @@ fn is_credential_name(text: &str) -> bool {
         && last_word.is_some_and(|word| ["key", "password", "secret", "token"].contains(&word.as_str()))
 }
 
+/// Whether every user of this machine can read a file.
 #[cfg(unix)]
-pub(super) fn is_readable_by_all(file: &std::fs::File) -> bool {
+pub fn is_readable_by_all(file: &std::fs::File) -> bool {
     use std::os::unix::fs::MetadataExt;
     file.metadata().is_ok_and(|metadata| metadata.is_file() && metadata.mode() & 0o004 != 0)
 }
 
 /// Other systems have no such permission bits.
 #[cfg(not(unix))]
-pub(super) fn is_readable_by_all(_: &std::fs::File) -> bool {
+pub fn is_readable_by_all(_: &std::fs::File) -> bool {
     false
 }

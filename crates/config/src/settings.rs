@@ -16,6 +16,8 @@ use super::uplinks::UplinkSettings;
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::quorum::QuorumRules;
 use dynflare_core::safety::SafetyLimits;
+use dynflare_engine::config_lock::ConfigGuard;
+use dynflare_net::file_versions::FileVersions;
 use dynflare_net::resource::Resource;
 use dynflare_net::secret::Secret;
 use dynflare_provider::AccountSettings;
@@ -23,7 +25,7 @@ use dynflare_source::Source;
 use dynflare_source::router::events::RouterEventMode;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 const DEFAULT_PAGE_ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 9153);
@@ -43,6 +45,10 @@ pub struct Settings {
     pub accounts: BTreeMap<String, AccountSettings>,
     /// For each account, a sentence that says where its credentials are set.
     pub credential_sources: BTreeMap<String, String>,
+    /// For each account whose credentials do not come from the file, the variable or argument that sets them.
+    pub credential_overrides: BTreeMap<String, String>,
+    /// The variable or argument that sets the records, if they do not come from the file.
+    pub records_override: Option<String>,
     /// The configured accounts that are not used, with their origins.
     pub unused_accounts: Vec<Setting<String>>,
     /// The named uplinks.
@@ -80,7 +86,7 @@ pub struct Settings {
     /// The configuration file, or the paths that were tried if there is none.
     pub(super) config_file: Result<PathBuf, Vec<PathBuf>>,
     /// The configuration file and the files with secrets, as far as they were read.
-    pub loaded_files: Vec<PathBuf>,
+    pub loaded_files: FileVersions,
     /// The programs that have printed secrets.
     pub secret_programs: Vec<String>,
     /// All files that the configuration names.
@@ -113,7 +119,17 @@ impl Settings {
     /// The files that these settings depend on: configuration, secrets, certificate authorities.
     pub fn files(&self) -> Vec<PathBuf> {
         let authorities = self.ca_files.iter().map(|file| file.value.clone());
-        self.loaded_files.iter().cloned().chain(authorities).collect()
+        self.loaded_files.paths().cloned().chain(authorities).collect()
+    }
+
+    /// The configuration file, if there is one.
+    pub fn config_file(&self) -> Option<&Path> {
+        self.config_file.as_deref().ok()
+    }
+
+    /// The guard that stops writes once these settings are replaced.
+    pub fn guard(&self) -> ConfigGuard {
+        ConfigGuard::new(self.state_dir.value.clone(), self.loaded_files.clone())
     }
 
     /// The files with the addresses of sources that records or labels name.

@@ -36,6 +36,8 @@ pub(super) struct RecordTracker {
     without_address: Option<Vec<String>>,
     /// Whether the provider has accepted the credentials, and has not refused them since.
     is_accepted: bool,
+    /// Whether the last attempt has failed for a reason that does not end by itself.
+    pub(super) needs_user: bool,
     /// The problem that was logged last, so that it is not logged after each attempt: the outcome and its
     /// fault class. The message is not compared, because it may name a different server each time.
     reported: Option<(&'static str, Option<FaultClass>)>,
@@ -155,6 +157,7 @@ impl RecordTracker {
             Some(reason) => (Some(reason.cause), reason.hint),
             None => (None, None),
         };
+        self.needs_user = event.outcome.severity() == OutcomeSeverity::Failed;
         let class = event.outcome.fault().map(|fault| fault.class);
         let failure = status.cause.as_ref().map(|_| (event.outcome.as_str(), class));
         let is_new = failure.is_none() || self.reported != failure;

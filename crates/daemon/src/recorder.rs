@@ -132,8 +132,16 @@ impl Recorder {
         let event = |action: &SchedulerAction| {
             let SchedulerAction::Tell(notification) = action else { return None };
             Some(match *notification {
-                IncidentNotification::Failing { record, times, since } => self.records[record]
-                    .incident_event(at, |cause| HistoryEventDetails::Failing { times, since, cause }),
+                IncidentNotification::Failing { record, times, since } => {
+                    let tracker = &self.records[record];
+                    let hint = || tracker.status.hint.clone().filter(|_| tracker.needs_user);
+                    tracker.incident_event(at, |cause| HistoryEventDetails::Failing {
+                        times,
+                        since,
+                        cause,
+                        hint: hint(),
+                    })
+                }
                 IncidentNotification::Refused { record } => {
                     self.records[record].incident_event(at, |cause| HistoryEventDetails::Refused { cause })
                 }

@@ -25,9 +25,11 @@ use dynflare_core::scheduler::{
     AttemptOutcome, DaemonEvent, DetectionPath, ReadPolicy, RoundCause, RoundReport, RoundTrigger, Scheduler,
     SchedulerAction,
 };
+use dynflare_engine::config_lock::ConfigGuard;
 use dynflare_engine::confirm::Confirmer;
 use dynflare_engine::round::{Interrupt, ManagedRecord, RoundOutcome};
 use dynflare_engine::state::StateHandle;
+use dynflare_net::file_versions::FileVersions;
 use dynflare_provider::RequestBudgets;
 use dynflare_report::breakers::describe_open_breaker;
 use dynflare_report::clean::Cleaner;
@@ -67,18 +69,22 @@ enum BackgroundOutcome {
 }
 
 /// Why the configuration is loaded again.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct ReloadState {
     /// Whether the user has requested it and expects a message about the result.
     is_requested: bool,
     /// Whether the configuration has to be read. Otherwise, only the services have changed.
     is_config_changed: bool,
+    /// The versions of the files when loading began.
+    files: FileVersions,
 }
 
 /// The state of the daemon.
 pub(super) struct Daemon {
     dependencies: DaemonDependencies,
     settings: Settings,
+    /// Stops the writes of rounds once the settings are replaced.
+    guard: ConfigGuard,
     cleaner: Cleaner,
     setup: RoundSetup,
     sentinel: Arc<Sentinel>,
@@ -128,8 +134,9 @@ impl Daemon {
         let (late_sender, late_results) = mpsc::unbounded_channel();
         let (snapshot, receiver) = watch::channel(recorder.status(clock.now()));
         let confirmer = Confirmer::new(setup.network().clone(), dependencies.confirmation_settings.clone());
-        let daemon = Self {
+        let mut daemon = Self {
             dependencies,
+            guard: settings.guard(),
             cleaner: Cleaner::new(settings.secrets()),
             settings,
             setup,
@@ -155,6 +162,8 @@ impl Daemon {
             confirmations: Confirmations::new(confirmer),
             snapshot,
         };
+        daemon.note_config_status();
+        daemon.snapshot.send_replace(daemon.recorder.status(daemon.clock.now()));
         (daemon, receiver)
     }
 
@@ -171,7 +180,12 @@ impl Daemon {
                 self.refresh_state();
             }
             let now = self.clock.now();
-            let actions = self.recorder.scheduler.handle_event(now, event);
+            let mut actions = self.recorder.scheduler.handle_event(now, event);
+            // Not every change of a file causes an event, and no round can write until it is loaded.
+            if reported && self.guard.is_outdated() {
+                self.reload.is_config_changed = true;
+                actions.extend(self.recorder.scheduler.handle_event(now, DaemonEvent::ConfigChanged));
+            }
             let incidents = self.recorder.incident_events(&actions, now.wall);
             if reported || !incidents.is_empty() {
                 self.recorder.update_saved_incidents(&mut self.state.lock().troubles, now.wall);
@@ -287,12 +301,17 @@ impl Daemon {
             self.state.lock().lift_suspensions();
         }
         self.adopt_writer_state();
-        let round = self.setup.round(&self.settings, managed, self.state.clone(), self.round_mode());
+        let round = self.setup.round(&self.settings, managed, self.guarded_state(), self.round_mode());
         self.notify_round(&RoundEvent::Began);
         let interrupt = round.interrupt.clone();
         let task = tokio::spawn(self.dependencies.actions.round(round, cause, self.late_sender.clone()));
         let records = records.into_iter().map(|(record, _)| record).collect();
         self.running = Some(RoundTask { task, interrupt, records, cause, started: Instant::now() });
+    }
+
+    /// The state for a round with the current settings.
+    fn guarded_state(&self) -> StateHandle {
+        self.state.clone().with_guard(self.guard.clone())
     }
 
     fn round_ended(&mut self, result: Result<RoundOutcome, JoinError>) -> RoundReport {
@@ -365,6 +384,12 @@ impl Daemon {
         for mut event in events {
             // The record may have been removed from the configuration.
             let Some(&record) = self.recorder.positions.get(&event.account_rrset_key()) else { continue };
+            // Like an interrupted detection, this is no failure. A round with the new configuration follows.
+            if event.is_superseded {
+                endings.insert(record, AttemptOutcome::NotAgreed);
+                continue;
+            }
+
             self.check_writer(&mut event);
             event.service.clone_from(&self.settings.records[record].service);
             let outcome = self.recorder.records[record].note_attempt(&event);

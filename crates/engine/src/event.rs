@@ -44,6 +44,8 @@ pub struct RecordEvent {
     pub service: Option<ServiceRequest>,
     /// Whether the result of a write was unclear. The provider may still apply it, even if a second attempt has succeeded.
     pub had_unclear_write: bool,
+    /// Whether a write was dropped, because the configuration was replaced.
+    pub is_superseded: bool,
 }
 
 impl RecordEvent {
@@ -64,6 +66,7 @@ impl RecordEvent {
             next_try: None,
             service: None,
             had_unclear_write: false,
+            is_superseded: false,
         }
     }
 

@@ -6,6 +6,7 @@
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
+pub mod config_lock;
 pub mod confirm;
 pub mod detection;
 pub mod event;

@@ -5,6 +5,7 @@
 //! cannot replace. A round therefore saves new values as intended before a write, and as managed after it. An error
 //! does not stop the round, because updating a record is more important than recording the update.
 
+use crate::config_lock::{ConfigGuard, ConfigLock};
 use crate::state_file::{StateFile, StateFileWarning};
 use dynflare_core::fault::Fault;
 use dynflare_core::saved_state::SavedState;
@@ -34,6 +35,7 @@ pub trait StateStore: Send + Sync {
 pub struct StateHandle {
     shared: Arc<Shared>,
     store: Option<Arc<dyn StateStore>>,
+    pub(crate) guard: ConfigGuard,
     is_single_run: bool,
 }
 
@@ -61,6 +63,12 @@ impl StateHandle {
     #[must_use]
     pub fn with_store(self, store: Arc<dyn StateStore>) -> Self {
         Self { store: Some(store), ..self }
+    }
+
+    /// Lets rounds only write while `guard` permits it.
+    #[must_use]
+    pub fn with_guard(self, guard: ConfigGuard) -> Self {
+        Self { guard, ..self }
     }
 
     /// Delays saving the results of writes. Most single runs end right after their last request, and then
@@ -101,8 +109,9 @@ impl StateHandle {
         self.save_for_request(self.shared.requests.fetch_add(1, Ordering::SeqCst)).await;
     }
 
-    /// Saves the results of writes. A single run only does so if it is still running after a delay.
-    pub(crate) async fn save_results(&self) {
+    /// Saves the results of writes. A single run only does so if it is still running after a delay. The lock is
+    /// kept until then, because a task must know what was written.
+    pub(crate) async fn save_results(&self, lock: ConfigLock) {
         if !self.is_single_run {
             return self.save().await;
         }
@@ -110,6 +119,7 @@ impl StateHandle {
         tokio::spawn(async move {
             tokio::time::sleep(RESULT_DELAY).await;
             state.save_for_request(request).await;
+            drop(lock);
         });
     }
 

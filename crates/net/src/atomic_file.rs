@@ -55,7 +55,8 @@ pub(crate) fn require_regular(path: &Path) -> io::Result<()> {
 
 /// Opens a lock file. Only its owner can open it, because a process that can open it can block others.
 pub fn open_lock(path: &Path) -> io::Result<File> {
-    open_or_create(path, OpenOptions::new().write(true))
+    // With NFS, a shared lock needs the right to read, and an exclusive one the right to write.
+    open_or_create(path, OpenOptions::new().read(true).write(true))
 }
 
 /// Opens a file for writing, and creates it if it is missing. Only its owner has access.
@@ -83,12 +84,16 @@ pub(crate) fn open_or_create(path: &Path, options: &mut OpenOptions) -> io::Resu
 /// crash. Returns when the new content is durable. Creates the directory if it is missing.
 pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     replace_eventually(path, bytes)?;
-    // The new name is durable after the directory is synchronized, which not every file system supports.
-    File::open(path.parent().unwrap_or(Path::new("."))).and_then(|directory| directory.sync_all()).ok();
+    sync_directory_of(path);
     Ok(())
 }
 
-/// The same, but a power failure in the next seconds can bring back the old content. This waits for the disk only once.
+/// Makes the new name of a file durable, if the file system supports that.
+pub fn sync_directory_of(path: &Path) {
+    File::open(path.parent().unwrap_or(Path::new("."))).and_then(|directory| directory.sync_all()).ok();
+}
+
+/// Like [`replace`], but a power failure in the next seconds can bring back the old content. This waits for the disk only once.
 /// Without that wait, a power failure could leave an empty file.
 pub fn replace_eventually(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let directory = path.parent().unwrap_or(Path::new("."));

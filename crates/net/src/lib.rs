@@ -22,6 +22,7 @@ pub mod echo_signature;
 pub mod encoding;
 pub mod endpoint;
 pub mod error;
+pub mod file_versions;
 pub mod forwarded;
 pub mod header_spelling;
 pub mod http;

@@ -73,10 +73,11 @@ impl NotificationMessage {
             HistoryEventDetails::Changed { .. }
             | HistoryEventDetails::Options { .. }
             | HistoryEventDetails::Recovered { .. }
+            | HistoryEventDetails::Task { .. }
             | HistoryEventDetails::ConfigRight => (None, false),
             HistoryEventDetails::Warning { hint, .. } => (hint.as_deref(), true),
-            HistoryEventDetails::Failing { .. } => {
-                (Some("run `dynflare status` to see whether it still fails"), true)
+            HistoryEventDetails::Failing { hint, .. } => {
+                (hint.as_deref().or(Some("run `dynflare status` to see whether it still fails")), true)
             }
             HistoryEventDetails::Refused { .. } => {
                 (Some("run `dynflare plan` to see the pending changes"), true)
@@ -174,8 +175,10 @@ fn clean_event(event: &HistoryEvent, cleaner: &Cleaner) -> HistoryEvent {
     let texts: Vec<&mut String> = match &mut event.details {
         HistoryEventDetails::Changed { from, to } => from.iter_mut().flatten().chain(to).collect(),
         HistoryEventDetails::Options { change, to } => to.iter_mut().chain([change]).collect(),
-        HistoryEventDetails::Warning { cause, hint } => hint.iter_mut().chain([cause]).collect(),
-        HistoryEventDetails::Failing { cause, .. }
+        HistoryEventDetails::Warning { cause, hint } | HistoryEventDetails::Failing { cause, hint, .. } => {
+            hint.iter_mut().chain([cause]).collect()
+        }
+        HistoryEventDetails::Task { summary: cause, .. }
         | HistoryEventDetails::Refused { cause }
         | HistoryEventDetails::Config { cause } => vec![cause],
         HistoryEventDetails::Recovered { .. } | HistoryEventDetails::ConfigRight => Vec::new(),

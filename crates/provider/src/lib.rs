@@ -36,7 +36,7 @@ pub use push::PushAdapter;
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
-use dynflare_core::plan::{RecordChange, RrSetReplacement};
+use dynflare_core::plan::{DEFAULT_TTL, RecordChange, RrSetReplacement};
 use dynflare_core::record::{Record, RrSet, RrSetKey};
 use dynflare_net::BoxFuture;
 use std::sync::Arc;
@@ -66,7 +66,8 @@ pub enum RecordFilter<'a> {
     All,
 }
 
-/// One account at a provider, by the kind of its API.
+/// One account at a provider, by the kind of its API. Clones share the session.
+#[derive(Clone)]
 pub enum Adapter {
     /// Records with identifiers and attributes.
     Records(Arc<dyn RecordAdapter>),
@@ -133,6 +134,11 @@ fn concurrent_change_fault() -> Fault {
     Fault::new(FaultClass::Unconfirmed, "another program changed the records in the meantime")
 }
 
+/// The step that writes an RRset as it is.
+fn unchanged(set: &RrSet) -> RrSetReplacement {
+    RrSetReplacement { expect: set.clone(), values: set.values.clone(), ttl: set.ttl.unwrap_or(DEFAULT_TTL) }
+}
+
 /// A provider whose API reads and writes whole RRsets.
 #[async_trait]
 pub trait RrSetAdapter: Send + Sync {
@@ -170,6 +176,12 @@ pub trait RrSetAdapter: Send + Sync {
     /// Replaces one RRset in one step. If the RRset no longer has the expected values, it stays unchanged and
     /// the fault is `Unconfirmed`, so that the caller reads it again.
     async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault>;
+
+    /// Writes an existing RRset without changing it, which shows whether the credentials may write. Returns `false` if the
+    /// provider has no such request.
+    async fn rewrite(&self, zone: &ProviderZone, set: &RrSet) -> Result<bool, Fault> {
+        self.replace(zone, &unchanged(set)).await.map(|()| true)
+    }
 
     /// Replaces several RRsets of one zone in one request. Returns one result per RRset, in order; `None` if
     /// the provider only accepts single RRsets.

@@ -53,7 +53,7 @@ pub fn explain_outcome(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explana
         RecordOutcome::Refused(refusal) => {
             Explanation::new(refusal_cause(refusal, cleaner), refusal_hint(refusal, event.desired.as_ref()))
         }
-        RecordOutcome::Guarded(refusal) => guard_cause(refusal),
+        RecordOutcome::Guarded(refusal) => guard_cause(refusal, event),
         RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) => {
             // Without a hint from the provider, an error that does not go away still needs one.
             let remedy = (!fault.class.policy().is_temporary()).then(|| fault.class.remedy().to_owned());
@@ -65,7 +65,13 @@ pub fn explain_outcome(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explana
 }
 
 /// Explains why a safety check prevents an update, with a suggestion.
-pub fn guard_cause(refusal: &SafetyRefusal) -> Explanation {
+pub fn guard_cause(refusal: &SafetyRefusal, event: &RecordEvent) -> Explanation {
+    // The server writes records that no configuration lists, and it has no such command.
+    let to_force = |verb: &str| match event.record_text {
+        Some(_) => format!("; to {verb} it now, run `dynflare update --force`"),
+        None => String::new(),
+    };
+
     let (cause, hint) = match refusal {
         SafetyRefusal::Address { address, why: AddressRefusal::Denied(block) } => (
             format!("{address} is in {block}, which `deny` excludes"),
@@ -82,17 +88,14 @@ pub fn guard_cause(refusal: &SafetyRefusal) -> Explanation {
         SafetyRefusal::Flapping { value, wait: seconds } => (
             format!("the address alternates: {value} was replaced only recently"),
             format!(
-                "if the address stays the same, it is published in {} (`flap_window`); to publish it now, run \
-                 `dynflare update --force`",
-                format_wait(*seconds)
+                "if the address stays the same, it is published in {} (`flap_window`){}",
+                format_wait(*seconds),
+                to_force("publish")
             ),
         ),
         SafetyRefusal::Rate { limit, wait: seconds } => (
             format!("the record was already changed {} in the last hour", pluralize(*limit, "time")),
-            format!(
-                "wait {}, or raise `max_changes_per_hour`; to update it now, run `dynflare update --force`",
-                format_wait(*seconds)
-            ),
+            format!("wait {}, or raise `max_changes_per_hour`{}", format_wait(*seconds), to_force("update")),
         ),
     };
     Explanation::new(cause, hint)

@@ -68,6 +68,15 @@ impl HistoryEvent {
         Some(Self::new(at, RecordIdentity::of(event), details))
     }
 
+    /// All records that the event concerns.
+    pub fn records(&self) -> impl Iterator<Item = &RecordIdentity> {
+        let of_task = match &self.details {
+            HistoryEventDetails::Task { records, removed, .. } => Some(records.iter().chain(removed)),
+            _ => None,
+        };
+        self.record.iter().chain(of_task.into_iter().flatten())
+    }
+
     /// The event in one line, without its time.
     pub fn sentence(&self) -> String {
         match &self.record {
@@ -148,6 +157,9 @@ pub enum HistoryEventDetails {
         since: u64,
         /// The reason in one line.
         cause: String,
+        /// What the user must do, if the problem does not end by itself.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        hint: Option<String>,
     },
     /// A safety check or the existing records prevent an update, so the user must take action.
     Refused {
@@ -166,6 +178,17 @@ pub enum HistoryEventDetails {
     },
     /// The configuration is valid again.
     ConfigRight,
+    /// The user has changed the configuration with a command or on the page. No notification is sent.
+    Task {
+        /// What was done, in one line.
+        summary: String,
+        /// The records that it has added or changed.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        records: Vec<RecordIdentity>,
+        /// The records that are no longer configured.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        removed: Vec<RecordIdentity>,
+    },
 }
 
 impl HistoryEventDetails {
@@ -180,10 +203,10 @@ impl HistoryEventDetails {
                 (from, []) => format!("deleted {}", words::join_and(from)),
                 (from, to) => format!("{} -> {}", words::join_and(from), words::join_and(to)),
             },
-            Self::Options { change, .. } => change.clone(),
+            Self::Options { change, .. } | Self::Task { summary: change, .. } => change.clone(),
             Self::Warning { cause, .. } => format!("warning: {cause}"),
             Self::Failing { times: 1, cause, .. } => format!("failed: {cause}"),
-            Self::Failing { times, since, cause } => {
+            Self::Failing { times, since, cause, .. } => {
                 let times = words::pluralize(*times as usize, "time");
                 format!("failing for {} ({times} in a row): {cause}", duration(since))
             }
@@ -203,14 +226,18 @@ impl HistoryEventDetails {
             | Self::Failing { cause, .. }
             | Self::Refused { cause }
             | Self::Config { cause } => Some(cause),
-            Self::Changed { .. } | Self::Options { .. } | Self::Recovered { .. } | Self::ConfigRight => None,
+            Self::Changed { .. }
+            | Self::Options { .. }
+            | Self::Recovered { .. }
+            | Self::ConfigRight
+            | Self::Task { .. } => None,
         }
     }
 
     /// The kind of event, as used in the notification settings and in the history.
     pub fn kind(&self) -> HistoryEventKind {
         match self {
-            Self::Changed { .. } | Self::Options { .. } => HistoryEventKind::Changed,
+            Self::Changed { .. } | Self::Options { .. } | Self::Task { .. } => HistoryEventKind::Changed,
             Self::Failing { .. } => HistoryEventKind::Failing,
             Self::Refused { .. } | Self::Warning { .. } => HistoryEventKind::Refused,
             Self::Recovered { .. } => HistoryEventKind::Recovered,

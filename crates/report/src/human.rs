@@ -59,6 +59,7 @@ pub fn render(event: &LogEvent, detail: DetailLevel, cleaner: &Cleaner) -> Optio
             HistoryEventDetails::Changed { .. }
             | HistoryEventDetails::Options { .. }
             | HistoryEventDetails::Recovered { .. }
+            | HistoryEventDetails::Task { .. }
             | HistoryEventDetails::ConfigRight => {
                 (StandardStream::Out, DetailLevel::Changes, event.sentence())
             }

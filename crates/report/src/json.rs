@@ -78,7 +78,7 @@ pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
             object["hint"] = json!(words::refusal_hint(refusal, event.desired.as_ref()));
         }
         RecordOutcome::Guarded(refusal) => {
-            let explanation = cause::guard_cause(refusal);
+            let explanation = cause::guard_cause(refusal, event);
             object["cause"] = json!(explanation.cause);
             object["hint"] = json!(explanation.hint);
         }

@@ -9,9 +9,11 @@ use super::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity, St
 use super::style::Style;
 use super::{time_format, words};
 use dynflare_core::saved_state::{RecordDetails, RecordWarning};
+use dynflare_net::file_versions::FileVersions;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use std::path::PathBuf;
 
 mod condition;
 pub mod last_run;
@@ -60,11 +62,30 @@ pub struct DaemonStatus {
     /// What the user can do about it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub config_hint: Option<String>,
+    /// The configuration that the daemon has read last. The control socket has its own request for it.
+    #[serde(skip)]
+    pub config: ConfigStatus,
     /// The counters since the start.
     pub counters: DaemonCounters,
     /// Which of several replicas writes the records. `None` if the daemon is the only one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lease: Option<LeaseStatus>,
+}
+
+/// The configuration that a daemon has read last, whether it has accepted it or not.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ConfigStatus {
+    /// The absolute path of the file, if there is one.
+    pub path: Option<PathBuf>,
+    /// The [version](dynflare_net::file_versions::file_version) of this file.
+    pub version: Option<String>,
+    /// The variable or argument that sets the records instead of the file.
+    pub records_override: Option<String>,
+    /// For each account, the variable or argument that sets its credentials instead of the file.
+    pub credential_overrides: BTreeMap<String, String>,
+    /// All files that were read, including those with secrets.
+    #[serde(skip)]
+    pub files: FileVersions,
 }
 
 /// Which of several replicas writes the records.
@@ -152,9 +173,13 @@ impl DaemonStatus {
         self.name_conditions().iter().filter(|condition| counted.contains(condition)).count()
     }
 
-    /// The records that lists show. A skipped record is left out if its name has another one.
+    /// The records that lists show. One that needs no value is left out if its name has another one.
     pub fn shown_records(&self) -> Vec<&RecordStatus> {
-        let is_active = |record: &&RecordStatus| record.condition() != RecordCondition::Skipped;
+        let is_active = |record: &&RecordStatus| match record.condition() {
+            RecordCondition::Skipped => false,
+            RecordCondition::Paused => record.values.as_ref().is_some_and(|values| !values.is_empty()),
+            _ => true,
+        };
         let names: BTreeSet<&String> =
             self.records.iter().filter(is_active).map(|record| &record.record.name).collect();
         let is_shown = |record: &&RecordStatus| is_active(record) || !names.contains(&record.record.name);

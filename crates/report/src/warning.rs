@@ -5,11 +5,13 @@ use super::cause::{Explanation, address_warning};
 use super::clean::Cleaner;
 use super::event::{RecordEvent, RecordOutcome};
 use super::problem::hint_line;
+use super::shell;
 use super::words::{join_and, options_cause, values};
 use dynflare_core::plan::PlanNote;
 use dynflare_core::record::RecordAttributes;
 use dynflare_core::record_notation::split_options;
 use dynflare_core::saved_state::RecordWarning;
+use itertools::Itertools;
 
 /// All warnings about a record, differences first.
 pub fn warnings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<RecordWarning> {
@@ -92,16 +94,21 @@ fn difference(event: &RecordEvent, note: &PlanNote, cleaner: &Cleaner) -> Option
 fn options_hint(event: &RecordEvent, wanted: &RecordAttributes) -> String {
     let RecordAttributes { ttl, proxied, comment, tags } = wanted;
     let options = [
-        ("`proxied`", proxied.is_some()),
-        ("`ttl`", ttl.is_some()),
-        ("`comment`", comment.is_some()),
-        ("`tags`", tags.is_some()),
+        ("proxied", proxied.map(|proxied| proxied.to_string())),
+        ("ttl", ttl.map(|ttl| ttl.to_string())),
+        ("comment", comment.clone()),
+        ("tags", tags.as_ref().map(|tags| tags.join(","))),
     ];
-    let options: Vec<&str> =
-        options.into_iter().filter(|(_, differs)| *differs).map(|(name, _)| name).collect();
+    let differing = || options.iter().filter_map(|(key, value)| Some((key, value.as_ref()?)));
+    let words = differing().map(|(key, value)| format!("{key}={}", shell::quote(value))).join(" ");
+    let options: Vec<String> = differing().map(|(key, _)| format!("`{key}`")).collect();
+
     let apply = match (&event.service, &event.record_text) {
         (Some(request), _) => format!("add the label `dynflare.enforce=true` to {}", request.service),
-        (None, Some(text)) => format!("write the record as `{}`", with_enforce(text)),
+        (None, Some(text)) => {
+            let name = shell::quote(&format!("{}:{}", event.account, event.key.name));
+            format!("run `dynflare set {name} {words}`, or write the record as `{}`", with_enforce(text))
+        }
         (None, None) => "add the option `enforce=true`".to_owned(),
     };
     format!("to apply the configuration, {apply}; to keep the record as it is, remove {}", join_and(&options))

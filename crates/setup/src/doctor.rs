@@ -9,6 +9,7 @@ mod write_test;
 use crate::findings::FindingSubject::{OtherClients, Record, Service, Sources};
 use crate::findings::{Finding, FindingLevel, configuration, sorted, worst};
 use crate::other_instances;
+use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat};
 use dynflare_command::output::Output;
@@ -77,6 +78,16 @@ pub async fn run(
     if folders.have_installed_service() && !status::is_daemon_running(&folders).await {
         findings
             .push(Finding::error(Service, "the service is not running").hint(status::STOPPED_SERVICE_HINT));
+    }
+    let daemon_config = DaemonConfig::find(environment, &invocation.arguments).await;
+    if let Some((message, hint)) = daemon_config.problem() {
+        let level = match daemon_config {
+            DaemonConfig::Rejected { .. } => FindingLevel::Error,
+            DaemonConfig::Outdated => FindingLevel::Warning,
+            // The user may have chosen this.
+            _ => FindingLevel::Note,
+        };
+        findings.push(Finding::new(level, Service, message).hint(hint));
     }
     if other_instances::runs_replaced_program() {
         let message = "the program was replaced, but the service still runs the previous one";

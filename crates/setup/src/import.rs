@@ -171,8 +171,7 @@ fn output_files(
     arguments: &ImportArgs,
 ) -> Vec<FileToWrite> {
     // The configuration is private, too, because it contains user names and identifiers.
-    let mut files =
-        vec![FileToWrite { path: path.to_owned(), text: configuration.to_owned(), mode: FileMode::Secret }];
+    let mut files = vec![FileToWrite::new(path.to_owned(), configuration, FileMode::Secret)];
     let folder = secrets_folder(path);
     for secret in imported.secrets.iter().filter(|_| !arguments.include_secrets) {
         files.extend(secret.expose().map(|text| FileToWrite::secret(folder.join(&secret.file), text)));

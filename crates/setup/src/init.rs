@@ -13,8 +13,9 @@ mod relative_names;
 
 use crate::argument_settings::set_arguments;
 use crate::edit::EditError;
-use crate::edit::add::{AddOptions, split_records};
+use crate::edit::add::AddOptions;
 use crate::edit::draft::{ConfigDraft, default_path};
+use crate::edit::entries::{parse_address_types, split_records};
 use crate::edit::prepared::PreparedEdit;
 use crate::generate::SERVICE_CONFIG;
 use crate::manage::credentials::{self, CredentialArgs};
@@ -96,6 +97,7 @@ pub async fn run(
     } else {
         until_interrupted(Box::pin(set_up(arguments, &terminal))).await
     };
+    terminal.adapters.close().await;
     result.unwrap_or_else(|error| error.report(NOTHING_WRITTEN, output))
 }
 
@@ -108,9 +110,12 @@ async fn add_to_service(arguments: &Args, terminal: &TerminalSession<'_>) -> Res
     if !output_file::is_root() {
         return Ok(service::add_names(&names, terminal.output));
     }
-    let Args { provider, credentials, base_url, yes, .. } = arguments.clone();
-    Ok(manage::run(EditCommand::Add(&AddArgs { names, provider, credentials, base_url, yes }), terminal)
-        .await)
+    let Args { provider, credentials, base_url, types, yes, .. } = arguments.clone();
+    Ok(manage::run(
+        EditCommand::Add(&AddArgs { names, provider, credentials, base_url, types, moves_names: false, yes }),
+        terminal,
+    )
+    .await)
 }
 
 async fn set_up(arguments: &Args, terminal: &TerminalSession<'_>) -> Result<Exit, EditError> {
@@ -129,7 +134,7 @@ async fn set_up(arguments: &Args, terminal: &TerminalSession<'_>) -> Result<Exit
             draft.path.display()
         ));
     } else if exists && !arguments.force {
-        confirm_overwriting(&draft.path, draft.previous_text(), terminal).await?;
+        confirm_overwriting(&draft.path, &draft.previous_text(), terminal).await?;
     }
     let has_full_names = arguments.name.is_empty() && arguments.zone.is_none();
     if !has_full_names || options.records.is_empty() && !terminal.is_interactive && !arguments.browser {
@@ -174,6 +179,7 @@ fn new_draft(terminal: &TerminalSession<'_>) -> Result<ConfigDraft, EditError> {
     credentials::reject_arguments(arguments)?;
     let path = arguments.file().map_or_else(|| default_path(terminal.environment), PathBuf::from);
     let mut draft = ConfigDraft::new(path, &terminal.environment.without_accounts(), arguments);
+    draft.adapters = terminal.adapters.clone();
     // No answer is blamed for errors in the arguments and the environment.
     draft.settings(SecretsToRead::None)?;
     set_arguments(&mut draft.file, &std::mem::take(&mut draft.arguments));
@@ -189,17 +195,12 @@ fn add_options(arguments: &Args) -> Result<AddOptions, EditError> {
         let hint = Some("write the full name, such as home.example.org");
         return Err(EditError::usage(&format!("cannot set up `{word}`"), "it is not a full name", hint));
     }
-    let types = arguments.types.as_ref().map(|text| match text.to_lowercase().replace(' ', "").as_str() {
-        "a" | "ipv4" => Ok("A"),
-        "aaaa" | "ipv6" => Ok("AAAA"),
-        "a+aaaa" | "both" | "ipv4+ipv6" => Ok("A+AAAA"),
-        _ => Err(EditError::in_argument("--type", &format!("expected A, AAAA or A+AAAA, found `{text}`"))),
-    });
+    let types = arguments.types.as_deref().map(parse_address_types).transpose();
     Ok(AddOptions {
         records: split_records(arguments.names.iter().map(String::as_str)),
         provider: arguments.provider.as_deref().map(credentials::provider_argument).transpose()?,
         base_url: arguments.base_url.clone(),
-        types: types.transpose()?.map(str::to_owned),
+        types: types.map_err(|reason| EditError::in_argument("--type", &reason))?,
         accepts_untested: true,
         ..AddOptions::default()
     })

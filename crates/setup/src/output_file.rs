@@ -1,33 +1,51 @@
 //! Writes the files that a command creates. A replaced file can be restored.
 
+mod metadata;
+mod staged;
+
 use dynflare_command::file_mode::FileMode;
 use dynflare_net::atomic_file;
+pub(crate) use staged::{FileError, StagedFiles};
+use std::borrow::Cow;
 use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::path::{Path, PathBuf};
 
 /// A file to write.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct FileToWrite {
     pub(crate) path: PathBuf,
-    pub(crate) text: String,
+    pub(crate) content: Vec<u8>,
+    /// The permissions of a new file. An existing one keeps its own.
     pub(crate) mode: FileMode,
+    /// The file whose owner and permissions a new file gets instead.
+    pub(crate) model: Option<PathBuf>,
+    /// Whether the previous content is saved in `NAME.backup`.
+    pub(crate) needs_backup: bool,
 }
 
 impl FileToWrite {
+    pub(crate) fn new(path: PathBuf, content: impl Into<Vec<u8>>, mode: FileMode) -> Self {
+        Self { path, content: content.into(), mode, model: None, needs_backup: true }
+    }
+
     /// A file with the usual permissions.
-    pub(crate) fn usual(path: PathBuf, text: String) -> Self {
-        Self { path, text, mode: FileMode::Usual }
+    pub(crate) fn usual(path: PathBuf, content: impl Into<Vec<u8>>) -> Self {
+        Self::new(path, content, FileMode::Usual)
     }
 
     /// A file with a secret in its only line.
     pub(crate) fn secret(path: PathBuf, secret: &str) -> Self {
-        Self { path, text: format!("{secret}\n"), mode: FileMode::Secret }
+        Self::new(path, format!("{secret}\n"), FileMode::Secret)
+    }
+
+    pub(crate) fn text(&self) -> Cow<'_, str> {
+        String::from_utf8_lossy(&self.content)
     }
 }
 
 /// Files that were written, which can be undone.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct WrittenFiles {
     pub(crate) new_files: Vec<PathBuf>,
     /// The replaced files, and the copies with their previous content.
@@ -35,11 +53,6 @@ pub(crate) struct WrittenFiles {
 }
 
 impl WrittenFiles {
-    /// Deletes the copy of a replaced file, which then cannot be restored.
-    pub(crate) fn delete_backup_of(&mut self, path: &Path) {
-        self.backups.retain(|(replaced, backup)| replaced != path || fs::remove_file(backup).is_err());
-    }
-
     /// Restores the replaced files, and removes the new ones.
     pub(crate) fn undo(&self) {
         // Errors are ignored: the caller already reports the first one, and the copies are kept.
@@ -60,16 +73,16 @@ pub(crate) fn is_root() -> bool {
     false
 }
 
-/// Fails if a file, or the one to which it is a link, cannot be replaced or created.
+/// Fails if a file cannot be changed, or cannot be created.
 pub(crate) fn check_writable(path: &Path) -> io::Result<()> {
-    let path = path.canonicalize().or_else(|_| std::path::absolute(path))?;
+    let path = std::path::absolute(path)?;
     #[cfg(unix)]
-    for existing in path.ancestors().filter(|path| path.exists()).take(if path.exists() { 2 } else { 1 }) {
+    if let Some(existing) = path.ancestors().find(|path| path.exists()) {
         rustix::fs::access(existing, rustix::fs::Access::WRITE_OK)?;
     }
     // Root can write such a file, but another program manages it.
-    if fs::metadata(&path).is_ok_and(|metadata| metadata.permissions().readonly()) {
-        return Err(io::ErrorKind::ReadOnlyFilesystem.into());
+    if fs::metadata(&path).is_ok_and(|metadata| metadata.is_file() && metadata.permissions().readonly()) {
+        return Err(io::Error::other("its permissions do not allow writing"));
     }
     Ok(())
 }
@@ -86,63 +99,19 @@ pub(crate) fn paths_in(directory: impl AsRef<Path>) -> impl Iterator<Item = Path
     fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path())
 }
 
-/// Writes all files. The previous content of a replaced file is saved next to it. If a file cannot be written, everything
-/// is undone, and the path and the error are returned.
-pub(crate) fn write(files: &[FileToWrite]) -> Result<WrittenFiles, (PathBuf, io::Error)> {
-    let mut written = WrittenFiles::default();
-    for file in files {
-        if let Err(error) = write_one(file, &mut written) {
-            written.undo();
-            return Err((file.path.clone(), error));
-        }
-    }
-    Ok(written)
+/// Writes all files, or none.
+pub(crate) fn write(files: &[FileToWrite]) -> Result<WrittenFiles, FileError> {
+    let mut staged = StagedFiles::prepare(files)?;
+    staged.commit().inspect_err(|_| drop(staged.restore()))
 }
 
-fn write_one(file: &FileToWrite, written: &mut WrittenFiles) -> io::Result<()> {
-    let is_new = file.path.symlink_metadata().is_err();
-    file.path.parent().map_or(Ok(()), fs::create_dir_all)?;
-    written.backups.extend(back_up(file)?.map(|backup| (file.path.clone(), backup)));
-    replace(file)?;
-    written.new_files.extend(is_new.then(|| file.path.clone()));
-    Ok(())
-}
-
-/// Saves the previous content of a file that is about to change, in `NAME.backup`. Returns the path of the copy.
-fn back_up(file: &FileToWrite) -> io::Result<Option<PathBuf>> {
-    match fs::read(&file.path) {
-        Ok(previous) if previous == file.text.as_bytes() => return Ok(None),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-        Err(error) => return Err(error),
-        Ok(_) => {}
-    }
-    let name = format!("{}.backup", file.path.file_name().unwrap_or_default().display());
-    let is_free = |name: &str| file.path.with_file_name(name).symlink_metadata().is_err();
-    let backup = file.path.with_file_name(unused_name(&name, is_free));
-    // The copy has the same permissions.
-    fs::copy(&file.path, &backup)?;
-    Ok(Some(backup))
-}
-
-/// Replaces a file in one step. A link stays, and so do the owner and, unless the file is secret, the permissions.
+/// Writes one file without a backup. If it contains secrets, it becomes private first.
 pub(crate) fn replace(file: &FileToWrite) -> io::Result<()> {
-    let path = file.path.canonicalize().unwrap_or_else(|_| file.path.clone());
-    let previous = fs::metadata(&path).ok();
-    // An existing file can contain secrets, so its replacement is private until it has the same permissions.
-    let mode = if previous.is_some() { FileMode::Secret } else { file.mode };
-    replace_content(&path, file.text.as_bytes(), mode, |new| {
-        #[cfg(unix)]
-        {
-            use std::os::unix::fs::{MetadataExt as _, fchown};
-            let owner = previous.as_ref().map(|previous| (previous.uid(), previous.gid()));
-            if let Some((user, group)) = owner.or_else(|| atomic_file::foreign_owner(&path)) {
-                // Only root can do this. The files of other users already have their owner.
-                fchown(new, Some(user), Some(group)).ok();
-            }
-        }
-        let previous = previous.filter(|_| file.mode == FileMode::Usual);
-        previous.map_or(Ok(()), |previous| new.set_permissions(previous.permissions()))
-    })
+    #[cfg(unix)]
+    if file.mode == FileMode::Secret && file.path.is_file() {
+        fs::set_permissions(&file.path, std::os::unix::fs::PermissionsExt::from_mode(0o600))?;
+    }
+    write(&[FileToWrite { needs_backup: false, ..file.clone() }]).map(drop).map_err(|failure| failure.error)
 }
 
 /// Replaces a file in one step. The new one starts with this mode, and `adjust` sets its owner and permissions.
@@ -187,11 +156,7 @@ mod tests {
     fn keeps_a_copy_of_each_replaced_file_and_can_restore_it() {
         let folder = std::env::temp_dir().join(format!("dynflare-output-file-{}", std::process::id()));
         fs::create_dir_all(&folder).expect("the temporary directory can be written");
-        let file = |name: &str, text: &str| FileToWrite {
-            path: folder.join(name),
-            text: text.to_owned(),
-            mode: FileMode::Secret,
-        };
+        let file = |name: &str, text: &str| FileToWrite::new(folder.join(name), text, FileMode::Secret);
         let read = |name: &str| fs::read_to_string(folder.join(name)).ok();
         for text in ["one", "two", "three"] {
             write(&[file("a", text), file("same", "x")]).expect("a file");
@@ -203,8 +168,9 @@ mod tests {
         written.expect("both files can be written").undo();
         assert_eq!((read("a").as_deref(), read("new"), read("a.backup-3")), (Some("three"), None, None));
 
-        // A file below another file cannot be written, so the first one is restored.
-        let (path, _) = write(&[file("a", "five"), file("a/b", "x")]).expect_err("`a` is not a directory");
+        // A file below another file cannot be written, so the first one stays.
+        let FileError { path, .. } =
+            write(&[file("a", "five"), file("a/b", "x")]).expect_err("`a` is not a directory");
         assert_eq!((path, read("a").as_deref()), (folder.join("a/b"), Some("three")));
         fs::remove_dir_all(&folder).expect("the directory exists");
     }

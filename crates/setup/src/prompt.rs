@@ -16,6 +16,9 @@ pub(crate) use editor::ListItem;
 use dynflare_command::terminal;
 use dynflare_net::secret::Secret;
 use std::io::{self, BufRead, IsTerminal};
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+static QUESTIONS: AtomicUsize = AtomicUsize::new(0);
 
 /// The reason why there is no answer.
 #[derive(Debug, derive_more::From)]
@@ -31,6 +34,11 @@ pub(crate) fn is_interactive() -> bool {
     io::stdin().is_terminal() && io::stderr().is_terminal()
 }
 
+/// The number of questions so far. A step that has asked one cannot be repeated without the user.
+pub(crate) fn questions_asked() -> usize {
+    QUESTIONS.load(Ordering::Relaxed)
+}
+
 fn print(text: &str) {
     editor::print(&mut io::stderr(), text);
 }
@@ -42,6 +50,7 @@ pub(crate) async fn line(prompt: &str) -> Result<String, PromptError> {
         let edit = move || editor::edit_line(&prompt, (&mut io::stdin().lock(), &mut io::stderr()));
         return with_single_keys(edit).await;
     }
+    QUESTIONS.fetch_add(1, Ordering::Relaxed);
     print(prompt);
     let line = tokio::task::spawn_blocking(|| io::stdin().lines().next()).await.map_err(io::Error::other)?;
     Ok(line.ok_or(PromptError::Cancelled)??.trim_end_matches('\r').to_owned())
@@ -95,6 +104,7 @@ pub(crate) async fn secret(prompt: &str) -> Result<Secret, PromptError> {
 async fn with_single_keys<T: Send + 'static>(
     ask: impl FnOnce() -> Result<T, PromptError> + Send + 'static,
 ) -> Result<T, PromptError> {
+    QUESTIONS.fetch_add(1, Ordering::Relaxed);
     let _hidden = HiddenInput::begin()?;
     tokio::task::spawn_blocking(ask).await.map_err(io::Error::other)?
 }
@@ -108,6 +118,7 @@ fn read_hidden(input: &mut impl BufRead) -> Result<Secret, PromptError> {
             // Ctrl-C, or Ctrl-D on an empty line.
             3 => return Err(PromptError::Cancelled),
             4 if bytes.is_empty() => return Err(PromptError::Cancelled),
+            b'\n' | b'\r' if is_open_key_statement(&bytes) => bytes.push(b'\n'),
             b'\n' | b'\r' | 4 => break,
             // Backspace deletes a whole character.
             8 | 127 => while bytes.pop().is_some_and(|byte| byte & 0xc0 == 0x80) {},
@@ -117,6 +128,11 @@ fn read_hidden(input: &mut impl BufRead) -> Result<Secret, PromptError> {
         }
     }
     Ok(Secret::new(String::from_utf8(bytes).map_err(|_| io::Error::other("the input is not UTF-8 text"))?))
+}
+
+/// Whether further lines belong to the secret, because it is the output of `tsig-keygen`.
+fn is_open_key_statement(text: &[u8]) -> bool {
+    text.trim_ascii_start().starts_with(b"key ") && text.contains(&b'{') && !text.contains(&b'}')
 }
 
 /// Hides the input of the terminal until it is dropped.
@@ -175,6 +191,11 @@ mod tests {
         assert_eq!(of(b"wrong\x15right\n").as_deref(), Some("right"));
         assert_eq!(of(b"\x08\n").as_deref(), Some(""));
         assert_eq!(of(b"half\x04").as_deref(), Some("half"));
+        let statement = "key \"home\" {\n\talgorithm hmac-sha256;\n\tsecret \"c2VjcmV0\";\n};";
+        assert_eq!(
+            of(format!("{statement}\nrest").replace('\n', "\r").as_bytes()).as_deref(),
+            Some(statement)
+        );
         for ended in [&b"half\x03\n"[..], b"\x04", b"half"] {
             assert_eq!(of(ended), None);
         }

@@ -1,23 +1,33 @@
 //! The questions of a command that changes the configuration, and what happens without a terminal.
 
 use crate::edit::EditError;
-use crate::edit::prepared::{DnsEffect, PreparedEdit};
+use crate::edit::prepared::{DnsEffect, LongTtl, PreparedEdit};
 use crate::findings::record::describe_long_ttl;
 use crate::prompt::{self, PromptError};
 use dynflare_command::options::{Invocation, StepMode};
 use dynflare_command::output::Output;
 use dynflare_command::progress;
 use dynflare_config::Environment;
-use dynflare_config::record::full_name;
+use dynflare_config::open_adapters::OpenAdapters;
+use dynflare_daemon::page::capitalize;
+use dynflare_engine::round::Interrupt;
+use dynflare_net::secret::Secret;
+use std::sync::Arc;
+use tokio::sync::OnceCell;
 
 /// The input and the output of a command.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, derive_more::Debug)]
+#[debug("TerminalSession {{ .. }}")]
 pub struct TerminalSession<'t> {
     pub(crate) invocation: &'t Invocation,
     pub(crate) environment: &'t Environment,
     pub(crate) output: &'t Output,
     /// Whether a user can answer questions.
     pub(crate) is_interactive: bool,
+    /// The sessions at the providers, which all steps of the command share.
+    pub(crate) adapters: OpenAdapters,
+    /// The secret on standard input, once it was read. A step can be repeated.
+    pub(crate) standard_input: Arc<OnceCell<Result<Secret, String>>>,
 }
 
 impl From<PromptError> for EditError {
@@ -34,7 +44,15 @@ impl From<PromptError> for EditError {
 impl<'t> TerminalSession<'t> {
     /// Asks questions if the program runs at a terminal.
     pub fn new(invocation: &'t Invocation, environment: &'t Environment, output: &'t Output) -> Self {
-        Self { invocation, environment, output, is_interactive: prompt::is_interactive() }
+        let is_interactive = prompt::is_interactive();
+        Self {
+            invocation,
+            environment,
+            output,
+            is_interactive,
+            adapters: OpenAdapters::default(),
+            standard_input: Arc::default(),
+        }
     }
 
     /// Prints a message between the questions.
@@ -78,21 +96,27 @@ impl<'t> TerminalSession<'t> {
     ) -> Result<DnsEffect, EditError> {
         let planned = self.plan(edit).await?;
         let may_ask = !is_confirmed && self.invocation.steps == StepMode::Apply;
-        if planned.is_destructive && may_ask {
-            self.say(&planned.lines.join("\n"));
-            if !self.is_interactive {
-                let cause = "an existing record would get another address";
-                return Err(EditError::usage("cannot continue", cause, Some("add `--yes` to allow it")));
-            }
-            if !prompt::confirm("This replaces the address of an existing record. Continue?").await? {
-                return Err(EditError::Cancelled);
+        if may_ask {
+            for consequence in &edit.consequences {
+                self.confirm(consequence, &format!("{}. Continue?", capitalize(consequence))).await?;
             }
         }
-        let Some((_, _, ttl)) = edit.long_ttls.first().cloned() else { return Ok(planned) };
+        if may_ask && planned.is_destructive() {
+            self.say(&planned.lines.join("\n"));
+            if planned.replaces_address {
+                let question = "This replaces the address of an existing record. Continue?";
+                self.confirm("an existing record would get another address", question).await?;
+            } else {
+                self.confirm("a DNS record would be deleted", "This deletes a DNS record. Continue?").await?;
+            }
+        }
+
+        let Some(ttl) = edit.long_ttls.first().map(|long| long.recommended) else { return Ok(planned) };
         if may_ask && self.is_interactive {
             self.say(&describe_long_ttls(edit).join("\n"));
             if prompt::confirm(&format!("Shorten this to {ttl} s (ttl={ttl})?")).await? {
                 edit.shorten_ttls()?;
+                return self.plan(edit).await;
             }
         } else {
             note_long_ttls(edit);
@@ -100,7 +124,15 @@ impl<'t> TerminalSession<'t> {
         Ok(planned)
     }
 
-    /// The same for a change that a daemon applies later. Scripts are not asked, and the user may ignore errors.
+    /// Fails unless the user agrees to a consequence.
+    async fn confirm(&self, consequence: &str, question: &str) -> Result<(), EditError> {
+        if !self.is_interactive {
+            return Err(EditError::usage("cannot continue", consequence, Some("add `--yes` to allow it")));
+        }
+        if prompt::confirm(question).await? { Ok(()) } else { Err(EditError::Cancelled) }
+    }
+
+    /// Reviews a change that a daemon applies later. Scripts are not asked, and the user may ignore errors.
     pub(crate) async fn review_before_start(
         &self,
         edit: &mut PreparedEdit,
@@ -111,7 +143,7 @@ impl<'t> TerminalSession<'t> {
             return Ok(());
         }
         match self.review(edit, is_confirmed).await {
-            Ok(planned) if planned.is_destructive && !is_confirmed => {}
+            Ok(planned) if planned.is_destructive() && !is_confirmed => {}
             Ok(planned) => self.say(&planned.lines.join("\n")),
             Err(EditError::Cancelled) => return Err(EditError::Cancelled),
             Err(error) => {
@@ -127,15 +159,17 @@ impl<'t> TerminalSession<'t> {
 
 /// Tells a user who is not asked how to shorten long TTLs.
 fn note_long_ttls(edit: &mut PreparedEdit) {
-    for (sentence, (selector, _, ttl)) in describe_long_ttls(edit).into_iter().zip(&edit.long_ttls) {
-        let name = full_name(selector);
-        edit.notes.push(format!("{sentence}; to shorten this, run `dynflare set {name} ttl={ttl}`"));
+    for (sentence, LongTtl { selector, recommended, .. }) in
+        describe_long_ttls(edit).into_iter().zip(&edit.long_ttls)
+    {
+        edit.notes
+            .push(format!("{sentence}; to shorten this, run `dynflare set {selector} ttl={recommended}`"));
     }
 }
 
 /// What a long TTL means, for each name that has one.
 pub(crate) fn describe_long_ttls(edit: &PreparedEdit) -> Vec<String> {
-    edit.long_ttls.iter().map(|(selector, ttl, _)| describe_long_ttl(&full_name(selector), *ttl)).collect()
+    edit.long_ttls.iter().map(|long| describe_long_ttl(&long.selector, long.current)).collect()
 }
 
 /// Runs the questions until SIGINT, SIGTERM or SIGHUP. The handlers stay installed, so that these signals cannot
@@ -143,12 +177,30 @@ pub(crate) fn describe_long_ttls(edit: &PreparedEdit) -> Vec<String> {
 pub(crate) async fn until_interrupted<T>(
     work: impl Future<Output = Result<T, EditError>>,
 ) -> Result<T, EditError> {
-    let interrupt = wait_for_interrupt();
+    until_set(&watch_signals(), work).await
+}
+
+/// Runs the questions until a signal has set `interrupt`.
+pub(crate) async fn until_set<T>(
+    interrupt: &Interrupt,
+    work: impl Future<Output = Result<T, EditError>>,
+) -> Result<T, EditError> {
     tokio::select! {
         biased;
+        () = interrupt.wait() => Err(EditError::Cancelled),
         result = work => result,
-        () = interrupt => Err(EditError::Cancelled),
     }
+}
+
+/// Returns what SIGINT, SIGTERM and SIGHUP set from now on, instead of ending the process.
+pub(crate) fn watch_signals() -> Interrupt {
+    let (interrupt, signal) = (Interrupt::default(), wait_for_interrupt());
+    let result = interrupt.clone();
+    tokio::spawn(async move {
+        signal.await;
+        interrupt.set();
+    });
+    result
 }
 
 /// Completes on SIGINT, SIGTERM or SIGHUP. The handlers are installed by the call, not by the first poll, so

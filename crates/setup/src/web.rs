@@ -12,11 +12,13 @@ mod reach;
 pub(crate) mod sessions;
 mod tasks;
 
+use crate::edit::transaction::TIME_AFTER_SIGNAL;
 use dynflare_config::{ConfigArguments, Environment, Settings};
 use dynflare_core::address::check_publishable;
 use dynflare_daemon::status_server::status_pages::{PageRoute, PageTasks};
 use dynflare_daemon::trigger::{Trigger, TriggerSender};
 use dynflare_engine::now;
+use dynflare_engine::round::Interrupt;
 use dynflare_net::http_server::{EventualResponse, IncomingRequest, ServerResponse};
 use dynflare_net::secret::Secret;
 use form::FormData;
@@ -27,11 +29,16 @@ use maud::{Markup, html};
 use parking_lot::Mutex;
 use sessions::{ATTEMPT_WINDOW, BrowserSessions, TOKEN_FIELD};
 use std::sync::Arc;
+use std::time::Duration;
 use tasks::TaskPages;
 pub(crate) use tasks::ttl_choice;
+use tokio::time::{sleep, timeout};
 
 /// The maximum size of a form in bytes. Some secrets are long keys.
 pub(crate) const MAX_FORM_SIZE: usize = 64 * 1024;
+
+/// How long the browser gets to receive the result of the last task.
+const RESPONSE_TIME: Duration = Duration::from_millis(200);
 
 /// The paths for programs, which cannot log in.
 const PROGRAM_PATHS: [&str; 2] = ["/metrics", "/status"];
@@ -44,6 +51,8 @@ pub struct BrowserTasks {
     /// Only one request at a time changes the configuration or checks a password.
     pages: Arc<tokio::sync::Mutex<TaskPages>>,
     triggers: TriggerSender,
+    /// Set when the daemon stops.
+    interrupt: Interrupt,
 }
 
 struct Access {
@@ -63,10 +72,20 @@ impl BrowserTasks {
         let sessions =
             BrowserSessions::load(settings.state_dir.value.as_ref().map(|path| path.join("sessions.json")));
         let access = Mutex::new(Access { password: None, has_chosen_address: false, sessions });
-        let pages = Arc::new(tokio::sync::Mutex::new(TaskPages::new(environment.clone(), arguments.clone())));
-        let tasks = Self { access, pages, triggers };
+        let interrupt = Interrupt::default();
+        let pages = TaskPages::new(environment.clone(), arguments.clone(), interrupt.clone());
+        let tasks = Self { access, pages: Arc::new(pages.into()), triggers, interrupt };
         tasks.reconfigure(settings);
         tasks
+    }
+
+    /// Lets a running task complete its change or undo it, before the process ends. No further one starts.
+    pub async fn finish(&self) {
+        self.interrupt.set();
+        if self.pages.try_lock().is_err() {
+            drop(timeout(2 * TIME_AFTER_SIGNAL + RESPONSE_TIME, self.pages.lock()).await);
+            sleep(RESPONSE_TIME).await;
+        }
     }
 
     async fn log_in(

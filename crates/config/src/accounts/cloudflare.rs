@@ -125,7 +125,12 @@ fn read(account: &mut AccountReader<'_, '_>) -> Option<AccountSettings> {
     let mut read = |reference: Option<&SecretReference>| {
         Some(Part { secret: account.read_value(reference?)?, reference: reference?.clone() })
     };
-    let [token, email, key] = in_table.map(|(_, value)| read(value.as_ref()));
+    // A token from a higher layer is always used, and this user may not be able to read the secrets of the file.
+    let is_overridden = credentials.is_some_and(|given| {
+        given.environment.contains_key("token") || given.arguments.contains_key("token")
+    });
+    let [token, email, key] =
+        in_table.map(|(name, value)| read(value.as_ref().filter(|_| !is_overridden || name == "email")));
     let [variable_token, variable_email, variable_key, variable_secret] =
         ["token", "email", "key", "secret"].map(|key| read(credentials?.environment.get(key)));
     let [argument_token, argument_email, argument_key] =

@@ -1,10 +1,16 @@
 //! Changes the list `records`. An item is a text, or a table whose key `record` has the text.
 
-use super::{ConfigEditor, text_of};
+use super::{ConfigEditor, comments, text_of};
+use crate::record::{option_pairs, removes_option, with_options};
+use dynflare_net::encoding::from_form;
+use itertools::Itertools;
 use toml_edit::{Array, ArrayOfTables, Item, Table, TableLike, Value};
 
 const RECORDS: &str = "records";
 const RECORD: &str = "record";
+
+/// The maximum length of a list of records on one line, in bytes.
+const MAX_LINE: usize = 100;
 
 impl ConfigEditor {
     /// The texts of the records.
@@ -19,37 +25,69 @@ impl ConfigEditor {
 
     /// Adds a record after the others.
     pub fn add_record(&mut self, text: &str) {
-        match self.record_list() {
-            Item::ArrayOfTables(tables) => tables.push(Table::from_iter([(RECORD, text)])),
-            item => item.as_array_mut().into_iter().for_each(|list| push_item(list, text)),
+        let last_table = match self.record_list() {
+            Item::ArrayOfTables(tables) => tables.get(tables.len().saturating_sub(1)).map(Table::position),
+            item => return item.as_array_mut().into_iter().for_each(|list| push_item(list, text)),
+        };
+
+        let mut table = Table::from_iter([(RECORD, text)]);
+        // A table without a position was added before, and has the comments already.
+        let below = last_table
+            .flatten()
+            .map(|position| comments::take_below_table(&mut self.document, Some(position)));
+        table.decor_mut().set_prefix(format!("{}\n", below.unwrap_or_default()));
+        if let Item::ArrayOfTables(tables) = self.record_list() {
+            tables.push(table);
         }
     }
 
-    /// Replaces the text of each record for which `change` returns another one. If such a record is a table, it loses
-    /// `replaced_keys`.
-    pub fn change_records(&mut self, replaced_keys: &[&str], change: impl Fn(&str) -> Option<String>) {
-        let change_text = |value: &mut Value| {
-            let text = value.as_str().and_then(&change)?;
-            let decor = value.decor().clone();
-            *value = text.into();
-            *value.decor_mut() = decor;
-            Some(())
-        };
-        let change_table = |table: &mut dyn TableLike| {
-            if table.get_mut(RECORD).and_then(Item::as_value_mut).and_then(change_text).is_some() {
-                for key in replaced_keys {
-                    table.remove(key);
+    /// Replaces the text of each record for which `change` returns another one.
+    pub fn change_records(&mut self, change: impl Fn(&str) -> Option<String>) {
+        self.visit_records(|text, _| change(text));
+    }
+
+    /// Sets the options that `options_for` returns for the text of a record. They are written as in a record. Each stays
+    /// where it is, and a new one becomes a key if the record is a table.
+    pub fn set_record_options<'o>(&mut self, options_for: impl Fn(&str) -> Option<&'o str>) {
+        self.visit_records(|text, table| {
+            let options = options_for(text)?;
+            let Some(table) = table else { return Some(with_options(text, options)) };
+
+            let mut text = text.to_owned();
+            for (key, values) in option_pairs(options).into_group_map().into_iter().sorted() {
+                let is_in_text = text.split(['?', '&']).any(|option| option.starts_with(&format!("{key}=")));
+                if is_in_text {
+                    text =
+                        with_options(&text, &values.iter().map(|value| format!("{key}={value}")).join("&"));
+                } else {
+                    set_key(table, key, &values);
                 }
             }
+            Some(text)
+        });
+    }
+
+    /// Calls `visit` with the text of each record, and with its table if it is one. A returned text replaces the old one.
+    fn visit_records(&mut self, visit: impl Fn(&str, Option<&mut dyn TableLike>) -> Option<String>) {
+        let visit_table = |table: &mut dyn TableLike| {
+            let text = text_in(table)?.to_owned();
+            let new = visit(&text, Some(table))?;
+            replace_text(table.get_mut(RECORD)?.as_value_mut()?, new);
+            Some(())
         };
+
         match self.record_list() {
-            Item::ArrayOfTables(tables) => tables.iter_mut().for_each(|table| change_table(table)),
+            Item::ArrayOfTables(tables) => {
+                for table in tables.iter_mut() {
+                    visit_table(table);
+                }
+            }
             item => {
                 for value in item.as_array_mut().into_iter().flat_map(Array::iter_mut) {
                     if let Some(table) = value.as_inline_table_mut() {
-                        change_table(table);
-                    } else {
-                        change_text(value);
+                        visit_table(table);
+                    } else if let Some(new) = value.as_str().and_then(|text| visit(text, None)) {
+                        replace_text(value, new);
                     }
                 }
             }
@@ -59,7 +97,12 @@ impl ConfigEditor {
     /// Removes records, with the comments on their lines.
     pub fn remove_records(&mut self, is_removed: impl Fn(&str) -> bool) {
         match self.record_list() {
-            Item::ArrayOfTables(tables) => tables.retain(|table| !text_in(table).is_some_and(&is_removed)),
+            Item::ArrayOfTables(tables) => {
+                let is_removed = |table: &Table| text_in(table).is_some_and(&is_removed);
+                let removed = tables.iter().filter(|table| is_removed(table)).cloned().collect_vec();
+                tables.retain(|table| !is_removed(table));
+                comments::keep_above_tables(&mut self.document, &removed);
+            }
             Item::Value(Value::Array(list)) => {
                 for index in (0..list.len()).rev() {
                     if list.get(index).and_then(record_text).is_some_and(&is_removed) {
@@ -89,18 +132,76 @@ fn text_in(table: &dyn TableLike) -> Option<&str> {
     table.get(RECORD)?.as_str()
 }
 
+/// Replaces a text, and keeps the comments around it. An equal text also keeps its quotes.
+fn replace_text(value: &mut Value, text: String) {
+    if value.as_str() != Some(&text) {
+        replace_value(value, text.into());
+    }
+}
+
+fn replace_value(value: &mut Value, mut new: Value) {
+    *new.decor_mut() = value.decor().clone();
+    *value = new;
+}
+
+/// Sets or removes an option in the table of a record. Its values are written as in a record.
+fn set_key(table: &mut dyn TableLike, key: &str, values: &[&str]) {
+    if values.iter().all(|value| removes_option((key, value))) {
+        comments::remove_key(table, key);
+        return;
+    }
+
+    let is_list = matches!(key, "host_id" | "tags" | "uplink");
+    let items = values.iter().flat_map(|value| value.split(move |character| is_list && character == ','));
+    let items = items.map(from_form).collect_vec();
+    let new = match (key, items.as_slice()) {
+        ("enforce" | "paused" | "proxied", [text]) => {
+            text.parse::<bool>().map_or_else(|_| text.into(), Value::from)
+        }
+        ("prefix_len" | "ttl", [text]) => text.parse::<i64>().map_or_else(|_| text.into(), Value::from),
+        (_, [text]) => text.into(),
+        (_, items) => items.iter().collect(),
+    };
+
+    if let Some(value) = table.get_mut(key).and_then(Item::as_value_mut) {
+        replace_value(value, new);
+    } else {
+        table.insert(key, Item::Value(new));
+    }
+}
+
 fn record_text(item: &Value) -> Option<&str> {
     item.as_inline_table().map_or_else(|| item.as_str(), |table| text_in(table))
 }
 
+/// Gives each item its own line if the list is on one line, and the new text would make that too long.
+fn break_long_line(list: &mut Array, text: &str) {
+    let begins_line = |item: &Value| text_of(item.decor().prefix()).contains('\n');
+    if list.iter().any(begins_line) {
+        return;
+    }
+    let line = list.iter().join(",") + text_of(Some(list.trailing()));
+    if list.is_empty() || line.contains('\n') || line.len() + text.len() <= MAX_LINE {
+        return;
+    }
+
+    for item in list.iter_mut() {
+        item.decor_mut().set_prefix("\n  ");
+        item.decor_mut().set_suffix("");
+    }
+    list.set_trailing("\n");
+}
+
 /// Appends an item to a list, on a line of its own if the last one has one.
 fn push_item(list: &mut Array, text: &str) {
+    break_long_line(list, text);
+
     let mut item = Value::from(text);
     // The spaces and comments before the closing bracket.
     let mut end = text_of(Some(list.trailing())).to_owned();
     let has_comma = list.trailing_comma();
     let mut indent = None;
-    if let Some(decor) = list.iter_mut().last().map(Value::decor_mut) {
+    if let Some(decor) = list.get_mut(list.len().saturating_sub(1)).map(Value::decor_mut) {
         indent = text_of(decor.prefix()).rsplit_once('\n').map(|(_, indent)| indent.to_owned());
         if !has_comma {
             end.insert_str(0, text_of(decor.suffix()));

@@ -119,3 +119,71 @@ fn replaces_strings_but_not_comments() {
     file.replace_strings(|text| (text == "x").then(|| "y".to_owned()));
     assert_eq!(file.to_string(), "a = \"y\" # \"x\"\n[b]\nc = [ \"y\", \"z\", { d = \"y\" } ]\n");
 }
+
+#[test]
+fn a_long_list_gets_a_line_for_each_record() {
+    let mut file = parse("records = [\"a.org\"] # mine\n");
+    let long = format!("{}.org", "b".repeat(95));
+    file.add_record(&long);
+    file.add_record("c.org");
+    assert_eq!(
+        file.to_string(),
+        format!("records = [\n  \"a.org\",\n  \"{long}\",\n  \"c.org\",\n] # mine\n")
+    );
+}
+
+#[test]
+fn an_option_stays_in_its_place_with_its_comments() {
+    let table = |keys: &str| format!("[[records]]\nrecord = 'b?proxied=true'\n{keys}");
+    for (before, options, after) in [
+        ("# above\nttl = 300 # behind\n", "ttl=120", "# above\nttl = 120 # behind\n"),
+        ("# above\nttl = 300 # behind\n", "ttl=", "# above\n# behind\n"),
+        ("# above\nttl = 300\ntags = 'a'\n", "ttl=", "# above\ntags = 'a'\n"),
+        ("# ttl = 1\n", "paused=true&tags=a,b%2Cc", "paused = true\ntags = [\"a\", \"b,c\"]\n# ttl = 1\n"),
+        ("paused = true\n", "paused=false&comment=1+2", "comment = \"1 2\"\n"),
+    ] {
+        let mut file = parse(&table(before));
+        file.set_record_options(|_| Some(options));
+        assert_eq!(file.to_string(), table(after));
+    }
+
+    let mut file = parse(&table(""));
+    file.set_record_options(|_| Some("proxied=false"));
+    assert_eq!(file.to_string(), "[[records]]\nrecord = \"b?proxied=false\"\n");
+}
+
+#[test]
+fn comments_between_tables_stay_where_they_are() {
+    let (a, b) =
+        ("[[records]]\nrecord = 'a'\n# proxied = true\n", "\n# About b\n[[records]]\nrecord = 'b'\n");
+    for end in ["", "\n# About x\n[x]\n"] {
+        let mut file = parse(&format!("{a}\n# panel = 3\n{b}{end}"));
+        file.remove_records(|text| text == "b");
+        assert_eq!(file.to_string(), format!("{a}\n# panel = 3\n{end}"));
+
+        let mut file = parse(&format!("{a}{end}"));
+        file.add_record("c");
+        file.add_record("d");
+        let added = "\n[[records]]\nrecord = \"c\"\n\n[[records]]\nrecord = \"d\"\n";
+        assert_eq!(file.to_string(), format!("{a}{added}{end}"));
+
+        let mut file = parse(&format!("{a}\n# About n\n[notify.n]\ny = 1\n{end}"));
+        file.remove(&["notify", "n"]);
+        assert_eq!(file.to_string(), format!("{a}{end}"));
+    }
+}
+
+#[test]
+fn a_file_keeps_its_encoding() {
+    let utf16 =
+        |text: &str| format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>();
+    for (before, after) in [
+        (b"a = 1 # B\xfcro \xb0\xec\n".to_vec(), b"a = 2 # B\xfcro \xb0\xec\n".to_vec()),
+        ("\u{feff}a = 1 # ü\u{a0}\n".into(), "\u{feff}a = 2 # ü\u{a0}\n".into()),
+        (utf16("a = 1 # ü\r\n"), utf16("a = 2 # ü\r\n")),
+    ] {
+        let mut file = ConfigEditor::from_bytes(&before).expect("valid TOML");
+        file.set(&["a"], 2);
+        assert_eq!(file.to_bytes(), after);
+    }
+}

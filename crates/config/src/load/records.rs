@@ -1,7 +1,9 @@
 //! Checks the records: each name occurs once, its account exists, and its provider supports the options.
 
 use super::SecretsToRead;
+use super::configured_names::ConfiguredNames;
 use crate::diagnostic::{ConfigNotice, Diagnostic};
+use crate::origin::Origin;
 use crate::provider_support::check_provider_support;
 use crate::reader::ConfigReader;
 use crate::record::{self, RecordSettings};
@@ -18,12 +20,22 @@ impl ConfigReader<'_> {
     /// checked.
     pub(super) fn records(&mut self, owner: &OwnerMark, secrets: SecretsToRead) -> Vec<RecordSettings> {
         let mut records = Vec::new();
+        let mut lower_items = Vec::new();
         let values: Vec<&LocatedValue> = self.layers.values("records").collect();
         for (position, layer) in values.iter().enumerate() {
             let items = self.report_key("records", layer.items()).unwrap_or_default();
+            let configured = match layer.location.origin() {
+                Origin::Argument(_) => Some(ConfiguredNames::new(&records, &lower_items)),
+                Origin::Default | Origin::File { .. } | Origin::Variable(_) => None,
+            };
+
             let mut records_of_layer = Vec::new();
             for (index, item) in items.iter().enumerate() {
-                match read_record(item, owner) {
+                let read = match &configured {
+                    Some(configured) => read_argument(item, configured, owner),
+                    None => read_record(item, owner),
+                };
+                match read {
                     Ok(parsed) => records_of_layer.extend(parsed),
                     Err(errors) => {
                         let previous = index.checked_sub(1).and_then(|previous| items[previous].text().ok());
@@ -33,10 +45,12 @@ impl ConfigReader<'_> {
                     }
                 }
             }
+
             let is_used = position + 1 == values.len() && secrets.requires_records();
             self.complete_names(&mut records_of_layer, is_used);
             self.check_records(&mut records_of_layer);
             records = records_of_layer;
+            lower_items = items;
         }
         if owner.is_named() {
             self.note_unmarked(&records);
@@ -95,11 +109,12 @@ impl ConfigReader<'_> {
             let name = format!("{} at {}", record.key(), record.account);
             let position =
                 *positions.entry((record.account.clone(), record.key().clone())).or_insert(unique.len());
-            match unique.get(position) {
+            match unique.get_mut(position) {
                 None => unique.push(record),
                 Some(first) if first.is_equivalent(&record) => {
                     let message = format!("{name} is listed twice");
                     self.add(ConfigNotice::new_note(message, Some(&record.location)));
+                    first.duplicate_texts.push(record.text);
                 }
                 Some(first) => {
                     let message = format!("{name} is listed twice with different settings");
@@ -214,6 +229,21 @@ fn split_hint(previous: Option<&str>, item: &LocatedValue) -> Option<&'static st
     let is_type = |field: Option<&&str>| field.is_some_and(|field| field.parse::<RecordType>().is_ok());
     let is_cut_at_type = fields.len() < 4 && (is_type(fields.first()) || is_type(fields.last()));
     is_cut_at_type.then_some("records are separated by commas; combine types with a plus: `A+AAAA`")
+}
+
+/// Reads the records that an argument stands for.
+fn read_argument(
+    item: &LocatedValue,
+    configured: &ConfiguredNames<'_>,
+    owner: &OwnerMark,
+) -> Result<Vec<RecordSettings>, Vec<Diagnostic>> {
+    let mut records = Vec::new();
+    for (entry, account) in configured.resolve(item) {
+        for record in read_record(&entry, owner)? {
+            records.push(RecordSettings { account: account.map_or(record.account, str::to_owned), ..record });
+        }
+    }
+    Ok(records)
 }
 
 fn read_record(item: &LocatedValue, owner: &OwnerMark) -> Result<Vec<RecordSettings>, Vec<Diagnostic>> {

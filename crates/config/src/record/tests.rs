@@ -252,7 +252,7 @@ const BAD: &[(&str, &str, &str, &str)] = &[
     ),
     ("c:example.org:A:a?ttl", "the option `ttl` has no value", "ttl", "write `ttl=…`"),
     ("c:example.org:A:a?ttl=", "`ttl`: expected a whole number, found ``", "", ""),
-    ("c:example.org:A:a?ttl=5m", "`ttl`: expected a whole number, found `5m`", "5m", ""),
+    ("c:example.org:A:a?ttl=5x", "`ttl`: expected a whole number, found `5x`", "5x", ""),
     ("c:example.org:A:a?ttl=1&ttl=2", "the option `ttl` is set twice", "ttl", ""),
     ("c:example.org:A:a?proxy=true", "unknown option `proxy`", "proxy", "did you mean `proxied`?"),
     (

@@ -527,9 +527,13 @@ fn says_where_each_kind_of_credential_is_set() {
         let mut arguments = ConfigArguments::default();
         arguments.set_config(Some(directory.file("dynflare.toml", &text)));
         let (settings, _) = good(super::super::load(&environment, &arguments, SecretsToRead::All));
-        let duckdns = format!("Dynflare reads `token` from `{folder}/token`");
+        let login = "to enter new credentials, run `dynflare login duckdns`";
+        let duckdns = format!("Dynflare reads `token` from `{folder}/token`; {login}");
         assert_eq!(settings.credential_sources["duckdns"], duckdns);
-        settings.credential_sources["cloudflare"].clone()
+        let login = "; to enter new credentials, run `dynflare login cloudflare`";
+        let source = &settings.credential_sources["cloudflare"];
+        assert_eq!(source.ends_with(login), !settings.credential_overrides.contains_key("cloudflare"));
+        source.replace(login, "")
     };
     for (token, expected) in [
         ("token = \"file:token\"", format!("`{folder}/token`")),

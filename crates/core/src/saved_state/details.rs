@@ -76,6 +76,15 @@ impl SavedState {
         *saved = Some(RecordAttributes { proxied: options.proxied.or(proxy_off), ..options.clone() });
     }
 
+    /// Gives a record set the values and details that it has in `other`. If it has none there, it is forgotten.
+    pub fn reset_record(&mut self, key: &AccountRrSetKey, other: &Self) {
+        self.places.remove(key);
+        self.places.extend(other.places.get(key).map(|entry| (key.clone(), entry.clone())));
+
+        self.details.remove(key);
+        self.details.extend(other.details(key).map(|details| (key.clone(), details.clone())));
+    }
+
     /// Applies the changes of details between `before` and `after`.
     pub fn merge_details(&mut self, before: &Self, after: &Self) {
         for (key, details) in

@@ -10,6 +10,7 @@ use dynflare_report::clean::Cleaner;
 use dynflare_report::event::LogEvent;
 use dynflare_report::history_event::RecordIdentity;
 use dynflare_report::problem::{ListLength, list_records};
+use dynflare_report::status::ConfigStatus;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -21,6 +22,7 @@ impl Daemon {
             return;
         }
         self.dependencies.service.reloading();
+        self.reload.files = self.guard.files().current();
         let result = self.dependencies.actions.load(Arc::clone(&self.dependencies.load_config));
         self.background.spawn(async move { BackgroundOutcome::Loaded(Box::new(result.await)) });
     }
@@ -31,6 +33,8 @@ impl Daemon {
         let was_requested = std::mem::take(&mut self.reload.is_requested);
         match result {
             Err(ConfigLoadError { reason, hint }) => {
+                self.guard.note_rejected(std::mem::take(&mut self.reload.files));
+                self.note_config_status();
                 self.recorder.daemon.config_hint = hint;
                 let previous = self.recorder.daemon.config_mistake.replace(reason.clone());
                 // The scheduler reports a new error, so only a repeated one is logged here.
@@ -54,11 +58,25 @@ impl Daemon {
                     self.log_notice(notice);
                 }
                 self.replace_settings(RoundSetup::new(&settings, &self.budgets), settings);
+                self.guard = self.settings.guard();
+                self.note_config_status();
                 self.sentinel = Arc::new(sentinel(&self.settings, &self.setup));
                 self.report(&LogEvent::Lifecycle("the configuration was reloaded".to_owned()));
                 DaemonEvent::Loaded(Ok(Box::new(translate::scheduler_settings(&self.settings, &self.setup))))
             }
         }
+    }
+
+    /// Notes in the status which configuration was read.
+    pub(super) fn note_config_status(&mut self) {
+        let (path, files) = (self.settings.config_file(), self.guard.files());
+        self.recorder.daemon.config = ConfigStatus {
+            path: path.and_then(|path| std::path::absolute(path).ok()),
+            version: path.and_then(|path| files.get(path)).map(str::to_owned),
+            records_override: self.settings.records_override.clone(),
+            credential_overrides: self.settings.credential_overrides.clone(),
+            files,
+        };
     }
 
     /// Continues with other records or settings.
@@ -84,8 +102,6 @@ fn removed_records_notice(old: &Settings, new: &Settings) -> Option<String> {
         return None;
     }
     let records = list_records(&removed.iter().collect::<Vec<_>>(), ListLength::Short);
-    let (verb, object) = if removed.len() == 1 { ("is", "it") } else { ("are", "them") };
-    Some(format!(
-        "{records} {verb} no longer updated; if you do not need {object}, delete {object} at the provider"
-    ))
+    let verb = if removed.len() == 1 { "is" } else { "are" };
+    Some(format!("{records} {verb} no longer updated; a record that was not deleted keeps its last address"))
 }

@@ -43,7 +43,7 @@ impl Daemon {
     pub(super) fn withdraw(&mut self) {
         self.state.refresh();
         let records = self.setup.records.clone();
-        let state = self.state.clone();
+        let state = self.guarded_state();
         let round = self.setup.round(&self.settings, records, state, RoundMode::Apply).for_shutdown();
         self.close_late_results();
         self.withdrawing = round.iter().flat_map(|round| round.records.clone()).collect();
@@ -103,7 +103,8 @@ impl Daemon {
         let at = self.clock.now().wall;
         let outcome = RecordOutcome::Unconfirmed(Fault::new(FaultClass::Unconfirmed, cause));
         let event = RecordEvent::new(managed.account, managed.template.key().clone(), outcome);
-        let details = HistoryEventDetails::Failing { times: 1, since: at, cause: cause.to_owned() };
+        let details =
+            HistoryEventDetails::Failing { times: 1, since: at, cause: cause.to_owned(), hint: None };
         self.publish_events(&[HistoryEvent::new(at, RecordIdentity::of(&event), details)]);
         self.report(&LogEvent::Record(Box::new(RecordEvent { zone: managed.zone, ..event })));
     }

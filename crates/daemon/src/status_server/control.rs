@@ -1,11 +1,11 @@
-//! The control socket, through which `dynflare status` and `dynflare kick` reach the daemon that uses the
-//! same state directory.
+//! The control socket, through which commands reach the daemon that uses the same state directory.
 //!
-//! It is a Unix socket that only its owner can open. A request is one line (`status` or `kick`), and the
-//! response is one line of JSON, after which the connection ends. A client can read the status and request a
-//! check, but cannot change any setting. If the state directory is not writable, Linux has a socket without a file.
+//! It is a Unix socket that only its owner can open. A request is one line (see [`ControlRequest`]), and the response is
+//! one line of JSON, after which the connection ends. A client can read the status and request a check or a reload, but
+//! cannot change any setting. If the state directory is not writable, Linux has a socket without a file.
 
-use crate::trigger::{self, Trigger};
+use super::ConfigReport;
+use crate::trigger::{self, ReloadCause, Trigger};
 use dynflare_net::accept::{AcceptLimits, accept_connections};
 use dynflare_net::atomic_file;
 use dynflare_report::status::DaemonStatus;
@@ -40,6 +40,9 @@ const MAX_CONNECTIONS: usize = 8;
 
 /// The time limit of a connection.
 const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// How long the response to `reload` waits for the result. The client asks again if that takes longer.
+const RELOAD_WAIT: Duration = Duration::from_secs(3);
 
 /// The minimum interval between checks that the socket file still exists.
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
@@ -277,7 +280,9 @@ async fn serve(
             serde_json::to_vec(&*status).map_err(io::Error::other)?
         }
         b"kick" => kick(triggers).to_string().into_bytes(),
-        _ => json!({ "error": "expected `status` or `kick`" }).to_string().into_bytes(),
+        b"config" => serde_json::to_vec(&ConfigReport::of(&status.borrow())).map_err(io::Error::other)?,
+        b"reload" => serde_json::to_vec(&reload(status.clone(), triggers).await).map_err(io::Error::other)?,
+        _ => json!({ "error": "expected `status`, `kick`, `config` or `reload`" }).to_string().into_bytes(),
     };
     response.push(b'\n');
     writer.write_all(&response).await
@@ -291,6 +296,19 @@ fn kick(triggers: &trigger::TriggerSender) -> Value {
     }
 }
 
+async fn reload(
+    mut status: watch::Receiver<Arc<DaemonStatus>>,
+    triggers: &trigger::TriggerSender,
+) -> ConfigReport {
+    let is_current = |status: &Arc<DaemonStatus>| !status.config.files.have_changed();
+    if !is_current(&status.borrow()) {
+        // If the queue is full or the time is up, the report says that the files are not loaded yet.
+        triggers.try_send(Trigger::Reload(ReloadCause::File)).ok();
+        drop(tokio::time::timeout(RELOAD_WAIT, status.wait_for(is_current)).await);
+    }
+    ConfigReport::of(&status.borrow())
+}
+
 /// A request to the daemon.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
 #[strum(serialize_all = "lowercase")]
@@ -299,6 +317,10 @@ pub enum ControlRequest {
     Status,
     /// Start a check now.
     Kick,
+    /// A [`ConfigReport`].
+    Config,
+    /// Load the configuration if its files have changed, and then send a [`ConfigReport`].
+    Reload,
 }
 
 /// Why there is no response.

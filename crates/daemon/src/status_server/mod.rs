@@ -3,8 +3,11 @@
 //! [`status_pages`] serves the status page and [`metrics`] over HTTP, and `control` is the Unix socket for
 //! `dynflare status` and `dynflare kick`.
 
+mod config_report;
 #[cfg(unix)]
 pub mod control;
 pub mod metrics;
 mod page_events;
 pub mod status_pages;
+
+pub use config_report::ConfigReport;

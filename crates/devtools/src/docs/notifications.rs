@@ -211,6 +211,7 @@ fn examples() -> Vec<HistoryEvent> {
             times: 3,
             since: EXAMPLE_TIME,
             cause: "the token was rejected (HTTP 403)".into(),
+            hint: None,
         }),
         news(HistoryEventDetails::Recovered { since: EXAMPLE_TIME }),
         news(HistoryEventDetails::Refused { cause: "it would remove 3 values, and the limit is 1".into() }),

@@ -82,6 +82,17 @@ impl ZoneReconciler<'_> {
         if pushes.is_empty() {
             return events;
         }
+
+        let lock = match self.context.round.state.guard.permit_write().await {
+            Ok(lock) => lock,
+            Err(fault) => {
+                events.extend(
+                    pushes.iter().map(|push| (push.index, self.unpermitted_event(push.index, &fault))),
+                );
+                return events;
+            }
+        };
+
         self.begin_retries(&mut pushes);
         for push in &mut pushes {
             let record_key = self.account_rrset_key(&push.step.key);
@@ -93,7 +104,7 @@ impl ZoneReconciler<'_> {
         for (push, result) in pushes.into_iter().zip(results) {
             events.insert(push.index, self.pushed(push, result));
         }
-        self.context.round.state.save_results().await;
+        self.context.round.state.save_results(lock).await;
         events
     }
 

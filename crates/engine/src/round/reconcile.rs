@@ -8,6 +8,7 @@ use super::existing_records::ExistingRecords;
 use super::isolation::{isolate, read_all, run_all};
 use super::write_permit::while_permitted;
 use super::{AddressInput, IndexedRecordEvents, Round, RoundContext, named_source};
+use crate::config_lock::ConfigLock;
 use crate::event::{ApplyProgress, RecordEvent, RecordOutcome, changed_attributes};
 use dynflare_core::address::Family;
 use dynflare_core::decision::{self, DecisionInput, RemovalCause, UpdateDecision};
@@ -72,6 +73,8 @@ struct AttemptResults {
     written: Vec<(RecordTarget, PlannedChange)>,
     /// The records with unclear results.
     open: Vec<PendingRecord>,
+    /// Permits the writes, until their results are saved.
+    lock: ConfigLock,
 }
 
 /// A record whose changes are about to be made.
@@ -99,6 +102,12 @@ impl ZoneReconciler<'_> {
     /// The event of a record whose update has failed without changing anything.
     pub(super) fn failed_event(&self, index: usize, fault: Fault) -> RecordEvent {
         self.event(index, RecordOutcome::Failed(fault, ApplyProgress::Nothing))
+    }
+
+    /// The event of a record that the guard of the configuration did not let this round write.
+    pub(super) fn unpermitted_event(&self, index: usize, fault: &Fault) -> RecordEvent {
+        let is_superseded = self.context.round.state.guard.is_outdated();
+        RecordEvent { is_superseded, ..self.failed_event(index, fault.clone()) }
     }
 
     /// Lists the existing records with these names and types.
@@ -214,6 +223,21 @@ impl ZoneReconciler<'_> {
                 decision => self.note_read(pending, decision, &mut results),
             }
         }
+        if planned.is_empty() && results.written.is_empty() {
+            return results;
+        }
+
+        match self.context.round.state.guard.permit_write().await {
+            Ok(lock) => results.lock = lock,
+            Err(fault) => {
+                let unpublished = results.written.drain(..).map(|(target, _)| target.index);
+                for index in planned.iter().map(|planned| planned.pending.target.index).chain(unpublished) {
+                    results.events.insert(index, self.unpermitted_event(index, &fault));
+                }
+                return results;
+            }
+        }
+
         self.note_planned(&mut planned).await;
         let outcomes = self.apply(&planned).await;
         let mut any_partial = false;
@@ -250,7 +274,7 @@ impl ZoneReconciler<'_> {
             }
         }
         if any_partial {
-            self.context.round.state.save_results().await;
+            self.context.round.state.save().await;
         }
         results
     }
@@ -273,7 +297,7 @@ impl ZoneReconciler<'_> {
             };
             events.insert(target.index, event);
         }
-        self.context.round.state.save_results().await;
+        self.context.round.state.save_results(results.lock).await;
         results.open
     }
 

@@ -55,6 +55,7 @@ fn a_failure_contains_count_start_and_cause() {
         times,
         since: THEN,
         cause: "the token was rejected (HTTP 403, 9109 \"Invalid access token\")".to_owned(),
+        hint: None,
     };
     assert_eq!(
         title_and_text(&event(failing(3))),
@@ -147,6 +148,7 @@ fn records_that_fail_for_the_same_cause_share_a_message() {
         times,
         since,
         cause: "the token was rejected (HTTP 403)".into(),
+        hint: None,
     };
     let mut events: Vec<HistoryEvent> =
         RECORDS.into_iter().map(|(name, rtype)| of_record(name, rtype, denied(3, THEN + 60))).collect();
@@ -161,7 +163,8 @@ fn records_that_fail_for_the_same_cause_share_a_message() {
             )
         ]]
     );
-    let unreachable = HistoryEventDetails::Failing { times: 3, since: THEN, cause: "no route".into() };
+    let unreachable =
+        HistoryEventDetails::Failing { times: 3, since: THEN, cause: "no route".into(), hint: None };
     events.push(of_record("vpn.example.org", "A", denied(1, THEN)));
     events.push(of_record("old.example.org", "A", unreachable));
     let names = "home.example.org A, home.example.org AAAA, www.example.org A and 2 more at cloudflare";
@@ -274,7 +277,8 @@ fn the_json_object_contains_the_event_and_the_message() {
 fn no_known_secret_is_in_a_message() {
     let cleaner = Cleaner::new(vec![Secret::new("s3cret-s3cret")]);
     let secret_text = || "the server said s3cret-s3cret\r\nBcc: x".to_owned();
-    let mut failing = event(HistoryEventDetails::Failing { times: 3, since: THEN, cause: secret_text() });
+    let mut failing =
+        event(HistoryEventDetails::Failing { times: 3, since: THEN, cause: secret_text(), hint: None });
     failing.ballots = vec![StoredBallot {
         source: "own".into(),
         operator: "own".into(),

@@ -67,6 +67,9 @@ pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
             "dynflare's new configuration is invalid".to_owned(),
             format!("the new configuration is invalid; the previous one stays active: {cause}"),
         ),
+        HistoryEventDetails::Task { summary, .. } => {
+            ("dynflare's configuration changed".to_owned(), summary.clone())
+        }
         HistoryEventDetails::ConfigRight => (
             "dynflare's configuration is valid again".to_owned(),
             "the configuration is valid again and active".to_owned(),

@@ -87,6 +87,7 @@ impl KnownRecords {
             HistoryEventDetails::Options { .. }
             | HistoryEventDetails::Warning { .. }
             | HistoryEventDetails::Config { .. }
+            | HistoryEventDetails::Task { .. }
             | HistoryEventDetails::ConfigRight => {}
         }
     }

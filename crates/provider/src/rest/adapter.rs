@@ -1,15 +1,15 @@
 //! Provides RRsets for every row: reads the current records, plans the edits, and has them written.
 
 use super::api_client::{ApiClient, RequestSubject};
-use super::current_records::CurrentRecords;
+use super::current_records::{CurrentRecord, CurrentRecords};
 use super::lists::ZoneEntry;
 use super::record_writes::write_records;
-use super::records::{NewRrSet, RecordQuery};
+use super::records::{NewRecord, NewRrSet, RecordQuery, RecordWritability};
 use super::response::{ApiResponse, JsonExt};
 use super::row::{ApiWrites, BulkRequest};
 use super::rrset_writes::{new_sets, write_rrsets};
 use super::zones::RestZoneCache;
-use crate::{ListedRecord, ProviderZone, RrSetAdapter};
+use crate::{ListedRecord, ProviderZone, RrSetAdapter, unchanged};
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
@@ -18,6 +18,7 @@ use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_net::BoxFuture;
 use futures_util::future::join_all;
 use serde_json::Value;
+use std::collections::BTreeMap;
 
 /// The maximum number of names and types in one request. All of them are read first, which must not take long.
 const MAX_BULK: usize = 20;
@@ -26,11 +27,13 @@ const MAX_BULK: usize = 20;
 pub(super) struct RestAdapter {
     pub(super) client: ApiClient,
     pub(super) zones: RestZoneCache,
+    /// The minimum TTL of each zone that was asked for it.
+    min_ttls: tokio::sync::Mutex<BTreeMap<ProviderZone, u32>>,
 }
 
 impl RestAdapter {
     pub(super) fn new(client: ApiClient) -> Self {
-        Self { client, zones: RestZoneCache::default() }
+        Self { client, zones: RestZoneCache::default(), min_ttls: tokio::sync::Mutex::default() }
     }
 
     fn query<'a>(&'a self, zone: &'a ProviderZone, key: &'a RrSetKey) -> RecordQuery<'a> {
@@ -59,8 +62,12 @@ impl RestAdapter {
     /// The minimum TTL of a new RRset in this zone, if it differs between zones.
     async fn min_ttl(&self, zone: &ProviderZone, set: &RrSet) -> Option<u32> {
         let (request, at) = self.client.api.extras.min_ttl_request(zone).filter(|_| set.values.is_empty())?;
-        // Without a response, the provider's general minimum applies.
-        self.client.read(request).await.ok()?.json.ttl(at)
+        let mut known = self.min_ttls.lock().await;
+        if !known.contains_key(zone) {
+            // Without a response, the provider's general minimum applies.
+            known.insert(zone.clone(), self.client.read(request).await.ok()?.json.ttl(at)?);
+        }
+        known.get(zone).copied()
     }
 
     /// Replaces RRsets with one request. If it is rejected, they are replaced one by one, so that only the cause fails.
@@ -178,6 +185,23 @@ impl RrSetAdapter for RestAdapter {
             Err(fault) if done > 0 => Err(Fault { class: FaultClass::Unconfirmed, ..fault }),
             written => written,
         }
+    }
+
+    async fn rewrite(&self, zone: &ProviderZone, set: &RrSet) -> Result<bool, Fault> {
+        let ApiWrites::Records(writes) = self.client.row.writes else {
+            return self.replace(zone, &unchanged(set)).await.map(|()| true);
+        };
+
+        let (current, _) = self.read(zone, &set.key).await?;
+        let update = current.first(RecordWritability::Active).and_then(|CurrentRecord { record, .. }| {
+            let query = self.query(zone, &set.key);
+            (writes.update)(
+                &NewRecord { query, value: &record.value, ttl: record.ttl, previous: Some(record) },
+                record,
+            )
+        });
+        let Some(request) = update else { return Ok(false) };
+        self.client.write(request, RequestSubject::Record).await.map(|()| true)
     }
 
     fn replace_all<'a>(

@@ -32,8 +32,8 @@ pub(super) struct CurrentRecords {
     records: Vec<CurrentRecord>,
 }
 
-struct CurrentRecord {
-    record: ApiRecord,
+pub(super) struct CurrentRecord {
+    pub(super) record: ApiRecord,
     /// Its data in presentation form.
     value: String,
 }
@@ -160,7 +160,7 @@ impl CurrentRecords {
         Some(alias.value.trim_end_matches('.').to_owned())
     }
 
-    fn first(&self, state: RecordWritability) -> Option<&CurrentRecord> {
+    pub(super) fn first(&self, state: RecordWritability) -> Option<&CurrentRecord> {
         self.records.iter().find(|one| one.record.state == state)
     }
 

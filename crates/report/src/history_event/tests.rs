@@ -22,11 +22,11 @@ fn every_kind_of_event_is_one_sentence() {
     assert_eq!(unknown_before, "home.example.org A at cloudflare: set to 203.0.113.7");
     let cause = "the token was rejected".to_owned();
     assert_eq!(
-        sentence(HistoryEventDetails::Failing { times: 3, since: 9_280, cause: cause.clone() }),
+        sentence(HistoryEventDetails::Failing { times: 3, since: 9_280, cause: cause.clone(), hint: None }),
         "home.example.org A at cloudflare: failing for 12 min (3 times in a row): the token was rejected"
     );
     assert_eq!(
-        sentence(HistoryEventDetails::Failing { times: 1, since: 9_999, cause: cause.clone() }),
+        sentence(HistoryEventDetails::Failing { times: 1, since: 9_999, cause: cause.clone(), hint: None }),
         "home.example.org A at cloudflare: failed: the token was rejected"
     );
     assert_eq!(
@@ -50,7 +50,7 @@ fn events_can_be_serialized_and_parsed() {
     for details in [
         HistoryEventDetails::Changed { from: Some(Vec::new()), to: vec!["2001:db8::1".into()] },
         HistoryEventDetails::Changed { from: None, to: vec!["2001:db8::1".into()] },
-        HistoryEventDetails::Failing { times: 3, since: 5, cause: "why".into() },
+        HistoryEventDetails::Failing { times: 3, since: 5, cause: "why".into(), hint: None },
         HistoryEventDetails::Refused { cause: "why".into() },
         HistoryEventDetails::Recovered { since: 5 },
         HistoryEventDetails::Config { cause: "why".into() },

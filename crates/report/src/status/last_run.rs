@@ -76,8 +76,18 @@ impl LastRunRecords {
         for (record_key, details) in saved_state.all_details() {
             records.entry(record_key.into()).or_default().details.clone_from(details);
         }
+        // The user knows about the records that a task has removed, unless a later run has used them again.
+        let mut removed_by_tasks = BTreeSet::new();
         for event in history {
+            if let HistoryEventDetails::Task { records, removed, .. } = &event.details {
+                removed_by_tasks.extend(removed.iter().cloned());
+                for record in records {
+                    removed_by_tasks.remove(record);
+                }
+            }
+
             let Some(record) = &event.record else { continue };
+            removed_by_tasks.remove(record);
             let entry = records.entry(record.clone()).or_default();
             if let HistoryEventDetails::Changed { to, .. } = &event.details {
                 // The events are in the order in which they happened. Their times can be wrong.
@@ -102,6 +112,10 @@ impl LastRunRecords {
                 known.usage = RecordUsage::Removed;
             }
         }
+        let is_configured = |record: &RecordIdentity| {
+            configured.is_some_and(|all| all.contains(record)) || services.contains(record.name.as_str())
+        };
+        records.retain(|record, _| !removed_by_tasks.contains(record) || is_configured(record));
         Self(records)
     }
 
@@ -160,7 +174,9 @@ impl KnownRecord {
         let failing = self.current_incident().map(|IncidentEntry { incident, last, cause }| {
             json!({ "since": incident.since, "times": incident.times, "last": last, "cause": cause })
         });
+        let RecordStatus { state, right, .. } = self.status(record);
         json!({
+            "state": state, "right": right,
             "account": record.account, "name": record.name, "type": record.rtype,
             "values": self.values, "written": self.written, "left_over": self.left_over, "failing": failing,
             "last_news": self.last, "proxied": self.details.proxied, "warnings": self.details.warnings,

@@ -78,7 +78,7 @@ fn summary(status: &DaemonStatus, now: u64) -> String {
     let count = |counted: &[RecordCondition]| conditions.iter().filter(|one| counted.contains(one)).count();
     let total = conditions.len();
     if total == 0 {
-        return "no service requests a name".to_owned();
+        return "there are no names to update".to_owned();
     }
     let names = |number| {
         if number == total { pluralize(total, "name") } else { format!("{number} of {total} names") }

@@ -82,7 +82,7 @@ pub(super) fn to_write_outcome(event: &RecordEvent) -> WriteOutcome {
             let text = words::refusal_cause(refusal, &Cleaner::default());
             WriteOutcome::Refused(UpdateRefusal::Foreign(text))
         }
-        RecordOutcome::Guarded(refusal) => safety_outcome(refusal),
+        RecordOutcome::Guarded(refusal) => safety_outcome(refusal, event),
         RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) => {
             WriteOutcome::Retry(retry_reason(fault, event.existing.is_some()))
         }
@@ -97,8 +97,8 @@ pub(super) fn to_write_outcome(event: &RecordEvent) -> WriteOutcome {
     }
 }
 
-fn safety_outcome(refusal: &safety::SafetyRefusal) -> WriteOutcome {
-    let cause = guard_cause(refusal).cause;
+fn safety_outcome(refusal: &safety::SafetyRefusal, event: &RecordEvent) -> WriteOutcome {
+    let cause = guard_cause(refusal, event).cause;
     match refusal.wait() {
         None => WriteOutcome::Refused(UpdateRefusal::Rejected(cause)),
         min_wait @ Some(_) => {

@@ -64,6 +64,10 @@ pub(super) async fn run(settings: &Settings, is_confirmed: bool, output: &Output
     exit
 }
 
+fn is_testable(provider: &ProviderInfo) -> bool {
+    provider.adapter != AdapterKind::Push && provider.has_dns_records()
+}
+
 impl<'a> WriteTests<'a> {
     /// The results by account. `None` if the user does not agree.
     async fn run(&self, is_confirmed: bool) -> Option<Vec<AccountResults<'a>>> {
@@ -104,7 +108,7 @@ impl<'a> WriteTests<'a> {
     async fn find_record(&self, results: &mut AccountResults<'_>) -> Option<ScratchRecord<'a>> {
         let (provider, account) = (results.provider, results.account);
         let (reason, hint) = match self.setup.records.iter().find(|record| record.account == account) {
-            _ if provider.adapter == AdapterKind::Push || !provider.has_dns_records() => (
+            _ if !is_testable(provider) => (
                 "the provider cannot create and delete names",
                 "run `dynflare update`, which shows whether it accepts an update",
             ),
@@ -117,7 +121,12 @@ impl<'a> WriteTests<'a> {
             }
         };
         results.steps.push(format!("not tested, because {reason}"));
-        results.add(FindingLevel::Warning, &format!("not tested, because {reason}"), hint);
+        // The user can do nothing about such a provider, but must not think that a test has passed if none has run.
+        let has_other_test =
+            self.settings.accounts.values().any(|settings| is_testable(provider_of(settings)));
+        let level =
+            if has_other_test && !is_testable(provider) { FindingLevel::Note } else { FindingLevel::Warning };
+        results.add(level, &format!("not tested, because {reason}"), hint);
         None
     }
 

@@ -1,20 +1,27 @@
-//! A configuration file with changes that are not saved yet, and its new secrets.
+//! A configuration file with changes that are not saved yet.
+
+mod differences;
+mod secrets;
 
 use super::EditError;
 use crate::generate::SERVICE_CONFIG;
-use crate::output_file::{self, FileToWrite, WrittenFiles, unused_name};
+use crate::output_file::{self, FileToWrite, StagedFiles, WrittenFiles};
 use dynflare_command::exit::Exit;
+use dynflare_config::open_adapters::OpenAdapters;
 use dynflare_config::{
-    self as config, ConfigArguments, ConfigEditor, ConfigNotice, Diagnostic, Environment, SecretsToRead,
-    Settings, default_config_paths,
+    self as config, ConfigArguments, ConfigEditor, ConfigNotice, Diagnostic, Environment, MAX_CONFIG_SIZE,
+    SecretsToRead, Settings, default_config_paths,
 };
+use dynflare_core::encoding::decode_text;
+use dynflare_core::quantity::format_size;
+use dynflare_net::error::os_error_text;
 use dynflare_net::secret::Secret;
 use dynflare_report::human::error_text;
-use itertools::Itertools as _;
-use std::collections::BTreeSet;
-use std::fmt::Write as _;
+use parking_lot::Mutex;
+pub(crate) use secrets::BackupPolicy;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 /// The variables that can contain the records. The last one that is set applies.
 pub(crate) const RECORDS_VARIABLES: [&str; 2] = ["RECORDS", "DYNFLARE_RECORDS"];
@@ -23,21 +30,41 @@ pub(crate) const RECORDS_VARIABLES: [&str; 2] = ["RECORDS", "DYNFLARE_RECORDS"];
 const VARIABLE_PREFIX: &str = "draft.";
 
 /// A configuration with its changes.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub(crate) struct ConfigDraft {
     pub(crate) path: PathBuf,
     pub(crate) file: ConfigEditor,
-    /// The secrets to save, by the names of their files next to the configuration.
+    /// The secrets to save, by the paths of their files. A relative one starts next to the configuration.
     pub(crate) secrets: Vec<(String, Secret)>,
+    /// The new secrets that are in the text itself.
+    inline_secrets: Vec<Secret>,
+    pub(crate) backups: BackupPolicy,
     pub(crate) environment: Environment,
     /// The settings on the command line. They apply to the tests, and are not saved.
     pub(crate) arguments: ConfigArguments,
+    /// The sessions at the providers. The owner of the command closes them.
+    pub(crate) adapters: OpenAdapters,
     /// Whether only the changes are accepted that the browser may make.
     pub(crate) is_for_browser: bool,
-    /// The text of the file, if it exists.
-    previous: Option<Secret>,
+    /// The content of the file, if it exists.
+    previous: Option<Vec<u8>>,
+    /// The text of the draft before its first change.
+    initial_text: String,
     /// The variable that has the records, which the file then does not have.
     records_variable: Option<&'static str>,
+    /// Loading takes long for a large file, and runs the programs of secrets.
+    last_loaded: Arc<Mutex<Option<LoadResult>>>,
+}
+
+type LoadResult = (LoadInput, Arc<Settings>);
+
+/// Everything that the settings of a draft depend on.
+#[derive(PartialEq, Eq)]
+struct LoadInput {
+    text: String,
+    new_secrets: Vec<String>,
+    variable_names: String,
+    secrets: SecretsToRead,
 }
 
 impl ConfigDraft {
@@ -48,41 +75,68 @@ impl ConfigDraft {
         file.comment(&["version"], "Dynflare updates these records with this machine's public address.");
         file.set(&["records"], toml_edit::Array::new());
         file.begin_paragraph(&["records"], "To change them: dynflare add, dynflare set, dynflare remove");
-        let previous = config::read_config_text(&path).ok().map(Secret::new);
-        let environment = environment.clone();
-        let arguments = arguments.without_file_and_records();
-        Self { path, file, environment, arguments, previous, ..Self::default() }
+
+        Self {
+            previous: config::read_config_bytes(&path).ok(),
+            path,
+            file,
+            environment: environment.clone(),
+            arguments: arguments.without_file_and_records(),
+            ..Self::default()
+        }
     }
 
     /// The configuration that is in effect, or a new one if there is none.
     pub(crate) fn open(environment: &Environment, arguments: &ConfigArguments) -> Result<Self, EditError> {
         let path = config::config_path(environment, arguments).unwrap_or_else(|| default_path(environment));
         let mut draft = Self::new(path, environment, arguments);
+
+        let mut loaded = None;
         if !draft.path.symlink_metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound) {
             // Reports errors with their locations.
-            config::load(environment, arguments, SecretsToRead::None).map_err(EditError::Invalid)?;
-            let file = draft.previous.as_ref().and_then(|text| ConfigEditor::parse(text.expose()));
-            draft.file = file.filter(|file| file.get(&["version"]).is_some()).ok_or_else(|| {
-                let hint = "convert it with `dynflare import`";
-                let cause = "it is the configuration of another client";
-                EditError::usage(&draft.cannot_change(), cause, Some(hint))
-            })?;
+            loaded = Some(
+                config::load(environment, arguments, SecretsToRead::None).map_err(EditError::Invalid)?.0,
+            );
+            draft.file = draft.parse_previous()?;
         }
+
         for name in RECORDS_VARIABLES {
             if let Some(value) = environment.get(name) {
                 let records = value.split([',', '\n']).map(str::trim).filter(|record| !record.is_empty());
                 draft.file.set(&["records"], records.collect::<toml_edit::Value>());
-                draft.environment = draft.environment.with(name, "");
+                draft.environment = draft.environment.without(name);
                 draft.records_variable = Some(name);
             }
         }
+
+        draft.initial_text = draft.file.to_string();
+        *draft.last_loaded.lock() =
+            loaded.map(|settings| (draft.load_input(SecretsToRead::None), Arc::new(settings)));
         Ok(draft)
+    }
+
+    fn parse_previous(&self) -> Result<ConfigEditor, EditError> {
+        match self.previous.as_deref().and_then(ConfigEditor::from_bytes) {
+            Some(file) if file.get(&["version"]).is_some() => Ok(file),
+            Some(mut file) if file.keys(&[]).is_empty() => {
+                file.begin("version", 1);
+                Ok(file)
+            }
+            Some(_) | None => {
+                let cause = "it is the configuration of another client";
+                Err(EditError::usage(&self.cannot_change(), cause, Some("convert it with `dynflare import`")))
+            }
+        }
     }
 
     /// Ignores the credentials in variables if the file works without them. They are then free for a new account.
     pub(crate) fn prefer_saved_credentials(&mut self) {
         let plain = Self { environment: self.environment.without_accounts(), ..self.clone() };
-        if self.records_variable.is_none() && plain.load(SecretsToRead::ReadRecords).is_ok() {
+        let has_variables = plain.environment.setting_variables() != self.environment.setting_variables();
+        if has_variables
+            && self.records_variable.is_none()
+            && plain.settings(SecretsToRead::ReadRecords).is_ok()
+        {
             *self = plain;
         }
     }
@@ -94,25 +148,54 @@ impl ConfigDraft {
 
     /// Whether saving would change something.
     pub(crate) fn has_changes(&self) -> bool {
-        !self.secrets.is_empty() || self.previous_text() != self.file.to_string()
+        !self.secrets.is_empty() || self.has_changed_text()
     }
 
-    pub(crate) fn previous_text(&self) -> &str {
-        self.previous.as_ref().map_or("", Secret::expose)
+    fn has_changed_text(&self) -> bool {
+        self.initial_text != self.file.to_string()
+    }
+
+    pub(crate) fn previous_text(&self) -> String {
+        decode_text(self.previous.as_deref().unwrap_or_default())
     }
 
     /// The settings that would result from saving.
-    pub(crate) fn settings(&self, secrets: SecretsToRead) -> Result<Settings, EditError> {
-        self.load(secrets).map(|(settings, _)| settings).map_err(EditError::in_draft)
+    pub(crate) fn settings(&self, secrets: SecretsToRead) -> Result<Arc<Settings>, EditError> {
+        let input = self.load_input(secrets);
+        if let Some((_, settings)) = self.last_loaded.lock().as_ref().filter(|(last, _)| *last == input) {
+            return Ok(Arc::clone(settings));
+        }
+
+        let settings = Arc::new(self.load(secrets).map_err(EditError::in_draft)?.0);
+        *self.last_loaded.lock() = Some((input, Arc::clone(&settings)));
+        Ok(settings)
     }
 
-    /// The same with the notices.
+    fn load_input(&self, secrets: SecretsToRead) -> LoadInput {
+        LoadInput {
+            text: self.file.to_string(),
+            new_secrets: self
+                .secrets
+                .iter()
+                .map(|(name, secret)| format!("{name} {}", secret.expose()))
+                .collect(),
+            variable_names: format!("{:?}", self.environment),
+            secrets,
+        }
+    }
+
+    /// Loads the draft, and returns the errors with their locations.
     pub(crate) fn load(
         &self,
         secrets: SecretsToRead,
     ) -> Result<(Settings, Vec<ConfigNotice>), Vec<Diagnostic>> {
         let variable = |name: &str| format!("{VARIABLE_PREFIX}{name}");
         let text = self.text_with_references(|name| format!("env:{}", variable(name)));
+        if text.len() as u64 > MAX_CONFIG_SIZE {
+            let message = format!("the configuration would be larger than {}", format_size(MAX_CONFIG_SIZE));
+            return Err(vec![Diagnostic::without_location(message)]);
+        }
+
         let environment =
             self.secrets.iter().fold(self.environment.clone(), |environment, (name, secret)| {
                 environment.with(&variable(name), secret.expose())
@@ -123,80 +206,17 @@ impl ConfigDraft {
         Ok((settings, notices))
     }
 
-    /// The text with other references to the new secrets. `reference` returns one for the name of a file.
-    pub(crate) fn text_with_references(&self, reference: impl Fn(&str) -> String) -> String {
-        let mut file = self.file.clone();
-        file.replace_strings(|text| {
-            let name = self.secret_file_name(text)?;
-            self.secrets.iter().any(|(new, _)| *new == name).then(|| reference(&name))
-        });
-        file.to_string()
-    }
-
-    /// The name of the file to which a text refers, if that is next to the configuration.
-    pub(crate) fn secret_file_name(&self, reference: &str) -> Option<String> {
-        let (kind, target) = reference.trim().split_once(':')?;
-        let directory = self.path.parent()?;
-        let path = directory.join(target.trim());
-        let is_beside = matches!(kind, "file" | "credential") && path.parent() == Some(directory);
-        path.file_name().filter(|_| is_beside).map(|name| name.to_string_lossy().into_owned())
-    }
-
-    /// Sets a key to a secret, which gets a file. The key keeps its file if no other key uses it.
-    pub(crate) fn set_secret(&mut self, key: &[&str], default_name: &str, secret: &Secret) {
-        let reference = self.file.get(key).and_then(toml_edit::Item::as_str);
-        let own = reference.and_then(|reference| self.secret_file_name(reference));
-        let own = own.filter(|name| self.count_references(&self.file, name) == 1);
-        // A credential without a file comes from another place, which the unit of the service names.
-        let is_file = |name: &String| {
-            reference.is_some_and(|text| text.starts_with("file:")) || self.path.with_file_name(name).exists()
-        };
-        if let Some(name) = own.filter(is_file).filter(|_| !self.needs_unused_file_names()) {
-            self.secrets.retain(|(other, _)| *other != name);
-            self.secrets.push((name, secret.clone()));
-        } else {
-            let name = self.add_secret(default_name, secret);
-            self.file.set(key, format!("file:{name}"));
-        }
-    }
-
-    /// Adds a secret, and returns the name of its file. It has a number if something else uses the usual name.
-    pub(crate) fn add_secret(&mut self, default_name: &str, secret: &Secret) -> String {
-        let default_name = default_name.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
-        let previous = ConfigEditor::parse(self.previous_text()).unwrap_or_default();
-        let is_free = |name: &str| {
-            let path = self.path.with_file_name(name);
-            let is_same = || std::fs::read_to_string(&path).is_ok_and(|text| text.trim() == secret.expose());
-            let is_passed = config::service_credential(name).exists();
-            if self.needs_unused_file_names() && (is_passed || path.symlink_metadata().is_ok()) {
-                return false;
-            }
-            // A file that only the replaced configuration needs can be used again.
-            (path.symlink_metadata().is_err()
-                || is_same() && !self.is_for_browser
-                || self.count_references(&previous, name) > 0)
-                && self.count_references(&self.file, name) == 0
-                && self.secrets.iter().all(|(other, _)| other != name)
-        };
-        let name = unused_name(&default_name, is_free);
-        self.secrets.push((name.clone(), secret.clone()));
-        name
-    }
-
-    /// Until its restart, the service has the old secret for a name, and would send it to a server from the browser.
-    fn needs_unused_file_names(&self) -> bool {
-        self.is_for_browser && self.path == Path::new(SERVICE_CONFIG)
-    }
-
-    fn count_references(&self, file: &ConfigEditor, name: &str) -> usize {
-        file.strings().iter().filter(|text| self.secret_file_name(text).as_deref() == Some(name)).count()
-    }
-
     /// The secrets and the configuration, in this order, so that the configuration never refers to missing files.
     pub(crate) fn files(&self) -> Vec<FileToWrite> {
-        let secrets = self.secrets.iter().map(|(name, secret)| (self.path.with_file_name(name), secret));
-        let secrets = secrets.map(|(path, secret)| FileToWrite::secret(path, secret.expose()));
-        secrets.chain([FileToWrite::usual(self.path.clone(), self.file.to_string())]).collect()
+        let mut files = self.secret_files();
+        if self.has_changed_text() {
+            let needs_backup = self.backups == BackupPolicy::SecretsAndConfig;
+            files.push(FileToWrite {
+                needs_backup,
+                ..FileToWrite::usual(self.path.clone(), self.file.to_bytes())
+            });
+        }
+        files
     }
 
     fn cannot_change(&self) -> String {
@@ -216,84 +236,49 @@ impl ConfigDraft {
 
     /// Fails if the file was changed since it was read.
     pub(crate) fn check_unchanged(&self) -> Result<(), EditError> {
-        if config::read_config_text(&self.path).unwrap_or_default() == self.previous_text() {
+        if config::read_config_bytes(&self.path).ok() == self.previous {
             return Ok(());
         }
         Err(EditError::failed(&self.cannot_change(), "it was edited in the meantime", Some("try again")))
     }
 
-    /// Fails if the draft cannot be saved. The message says what the user must change instead.
+    /// Fails if the text has changed and cannot be saved. The message says what the user must change instead.
     pub(crate) fn check_writable(&self) -> Result<(), EditError> {
-        self.check_unchanged()?;
-        let cause = match self.records_variable {
-            Some(name) => format!("it is in variables, such as {name}"),
-            None => match output_file::check_writable(&self.path) {
-                Ok(()) => return Ok(()),
-                Err(error) => format!("{}: {error}", self.path.display()),
-            },
+        let cause = match (self.records_variable, output_file::check_writable(&self.path)) {
+            _ if !self.has_changed_text() => return Ok(()),
+            (Some(name), _) => format!("it is in variables, such as {name}"),
+            (None, Ok(())) => return Ok(()),
+            (None, Err(error)) => format!("{}: {}", self.path.display(), os_error_text(&error)),
         };
+        Err(self.read_only_error(&cause))
+    }
+
+    fn read_only_error(&self, cause: &str) -> EditError {
         let hint = "make this change where the configuration comes from:";
-        let text = error_text("cannot change the configuration", &cause, Some(hint), &self.differences());
-        Err(EditError::Failed(text, Exit::Failed))
+        EditError::Failed(
+            error_text("cannot change the configuration", cause, Some(hint), &self.differences()),
+            Exit::Failed,
+        )
     }
 
-    /// The lines to add and to remove, and the files to create.
-    pub(crate) fn differences(&self) -> String {
-        let (mut text, mut new) = (String::new(), self.file.clone());
-        let mut old = ConfigEditor::parse(self.previous_text()).unwrap_or_default();
-        if let Some(name) = self.records_variable {
-            let _ = writeln!(text, "    {name}={}", new.records().join(","));
-            if self.is_new() {
-                new.remove(&["version"]);
-            }
-            new.remove(&["records"]);
-            old.remove(&["records"]);
-        }
-        if self.is_for_browser {
-            // Other lines can contain saved secrets, which the browser never gets.
-            text += &line_differences(&old.records().join("\n"), &new.records().join("\n"), |line| line);
-        } else {
-            text += &line_differences(&old.to_string(), &new.to_string(), without_value);
-        }
-        for (name, _) in &self.secrets {
-            let _ = writeln!(text, "  save the new secret in {}", self.path.with_file_name(name).display());
-        }
-        text.trim_end().to_owned()
+    /// Writes the files under temporary names.
+    pub(crate) fn stage(&self) -> Result<StagedFiles, EditError> {
+        StagedFiles::prepare(&self.files()).map_err(|failure| match failure.error.kind() {
+            ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem => self.read_only_error(&format!(
+                "{} or its directory: {}",
+                failure.path.display(),
+                os_error_text(&failure.error)
+            )),
+            _ => failure.into(),
+        })
     }
 
-    /// Writes the files, or none of them. A replaced secret is kept in a copy.
+    /// Writes the files, or none of them. This does not involve DNS or the daemon.
     pub(crate) fn save(&self) -> Result<WrittenFiles, EditError> {
+        self.check_unchanged()?;
         self.check_writable()?;
-        let mut written = write(&self.files())?;
-        written.delete_backup_of(&self.path);
-        Ok(written)
+        Ok(output_file::write(&self.files())?)
     }
-}
-
-/// The removed lines, as `shorten` returns them, and the added ones.
-fn line_differences(old: &str, new: &str, shorten: fn(&str) -> &str) -> String {
-    let only_in = |text: &str, other: &str, mark: char, shorten: fn(&str) -> &str| {
-        let others: BTreeSet<&str> = other.lines().collect();
-        let lines = text.lines().filter(|line| !others.contains(line) && !line.trim().is_empty());
-        lines.map(|line| format!("  {mark} {}\n", shorten(line))).join("")
-    };
-    only_in(old, new, '-', shorten) + &only_in(new, old, '+', |line| line)
-}
-
-/// The key of a setting, whose value can be a secret. A record stays complete.
-fn without_value(line: &str) -> &str {
-    let is_quoted_value = |start: &str| start.matches(['"', '\'']).count() == 1;
-    match line.split_once('=') {
-        Some((key, _)) if !line.starts_with("record") && !is_quoted_value(key) => key.trim_end(),
-        _ => line,
-    }
-}
-
-/// Writes all files, or none.
-pub(crate) fn write(files: &[FileToWrite]) -> Result<WrittenFiles, EditError> {
-    output_file::write(files).map_err(|(path, error)| {
-        EditError::failed(&format!("cannot write {}", path.display()), &error.to_string(), None)
-    })
 }
 
 /// The path of a new configuration: the system-wide one for root, otherwise the user's.
@@ -301,24 +286,4 @@ pub(crate) fn default_path(environment: &Environment) -> PathBuf {
     let paths = default_config_paths(environment);
     let path = if output_file::is_root() { paths.last() } else { paths.first() };
     path.cloned().unwrap_or_else(|| PathBuf::from("dynflare.toml"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_differences_omit_saved_secrets() {
-        let old = "version = 1\nrecords = [\n  \"a.example.org?ttl=60\",\n]\ntoken=\"abc\"\n\"Authorization\" = \"abc\"\n";
-        let mut draft =
-            ConfigDraft::new(PathBuf::new(), &Environment::default(), &ConfigArguments::default());
-        draft.previous = Some(Secret::new(old));
-        let shown = draft.differences();
-        assert!(
-            shown.contains("-   \"a.example.org?ttl=60\",\n  - ]\n  - token\n  - \"Authorization\"\n"),
-            "{shown}"
-        );
-        draft.is_for_browser = true;
-        assert_eq!(draft.differences(), "  - a.example.org?ttl=60");
-    }
 }

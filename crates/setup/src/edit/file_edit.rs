@@ -5,15 +5,15 @@
 
 use super::EditError;
 use super::draft::ConfigDraft;
-use dynflare_config::record::full_name;
+use dynflare_config::record::option_pairs;
 use dynflare_config::{ConfigEditor, account_keys};
-use dynflare_core::record_notation::{RecordNotation, split_options};
+use dynflare_core::record_notation::split_options;
 use dynflare_net::encoding::from_form;
 use dynflare_net::secret::Secret;
 use dynflare_notify::kinds::{self, ChannelKind, ChannelTransport};
 use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use toml_edit::Item;
 
 /// The options that the browser may set.
@@ -22,42 +22,37 @@ const BROWSER_OPTIONS: [&str; 7] = ["comment", "enforce", "host_id", "paused", "
 /// The beginnings of texts that make Dynflare read a file or a variable, run a program or open a local socket.
 const REFERENCES: [&str; 5] = ["cmd:", "credential:", "env:", "file:", "unix:"];
 
+/// The keys of accounts that describe a secret with another key: a global API key, or the secret of a TSIG key.
+const PARTS_OF_SECRETS: [&str; 3] = ["email", "key_algorithm", "key_name"];
+
 /// A change. It has no `Debug`, because it can contain secrets.
 #[derive(Clone, Deserialize, Serialize)]
 pub(crate) enum FileEdit {
     /// Adds the record with this text.
     AddRecord(String),
-    /// Sets options, which are written as in a record. An empty value removes the option.
-    SetOptions { selector: String, options: String },
-    /// Removes the records that this text [`selects`].
-    RemoveRecords(String),
+    /// Sets options for the entries with these texts. They are written as in a record, and an empty value removes one.
+    SetOptions(BTreeMap<String, String>),
+    /// Gives the entries with these texts another account, zone or types: the part before the options.
+    SetHeads(BTreeMap<String, String>),
+    /// Removes the entries with these texts.
+    RemoveRecords(BTreeSet<String>),
     /// Writes this account in front of all names that have none.
     NameAccount(String),
     /// Adds an account, or replaces its credentials. No earlier secret stays in it.
-    SetAccount { name: String, provider: String, values: BTreeMap<String, String> },
+    SetAccount {
+        name: String,
+        provider: String,
+        values: BTreeMap<String, String>,
+        /// The references that are saved instead of some of the values. The browser cannot set them.
+        #[serde(skip)]
+        references: BTreeMap<String, String>,
+    },
+    /// Removes the account with this name.
+    RemoveAccount(String),
     /// Adds a notification target, whose keys and values are TOML.
     AddNotification { name: String, kind: String, table: String },
     /// Removes the notification target with this name.
     RemoveNotification(String),
-}
-
-/// Whether a record has the name of `selector`, and its account and types if the selector has them.
-pub(crate) fn selects(selector: &str, record: &str) -> bool {
-    let (Some(wanted), Some(found)) = (RecordNotation::parse(selector), RecordNotation::parse(record)) else {
-        return false;
-    };
-    let types =
-        |record: &RecordNotation<'_>| record.zone_and_types.map(|(_, types)| types.text.to_uppercase());
-    let has_account = wanted.account.zip(found.account).is_none_or(|(one, other)| one.text == other.text);
-    let has_types =
-        types(&wanted).is_none_or(|wanted| wanted == types(&found).unwrap_or("A+AAAA".to_owned()));
-    has_account && has_types && full_name(selector) == full_name(record)
-}
-
-/// The keys and values of options that are written as in a record.
-pub(crate) fn option_pairs(options: &str) -> impl Iterator<Item = (&str, &str)> {
-    let options = options.split('&').filter(|option| !option.is_empty());
-    options.map(|option| option.split_once('=').unwrap_or((option, "")))
 }
 
 /// Whether a text refers to a secret instead of containing it.
@@ -78,18 +73,24 @@ impl FileEdit {
         }
         match self {
             Self::AddRecord(text) => draft.file.add_record(text),
-            Self::SetOptions { selector, options } => {
-                let keys: Vec<&str> = option_pairs(options).map(|(key, _)| key).collect();
-                let change = |text: &str| selects(selector, text).then(|| with_options(text, options));
-                draft.file.change_records(&keys, change);
+            Self::SetOptions(options) => {
+                draft.file.set_record_options(|text| options.get(text).map(String::as_str));
             }
-            Self::RemoveRecords(selector) => draft.file.remove_records(|text| selects(selector, text)),
+            Self::SetHeads(heads) => {
+                draft.file.change_records(|text| Some(with_head(text, heads.get(text)?)));
+            }
+            Self::RemoveRecords(texts) => draft.file.remove_records(|text| texts.contains(text)),
             Self::NameAccount(account) => name_account(&mut draft.file, account),
-            Self::SetAccount { name, provider, values } => {
+            Self::SetAccount { name, provider, values, references } => {
                 let exists = draft.file.get(&["providers", name]).is_some();
                 let info = if exists { provider_of(&draft.file, name) } else { registry::find(provider) };
                 let info = info.filter(|info| info.id == provider && !info.setup_fields().is_empty());
-                set_account(draft, name, info.ok_or_else(|| refusal("this account needs the file"))?, values);
+                let info = info.ok_or_else(|| refusal("this account needs the file"))?;
+                set_account(draft, name, info, values, references);
+            }
+            Self::RemoveAccount(name) => {
+                let keys = provider_of(&draft.file, name).map(secret_keys).unwrap_or_default();
+                remove_table(draft, ["providers", name], &keys);
             }
             Self::AddNotification { name, kind, table } => {
                 let is_free = draft.file.get(&["notify", name]).is_none();
@@ -97,7 +98,9 @@ impl FileEdit {
                 let (kind, table) = target.ok_or_else(|| refusal("the notification target is invalid"))?;
                 add_notification(draft, name, kind, &table);
             }
-            Self::RemoveNotification(name) => draft.file.remove(&["notify", name]),
+            Self::RemoveNotification(name) => {
+                remove_table(draft, ["notify", name], &notification_secret_keys());
+            }
         }
         Ok(())
     }
@@ -112,12 +115,16 @@ impl FileEdit {
         };
         match self {
             Self::AddRecord(text) => check_options(split_options(text).1),
-            Self::SetOptions { options, .. } => check_options(options),
+            Self::SetOptions(options) => options.values().try_for_each(|options| check_options(options)),
+            Self::SetHeads(heads) => heads.values().try_for_each(|head| check_options(split_options(head).1)),
             // It becomes part of the records.
             Self::NameAccount(account) if account.contains(['?', ':']) => {
                 Err(refusal("the account is invalid"))
             }
-            Self::NameAccount(_) | Self::RemoveRecords(_) | Self::RemoveNotification(_) => Ok(()),
+            Self::NameAccount(_)
+            | Self::RemoveRecords(_)
+            | Self::RemoveAccount(_)
+            | Self::RemoveNotification(_) => Ok(()),
             Self::SetAccount { values, .. } => {
                 values.iter().try_for_each(|(key, value)| check_value(key, value))
             }
@@ -151,19 +158,22 @@ fn check_options(options: &str) -> Result<(), EditError> {
     Ok(())
 }
 
-/// The text of a record with further options, which replace those with the same keys.
-pub(crate) fn with_options(record: &str, options: &str) -> String {
-    let (head, previous) = split_options(record);
-    let kept = option_pairs(previous).filter(|(key, _)| option_pairs(options).all(|(new, _)| new != *key));
-    let added = option_pairs(options).filter(|option| !matches!(option, (_, "") | ("paused", "false")));
-    let options: Vec<String> = kept.chain(added).map(|(key, value)| format!("{key}={value}")).collect();
-    if options.is_empty() { head.to_owned() } else { format!("{head}?{}", options.join("&")) }
+/// The text of a record with another part before its options.
+pub(super) fn with_head(record: &str, head: &str) -> String {
+    format!("{head}{}", &record[split_options(record).0.len()..])
+}
+
+fn remove_table(draft: &mut ConfigDraft, [section, name]: [&str; 2], secret_keys: &[&str]) {
+    for key in secret_keys {
+        draft.keep_secrets_at(&[section, name, key]);
+    }
+    draft.file.remove(&[section, name]);
 }
 
 fn name_account(file: &mut ConfigEditor, account: &str) {
     let with_account =
         |text: &str| (!split_options(text).0.contains(':')).then(|| format!("{account}:{}", text.trim()));
-    file.change_records(&[], with_account);
+    file.change_records(with_account);
     file.replace_strings_in(&["discovery", "domains"], with_account);
 }
 
@@ -177,7 +187,27 @@ pub(crate) fn copy_connection_settings(file: &mut ConfigEditor, first: &str, fur
     }
 }
 
-fn set_account(draft: &mut ConfigDraft, name: &str, info: &ProviderInfo, values: &BTreeMap<String, String>) {
+/// The keys of an account that can contain secrets.
+pub(super) fn secret_keys(info: &ProviderInfo) -> Vec<&'static str> {
+    let own_keys = account_keys(info).into_iter().filter(|key| key.visibility == FieldVisibility::Secret);
+    let fields = info.fields.iter().filter(|field| field.visibility == FieldVisibility::Secret);
+    let field_keys = fields.flat_map(|field| field.aliases.iter().copied().chain([field.key]));
+    own_keys.map(|key| key.name).chain(field_keys).collect()
+}
+
+/// The keys that contain a secret in at least one kind of notification target.
+pub(super) fn notification_secret_keys() -> Vec<&'static str> {
+    let fields = kinds::KINDS.iter().flat_map(|kind| kind.fields);
+    fields.filter(|field| field.kind.visibility() == FieldVisibility::Secret).map(|field| field.key).collect()
+}
+
+fn set_account(
+    draft: &mut ConfigDraft,
+    name: &str,
+    info: &ProviderInfo,
+    values: &BTreeMap<String, String>,
+    references: &BTreeMap<String, String>,
+) {
     let table = ["providers", name];
     let is_new = draft.file.get(&table).is_none();
     if is_new {
@@ -190,21 +220,29 @@ fn set_account(draft: &mut ConfigDraft, name: &str, info: &ProviderInfo, values:
         }
         copy_connection_settings(&mut draft.file, info.id, name);
     }
-    let own_keys = account_keys(info).into_iter().filter(|key| key.visibility == FieldVisibility::Secret);
-    let fields = info.fields.iter().filter(|field| field.visibility == FieldVisibility::Secret);
-    let field_keys = fields.flat_map(|field| field.aliases.iter().copied().chain([field.key]));
+
     let is_set =
         |key: &str| values.contains_key(key) && info.setup_fields().iter().any(|field| field.key == key);
-    for key in own_keys.map(|key| key.name).chain(field_keys).filter(|key| !is_set(key)) {
+    for key in secret_keys(info).into_iter().filter(|key| !is_set(key)) {
+        draft.keep_secrets_at(&["providers", name, key]);
         draft.file.remove(&["providers", name, key]);
     }
+    // These are only valid together with a secret that was removed.
+    for key in account_keys(info).iter().map(|key| key.name).filter(|key| PARTS_OF_SECRETS.contains(key)) {
+        draft.file.remove(&["providers", name, key]);
+    }
+
     for field in info.setup_fields() {
         let (key, Some(value)) = (["providers", name, field.key], values.get(field.key)) else { continue };
-        match field.visibility {
-            FieldVisibility::Secret => {
+        match (field.visibility, references.get(field.key)) {
+            (FieldVisibility::Secret, Some(reference)) => {
+                draft.keep_secrets_at(&key);
+                draft.file.set(&key, reference);
+            }
+            (FieldVisibility::Secret, None) => {
                 draft.set_secret(&key, &format!("{name}-{}", field.key), &Secret::new(value.as_str()));
             }
-            FieldVisibility::Plain => draft.file.set(&key, value),
+            (FieldVisibility::Plain, _) => draft.file.set(&key, value),
         }
         if is_new {
             draft.file.comment(&key, field.description);

@@ -1,35 +1,97 @@
 //! Reads zones and records at a provider, and finds the provider of a name. Nothing is changed.
 
-use dynflare_config::{RecordSettings, Settings, round_setup};
-use dynflare_core::fault::Fault;
+use super::EditError;
+use super::draft::ConfigDraft;
+use super::file_edit::provider_of;
+use dynflare_config::open_adapters::OpenAdapters;
+use dynflare_config::{RecordSettings, SecretsToRead, Settings, round_setup};
+use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{Record, RecordAttributes, RrSetKey};
+use dynflare_core::record::{AccountRrSetKey, Record, RecordAttributes, RrSet, RrSetKey};
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
 use dynflare_provider::registry::{self, ProviderInfo};
-use dynflare_provider::{Adapter, ProviderZone, RecordFilter, RequestBudgets, name_servers};
+use dynflare_provider::{Adapter, ProviderZone, RecordFilter, name_servers};
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use itertools::Itertools as _;
+use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
 
 /// How long the search for the name servers may take. Its result is only a suggestion.
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The adapter of an account that a record uses. The caller closes it.
-pub(crate) fn open(settings: &Settings, account: &str) -> Option<Adapter> {
-    round_setup::open(settings, account, &round_setup::network(settings), &RequestBudgets::new())
+/// How many requests of one step are sent to a provider at the same time.
+pub(super) const PARALLEL_REQUESTS: usize = 8;
+
+/// Everything that is needed to find a record set at its provider.
+#[derive(Clone)]
+pub(crate) struct RecordPlace {
+    pub(crate) key: AccountRrSetKey,
+    pub(crate) zone: Option<DomainName>,
+    pub(crate) zone_id: Option<String>,
+    /// `None` if the account was not read.
+    pub(crate) adapter: Option<Adapter>,
+}
+
+/// The records of one name and type, as the provider has them.
+#[derive(Clone)]
+pub(crate) struct FoundRecords {
+    pub(crate) account: String,
+    pub(crate) adapter: Adapter,
+    pub(crate) zone: ProviderZone,
+    pub(crate) key: RrSetKey,
+    pub(crate) records: Vec<Record>,
+}
+
+/// The result for one place. `None` if the provider does not show its records.
+pub(crate) type LookupResult = Result<Option<FoundRecords>, Fault>;
+
+/// The places of configured records.
+pub(crate) fn places<'r>(
+    records: impl IntoIterator<Item = &'r RecordSettings>,
+    settings: &Settings,
+    adapters: &OpenAdapters,
+) -> Vec<RecordPlace> {
+    let network = round_setup::network(settings);
+    let place = |record: &RecordSettings| {
+        let uplink = round_setup::managed_record(settings, record).provider_uplink;
+        RecordPlace {
+            key: record.account_rrset_key(),
+            zone: record.zone.clone(),
+            zone_id: record.zone_id.clone(),
+            adapter: adapters.get(settings, &record.account, uplink.as_deref(), &network),
+        }
+    };
+    records.into_iter().map(place).collect()
+}
+
+/// The adapter of an account, which need not have records. The settings contain its secrets.
+pub(crate) fn open(
+    draft: &ConfigDraft,
+    account: &str,
+) -> Result<(Option<Adapter>, Arc<Settings>), EditError> {
+    let mut draft = draft.clone();
+    let has_records =
+        draft.settings(SecretsToRead::None)?.all_records().any(|record| record.account == account);
+    if let Some(info) = provider_of(&draft.file, account).filter(|_| !has_records) {
+        // Only the accounts of records are read.
+        draft.file.add_record(&info.example_record().replacen(info.id, account, 1));
+    }
+
+    let settings = draft.settings(SecretsToRead::ReadRecords)?;
+    Ok((draft.adapters.get(&settings, account, None, &round_setup::network(&settings)), settings))
 }
 
 /// The zones of an account, sorted. `None` if the provider cannot list them.
-pub(crate) async fn zones(adapter: &Adapter) -> Result<Option<Vec<DomainName>>, Fault> {
+pub(crate) async fn zones(adapter: Option<&Adapter>) -> Result<Option<Vec<DomainName>>, Fault> {
     let request = match adapter {
-        Adapter::Records(records) => records.list_zones(),
-        Adapter::RrSets(rrsets) => rrsets.list_zones(),
-        Adapter::Push(_) => None,
+        Some(Adapter::Records(records)) => records.list_zones(),
+        Some(Adapter::RrSets(rrsets)) => rrsets.list_zones(),
+        Some(Adapter::Push(_)) | None => None,
     };
     let Some(request) = request else { return Ok(None) };
-    let mut zones: Vec<DomainName> = request.await?.into_iter().map(|zone| zone.name).collect();
-    zones.sort();
-    Ok(Some(zones))
+    Ok(Some(request.await?.into_iter().map(|zone| zone.name).sorted().collect()))
 }
 
 /// The zone of a name. The provider is not asked if its name and ID are known. `None` if the provider has no zones.
@@ -46,35 +108,93 @@ pub(crate) async fn zone(
     })
 }
 
-/// The zone of these records, which have the same name, and what exists of them. `None` if the provider does not show it.
-pub(crate) async fn records(
-    adapter: &Adapter,
-    records: &[&RecordSettings],
-) -> Result<Option<(ProviderZone, Vec<Record>)>, Fault> {
-    let Some(first) = records.first() else { return Ok(None) };
-    let known_zone = (first.zone.as_ref(), first.zone_id.as_deref());
-    let Some(zone) = zone(adapter, known_zone, &first.key().name).await? else { return Ok(None) };
-    let keys: &[RrSetKey] = &records.iter().map(|record| record.key().clone()).collect_vec();
-    let mut found = Vec::new();
-    match adapter {
-        Adapter::Records(records) => found = records.list_records(&zone, RecordFilter::Keys(keys)).await?,
-        Adapter::RrSets(rrsets) => {
-            for key in keys {
-                let set = rrsets.get(&zone, key).await?;
-                let attributes = RecordAttributes { ttl: set.ttl, ..RecordAttributes::default() };
-                let record = |content| Record {
-                    id: String::new(),
-                    key: key.clone(),
-                    content,
-                    attributes: attributes.clone(),
-                };
-                found.extend(set.values.into_iter().map(record));
+/// Reads the records of all places, with one listing per zone if the provider has that.
+pub(crate) async fn records(places: &[RecordPlace]) -> Vec<LookupResult> {
+    let mut results = find_zones(places).await;
+
+    let found = results
+        .iter()
+        .enumerate()
+        .filter_map(|(index, result)| Some((index, result.as_ref().ok()?.as_ref()?)));
+    let by_zone = found.into_group_map_by(|(index, found)| (&places[*index].key.account, found.zone.clone()));
+    let by_zone = by_zone.into_iter().map(|((_, zone), group)| {
+        (group[0].1.adapter.clone(), zone, group.iter().map(|(index, _)| *index).collect_vec())
+    });
+
+    for (adapter, zone, indices) in by_zone.collect_vec() {
+        let keys = indices.iter().map(|index| places[*index].key.key.clone()).collect_vec();
+        let listed = list(&adapter, &zone, &keys).await;
+        let listed = listed.map(|records| records.into_iter().into_group_map_by(|record| record.key.clone()));
+
+        for index in indices {
+            match (&listed, &mut results[index]) {
+                (Ok(listed), Ok(Some(found))) => {
+                    found.records = listed.get(&found.key).cloned().unwrap_or_default();
+                }
+                (Err(fault), result) => *result = Err(fault.clone()),
+                (Ok(_), _) => {}
             }
         }
-        Adapter::Push(_) => {}
     }
-    found.retain(|record| keys.contains(&record.key));
-    Ok(Some((zone, found)))
+    results
+}
+
+/// The results without their records. An account that fails is not asked again.
+async fn find_zones(places: &[RecordPlace]) -> Vec<LookupResult> {
+    let mut failures: BTreeMap<&str, Fault> = BTreeMap::new();
+    let mut results = Vec::new();
+    for RecordPlace { key: AccountRrSetKey { account, key }, zone: name, zone_id, adapter } in places {
+        let result = match (adapter, failures.get(account.as_str())) {
+            (_, Some(fault)) => Err(fault.clone()),
+            (None, None) => Ok(None),
+            (Some(adapter), None) => zone(adapter, (name.as_ref(), zone_id.as_deref()), &key.name).await,
+        };
+        if let Some(fault) = result.as_ref().err().filter(|fault| fault.class != FaultClass::NoSuchZone) {
+            failures.insert(account, fault.clone());
+        }
+
+        let empty = |(adapter, zone)| FoundRecords {
+            account: account.clone(),
+            adapter,
+            zone,
+            key: key.clone(),
+            records: Vec::new(),
+        };
+        results.push(result.map(|zone| adapter.clone().zip(zone).map(empty)));
+    }
+    results
+}
+
+async fn list(adapter: &Adapter, zone: &ProviderZone, keys: &[RrSetKey]) -> Result<Vec<Record>, Fault> {
+    match adapter {
+        Adapter::Records(records) => records.list_records(zone, RecordFilter::Keys(keys)).await,
+        Adapter::RrSets(rrsets) => {
+            let sets = stream::iter(keys).map(|key| rrsets.get(zone, key)).buffered(PARALLEL_REQUESTS);
+            sets.map_ok(|set| records_of(&set)).try_concat().await
+        }
+        Adapter::Push(_) => Ok(Vec::new()),
+    }
+}
+
+/// The values of a set as records, which have no identifiers.
+pub(super) fn records_of(set: &RrSet) -> Vec<Record> {
+    let attributes = RecordAttributes { ttl: set.ttl, ..RecordAttributes::default() };
+    let record = |content: &String| Record {
+        id: String::new(),
+        key: set.key.clone(),
+        content: content.clone(),
+        attributes: attributes.clone(),
+    };
+    set.values.iter().map(record).collect()
+}
+
+impl FoundRecords {
+    /// The records as a set.
+    pub(super) fn rrset(&self) -> RrSet {
+        let ttl = self.records.first().and_then(|record| record.attributes.ttl);
+        let values = self.records.iter().map(|record| record.content.clone()).sorted().collect();
+        RrSet { key: self.key.clone(), ttl, values }
+    }
 }
 
 /// The provider that owns the domain of a name, such as `duckdns.org`.

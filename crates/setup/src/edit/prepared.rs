@@ -1,29 +1,28 @@
 //! A change that is ready to be made, and what it does to DNS.
 
+use super::EditError;
+use super::deletion::DeletionRequest;
 use super::draft::ConfigDraft;
-use super::file_edit::{FileEdit, option_pairs, selects};
-use super::{EditError, lookup};
+use super::entries::record_labels;
+use super::file_edit::FileEdit;
 use dynflare_command::exit::Exit;
 use dynflare_config::round_setup::{self, RoundSetup};
-use dynflare_config::{RecordSettings, SecretsToRead, Settings};
-use dynflare_core::desired::Ownership;
-use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::plan::{RecordChange, RrSetReplacement};
-use dynflare_core::record::{AccountRrSetKey, Record, RecordAttributes, RrSet};
-use dynflare_core::record_notation::split_options;
+use dynflare_config::{SecretsToRead, Settings};
+use dynflare_core::fault::FaultClass;
+use dynflare_core::record::AccountRrSetKey;
+use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
-use dynflare_engine::round::RoundMode;
+use dynflare_engine::round::{Interrupt, ManagedRecord, RoundMode};
 use dynflare_engine::state::StateHandle;
-use dynflare_provider::{Adapter, ProviderZone, RequestBudgets};
 use dynflare_report::block::Block;
 use dynflare_report::clean::Cleaner;
-use dynflare_report::human::{DetailLevel, fault_block};
+use dynflare_report::human::DetailLevel;
+use dynflare_report::outcome_text::step_lines;
 use dynflare_report::round_text::{self, RoundResults};
 use dynflare_report::style;
-use std::collections::BTreeSet;
-
-/// The options that are properties of the record at the provider.
-const ATTRIBUTES: [&str; 4] = ["comment", "proxied", "tags", "ttl"];
+use itertools::Itertools as _;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// A change to the configuration, and the records that it concerns.
 #[derive(Clone, Default)]
@@ -31,24 +30,62 @@ pub(crate) struct PreparedEdit {
     pub(crate) draft: ConfigDraft,
     /// What was applied to the draft.
     pub(crate) edits: Vec<FileEdit>,
-    /// What has been done once the draft is saved, such as "added home.example.org".
+    /// What has been done once the draft is saved, such as "added home.example.org". Empty if that is nothing.
     pub(crate) summary: String,
+    /// The part of the summary that lists the names.
+    pub(super) listed_names: String,
     pub(crate) notes: Vec<String>,
-    /// The selectors of the records to update.
-    pub(crate) updated: Vec<String>,
-    /// The records to delete, with the settings that still contain them.
-    pub(crate) deleted: Option<(Box<Settings>, Vec<RecordSettings>)>,
-    /// The new names whose existing records have a long TTL: the selector, this TTL and the recommended one.
-    pub(crate) long_ttls: Vec<(String, u32, u32)>,
+    /// The consequences to which the user must agree, apart from those in DNS.
+    pub(crate) consequences: Vec<String>,
+    /// The records that the user has named. They are updated unless they are paused.
+    pub(super) named: BTreeMap<AccountRrSetKey, NamedRecord>,
+    /// The records that Dynflare no longer manages.
+    pub(super) removed: BTreeSet<AccountRrSetKey>,
+    /// Those of them that are deleted.
+    pub(crate) deletion: Option<DeletionRequest>,
+    /// The account that gets new credentials. All its records are updated.
+    pub(crate) new_credentials: Option<String>,
+    /// The new names whose existing records have a long TTL.
+    pub(crate) long_ttls: Vec<LongTtl>,
+    /// The outcomes of a round that has planned the current draft, so that the providers need not be asked again.
+    pub(super) planned: Option<Vec<RecordEvent>>,
 }
 
-/// What a change does to DNS, or has done.
+/// What the user has asked for one record.
+#[derive(Clone, Debug, Default)]
+pub(super) struct NamedRecord {
+    /// The keys of the options. They are applied even if the file has them already.
+    pub(super) options: Vec<String>,
+    /// Whether a check with the previous configuration would write the same values.
+    pub(super) keeps_values: bool,
+}
+
+/// The TTL of an existing record and the recommended one, in seconds.
+#[derive(Clone, Debug)]
+pub(crate) struct LongTtl {
+    /// The name, with its account if that is necessary.
+    pub(crate) selector: String,
+    pub(crate) current: u32,
+    pub(crate) recommended: u32,
+}
+
+/// What a change would do to DNS.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct DnsEffect {
     /// The changes, without secrets.
     pub(crate) lines: Vec<String>,
-    /// Whether an existing record that Dynflare does not manage gets another address, or a record is deleted.
-    pub(crate) is_destructive: bool,
+    /// Whether an existing record that Dynflare does not manage gets another address.
+    pub(crate) replaces_address: bool,
+    /// Whether a record is deleted.
+    pub(crate) deletes_records: bool,
+    pub(super) events: Vec<RecordEvent>,
+}
+
+impl DnsEffect {
+    /// Whether the user must agree to it.
+    pub(crate) fn is_destructive(&self) -> bool {
+        self.replaces_address || self.deletes_records
+    }
 }
 
 impl PreparedEdit {
@@ -60,190 +97,203 @@ impl PreparedEdit {
     pub(crate) fn apply(&mut self, edit: FileEdit) -> Result<(), EditError> {
         edit.apply(&mut self.draft)?;
         self.edits.push(edit);
+        self.planned = None;
         Ok(())
     }
 
     /// Gives the records with a long TTL the recommended one.
     pub(crate) fn shorten_ttls(&mut self) -> Result<(), EditError> {
-        for (selector, _, ttl) in std::mem::take(&mut self.long_ttls) {
-            self.apply(FileEdit::SetOptions { selector, options: format!("ttl={ttl}") })?;
-        }
-        Ok(())
+        let request = |long: LongTtl| format!("{}:A+AAAA?ttl={}", long.selector, long.recommended);
+        let requests: Vec<String> = std::mem::take(&mut self.long_ttls).into_iter().map(request).collect();
+        super::options::apply(self, &requests)
     }
 
     /// Asks the providers what would change.
     pub(crate) async fn plan(&self) -> Result<DnsEffect, EditError> {
-        self.run(RoundMode::Plan).await
+        let state = self.saved_state()?;
+        let mut effect = DnsEffect::default();
+
+        if self.updates_records() {
+            let settings = self.draft.settings(SecretsToRead::ReadRecords)?;
+            effect.events = match &self.planned {
+                Some(events) => events.clone(),
+                None => {
+                    self.round(&settings, &self.saved_state()?, RoundMode::Plan, &Interrupt::default()).await
+                }
+            };
+            effect.lines = self.describe(&effect.events, RoundMode::Plan, &settings)?;
+            effect.replaces_address =
+                effect.events.iter().any(|event| replaces_address(event, &state.lock()));
+        }
+
+        if let Some(request) = &self.deletion {
+            let deletions = request.read(&state, &self.draft.adapters).await?;
+            effect.lines.retain(|line| !line.starts_with("no changes pending"));
+            effect.lines.extend(request.describe(&deletions, "delete"));
+            effect.deletes_records = deletions.iter().any(|deletion| !deletion.deleted.is_empty());
+        }
+        Ok(effect)
     }
 
-    /// Changes the records at the providers. After an error, the message lists what has been changed.
-    pub(crate) async fn update_dns(&self) -> Result<DnsEffect, EditError> {
-        self.run(RoundMode::Apply).await
+    /// Whether Dynflare no longer manages some records afterwards.
+    pub(crate) fn removes_records(&self) -> bool {
+        !self.removed.is_empty()
     }
 
-    async fn run(&self, mode: RoundMode) -> Result<DnsEffect, EditError> {
-        if let Some((settings, records)) = &self.deleted {
-            return delete(settings, records, mode).await;
-        }
-        if self.updated.is_empty() {
-            return Ok(DnsEffect::default());
-        }
-        let settings = self.draft.settings(SecretsToRead::ReadRecords)?;
-        let (mut events, is_destructive) = self.round(&settings, mode).await;
-        let cleaner = Cleaner::new(settings.secrets());
-        let results =
-            RoundResults { records: &events, detections: &[], recovered: &[], notes: &[], paused: &[] };
-        let blocks = match mode {
-            RoundMode::Plan => round_text::preview_blocks(&results, DetailLevel::Changes, &cleaner),
-            RoundMode::Apply => round_text::update_blocks(&results, DetailLevel::Changes, &cleaner),
+    /// A copy of the saved state, which is never written.
+    pub(super) fn saved_state(&self) -> Result<StateHandle, EditError> {
+        let settings = self.draft.settings(SecretsToRead::None)?;
+        Ok(StateHandle::new(round_setup::read_saved_state(&settings).saved_state, None))
+    }
+
+    /// Whether the providers are asked. Pausing also works while they do not.
+    pub(super) fn updates_records(&self) -> bool {
+        let has_updated = |settings: &Settings| {
+            settings.records.iter().any(|record| self.is_updated(&record.account_rrset_key()))
         };
-        let text = |block| match block {
-            Block::Text(text) | Block::Problem(text) => Some(cleaner.mask_secrets(&style::plain(&text))),
-            // Only very detailed output contains tables.
-            Block::Table(..) => None,
-        };
-        let lines: Vec<String> =
-            blocks.into_iter().filter_map(text).filter(|line| !line.is_empty()).collect();
-        // An unknown address of one family says nothing about this change, if the other one works.
-        let is_unknown = |event: &RecordEvent| matches!(event.outcome, RecordOutcome::NotAgreed(_));
-        let is_skipped = |event: &RecordEvent| matches!(event.outcome, RecordOutcome::Absent(_));
-        let tested = events.iter().filter(|event| !is_unknown(event) && !is_skipped(event));
-        let tested: BTreeSet<_> = tested.map(|event| event.key.name.clone()).collect();
-        events.retain(|event| !is_unknown(event) || !tested.contains(&event.key.name));
-        match Exit::for_round(&events) {
-            Exit::Success => Ok(DnsEffect { lines, is_destructive }),
-            exit => Err(EditError::Failed(lines.join("\n"), exit)),
-        }
+        self.draft.settings(SecretsToRead::None).is_ok_and(|settings| has_updated(&settings))
     }
 
-    /// Runs a round for the records of this change. Also returns whether it replaces a value of another origin.
-    pub(super) async fn round(&self, settings: &Settings, mode: RoundMode) -> (Vec<RecordEvent>, bool) {
-        let state = open_state(settings, mode);
-        let setup = RoundSetup::new(settings, &RequestBudgets::new());
-        let mut records = setup.records.clone();
-        let is_updated = |text: &str| self.updated.iter().any(|selector| selects(selector, text));
-        records.retain(|record| record.text.as_deref().is_some_and(is_updated));
-        if self.sets_attributes() {
-            // Options that are not among the saved ones are applied to existing records.
-            for record in &records {
-                state.lock().note_options(&record.account_rrset_key(), &RecordAttributes::default());
-            }
-        }
+    pub(super) fn is_updated(&self, key: &AccountRrSetKey) -> bool {
+        self.named.contains_key(key) || self.new_credentials.as_ref() == Some(&key.account)
+    }
+
+    /// Runs a round for the records of this change.
+    pub(super) async fn round(
+        &self,
+        settings: &Settings,
+        state: &StateHandle,
+        mode: RoundMode,
+        interrupt: &Interrupt,
+    ) -> Vec<RecordEvent> {
+        let setup = RoundSetup::with_adapters(round_setup::network(settings), settings, &self.draft.adapters);
+        let is_updated = |record: &&ManagedRecord| self.is_updated(&record.account_rrset_key());
+        let mut round = setup.round(
+            settings,
+            setup.records.iter().filter(is_updated).cloned().collect(),
+            state.clone(),
+            mode,
+        );
+        round.skip_waiting_times();
+        round.interrupt = interrupt.clone();
+        self.forget_named_options(settings, &mut state.lock());
+
         // A refusal of the saved credentials must not stop new ones, and one of new credentials must not stop the saved ones.
         let lift_suspensions = || {
-            if !self.draft.secrets.is_empty() {
+            if self.new_credentials.is_some() {
                 state.lock().lift_suspensions();
             }
         };
+        Arc::make_mut(&mut round.credential_sources)
+            .retain(|account, _| self.new_credentials.as_ref() != Some(account));
+
         lift_suspensions();
-        let mut round = setup.round(settings, records, state.clone(), mode);
-        round.skip_waiting_times();
-        let events = round.run().await.records;
-        setup.close().await;
+        let mut events = round.run().await.records;
         lift_suspensions();
-        let redirects = |event: &RecordEvent| {
-            let RecordOutcome::Pending(_, effect) = &event.outcome else { return false };
-            let managed = state.lock().managed_values(&event.account_rrset_key());
-            effect.removed.iter().any(|value| !managed.contains(value))
+
+        // After a failure, nothing is saved that could be tried again.
+        let is_unsaved = |event: &&mut RecordEvent| {
+            !self.named.get(&event.account_rrset_key()).is_some_and(|named| named.keeps_values)
         };
-        let is_destructive = events.iter().any(redirects);
-        // After a failure, too, the state must list the records that were created.
-        state.save_file();
-        (events, is_destructive)
-    }
-
-    fn sets_attributes(&self) -> bool {
-        let has_attribute = |options| option_pairs(options).any(|(key, _)| ATTRIBUTES.contains(&key));
-        self.edits.iter().any(|edit| match edit {
-            FileEdit::AddRecord(text) => has_attribute(split_options(text).1),
-            FileEdit::SetOptions { options, .. } => has_attribute(options),
-            _ => false,
-        })
-    }
-}
-
-fn open_state(settings: &Settings, mode: RoundMode) -> StateHandle {
-    let load =
-        if mode == RoundMode::Plan { round_setup::read_saved_state } else { round_setup::load_saved_state };
-    let loaded = load(settings);
-    StateHandle::new(loaded.saved_state, loaded.file)
-}
-
-/// Deletes the values that Dynflare has written. Unlike an automatic deletion, it includes records that existed before.
-async fn delete(
-    settings: &Settings,
-    records: &[RecordSettings],
-    mode: RoundMode,
-) -> Result<DnsEffect, EditError> {
-    let (state, cleaner) = (open_state(settings, mode), Cleaner::new(settings.secrets()));
-    let mut effect = DnsEffect::default();
-    for record in records {
-        let Some(adapter) = lookup::open(settings, &record.account) else { continue };
-        let key = AccountRrSetKey { account: record.account.clone(), key: record.key().clone() };
-        let managed = state.lock().managed_values(&key);
-        let result = delete_record(&adapter, record, &managed, mode).await;
-        adapter.close().await;
-        let (deleted, kept) = result.map_err(|fault| {
-            let error = fault_block(&format!("cannot delete {}", record.key()), &fault, &cleaner);
-            EditError::Failed([effect.lines.as_slice(), &[error]].concat().join("\n"), Exit::Failed)
-        })?;
-        let verb = if mode == RoundMode::Plan { "delete" } else { "deleted" };
-        let value = |found: &Record| cleaner.excerpt(&found.content);
-        effect.lines.extend(deleted.iter().map(|found| format!("{}: {verb} {}", found.key, value(found))));
-        effect.lines.extend(kept.iter().map(|found| {
-            format!("{}: {} stays, because Dynflare did not write it", found.key, value(found))
-        }));
-        effect.is_destructive |= !deleted.is_empty();
-        state.lock().forget(&key);
-        state.save_file();
-    }
-    Ok(effect)
-}
-
-/// Returns the deleted values and the others.
-async fn delete_record(
-    adapter: &Adapter,
-    record: &RecordSettings,
-    managed: &[String],
-    mode: RoundMode,
-) -> Result<(Vec<Record>, Vec<Record>), Fault> {
-    let Some((zone, found)) = lookup::records(adapter, &[record]).await? else {
-        let fault = Fault::new(FaultClass::Invalid, "the provider only accepts new addresses");
-        return Err(fault.with_hint("keep the records here, and delete the name on the provider's website"));
-    };
-    let is_managed = |found: &Record| {
-        let mark =
-            record.template.owner().ownership_of(found.attributes.comment.as_deref().unwrap_or_default());
-        // A record keeps its mark if the user gives it another address, so the saved state comes first.
-        if managed.is_empty() { mark == Ownership::Ours } else { managed.contains(&found.content) }
-    };
-    let (deleted, kept): (Vec<Record>, Vec<Record>) = found.into_iter().partition(is_managed);
-    if mode != RoundMode::Plan && !deleted.is_empty() {
-        write_deletion(adapter, &zone, &deleted, &kept).await?;
-    }
-    Ok((deleted, kept))
-}
-
-async fn write_deletion(
-    adapter: &Adapter,
-    zone: &ProviderZone,
-    deleted: &[Record],
-    kept: &[Record],
-) -> Result<(), Fault> {
-    match adapter {
-        Adapter::Records(records) => {
-            let changes: Vec<RecordChange> =
-                deleted.iter().map(|record| RecordChange::Delete { record: record.clone() }).collect();
-            records.apply(zone, &changes).await.into_iter().collect()
+        for event in events.iter_mut().filter(is_unsaved) {
+            if let RecordOutcome::Failed(fault, _) = &mut event.outcome {
+                fault.hint.take_if(|hint| hint.contains("--retry-stopped"));
+            }
         }
-        Adapter::RrSets(rrsets) => {
-            let contents = |records: &[Record]| records.iter().map(|record| record.content.clone()).collect();
-            let (key, ttl) = (deleted[0].key.clone(), deleted[0].attributes.ttl);
-            let mut expect = RrSet { key, ttl, values: contents(&[deleted, kept].concat()) };
-            expect.values.sort();
-            let step = RrSetReplacement { expect, values: contents(kept), ttl: ttl.unwrap_or_default() };
-            rrsets.replace(zone, &step).await
-        }
-        Adapter::Push(_) => Ok(()),
+        events
     }
+
+    /// Makes the named options look new, so that the round applies them. Other options stay as they are at the provider.
+    fn forget_named_options(&self, settings: &Settings, state: &mut SavedState) {
+        for record in &settings.records {
+            let key = record.account_rrset_key();
+            let Some(named) = self.named.get(&key).filter(|named| !named.options.is_empty()) else {
+                continue;
+            };
+            let is_unnamed = |option: &str| named.options.iter().all(|named| named != option);
+
+            let saved = state.details_mut(&key).options.get_or_insert_with(|| record.attributes.clone());
+            saved.comment = saved.comment.take().filter(|_| is_unnamed("comment"));
+            saved.proxied = saved.proxied.filter(|_| is_unnamed("proxied"));
+            saved.tags = saved.tags.take().filter(|_| is_unnamed("tags"));
+            saved.ttl = saved.ttl.filter(|_| is_unnamed("ttl"));
+        }
+    }
+
+    /// The lines about the outcomes of a round. If it has failed, they are the error.
+    pub(super) fn describe(
+        &self,
+        events: &[RecordEvent],
+        mode: RoundMode,
+        settings: &Settings,
+    ) -> Result<Vec<String>, EditError> {
+        let lines = lines(events, mode, &Cleaner::new(settings.secrets()));
+
+        // An unknown address of one family says nothing about this change, if the other one works.
+        let is_unknown = |event: &&RecordEvent| matches!(event.outcome, RecordOutcome::NotAgreed(_));
+        let is_skipped = |event: &&RecordEvent| matches!(event.outcome, RecordOutcome::Absent(_));
+        let tested = events.iter().filter(|event| !is_unknown(event) && !is_skipped(event));
+        let tested: BTreeSet<_> = tested.map(|event| &event.key.name).collect();
+        let relevant = events.iter().filter(|event| !is_unknown(event) || !tested.contains(&event.key.name));
+
+        let denied = events
+            .iter()
+            .filter(|event| event.outcome.fault().is_some_and(|fault| fault.class == FaultClass::Denied));
+        let has_new_credentials = |event: &RecordEvent| self.new_credentials.as_ref() == Some(&event.account);
+        let is_new = |event: &RecordEvent| {
+            self.named.get(&event.account_rrset_key()).is_some_and(|named| !named.keeps_values)
+        };
+
+        // The task is not saved, so no check continues it.
+        let promises_check = |line: &&str| line.contains("the next check") && !line.starts_with(' ');
+        let error =
+            || lines.iter().flat_map(|text| text.lines()).filter(|line| !promises_check(line)).join("\n");
+        match Exit::for_round(&relevant.cloned().collect::<Vec<_>>()) {
+            Exit::Success => Ok(lines),
+            _ if denied.clone().any(has_new_credentials) => Err(EditError::Denied(error())),
+            _ if denied.clone().any(is_new) => Err(EditError::NameNotAllowed(error())),
+            exit => Err(EditError::Failed(error(), exit)),
+        }
+    }
+}
+
+/// Whether an update replaces a value of another origin.
+fn replaces_address(event: &RecordEvent, state: &SavedState) -> bool {
+    let RecordOutcome::Pending(_, effect) = &event.outcome else { return false };
+    let managed = state.managed_values(&event.account_rrset_key());
+    effect.removed.iter().any(|value| !managed.contains(value))
+}
+
+fn lines(events: &[RecordEvent], mode: RoundMode, cleaner: &Cleaner) -> Vec<String> {
+    // A check calls it a correction if only options change, but here the user has asked for it.
+    let mut lines = Vec::new();
+    let mut others = Vec::new();
+    let label = record_labels(events.iter().map(|event| &event.key));
+    for event in events {
+        match &event.outcome {
+            RecordOutcome::Changed(steps, effect) if effect.added.is_empty() && effect.removed.is_empty() => {
+                lines.push(format!(
+                    "{}: {}",
+                    label(&event.account_rrset_key()),
+                    step_lines(steps, cleaner).join("; ")
+                ));
+            }
+            _ => others.push(event.clone()),
+        }
+    }
+
+    let results = RoundResults { records: &others, detections: &[], recovered: &[], notes: &[], paused: &[] };
+    let blocks = match mode {
+        RoundMode::Plan => round_text::preview_blocks(&results, DetailLevel::Changes, cleaner),
+        RoundMode::Apply => round_text::update_blocks(&results, DetailLevel::Changes, cleaner),
+    };
+    for block in blocks {
+        // Only very detailed output contains tables.
+        if let Block::Text(text) | Block::Problem(text) = block {
+            lines.push(text);
+        }
+    }
+
+    let lines = lines.iter().map(|line| cleaner.mask_secrets(&style::plain(line)));
+    lines.filter(|line| !line.is_empty()).collect()
 }

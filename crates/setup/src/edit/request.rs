@@ -29,6 +29,15 @@ pub(crate) fn is_necessary(draft: &ConfigDraft) -> bool {
         && fs::read_to_string(SECRETS_WATCHER).is_ok_and(|unit| unit.contains(REQUEST))
 }
 
+/// Keeps root from saving the changes of a task that was cancelled and undone.
+struct RequestWithdrawal;
+
+impl Drop for RequestWithdrawal {
+    fn drop(&mut self) {
+        fs::remove_file(REQUEST).ok();
+    }
+}
+
 /// Asks root to save the changes, and waits for the result.
 pub(crate) async fn send(edit: &PreparedEdit) -> Result<(), EditError> {
     let error = |cause: &str| {
@@ -38,6 +47,7 @@ pub(crate) async fn send(edit: &PreparedEdit) -> Result<(), EditError> {
     let request = serde_json::to_vec(&edit.edits).expect("invariant: the changes only contain texts");
     fs::remove_file(REJECTED).ok();
     atomic_file::replace(Path::new(REQUEST), &request).map_err(|reason| error(&reason.to_string()))?;
+    let _withdrawal = RequestWithdrawal;
     let end = Instant::now() + TIMEOUT;
     while Path::new(REQUEST).exists() && Instant::now() < end {
         sleep(Duration::from_millis(50)).await;

@@ -2,9 +2,10 @@
 
 use super::Finding;
 use super::FindingSubject::Configuration;
-use dynflare_config::{Diagnostic, Settings};
+use dynflare_config::{Diagnostic, Origin, Settings};
 use dynflare_report::clean::Cleaner;
-use dynflare_report::words::pluralize;
+use dynflare_report::words::{group, pluralize};
+use itertools::Itertools;
 
 /// The findings about a valid configuration. Notices about permissions belong to the files.
 pub fn judge(settings: &Settings, notices: &[Diagnostic], cleaner: &Cleaner) -> Vec<Finding> {
@@ -16,26 +17,37 @@ pub fn judge(settings: &Settings, notices: &[Diagnostic], cleaner: &Cleaner) -> 
         notices.iter().filter(|notice| !notice.exposes_secret).map(note).collect();
     for account in &settings.unused_accounts {
         let message = format!("the account `{}` ({}) is not used", account.value, account.origin);
-        findings.push(Finding::note(Configuration, message).hint("remove it, or use it in a record"));
+        let hint = match account.origin {
+            Origin::File { .. } => format!("use it in a record, or run `dynflare remove {}`", account.value),
+            _ => "remove it, or use it in a record".to_owned(),
+        };
+        findings.push(Finding::note(Configuration, message).hint(hint));
     }
     let has_server = settings.serve_zone_and_account_counts().is_some();
     if settings.is_without_records() && !has_server {
         return [findings, error_findings(&[settings.no_records()], cleaner)].concat();
     }
-    let records = pluralize(settings.all_records().count(), "record");
+    let names = pluralize(settings.all_records().unique_by(|record| &record.key().name).count(), "name");
     let accounts = pluralize(settings.accounts.len(), "account");
     let server = if has_server { ", and a server" } else { "" };
-    findings.push(Finding::ok(Configuration, format!("valid: {records} at {accounts}{server}")));
+    findings.push(Finding::ok(Configuration, format!("valid: {names} at {accounts}{server}")));
     findings
 }
 
-/// The findings about an invalid configuration.
+/// The findings about an invalid configuration. Errors with the same hint are one finding, because it solves them all.
 pub fn error_findings(errors: &[Diagnostic], cleaner: &Cleaner) -> Vec<Finding> {
-    let finding = |error: &Diagnostic| {
-        let hint = error.hint.as_deref().unwrap_or("correct it; `dynflare check` shows the line");
-        Finding::error(Configuration, cleaner.clean(&error.sentence())).hint(cleaner.clean(hint))
+    let by_hint =
+        group(errors.iter().enumerate().map(|(index, error)| (error.hint.as_deref().ok_or(index), error)));
+    let finding = |(hint, errors): (Result<&str, usize>, Vec<&Diagnostic>)| {
+        let others = match errors.len() - 1 {
+            0 => String::new(),
+            count => format!(", and {count} more like this"),
+        };
+        let hint = hint.unwrap_or("correct it; `dynflare check` shows the line");
+        Finding::error(Configuration, cleaner.clean(&errors[0].sentence()) + &others)
+            .hint(cleaner.clean(hint))
     };
-    errors.iter().map(finding).collect()
+    by_hint.into_iter().map(finding).collect()
 }
 
 #[cfg(test)]

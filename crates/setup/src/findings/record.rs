@@ -102,7 +102,7 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
         RecordOutcome::Refused(refusal) => finding(FindingLevel::Error, refusal_cause(refusal, cleaner))
             .hint(refusal_hint(refusal, event.desired.as_ref())),
         RecordOutcome::Guarded(refusal) => {
-            let explanation = guard_cause(refusal);
+            let explanation = guard_cause(refusal, event);
             let message =
                 format!("a safety check prevents the update: {}", cleaner.clean(&explanation.cause));
             Finding { hint: explanation.hint, ..finding(FindingLevel::Warning, message) }

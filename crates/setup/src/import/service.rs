@@ -25,7 +25,7 @@ pub(super) fn files(path: &Path, imported: &ImportedConfig) -> Vec<FileToWrite> 
     let lines = credential_lines(&installed_credentials(imported.secrets.iter().map(|secret| &secret.file)));
     let configuration = imported.configuration(&SecretPlacement::Credentials);
     let mut files = vec![
-        FileToWrite { path: folder.join("dynflare.toml"), text: configuration, mode: FileMode::Secret },
+        FileToWrite::new(folder.join("dynflare.toml"), configuration, FileMode::Secret),
         FileToWrite::usual(folder.join("credentials.conf"), format!("[Service]\n{lines}")),
     ];
     for (name, text) in DeploymentKind::Systemd.files_for(&generate::current_program()) {

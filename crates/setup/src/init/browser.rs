@@ -46,14 +46,14 @@ pub(super) async fn run(
     let terminal = last_page.terminal;
     if let (Some(info), None, true) = (options.provider, &options.account, arguments.credentials.is_given()) {
         let values = arguments.credentials.read(info, terminal).await?;
-        options.account = Some(crate::edit::add::NewAccount { info, values });
+        options.account = Some(crate::edit::accounts::NewAccount { info, values });
     }
     draft.is_for_browser = true;
     let address = arguments.listen.unwrap_or(DEFAULT_ADDRESS);
     let failed = |error: std::io::Error| {
         EditError::failed(&format!("cannot listen on {address}"), &error.to_string(), None)
     };
-    let names = draft.settings(SecretsToRead::None)?.general.listen_names.value;
+    let names = draft.settings(SecretsToRead::None)?.general.listen_names.value.clone();
     let limits = form_limits();
     let (sender, mut events) = mpsc::channel(limits.connections);
     let service = Arc::new(LinkService::new(names.clone(), sender));

@@ -5,9 +5,9 @@ use super::deployment;
 use super::missing_settings::missing_settings;
 use crate::argument_settings::arguments_for;
 use crate::edit::EditError;
-use crate::edit::draft::{self, ConfigDraft};
+use crate::edit::draft::ConfigDraft;
 use crate::generate::SERVICE_CONFIG;
-use crate::output_file::{FileToWrite, WrittenFiles};
+use crate::output_file::{self, FileToWrite, WrittenFiles};
 use crate::service::NewServiceConfig;
 use crate::terminal::TerminalSession;
 use dynflare_command::check;
@@ -57,7 +57,7 @@ pub(super) fn write(
     if let Some(existing) = find_existing(choices, terminal) {
         return Err(file_exists_error(&existing));
     }
-    let written = draft::write(&files)?;
+    let written = output_file::write(&files)?;
     // Loads only the written files, as a later start of the program does.
     let loaded = config::load(&draft.environment, &arguments_for(&draft.path), SecretsToRead::All);
     let (settings, notices) = loaded.inspect_err(|_| written.undo()).map_err(EditError::in_draft)?;
@@ -92,7 +92,7 @@ pub(super) fn write(
 /// Names the settings of the replaced configuration that the new one does not have.
 fn missing_settings_warning(draft: &ConfigDraft, written: &WrittenFiles) -> Option<String> {
     let (_, backup) = written.backups.iter().find(|(replaced, _)| *replaced == draft.path)?;
-    let missing = missing_settings(draft.previous_text(), &draft.file.to_string());
+    let missing = missing_settings(&draft.previous_text(), &draft.file.to_string());
     (!missing.is_empty()).then(|| {
         format!(
             "warning: the new configuration does not contain {} from the previous one\n  hint: copy what you still need from {}",
@@ -107,7 +107,7 @@ pub(super) fn find_existing(choices: &SetupChoices, terminal: &TerminalSession<'
     let (mut files, _) = all_files(choices);
     // A secret keeps its name if its file has the same content.
     files.retain(|file| {
-        file.mode != FileMode::Secret || std::fs::read_to_string(&file.path).ok().as_ref() != Some(&file.text)
+        file.mode != FileMode::Secret || std::fs::read(&file.path).ok().as_ref() != Some(&file.content)
     });
     let is_protected = !choices.overwrites && terminal.invocation.steps == StepMode::Apply;
     files.into_iter().map(|file| file.path).find(|path| is_protected && path.symlink_metadata().is_ok())
@@ -115,7 +115,9 @@ pub(super) fn find_existing(choices: &SetupChoices, terminal: &TerminalSession<'
 
 /// The files of the configuration, and those to start Dynflare automatically, with their steps for the user.
 fn all_files(choices: &SetupChoices) -> (Vec<FileToWrite>, Option<String>) {
-    let files = choices.edit.draft.files();
+    // The setup replaces the whole configuration, so the previous one is kept.
+    let files = choices.edit.draft.files().into_iter().map(|file| FileToWrite { needs_backup: true, ..file });
+    let files = files.collect();
     let StartMethod::Files(kind) = choices.start else { return (files, None) };
     let (deployment, steps) = deployment::generate_files(kind, &choices.edit.draft);
     ([files, deployment].concat(), Some(steps))
@@ -132,14 +134,14 @@ fn show(draft: &ConfigDraft, files: &[FileToWrite], output: &Output) {
         OutputFormat::Json => output.json(&json!({
             "files": paths(files),
             "texts": texts
-                .map(|file| (file.path.display().to_string(), file.text.as_str()))
+                .map(|file| (file.path.display().to_string(), file.text()))
                 .collect::<BTreeMap<_, _>>(),
             "records": draft.file.records(),
             "exit": Exit::Success.code(),
         })),
         OutputFormat::Text => {
             for file in texts {
-                output.line(&format!("### {}\n{}", file.path.display(), file.text));
+                output.line(&format!("### {}\n{}", file.path.display(), file.text()));
             }
             output.line(NOTHING_WRITTEN);
         }
@@ -162,7 +164,8 @@ fn report_written(
         })),
         OutputFormat::Text => {
             for file in files {
-                let mode = if file.mode == FileMode::Secret { " (only you can read it)" } else { "" };
+                let is_private = file.mode == FileMode::Secret && written.new_files.contains(&file.path);
+                let mode = if is_private { " (only you can read it)" } else { "" };
                 output.line(&format!("wrote {}{mode}", file.path.display()));
             }
             for (path, backup) in &written.backups {

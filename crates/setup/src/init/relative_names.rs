@@ -1,21 +1,18 @@
 //! Completes the names of `--name`, which are relative to `--zone` or to the only zone of the account.
 
 use super::Args;
-use crate::edit::add::{AddOptions, NewAccount, add_account};
+use crate::edit::accounts::{self, NewAccount};
+use crate::edit::add::AddOptions;
 use crate::edit::draft::ConfigDraft;
 use crate::edit::prepared::PreparedEdit;
 use crate::edit::{EditError, lookup};
 use crate::manage::credentials::ask_provider;
 use crate::prompt;
 use crate::terminal::TerminalSession;
-use dynflare_command::exit::Exit;
-use dynflare_config::SecretsToRead;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
 use dynflare_net::idn;
 use dynflare_net::suggest::nearest;
-use dynflare_report::clean::Cleaner;
-use dynflare_report::human::fault_block;
 use dynflare_report::words::join_some;
 
 /// Reads the account, and adds it to `options` with the full names.
@@ -69,17 +66,11 @@ async fn list_zones(
     options: &AddOptions,
 ) -> Result<Vec<DomainName>, EditError> {
     let mut edit = PreparedEdit::new(draft.clone());
-    let name = add_account(&mut edit, account, options.base_url.as_deref())?;
-    // Only the accounts of records are read.
-    edit.draft.file.add_record(&account.info.example_record());
-    let settings = edit.draft.settings(SecretsToRead::ReadRecords)?;
-    let Some(adapter) = lookup::open(&settings, &name) else { return Ok(Vec::new()) };
-    let listed = lookup::zones(&adapter).await;
-    adapter.close().await;
-    match listed {
+    let name = accounts::add(&mut edit, account, options.base_url.as_deref())?;
+    let (adapter, settings) = lookup::open(&edit.draft, &name)?;
+    match lookup::zones(adapter.as_ref()).await {
         Err(fault) if fault.class == FaultClass::Denied => {
-            let text = fault_block("cannot list the zones", &fault, &Cleaner::new(settings.secrets()));
-            Err(EditError::Failed(text, Exit::Failed))
+            Err(EditError::of_fault("cannot list the zones", &fault, &settings))
         }
         listed => Ok(listed.ok().flatten().unwrap_or_else(|| account.info.own_zones())),
     }

@@ -60,8 +60,9 @@ pub(crate) async fn ask_provider(
     terminal.require_user("the DNS provider", "--provider")?;
     loop {
         let answer = if dynflare_command::terminal::supports_cursor() {
-            let items =
-                providers::all().into_iter().map(|info| prompt::ListItem { id: info.id, name: info.name });
+            let items = providers::all()
+                .into_iter()
+                .map(|info| prompt::ListItem { id: info.id, name: providers::searchable_name(info).into() });
             let no_match =
                 format!("no match; to use another provider, see {}", dynflare_provider::exec::INFO.docs);
             let preferred = suggested.unwrap_or(&dynflare_provider::cloudflare::INFO).id;
@@ -100,6 +101,22 @@ impl CredentialArgs {
         info: &ProviderInfo,
         terminal: &TerminalSession<'_>,
     ) -> Result<BTreeMap<String, String>, EditError> {
+        self.read_changes(info, &BTreeMap::new(), terminal).await
+    }
+
+    /// The values of `--credential` as they were written, by key.
+    pub(crate) fn fields(&self) -> BTreeMap<String, String> {
+        let pairs = self.credential.iter().filter_map(|text| text.split_once('='));
+        pairs.map(|(key, value)| (key.trim().to_owned(), value.trim().to_owned())).collect()
+    }
+
+    /// Like [`Self::read`], for an account that has these values already. They stay unless the user gives other ones.
+    pub(crate) async fn read_changes(
+        &self,
+        info: &ProviderInfo,
+        saved: &BTreeMap<&str, String>,
+        terminal: &TerminalSession<'_>,
+    ) -> Result<BTreeMap<String, String>, EditError> {
         self.check(info)?;
         let mut values = BTreeMap::new();
         let page = info.credential_page().map(|page| format!("  create it at {page}"));
@@ -111,8 +128,9 @@ impl CredentialArgs {
             } else {
                 format!("--credential {}=…", field.key)
             };
-            let is_required = field.requirement == FieldRequirement::Required;
-            let given = self.given(field, info, terminal).transpose();
+            let is_required =
+                field.requirement == FieldRequirement::Required && !saved.contains_key(field.key);
+            let given = self.given(field, info, terminal).await.transpose();
             let mut value = given.map_err(|reason| EditError::in_argument(&argument, &reason))?;
             if value.is_none() && is_required {
                 terminal.require_user(&format!("`{}` ({})", field.key, field.description), &argument)?;
@@ -121,7 +139,10 @@ impl CredentialArgs {
             while value.is_none() && is_asked {
                 terminal.say(&format!("\n{}: {}", info.name, field.description));
                 terminal.say(&std::mem::take(&mut page));
-                match ask(field, terminal).await? {
+                if field.visibility == FieldVisibility::Secret {
+                    terminal.say("  paste it, or enter file:PATH");
+                }
+                match ask(field, saved.get(field.key), terminal).await? {
                     Ok(answer) if answer.is_empty() && is_required => {
                         terminal.say(&format!("`{}` is required", field.key));
                     }
@@ -135,7 +156,7 @@ impl CredentialArgs {
     }
 
     /// The value of a field in these options or in a variable.
-    fn given(
+    async fn given(
         &self,
         field: &'static AccountField,
         info: &ProviderInfo,
@@ -145,9 +166,11 @@ impl CredentialArgs {
         let value = pairs.filter(|(key, _)| key.trim() == field.key).map(|(_, value)| value).next();
         match (value, &self.token_file, field.visibility) {
             (Some(value), _, FieldVisibility::Plain) => Some(Ok(value.trim().to_owned())),
-            (Some(value), _, FieldVisibility::Secret) => Some(read_reference(field.key, value, terminal)),
+            (Some(value), _, FieldVisibility::Secret) => {
+                Some(read_reference(field.key, value, terminal).await)
+            }
             (None, Some(path), FieldVisibility::Secret) if Some(field.key) == token_file_key(info) => {
-                Some(read_file(field.key, path, terminal))
+                Some(read_file(field.key, path, terminal).await)
             }
             (None, _, _) => {
                 let found =
@@ -177,6 +200,16 @@ impl CredentialArgs {
                 return Err(EditError::usage("cannot use `--credential`", &cause, Some(&hint)));
             }
         }
+        let from_input = self.fields().into_values().filter(|value| matches!(value.as_str(), "-" | "stdin"));
+        if from_input.count()
+            + usize::from(self.token_file.as_ref().is_some_and(|path| path.to_str() == Some("-")))
+            > 1
+        {
+            return Err(EditError::in_argument(
+                "--credential",
+                "only one secret can come from standard input",
+            ));
+        }
         if self.token_file.is_some() && token_file_key(info).is_none() {
             let cause = format!("{} needs no token or other secret", info.name);
             return Err(EditError::in_argument("--token-file", &cause));
@@ -188,9 +221,12 @@ impl CredentialArgs {
 /// Asks for a value. The inner error is the reason why the answer is invalid.
 async fn ask(
     field: &'static AccountField,
+    saved: Option<&String>,
     terminal: &TerminalSession<'_>,
 ) -> Result<Result<String, String>, EditError> {
-    let default = if field.requirement == FieldRequirement::Optional { " [none]" } else { "" };
+    let none = (field.requirement == FieldRequirement::Optional).then_some("none");
+    let default =
+        saved.map(String::as_str).or(none).map(|default| format!(" [{default}]")).unwrap_or_default();
     if field.visibility == FieldVisibility::Plain {
         return Ok(Ok(prompt::line(&format!("{}{default}: ", field.key)).await?.trim().to_owned()));
     }
@@ -209,28 +245,31 @@ fn token_file_key(info: &ProviderInfo) -> Option<&'static str> {
 }
 
 /// Reads the secret in a file, or from standard input for `-`.
-pub(crate) fn read_file(
+pub(crate) async fn read_file(
     key: &'static str,
     path: &std::path::Path,
     terminal: &TerminalSession<'_>,
 ) -> Result<String, String> {
     let reference =
         if path.to_str() == Some("-") { "-".to_owned() } else { format!("file:{}", path.display()) };
-    read_reference(key, &reference, terminal)
+    read_reference(key, &reference, terminal).await
 }
 
 /// Reads the secret that an argument refers to.
-fn read_reference(key: &'static str, text: &str, terminal: &TerminalSession<'_>) -> Result<String, String> {
+async fn read_reference(
+    key: &'static str,
+    text: &str,
+    terminal: &TerminalSession<'_>,
+) -> Result<String, String> {
     let text = text.trim();
     if matches!(text, "-" | "stdin") {
-        let mut bytes = Vec::new();
-        let result = std::io::stdin().lock().take(MAX_STDIN + 1).read_to_end(&mut bytes);
-        result.map_err(|error| format!("cannot read `{key}` from standard input: {error}"))?;
-        if bytes.len() as u64 > MAX_STDIN {
-            return Err(format!("the text on standard input is too long for `{key}`"));
-        }
-        let text = String::from_utf8(bytes).map_err(|_| "standard input is not UTF-8 text".to_owned())?;
-        return resolve(key, &Secret::new(text.trim_end_matches(['\n', '\r'])), terminal);
+        // A blocking read would ignore signals.
+        let read = async || {
+            tokio::task::spawn_blocking(move || read_standard_input(key))
+                .await
+                .map_err(|error| error.to_string())?
+        };
+        return resolve(key, &terminal.standard_input.get_or_init(read).await.clone()?, terminal);
     }
     if !is_reference(text) {
         return Err(format!(
@@ -239,6 +278,18 @@ fn read_reference(key: &'static str, text: &str, terminal: &TerminalSession<'_>)
         ));
     }
     resolve(key, &Secret::new(text), terminal)
+}
+
+fn read_standard_input(key: &str) -> Result<Secret, String> {
+    let mut bytes = Vec::new();
+    let result = std::io::stdin().lock().take(MAX_STDIN + 1).read_to_end(&mut bytes);
+    result.map_err(|error| format!("cannot read `{key}` from standard input: {error}"))?;
+    if bytes.len() as u64 > MAX_STDIN {
+        return Err(format!("the text on standard input is too long for `{key}`"));
+    }
+
+    let text = String::from_utf8(bytes).map_err(|_| "standard input is not UTF-8 text".to_owned())?;
+    Ok(Secret::new(text.trim_end_matches(['\n', '\r'])))
 }
 
 /// Reads a secret as the user types it: its value or a reference.

@@ -2,7 +2,8 @@
 
 use super::credentials::{CredentialArgs, ask_provider};
 use crate::edit::EditError;
-use crate::edit::add::{self, AddError, AddOptions, NewAccount};
+use crate::edit::accounts::NewAccount;
+use crate::edit::add::{self, AddError, AddOptions, MissingAccount};
 use crate::edit::draft::ConfigDraft;
 use crate::edit::prepared::PreparedEdit;
 use crate::terminal::TerminalSession;
@@ -22,62 +23,115 @@ pub(crate) async fn add(
 ) -> Result<PreparedEdit, EditError> {
     loop {
         let result = terminal.wait("reading the records", add::prepare(draft.clone(), &options)).await;
-        let (name, mut refusals) = match result {
+        let missing = match result {
             Ok(mut edit) => {
-                let is_offered = credentials.is_given()
-                    || providers::in_variables(terminal.environment).len()
-                        > providers::in_variables(&draft.environment).len();
-                if is_offered && options.account.is_none() {
-                    let note = "the given credentials were not needed; to replace the saved ones, run `dynflare login`";
-                    edit.notes.push(note.to_owned());
-                }
+                note_unused_arguments(&mut edit, &options, credentials, terminal);
                 return Ok(edit);
             }
-            Err(AddError::NoAccount(name, refusals)) => (name, refusals),
+            Err(AddError::NoAccount(missing)) => missing,
             Err(AddError::Other(error)) => return Err(error),
         };
-        let (Some(account), Some(refusal)) = (&mut options.account, refusals.last()) else {
-            for refusal in &refusals {
-                terminal.say(&refusal.error.text().replacen("error:", "note:", 1));
+
+        let Some(account) = &mut options.account else {
+            if let Some(corrected) = offer_similar_name(&draft, &missing, credentials, terminal).await? {
+                replace_name(&mut options.records, &missing.name, &corrected);
+                continue;
             }
-            let info = choose_provider(&draft, &name, &options, terminal).await?;
+            terminal.say(&missing.explanation().join("\n"));
+            let info = choose_provider(&draft, &missing, terminal).await?;
             options.account = Some(NewAccount { info, values: credentials.read(info, terminal).await? });
             continue;
         };
+
+        let error = missing.error();
         if !terminal.is_interactive {
-            return Err(refusals.swap_remove(refusals.len() - 1).error);
+            return Err(error);
         }
-        terminal.say(&refusal.error.text());
-        let question = format!("Correct the name, or press Enter to enter other credentials [{name}]: ");
-        let answer = if refusal.is_denied { String::new() } else { prompt::line(&question).await? };
+        terminal.say(&error.text());
+
+        let question =
+            format!("Correct the name, or press Enter to enter other credentials [{}]: ", missing.name);
+        let answer = if matches!(error, EditError::Denied(_)) {
+            String::new()
+        } else {
+            prompt::line(&question).await?
+        };
         if answer.trim().is_empty() {
             // The arguments and variables have not worked.
-            let terminal = TerminalSession { environment: &Environment::default(), ..*terminal };
+            let terminal = TerminalSession { environment: &Environment::default(), ..terminal.clone() };
             account.values = CredentialArgs::default().read(account.info, &terminal).await?;
-        } else if let Some(record) =
-            options.records.iter_mut().find(|record| full_name(record) == name.to_string())
-        {
-            *record = record.replacen(split_options(record).0, answer.trim(), 1);
+        } else {
+            replace_name(&mut options.records, &missing.name, answer.trim());
         }
     }
 }
 
-/// The provider of a new account: the one in the arguments, the one whose credentials are in variables, or the answer.
+fn note_unused_arguments(
+    edit: &mut PreparedEdit,
+    options: &AddOptions,
+    credentials: &CredentialArgs,
+    terminal: &TerminalSession<'_>,
+) {
+    let in_variables = |environment| providers::in_variables(environment).len();
+    let is_offered =
+        credentials.is_given() || in_variables(terminal.environment) > in_variables(&edit.draft.environment);
+
+    if options.account.is_none() && is_offered {
+        edit.notes.push(
+            "the given credentials were not needed; to replace the saved ones, run `dynflare login`"
+                .to_owned(),
+        );
+    }
+    if options.account.is_none() && options.base_url.is_some() {
+        edit.notes.push("`--base-url` was not needed, because it only applies to a new account".to_owned());
+    }
+}
+
+fn replace_name(records: &mut [String], name: &DomainName, new: &str) {
+    for record in records.iter_mut().filter(|record| full_name(record) == name.as_str()) {
+        *record = record.replacen(split_options(record).0, new, 1);
+    }
+}
+
+/// Returns the name in a known domain, if the user has meant that. A script only gets a note.
+async fn offer_similar_name(
+    draft: &ConfigDraft,
+    missing: &MissingAccount,
+    credentials: &CredentialArgs,
+    terminal: &TerminalSession<'_>,
+) -> Result<Option<String>, EditError> {
+    let is_further_account = credentials.is_given() || missing.provider.is_some();
+    let Some(similar) = add::similar_name(draft, &missing.name).filter(|_| !is_further_account) else {
+        return Ok(None);
+    };
+
+    if !terminal.is_interactive {
+        terminal.say(&format!("note: did you mean `{similar}`?"));
+        return Ok(None);
+    }
+    let is_meant =
+        prompt::confirm(&format!("No account has the domain of {}. Did you mean {similar}?", missing.name))
+            .await?;
+    Ok(is_meant.then_some(similar))
+}
+
+/// The provider of a new account: the one that the user has named, the one whose credentials are in variables, or the answer.
 async fn choose_provider(
     draft: &ConfigDraft,
-    name: &DomainName,
-    options: &AddOptions,
+    MissingAccount { name, provider, .. }: &MissingAccount,
     terminal: &TerminalSession<'_>,
 ) -> Result<&'static ProviderInfo, EditError> {
-    if let Some(info) = options.provider {
-        return Ok(info);
+    if let Some(info) = provider {
+        return super::credentials::provider_argument(info.id);
     }
+
     let suggested = terminal.wait("asking for the name servers", add::suggest_provider(draft, name)).await;
     let in_variables = providers::in_variables(terminal.environment);
     let is_suggested = |info: &&&ProviderInfo| suggested.is_none_or(|suggested| suggested.id == info.id);
     if let Some(info) = in_variables.iter().find(is_suggested) {
         return Ok(info);
     }
+
     if let Some(info) = suggested {
         terminal.say(&format!("The DNS of {name} is at {}.", info.name));
     }

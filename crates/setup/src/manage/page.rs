@@ -2,12 +2,13 @@
 
 use super::credentials::read_file;
 use crate::edit::EditError;
-use crate::edit::draft::ConfigDraft;
+use crate::edit::draft::{BackupPolicy, ConfigDraft};
 use crate::edit::prepared::PreparedEdit;
 use crate::terminal::TerminalSession;
 use crate::web::password;
 use dynflare_config::SecretsToRead;
-use std::net::SocketAddr;
+use dynflare_net::error::os_error_text;
+use std::net::{SocketAddr, TcpListener};
 use std::path::PathBuf;
 use toml_edit::Value;
 
@@ -31,6 +32,7 @@ pub(super) async fn prepare(
     terminal: &TerminalSession<'_>,
 ) -> Result<PreparedEdit, EditError> {
     let mut edit = PreparedEdit::new(draft);
+    edit.draft.backups = BackupPolicy::Nothing;
     if terminal.environment.get("DYNFLARE_PAGE_PASSWORD").is_some() {
         let cause = "the variable DYNFLARE_PAGE_PASSWORD sets it";
         let hint = Some("change or remove this variable");
@@ -43,15 +45,36 @@ pub(super) async fn prepare(
     }
     let text = match &arguments.password_file {
         Some(path) => read_file("the password", path, terminal)
+            .await
             .map_err(|reason| EditError::in_argument("--password-file", &reason))?,
         None => ask_password("New password for the page (not shown): ", terminal).await?,
     };
+
+    let earlier_addresses = edit.draft.settings(SecretsToRead::None)?.page_addresses();
     if let Some(address) = arguments.listen {
         edit.draft.file.set(&["listen"], Value::from_iter([address.to_string()]));
     }
     turn_on(&mut edit, &text)?;
+    note_unusable_addresses(&mut edit, &earlier_addresses)?;
     "turned on changes in the browser".clone_into(&mut edit.summary);
     Ok(edit)
+}
+
+/// Tries to listen on the new addresses of the page. The daemon may have the `earlier` ones.
+fn note_unusable_addresses(edit: &mut PreparedEdit, earlier: &[SocketAddr]) -> Result<(), EditError> {
+    let addresses = edit.draft.settings(SecretsToRead::None)?.page_addresses();
+    for address in
+        addresses.into_iter().filter(|address| earlier.iter().all(|other| other.port() != address.port()))
+    {
+        if let Err(error) = TcpListener::bind(address) {
+            let remedy = "unless Dynflare itself has this port, choose another address with `--listen`";
+            edit.notes.push(format!(
+                "the page may not start, because {address} cannot be used ({}); {remedy}",
+                os_error_text(&error)
+            ));
+        }
+    }
+    Ok(())
 }
 
 /// Asks for a password twice. The answer can be empty.

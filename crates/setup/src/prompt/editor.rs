@@ -6,6 +6,7 @@ use super::edited_line::EditedLine;
 use super::keys::{Key, read_key};
 use dynflare_command::terminal;
 use dynflare_report::human::StandardStream;
+use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::io::{BufRead, Write};
 
@@ -19,11 +20,11 @@ const MIN_COLUMNS: usize = 20;
 pub(super) const ERASE_BELOW: &str = "\u{1b}[J";
 
 /// An item of a list.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ListItem {
     /// The answer if the item is chosen.
     pub(crate) id: &'static str,
-    pub(crate) name: &'static str,
+    pub(crate) name: Cow<'static, str>,
 }
 
 /// The columns for the answer.
@@ -139,7 +140,7 @@ impl<'i> ListSearch<'i> {
     }
 
     fn selected_item(&self) -> Option<ListItem> {
-        self.matches.get(self.selected).copied()
+        self.matches.get(self.selected).cloned()
     }
 
     fn apply(&mut self, key: Key) {
@@ -172,7 +173,7 @@ impl<'i> ListSearch<'i> {
             let name = item.name.to_lowercase();
             text.split_whitespace().all(|word| item.id.contains(word) || name.contains(word))
         };
-        self.matches = self.items.iter().filter(is_match).copied().collect();
+        self.matches = self.items.iter().filter(is_match).cloned().collect();
         self.matches.sort_by_key(rank);
         self.selected = 0;
     }
@@ -206,11 +207,11 @@ mod tests {
     use std::io::Cursor;
 
     const ITEMS: &[ListItem] = &[
-        ListItem { id: "cloudflare", name: "Cloudflare" },
-        ListItem { id: "dyn", name: "Oracle Dyn" },
-        ListItem { id: "he", name: "Hurricane Electric" },
-        ListItem { id: "hetzner-cloud", name: "Hetzner Cloud" },
-        ListItem { id: "schlundtech", name: "SchlundTech" },
+        ListItem { id: "cloudflare", name: Cow::Borrowed("Cloudflare") },
+        ListItem { id: "dyn", name: Cow::Borrowed("Oracle Dyn") },
+        ListItem { id: "he", name: Cow::Borrowed("Hurricane Electric") },
+        ListItem { id: "hetzner-cloud", name: Cow::Borrowed("Hetzner Cloud") },
+        ListItem { id: "schlundtech", name: Cow::Borrowed("SchlundTech") },
     ];
 
     fn chosen(keys: &str) -> Option<&'static str> {

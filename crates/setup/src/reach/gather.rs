@@ -13,6 +13,7 @@ use dynflare_engine::round::ExpectedAddresses;
 use dynflare_net::interfaces::network_snapshot;
 use dynflare_net::local_address::{self, is_in_local_network};
 use dynflare_net::port_probe::{PortProtocol, PortState, probe};
+use dynflare_net::suggest::nearest;
 use dynflare_net::{Network, SocketBinding};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::nat::{NatReport, Reachability};
@@ -38,6 +39,8 @@ pub(super) struct VisitorFacts {
     pub(super) key: RrSetKey,
     /// Its settings, if it is in the configuration.
     pub(super) record: Option<RecordSettings>,
+    /// Otherwise, the configured name that the user may have meant.
+    pub(super) similar_name: Option<String>,
     /// The addresses at each name server that has answered.
     pub(super) published: Vec<Vec<IpAddr>>,
     /// The answer of the resolver, or its error. `None` if it could not be asked in time.
@@ -178,7 +181,19 @@ impl Survey<'_> {
             timeout_at(deadline, detection).await.unwrap_or_default()
         };
         let (published, expected) = tokio::join!(self.confirmer.look_up_addresses(&key, deadline), detect);
-        VisitorFacts { family, key, record: record.cloned(), published, resolved, expected, port: None }
+        let names = self.settings.all_records().map(|record| record.key().name.as_str());
+        let similar_name =
+            nearest(key.name.as_str(), names).filter(|name| *name != key.name.as_str()).map(str::to_owned);
+        VisitorFacts {
+            family,
+            key,
+            record: record.cloned(),
+            similar_name,
+            published,
+            resolved,
+            expected,
+            port: None,
+        }
     }
 
     async fn add_port(&self, facts: VisitorFacts, router: RouterForwarding) -> VisitorFacts {
@@ -242,7 +257,9 @@ impl Survey<'_> {
         let mut servers = self.settings.pool.value.iter();
         let (id, server) = servers
             .find_map(|source| Some((&source.id, source.connect_back_server(family)?)))
-            .ok_or_else(|| format!("`pool` contains no `echo:` server with a shared `key` for {family}"))?;
+            .ok_or_else(|| {
+                format!("only a server of your own can connect from outside, and none is set up for {family}")
+            })?;
         let limit = time_limit(self.settings, TOTAL_TIME);
         let request = server.ask((address, self.target.port).into(), &self.network, limit);
         let describe =

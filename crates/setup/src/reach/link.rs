@@ -6,6 +6,16 @@ use dynflare_report::style::Style;
 pub(super) const LINKS: [&str; 7] =
     ["record", "resolver", "proxy", "connection", "listener", "outside", "inside"];
 
+/// What it means for visitors if a link is broken.
+pub(super) fn consequence(link: &str) -> &'static str {
+    match link {
+        "record" | "resolver" => "the name does not lead here",
+        "listener" => "visitors cannot connect",
+        "inside" => "visitors in your own network cannot connect",
+        _ => "visitors from the Internet cannot connect",
+    }
+}
+
 /// Whether a link works.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum LinkState {

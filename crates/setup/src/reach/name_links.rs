@@ -34,7 +34,13 @@ fn judge_record(facts: &VisitorFacts) -> LinkOutcome {
         Some(_) => {
             "run `dynflare update`; if that changes nothing, check the record at your provider".to_owned()
         }
-        None => format!("Dynflare does not update this {rtype} record; run `dynflare add {name}`"),
+        None => {
+            let question = facts.similar_name.as_ref().map(|similar| format!("did you mean `{similar}`? "));
+            format!(
+                "{}Dynflare does not update this {rtype} record; run `dynflare add {name}`",
+                question.unwrap_or_default()
+            )
+        }
     };
     if facts.published.iter().any(Vec::is_empty) {
         return LinkOutcome::broken(format!("a name server returns no {family} address for {name}"), fix);

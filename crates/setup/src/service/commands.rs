@@ -5,6 +5,7 @@ use super::{ServiceCommand, configuration, install, secrets, uninstall};
 use crate::generate::absolute_path;
 use crate::output_file::is_root;
 use crate::terminal::{TerminalSession, until_interrupted};
+use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
@@ -41,6 +42,7 @@ pub(super) async fn run(
         ServiceCommand::Install { yes, .. } => {
             let terminal = TerminalSession::new(invocation, environment, output);
             let change = until_interrupted(Box::pin(configuration::change(&terminal, *yes))).await;
+            terminal.adapters.close().await;
             let change = change.map_err(|error| error.report("the service was not changed", output));
             if let Err(exit) = change.and_then(|change| install::run(init_system, change, invocation, output))
             {
@@ -117,8 +119,10 @@ async fn wait_for_first_check(init_system: &InitSystem) {
 /// Prints the status of the daemon.
 async fn show_records(init_system: &InitSystem, output: &Output) -> Exit {
     let state_dirs = StateDirs::of(&Setting::from_default(Some(state_dir(init_system))));
-    let records = || status::configured_records(&Environment::default(), &configuration::service_arguments());
-    status::run(&status::Args::default(), &state_dirs, records, output).await
+    let (environment, arguments) = (Environment::default(), configuration::service_arguments());
+    let records = || status::configured_records(&environment, &arguments);
+    let daemon_config = DaemonConfig::find(&environment, &arguments);
+    status::run(&status::Args::default(), &state_dirs, daemon_config, records, output).await
 }
 
 async fn show_status(init_system: &InitSystem, output: &Output) -> Exit {

@@ -82,6 +82,7 @@ pub(super) async fn change(
         return Ok((None, notes));
     }
     let mut draft = ConfigDraft::open(&Environment::default(), &service_arguments())?;
+    draft.adapters = terminal.adapters.clone();
     if !exists {
         notes.push(format!(
             "the service uses {SERVICE_CONFIG}; change it with `sudo dynflare add`, `set` and `remove`"
@@ -93,7 +94,8 @@ pub(super) async fn change(
             return Ok((Some(draft), notes));
         }
         set_arguments(&mut draft.file, &invocation.arguments.without_file_and_records());
-    } else if has_additions() && new.secrets.is_empty() && draft.load(SecretsToRead::ReadRecords).is_err() {
+    } else if has_additions() && new.secrets.is_empty() && draft.settings(SecretsToRead::ReadRecords).is_err()
+    {
         // The user's own additions pass credentials that only the service has, so the names cannot be tested.
         let known = draft.file.records();
         for record in records.iter().filter(|record| !known.contains(record)) {
@@ -110,19 +112,21 @@ pub(super) async fn change(
 fn changed_files(draft: &ConfigDraft) -> Vec<InstalledFile> {
     let mut files = Vec::new();
     for file in draft.files() {
-        match (InstalledFile::read(&file.path), file.mode) {
-            (Ok(mut existing), FileMode::Usual) => {
-                existing.content = file.text.into_bytes();
-                files.push(existing);
-            }
-            (Err(_), FileMode::Usual) => files.push(InstalledFile::new(file.path, file.text, 0o644)),
-            (existing, FileMode::Secret) => {
-                let replaced = existing.ok().filter(|existing| existing.content != file.text.as_bytes());
-                let backup = format!("{}.backup", file.path.display());
-                files.extend(replaced.map(|replaced| InstalledFile::new(backup, replaced.content, SECRET)));
-                files.push(InstalledFile::new(file.path, file.text, SECRET));
-            }
+        let existing = InstalledFile::read(&file.path).ok();
+        if let Some(replaced) =
+            existing.as_ref().filter(|existing| file.needs_backup && existing.content != file.content)
+        {
+            files.push(InstalledFile::new(
+                format!("{}.backup", file.path.display()),
+                replaced.content.clone(),
+                SECRET,
+            ));
         }
+
+        let mode = if file.mode == FileMode::Secret { SECRET } else { 0o644 };
+        let mut new = existing.unwrap_or_else(|| InstalledFile::new(file.path, [], mode));
+        new.content = file.content;
+        files.push(new);
     }
     files
 }
@@ -237,7 +241,7 @@ fn from_command_line(
         Err(_) if installed && in_variables.is_empty() => {}
         Err(errors) => return Err(errors),
     }
-    Ok((new, crate::edit::add::split_records(records.iter().map(String::as_str))))
+    Ok((new, crate::edit::entries::split_records(records.iter().map(String::as_str))))
 }
 
 /// The records as the user has written them.

@@ -1,20 +1,20 @@
 //! Adds names, accounts and credentials to the configuration of the service. Everything else in it is kept, and so is
 //! every secret that works.
 
-use crate::edit::add::{self, AddError, AddOptions, name_default_account};
+use crate::edit::accounts::name_default_account;
+use crate::edit::add::{self, AddError, AddOptions};
 use crate::edit::draft::ConfigDraft;
-use crate::edit::file_edit::{copy_connection_settings, provider_of, selects};
+use crate::edit::file_edit::{copy_connection_settings, provider_of};
 use crate::edit::prepared::PreparedEdit;
-use crate::edit::{EditError, tasks};
+use crate::edit::{EditError, login, transaction};
 use crate::output_file::unused_name;
 use crate::terminal::TerminalSession;
 use dynflare_command::options::StepMode;
 use dynflare_config::record::full_name;
 use dynflare_config::{ConfigEditor, SeparatedConfig};
-use dynflare_core::name::DomainName;
 use dynflare_core::record_notation::split_options;
 use dynflare_net::secret::Secret;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
 /// Adds the records, and the accounts and notification targets of `new`.
@@ -25,7 +25,8 @@ pub(super) async fn extend(
     terminal: &TerminalSession<'_>,
 ) -> Result<PreparedEdit, EditError> {
     let (existing, mut edit) = (draft.file.records(), PreparedEdit::new(draft));
-    let is_new = |record: &String| !existing.iter().any(|text| selects(&full_name(record), text));
+    let known_names: BTreeSet<String> = existing.iter().map(|text| full_name(text)).collect();
+    let is_new = |record: &String| !known_names.contains(&full_name(record));
     for name in new.file.keys(&["providers"]) {
         let table = ["providers", name];
         if edit.draft.file.get(&table).is_some() {
@@ -64,20 +65,13 @@ pub(super) async fn extend(
     let added = terminal.wait("reading the records", add::prepare(edit.draft, &options)).await;
     let mut added = added.map_err(|error| match error {
         AddError::Other(error) => error,
-        AddError::NoAccount(name, mut refusals) => {
-            refusals.pop().map_or_else(|| no_account(&name), |refusal| refusal.error)
-        }
+        AddError::NoAccount(missing) => missing.error(),
     })?;
     if !existing.is_empty() && added.draft.file.records().len() > existing.len() {
         added.notes.insert(0, added.summary.clone());
     }
     added.notes.extend(edit.notes);
     Ok(added)
-}
-
-fn no_account(name: &DomainName) -> EditError {
-    let hint = format!("run `dynflare add {name}`, which asks for credentials");
-    EditError::usage(&format!("cannot add {name}"), "no account can update it", Some(&hint))
 }
 
 /// Uses the new secrets of an account if they can update all of its names.
@@ -95,12 +89,16 @@ async fn replace_credentials(
     for (key, secret) in secrets {
         replaced.draft.set_secret(&["providers", account, key], &format!("{account}-{key}"), secret);
     }
-    let replaced = tasks::with_new_credentials(replaced, account).await?;
-    let tested = match terminal.invocation.steps {
-        StepMode::Apply => terminal.wait("testing the credentials", replaced.update_dns()).await,
-        StepMode::Show => terminal.plan(&replaced).await,
+    let replaced = login::with_new_credentials(replaced, account).await?;
+    let (lines, notes) = match terminal.invocation.steps {
+        StepMode::Apply => {
+            let tested =
+                terminal.wait("testing the credentials", transaction::test_credentials(&replaced)).await?;
+            (tested.lines, tested.notes)
+        }
+        StepMode::Show => (terminal.plan(&replaced).await?.lines, Vec::new()),
     };
-    edit.notes.extend(tested?.lines.into_iter().chain([replaced.summary]));
+    edit.notes.extend([lines, vec![replaced.summary], notes].concat());
     edit.draft = replaced.draft;
     Ok(())
 }

@@ -56,7 +56,9 @@ fn finish(config: &NewServiceConfig, has_succeeded: bool, output: &Output) -> Re
     if has_succeeded {
         adopt(&config.written, output);
         // What is left is named by `service uninstall --purge`.
-        config.obsolete.iter().for_each(|path| drop(fs::remove_file(path)));
+        for path in config.obsolete.iter().filter(|path| fs::remove_file(path).is_ok()) {
+            output.error(&format!("note: deleted {}, because the service has its own copy", path.display()));
+        }
         config.obsolete.first().and_then(|path| fs::remove_dir(path.parent()?).ok());
         return Ok(());
     }
@@ -138,8 +140,9 @@ pub(crate) fn apply_saved_config(
     }
     adopt(written, output);
     let has_watcher = Path::new(SECRETS_WATCHER).exists();
-    if has_watcher && !draft.secrets.is_empty() {
-        // The watcher would do this a moment later, but the user's next command must see the result.
+    if has_watcher {
+        // The watcher would do this a moment later, but the task waits for the result. An account that gets a name again
+        // also needs its secret again.
         as_root(&["service", "refresh"]).0.stdin(Stdio::null()).output().ok();
     }
     if !succeeds(init_system.is_running) {

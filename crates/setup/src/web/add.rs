@@ -4,12 +4,15 @@
 
 use super::layout::{FormField, FormPage, choice, hidden, label};
 use crate::edit::EditError;
-use crate::edit::add::{self, AddError, AddOptions, NewAccount, split_records};
+use crate::edit::accounts::NewAccount;
+use crate::edit::add::{self, AddError, AddOptions};
 use crate::edit::draft::ConfigDraft;
+use crate::edit::entries::{parse_address_types, split_records};
 use crate::edit::file_edit::is_reference;
 use crate::edit::prepared::PreparedEdit;
 use crate::providers::{self, asked_fields};
 use dynflare_config::{Environment, secret_from_prompt_answer};
+use dynflare_daemon::page::prose;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_net::secret::Secret;
 use dynflare_provider::name_servers::COMMON;
@@ -34,37 +37,48 @@ pub(crate) async fn answer(
     };
     options.records =
         split_records(form.text("names").split_whitespace()).into_iter().map(with_proxy).collect();
-    if let types @ ("A" | "AAAA") = form.text("types") {
-        options.types = Some(types.to_owned());
-    }
+    options.types = parse_address_types(form.text("types")).ok().or(options.types);
     if !page.is_submitted || options.records.is_empty() {
         return Err(names_page(page, None));
     }
     if form.get("other").is_some() {
-        return Err(provider_page(page, None));
+        return Err(provider_page(page, None, &[]));
     }
-    if let Some(text) = form.get("provider") {
-        let info = providers::find(text).map_err(|reason| provider_page(page, Some(&reason)))?;
+    // Without a provider, the accounts are tried again, because the user may have corrected the name.
+    if let Some(text) = form.get("provider").filter(|text| !text.trim().is_empty()) {
+        let info = providers::find(text).map_err(|reason| provider_page(page, Some(&reason), &[]))?;
         if form.get("has_credentials").is_none() {
-            return Err(credentials_page(page, info, None));
+            return Err(credentials_page(page, info, None, &[]));
         }
         let values = read_credentials(page, "", info)
-            .map_err(|error| credentials_page(page, info, Some(&error.text())))?;
+            .map_err(|error| credentials_page(page, info, Some(&error.text()), &[]))?;
         (options.provider, options.account) = (Some(info), Some(NewAccount { info, values }));
     }
-    let (name, refusals) = match add::prepare(draft.clone(), &options).await {
+    let missing = match add::prepare(draft.clone(), &options).await {
         Ok(edit) => return Ok(edit),
-        Err(AddError::NoAccount(name, refusals)) => (name, refusals),
+        Err(AddError::NoAccount(missing)) => missing,
         Err(AddError::Other(error)) => return Err(names_page(page, Some(&error.text()))),
     };
-    let problem = refusals.last().map(|refusal| refusal.error.text());
-    let provider = match options.account.map(|account| account.info).or(options.provider) {
+
+    if let Some(account) = options.account {
+        return Err(credentials_page(page, account.info, Some(&missing.error().text()), &[]));
+    }
+
+    // A further domain is a normal step, and not a problem.
+    let refusal =
+        options.needs_new_account.then(|| format!("The saved credentials may not change {}.", missing.name));
+    let similar = add::similar_name(&draft, &missing.name)
+        .map(|similar| format!("Did you mean `{similar}`? Then correct the name below, and continue."));
+    let notes: Vec<String> =
+        missing.explanation().into_iter().chain(refusal).chain(similar.clone()).collect();
+    let provider = match missing.provider {
         Some(info) => Some(info),
-        None => add::suggest_provider(&draft, &name).await,
+        None if similar.is_some() => None,
+        None => add::suggest_provider(&draft, &missing.name).await,
     };
     Err(match provider {
-        Some(info) => credentials_page(page, info, problem.as_deref()),
-        None => provider_page(page, problem.as_deref()),
+        Some(info) => credentials_page(page, info, None, &notes),
+        None => provider_page(page, None, &notes),
     })
 }
 
@@ -94,14 +108,15 @@ fn names_page(page: &FormPage, problem: Option<&str>) -> ServerResponse {
 }
 
 /// The answers of the first page. The name stays visible, because a typing error in it can be why no account has it.
-fn earlier_answers(page: &FormPage) -> Markup {
+fn earlier_answers(page: &FormPage, notes: &[String]) -> Markup {
     html! {
+        @for note in notes { p { (prose(note.trim_start_matches("note: "))) } }
         (names_field(page, false))
         @for name in &NAME_FIELDS[1..] { @if let Some(value) = page.form.get(name) { (hidden(name, value)) } }
     }
 }
 
-fn provider_page(page: &FormPage, problem: Option<&str>) -> ServerResponse {
+fn provider_page(page: &FormPage, problem: Option<&str>, notes: &[String]) -> ServerResponse {
     let mut all = providers::all();
     all.sort_by_key(|info| info.name.to_lowercase());
     let mut offered = providers::similar(page.form.text("provider"));
@@ -109,7 +124,7 @@ fn provider_page(page: &FormPage, problem: Option<&str>) -> ServerResponse {
         offered = COMMON.into_iter().filter_map(registry::find).collect();
     }
     let fields = html! {
-        (earlier_answers(page))
+        (earlier_answers(page, notes))
         div.field {
             label for="provider" { "DNS provider" }
             p.quiet #provider-hint { "The company where you manage the domain's DNS records. Choose it below, or type a few letters." }
@@ -128,9 +143,14 @@ fn provider_page(page: &FormPage, problem: Option<&str>) -> ServerResponse {
     page.respond("Who manages this domain?", problem, &page.form(&fields))
 }
 
-fn credentials_page(page: &FormPage, info: &ProviderInfo, problem: Option<&str>) -> ServerResponse {
+fn credentials_page(
+    page: &FormPage,
+    info: &ProviderInfo,
+    problem: Option<&str>,
+    notes: &[String],
+) -> ServerResponse {
     let fields = html! {
-        (earlier_answers(page))
+        (earlier_answers(page, notes))
         (hidden("provider", info.id))
         (hidden("has_credentials", "true"))
         (credential_fields(page, "", info, true))

@@ -1,6 +1,6 @@
 //! The fields of a submitted form, or of a query string.
 
-use crate::edit::file_edit::option_pairs;
+use dynflare_config::record::option_pairs;
 use dynflare_net::encoding::from_form;
 use dynflare_net::http_server::IncomingRequest;
 use hyper::Method;

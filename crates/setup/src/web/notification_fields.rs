@@ -2,7 +2,7 @@
 
 use super::layout::{FormField, FormPage, choice, label};
 use crate::edit::prepared::PreparedEdit;
-use crate::edit::{EditError, tasks};
+use crate::edit::{EditError, notifications};
 use dynflare_config::{ConfigEditor, SecretsToRead};
 use dynflare_daemon::page::capitalize;
 use dynflare_notify::kinds::{
@@ -86,9 +86,9 @@ pub(crate) async fn add_target(edit: &mut PreparedEdit, page: &FormPage) -> Resu
         .ok_or_else(|| error("choose a service"))?;
     let table =
         table(kind, |key| page.form.text(&format!("{}.{key}", kind.name))).map_err(|cause| error(&cause))?;
-    let name = tasks::add_notification(edit, kind.name, table)?;
+    let name = notifications::add(edit, kind.name, table)?;
     let settings = edit.draft.settings(SecretsToRead::Notifications)?;
-    tasks::test_notifications(&settings, std::slice::from_ref(&name)).await?;
+    notifications::test(&settings, std::slice::from_ref(&name)).await?;
     edit.notes.push("a test message was sent; check that it has arrived".to_owned());
     Ok(name)
 }
@@ -120,7 +120,7 @@ mod tests {
             let mut draft = ConfigDraft::new(path, &Environment::default(), &ConfigArguments::default());
             draft.is_for_browser = true;
             let mut edit = PreparedEdit::new(draft);
-            tasks::add_notification(&mut edit, kind.name, table(kind, example).expect("all values"))
+            notifications::add(&mut edit, kind.name, table(kind, example).expect("all values"))
                 .expect("a target");
             let text = edit.draft.file.to_string();
             let settings = edit.draft.settings(SecretsToRead::Notifications).expect(&text);

@@ -3,9 +3,8 @@
 use super::layout::{FormField, FormPage, hidden};
 use crate::edit::EditError;
 use crate::edit::draft::ConfigDraft;
-use crate::edit::file_edit::selects;
 use crate::reach::{self, ServiceTarget};
-use dynflare_config::SecretsToRead;
+use dynflare_config::{RecordSelector, SecretsToRead};
 use dynflare_daemon::page::{capitalize, prose};
 use dynflare_net::http_server::ServerResponse;
 use dynflare_provider::registry::FieldVisibility;
@@ -25,7 +24,8 @@ pub(super) fn form(page: &FormPage) -> Markup {
 /// Runs the check. Only names in the configuration are accepted.
 pub(super) async fn answer(draft: &ConfigDraft, page: &FormPage) -> Result<ServerResponse, EditError> {
     let settings = draft.settings(SecretsToRead::Sources)?;
-    let record = settings.all_records().find(|record| selects(page.form.text("name"), &record.text));
+    let selector = RecordSelector::parse(page.form.text("name"));
+    let record = settings.all_records().find(|record| selector.selects(record));
     let record = record
         .ok_or_else(|| EditError::usage("cannot check this name", "it is not in the configuration", None))?;
     let title = format!("Reach {}", record.key().name);

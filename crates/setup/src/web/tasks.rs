@@ -1,21 +1,29 @@
-//! The page of each task, and the last step that they share: confirm, change DNS, save.
+//! The page of each task, and the last step that they share: confirm the change, and make it.
 
 use super::add::{self, credential_fields, read_credentials};
+use super::form::FormData;
 use super::layout::{self, FormField, FormPage, choice, hidden};
 use super::{notification_fields, reach, sessions};
+use crate::edit::accounts::NewAccount;
 use crate::edit::add::AddOptions;
 use crate::edit::draft::ConfigDraft;
-use crate::edit::file_edit::{FileEdit, provider_of, selects};
-use crate::edit::prepared::PreparedEdit;
-use crate::edit::tasks::{self, RemovalKind};
-use crate::edit::{EditError, request};
+use crate::edit::entries::ConfigEntries;
+use crate::edit::file_edit::provider_of;
+use crate::edit::prepared::{DnsEffect, PreparedEdit};
+use crate::edit::removal::{self, RemovalKind};
+use crate::edit::transaction::{self, TaskContext};
+use crate::edit::{EditError, login, notifications, options};
 use crate::terminal::describe_long_ttls;
+use dynflare_config::open_adapters::OpenAdapters;
 use dynflare_config::{ConfigArguments, Environment, SecretsToRead};
-use dynflare_daemon::page::capitalize;
+use dynflare_daemon::page::{capitalize, prose};
+use dynflare_engine::round::Interrupt;
 use dynflare_net::encoding::percent;
 use dynflare_net::http_server::ServerResponse;
-use dynflare_provider::registry::{AttributeKind, FieldVisibility};
+use dynflare_provider::registry::{AttributeKind, FieldVisibility, ProviderInfo};
+use itertools::Itertools as _;
 use maud::{Markup, html};
+use std::collections::BTreeMap;
 
 /// The paths of the pages.
 pub(super) const PATHS: [&str; 6] = ["/add", "/confirm", "/credentials", "/name", "/notifications", "/reach"];
@@ -28,33 +36,41 @@ pub(super) struct TaskPages {
     arguments: ConfigArguments,
     /// The change with its ID. It stays here, because it can contain secrets.
     pending: Option<(String, PreparedEdit)>,
+    /// The sessions at the providers. Each request has its own runtime, so they end with it.
+    adapters: OpenAdapters,
+    interrupt: Interrupt,
 }
 
 impl TaskPages {
-    pub(super) fn new(environment: Environment, arguments: ConfigArguments) -> Self {
-        Self { environment, arguments, pending: None }
+    pub(super) fn new(environment: Environment, arguments: ConfigArguments, interrupt: Interrupt) -> Self {
+        Self { environment, arguments, pending: None, adapters: OpenAdapters::default(), interrupt }
     }
 
     pub(super) async fn answer(&mut self, page: &FormPage) -> ServerResponse {
         let result = Box::pin(self.try_answer(page)).await;
-        result.unwrap_or_else(|error| page.respond(NOT_CHANGED, Some(&error.text()), &html! {}))
+        self.adapters.close().await;
+
+        result.unwrap_or_else(|error| {
+            let title = if matches!(error, EditError::Incomplete(_)) {
+                "The change is incomplete"
+            } else {
+                NOT_CHANGED
+            };
+            page.respond(title, Some(&error.text()), &html! {})
+        })
     }
 
     async fn try_answer(&mut self, page: &FormPage) -> Result<ServerResponse, EditError> {
         let mut draft = ConfigDraft::open(&self.environment, &self.arguments)?;
         draft.is_for_browser = true;
+        draft.adapters = self.adapters.clone();
         if self.arguments.values().any(|(key, _)| key == "records") {
             let cause = "the names are arguments of `dynflare run`";
             let hint = Some("move them to the file");
             return Err(EditError::failed("cannot change the configuration", cause, hint));
         }
         let (edit, form_again): (_, PageRenderer) = match (page.path.as_str(), page.is_submitted) {
-            ("/add", _) => {
-                return match add::answer(draft, AddOptions::default(), page).await {
-                    Ok(edit) => self.review(edit, page).await,
-                    Err(question) => Ok(question),
-                };
-            }
+            ("/add", _) => return self.add_names(&draft, page).await,
             ("/confirm", _) => return self.confirm(page).await,
             ("/reach", _) => return reach::answer(&draft, page).await,
             ("/name", false) => return name_page(&draft, page, None),
@@ -62,29 +78,57 @@ impl TaskPages {
             ("/credentials", false) => return credentials_page(&draft, page, None),
             ("/credentials", true) => (replace_credentials(draft.clone(), page).await, credentials_page),
             (_, false) => return notifications_page(&draft, page, None),
+            (_, true) if page.form.get("test").is_some() => return test_notification(&draft, page).await,
             (_, true) => (change_notifications(draft.clone(), page).await, notifications_page),
         };
         let result = match edit {
             Ok(edit) => self.review(edit, page).await,
             Err(error) => Err(error),
         };
-        result.or_else(|error| form_again(&draft, page, Some(&error.text())))
+        result.or_else(|error| match error {
+            EditError::Incomplete(_) => Err(error),
+            error => form_again(&draft, page, Some(&error.text())),
+        })
+    }
+
+    async fn add_names(&mut self, draft: &ConfigDraft, page: &FormPage) -> Result<ServerResponse, EditError> {
+        let mut options = AddOptions::default();
+        loop {
+            let edit = match add::answer(draft.clone(), options.clone(), page).await {
+                Ok(edit) => edit,
+                Err(question) => return Ok(question),
+            };
+            match self.review(edit, page).await {
+                Err(EditError::NameNotAllowed(_)) if !options.needs_new_account => {
+                    options.needs_new_account = true;
+                }
+                result => return result,
+            }
+        }
     }
 
     /// Makes the change, unless the user must decide something first.
     async fn review(&mut self, edit: PreparedEdit, page: &FormPage) -> Result<ServerResponse, EditError> {
-        check_writable(&edit)?;
+        transaction::check_writable(&edit.draft)?;
         let planned = edit.plan().await?;
-        if !planned.is_destructive && edit.long_ttls.is_empty() {
-            return finish(&edit, page).await;
-        }
-        let id = sessions::random_text().expose().to_owned();
-        let (title, button) = match (&edit.deleted, planned.is_destructive) {
-            (Some(_), _) => ("Delete these DNS records?", "Delete the records"),
-            (None, true) => ("Replace the address of an existing record?", "Replace the address"),
-            (None, false) => ("Shorten the TTL?", "Save"),
+        let (title, button) = match planned {
+            DnsEffect { deletes_records: true, .. } => ("Delete these DNS records?", "Delete the records"),
+            DnsEffect { replaces_address: true, .. } => {
+                ("Replace the address of an existing record?", "Replace the address")
+            }
+            _ if !edit.consequences.is_empty() => ("Save the secret in a file?", "Save"),
+            _ if !edit.long_ttls.is_empty() => ("Shorten the TTL?", "Save"),
+            _ => return finish(&edit, &planned, page, &self.interrupt).await,
         };
-        let fields = html! { (layout::changes(&planned.lines, &[])) (ttl_choice(&edit)) (hidden("id", &id)) button.primary { (button) } };
+
+        let id = sessions::random_text().expose().to_owned();
+        let fields = html! {
+            (layout::changes(&planned.lines, &[]))
+            @for consequence in &edit.consequences { p { (prose(&capitalize(consequence))) "." } }
+            (ttl_choice(&edit))
+            (hidden("id", &id))
+            button.primary { (button) }
+        };
         self.pending = Some((id, edit));
         Ok(page.respond(title, None, &page.form_to("confirm", &fields)))
     }
@@ -97,8 +141,8 @@ impl TaskPages {
         if page.form.get("shorten_ttl").is_some() {
             edit.shorten_ttls()?;
         }
-        check_writable(&edit)?;
-        finish(&edit, page).await
+        edit.draft.check_unchanged()?;
+        finish(&edit, &edit.plan().await?, page, &self.interrupt).await
     }
 }
 
@@ -109,33 +153,37 @@ type PageRenderer = fn(&ConfigDraft, &FormPage, Option<&str>) -> Result<ServerRe
 pub(crate) fn ttl_choice(edit: &PreparedEdit) -> Markup {
     html! {
         @for sentence in describe_long_ttls(edit) { p { (capitalize(&sentence)) "." } }
-        @if let Some((_, _, ttl)) = edit.long_ttls.first() {
+        @if let Some(ttl) = edit.long_ttls.first().map(|long| long.recommended) {
             (choice("checkbox", ("shorten_ttl", "true"), true, &format!("Shorten this to {ttl} seconds")))
         }
     }
 }
 
-fn check_writable(edit: &PreparedEdit) -> Result<(), EditError> {
-    match (edit.edits.is_empty(), request::is_necessary(&edit.draft)) {
-        (true, _) => Ok(()),
-        (false, true) => edit.draft.check_unchanged(),
-        (false, false) => edit.draft.check_writable(),
-    }
-}
+/// Makes the change, and shows the result.
+async fn finish(
+    edit: &PreparedEdit,
+    planned: &DnsEffect,
+    page: &FormPage,
+    interrupt: &Interrupt,
+) -> Result<ServerResponse, EditError> {
+    let context = TaskContext {
+        lock: transaction::lock(&edit.draft).await?,
+        interrupt: interrupt.clone(),
+        after_saving: &|_| None,
+    };
+    let mut result = transaction::run(edit, planned, context).await?;
 
-/// Changes DNS, saves the configuration, and shows the result.
-async fn finish(edit: &PreparedEdit, page: &FormPage) -> Result<ServerResponse, EditError> {
-    let effect = edit.update_dns().await?;
-    let saved = match (edit.edits.is_empty(), request::is_necessary(&edit.draft)) {
-        (true, _) => Ok(()),
-        (false, true) => request::send(edit).await,
-        (false, false) => edit.draft.save().map(drop),
+    for account in removal::emptied_accounts(edit)? {
+        result
+            .notes
+            .push(format!("the account `{account}` has no names now; you can remove it under Credentials"));
+    }
+    let title = if result.has_changed_config {
+        capitalize(&edit.summary.replace('`', ""))
+    } else {
+        NOT_CHANGED.to_owned()
     };
-    let (title, problem, notes) = match saved {
-        Ok(()) => (capitalize(&edit.summary.replace('`', "")), None, edit.notes.as_slice()),
-        Err(error) => (NOT_CHANGED.to_owned(), Some(error.text()), [].as_slice()),
-    };
-    Ok(page.respond(&title, problem.as_deref(), &layout::changes(&effect.lines, notes)))
+    Ok(page.respond(&title, None, &layout::changes(&result.lines, &result.notes)))
 }
 
 /// The options of a name, and the buttons that pause and remove it.
@@ -145,17 +193,14 @@ fn name_page(
     problem: Option<&str>,
 ) -> Result<ServerResponse, EditError> {
     let (selector, settings) = (page.form.text("name"), draft.settings(SecretsToRead::None)?);
-    let mut records = settings.all_records();
-    let record = records
-        .find(|record| selects(selector, &record.text))
-        .ok_or_else(|| EditError::usage("cannot change this name", "it is not in the configuration", None))?;
-    let is_paused = !settings.records.iter().any(|record| selects(selector, &record.text));
+    let record = ConfigEntries::new(&settings).require(selector, "change")?[0].record;
+    let is_paused = record.is_paused;
     let supports =
         |attribute| provider_of(&draft.file, &record.account).is_some_and(|info| info.supports(attribute));
     let mut page = page.clone();
     if !page.is_submitted {
         let ttl = record.attributes.ttl.map(|ttl| ttl.to_string()).unwrap_or_default();
-        page.form = super::form::FormData::parse(&format!("name={}&ttl={ttl}", percent(selector)));
+        page.form = FormData::parse(&format!("name={}&ttl={ttl}", percent(selector)));
     }
     let hint = "how many seconds visitors keep an old address; leave it empty to keep that of the record";
     let form = |fields: Markup| page.form(&html! { (hidden("name", selector)) (fields) });
@@ -196,17 +241,32 @@ fn name_page(
 
 fn change_name(draft: ConfigDraft, page: &FormPage) -> Result<PreparedEdit, EditError> {
     let selector = page.form.text("name").to_owned();
-    let options =
-        ["ttl", "proxied"].map(|key| Some(format!("{key}={}", percent(page.form.get(key)?.trim()))));
-    match page.form.text("task") {
-        "pause" => tasks::set_options(draft, &selector, "paused=true"),
-        "resume" => tasks::set_options(draft, &selector, "paused=false"),
-        "keep" => tasks::remove(draft, &[selector], RemovalKind::KeepRecords),
-        "delete" => tasks::remove(draft, &[selector], RemovalKind::DeleteRecords),
-        _ => {
-            tasks::set_options(draft, &selector, &options.into_iter().flatten().collect::<Vec<_>>().join("&"))
-        }
-    }
+    let options = match page.form.text("task") {
+        "keep" => return removal::remove(draft, &[selector], RemovalKind::KeepRecords),
+        "delete" => return removal::remove(draft, &[selector], RemovalKind::DeleteRecords),
+        "pause" => "paused=true".to_owned(),
+        "resume" => "paused=false".to_owned(),
+        _ => changed_options(&draft, page)?,
+    };
+    options::set(draft, &selector, &options, RemovalKind::KeepRecords)
+}
+
+/// The options that the user has changed in the form. If there are none, all are applied again.
+fn changed_options(draft: &ConfigDraft, page: &FormPage) -> Result<String, EditError> {
+    let settings = draft.settings(SecretsToRead::None)?;
+    let saved =
+        &ConfigEntries::new(&settings).require(page.form.text("name"), "change")?[0].record.attributes;
+    let saved = [
+        ("ttl", saved.ttl.map(|ttl| ttl.to_string())),
+        ("proxied", saved.proxied.map(|proxied| proxied.to_string())),
+    ];
+
+    let answers = saved
+        .into_iter()
+        .filter_map(|(key, saved)| Some((key, page.form.get(key)?.trim(), saved.unwrap_or_default())));
+    let (changed, unchanged): (Vec<_>, Vec<_>) = answers.partition(|(_, answer, saved)| answer != saved);
+    let options = if changed.is_empty() { unchanged } else { changed };
+    Ok(options.iter().map(|(key, answer, _)| format!("{key}={}", percent(answer))).join("&"))
 }
 
 /// A form for each account.
@@ -215,27 +275,55 @@ fn credentials_page(
     page: &FormPage,
     problem: Option<&str>,
 ) -> Result<ServerResponse, EditError> {
-    let accounts = tasks::accounts(draft)?;
+    let (accounts, unused) = (login::accounts(draft)?, removal::unused_accounts(draft)?);
+    let mut page = page.clone();
+    if !page.is_submitted {
+        page.form = saved_plain_values(draft, &accounts);
+    }
+
+    let page = &page;
     let body = html! {
         @if accounts.is_empty() { p { "There is no account yet. " a href="add" { "Add a name" } " to create one." } }
-        @else { p { "The new credentials are only saved if they can update all names of the account." } }
+        @else { p { "New credentials are only saved if they can update the names of the account. If writing cannot be tested, the result says so." } }
         @for (index, (account, info)) in accounts.iter().enumerate() {
             h2 { (info.name) " " small { (account) } }
             (page.form(&html! {
                 (credential_fields(page, &format!("{index}."), info, index == 0))
                 button.primary name="account" value=(account) { "Check and save" }
             }))
+            @if unused.contains(account) {
+                (page.form(&html! { button.secondary.danger name="remove" value=(account) { "Remove this account, which has no names" } }))
+            }
         }
     };
     Ok(page.respond("Replace credentials", problem, &body))
 }
 
+/// The answers that need not be typed again, such as the server.
+fn saved_plain_values(draft: &ConfigDraft, accounts: &[(String, &ProviderInfo)]) -> FormData {
+    let mut answers = Vec::new();
+    for (index, (account, info)) in accounts.iter().enumerate() {
+        for field in info.setup_fields().iter().filter(|field| field.visibility == FieldVisibility::Plain) {
+            let saved = draft.file.get(&["providers", account, field.key]).and_then(|item| item.as_str());
+            answers.extend(saved.map(|saved| format!("{index}.{}={}", field.key, percent(saved))));
+        }
+    }
+    FormData::parse(&answers.join("&"))
+}
+
 async fn replace_credentials(draft: ConfigDraft, page: &FormPage) -> Result<PreparedEdit, EditError> {
-    let mut accounts = tasks::accounts(&draft)?.into_iter().enumerate();
+    if let Some(account) = page.form.get("remove") {
+        let mut edit = PreparedEdit::new(draft);
+        removal::forget_accounts(&mut edit, &[account.to_owned()])?;
+        return Ok(edit);
+    }
+
+    let mut accounts = login::accounts(&draft)?.into_iter().enumerate();
     let found = accounts.find(|(_, (account, _))| account == page.form.text("account"));
     let (index, (account, info)) =
         found.ok_or_else(|| EditError::usage("cannot save", "there is no such account", None))?;
-    tasks::login(draft, (&account, info), read_credentials(page, &format!("{index}."), info)?).await
+    let values = read_credentials(page, &format!("{index}."), info)?;
+    login::replace(draft, &account, NewAccount { info, values }, BTreeMap::new()).await
 }
 
 /// The targets, and the form for a further one.
@@ -244,9 +332,9 @@ fn notifications_page(
     page: &FormPage,
     problem: Option<&str>,
 ) -> Result<ServerResponse, EditError> {
-    let targets = draft.settings(SecretsToRead::Notifications)?.notify;
+    let settings = draft.settings(SecretsToRead::Notifications)?;
     let body = html! {
-        @for (name, target) in &targets {
+        @for (name, target) in &settings.notify {
             h2 { (target.kind.title) " " small { (name) } }
             (page.form(&html! { div.buttons {
                 button.secondary name="test" value=(name) { "Send a test message" }
@@ -260,17 +348,22 @@ fn notifications_page(
 }
 
 async fn change_notifications(draft: ConfigDraft, page: &FormPage) -> Result<PreparedEdit, EditError> {
-    let mut edit = PreparedEdit::new(draft);
     if let Some(name) = page.form.get("remove") {
-        edit.apply(FileEdit::RemoveNotification(name.to_owned()))?;
-        edit.summary = format!("removed the notification target {name}");
-    } else if let Some(name) = page.form.get("test") {
-        tasks::test_notifications(&edit.draft.settings(SecretsToRead::Notifications)?, &[name.to_owned()])
-            .await?;
-        edit.summary = format!("sent a test message to {name}");
-    } else {
-        let name = notification_fields::add_target(&mut edit, page).await?;
-        edit.summary = format!("added the notification target {name}");
+        return notifications::remove(draft, &[name.to_owned()]);
     }
+
+    let mut edit = PreparedEdit::new(draft);
+    let name = notification_fields::add_target(&mut edit, page).await?;
+    edit.summary = format!("added the notification target {name}");
     Ok(edit)
+}
+
+async fn test_notification(draft: &ConfigDraft, page: &FormPage) -> Result<ServerResponse, EditError> {
+    let name = page.form.text("test").to_owned();
+    match notifications::test(&*draft.settings(SecretsToRead::Notifications)?, std::slice::from_ref(&name))
+        .await
+    {
+        Ok(()) => Ok(page.respond(&format!("Sent a test message to {name}"), None, &html! {})),
+        Err(error) => notifications_page(draft, page, Some(&error.text())),
+    }
 }

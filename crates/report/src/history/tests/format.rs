@@ -35,7 +35,10 @@ fn complete() -> Vec<HistoryEvent> {
         },
         record_event(1, HistoryEventDetails::Changed { from: Some(vec![]), to: vec![] }),
         record_event(2, HistoryEventDetails::Changed { from: None, to: vec!["2001:db8::1".into()] }),
-        record_event(3, HistoryEventDetails::Failing { times: u32::MAX, since: 1, cause: cause() }),
+        record_event(
+            3,
+            HistoryEventDetails::Failing { times: u32::MAX, since: 1, cause: cause(), hint: None },
+        ),
         record_event(4, HistoryEventDetails::Refused { cause: cause() }),
         record_event(5, HistoryEventDetails::Recovered { since: 0 }),
         program_event(6, HistoryEventDetails::Config { cause: cause() }),

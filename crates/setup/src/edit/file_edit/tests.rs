@@ -18,43 +18,42 @@ fn edited(text: &str, edit: &FileEdit) -> String {
 
 fn account(name: &str, provider: &str, values: &[(&str, &str)]) -> FileEdit {
     let values = values.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
-    FileEdit::SetAccount { name: name.to_owned(), provider: provider.to_owned(), values }
+    FileEdit::SetAccount {
+        name: name.to_owned(),
+        provider: provider.to_owned(),
+        values,
+        references: BTreeMap::new(),
+    }
 }
 
 fn notification(kind: &str, table: &str) -> FileEdit {
     FileEdit::AddNotification { name: kind.to_owned(), kind: kind.to_owned(), table: table.to_owned() }
 }
 
-#[test]
-fn a_selector_finds_a_name_in_every_notation() {
-    for (selector, record, expected) in [
-        ("B.example.org.", "cf:example.org:A:b?ttl=60", true),
-        ("cf:b.example.org", "b.example.org", true),
-        ("cf:b.example.org", "pihole:b.example.org", false),
-        ("cf:example.org:a:b", "cf:auto:A:b.example.org", true),
-        ("cf:example.org:A:b", "cf:example.org:TXT:b", false),
-        ("cf:example.org:A:b", "b.example.org", false),
-        ("example.org", "b.example.org", false),
-    ] {
-        assert_eq!(selects(selector, record), expected, "{selector} {record}");
-    }
+fn options(entry: &str, options: &str) -> FileEdit {
+    FileEdit::SetOptions([(entry.to_owned(), options.to_owned())].into())
 }
 
 #[test]
 fn options_replace_those_with_the_same_key() {
-    for (before, options, after) in [
+    for (before, changed, after) in [
         (r#"["b.example.org"] # mine"#, "proxied=true", r#"["b.example.org?proxied=true"] # mine"#),
         (
             r#"["b.example.org?proxied=false&ttl=60"]"#,
             "proxied=true",
-            r#"["b.example.org?ttl=60&proxied=true"]"#,
+            r#"["b.example.org?proxied=true&ttl=60"]"#,
         ),
         (r#"["a.org?ttl=1", "b.example.org?ttl=60"]"#, "ttl=", r#"["a.org?ttl=1", "b.example.org"]"#),
         (r#"["b.example.org?paused=true"]"#, "paused=false", r#"["b.example.org"]"#),
-        (r#"[{ ttl = 9, record = "b.example.org" }]"#, "ttl=60", r#"[{ record = "b.example.org?ttl=60" }]"#),
+        (
+            r#"[{ ttl = 9, record = "b.example.org" }]"#,
+            "ttl=60",
+            r#"[{ ttl = 60, record = "b.example.org" }]"#,
+        ),
     ] {
-        let edit = FileEdit::SetOptions { selector: "b.example.org".to_owned(), options: options.to_owned() };
-        assert_eq!(edited(&format!("records = {before}\n"), &edit), format!("records = {after}\n"));
+        let before = format!("records = {before}\n");
+        let entry = draft(&before).file.records().pop().expect("an entry");
+        assert_eq!(edited(&before, &options(&entry, changed)), format!("records = {after}\n"));
     }
 }
 
@@ -95,13 +94,12 @@ fn the_name_of_an_account_cannot_choose_the_directory_of_its_secret() {
 #[test]
 fn the_browser_cannot_name_files_or_programs() {
     let record = |text: &str| FileEdit::AddRecord(text.to_owned());
-    let options =
-        |text: &str| FileEdit::SetOptions { selector: "a.org".to_owned(), options: text.to_owned() };
     let refused = [
         record("a.org?source=command:id"),
         record("a.org?source=file%3A/etc/shadow"),
         record("a.org?sourc%65=command:id"),
-        options("ttl=60&source=url:http://example.org"),
+        options("a.org", "ttl=60&source=url:http://example.org"),
+        FileEdit::SetHeads([("a.org".to_owned(), "a.org?source=command:id".to_owned())].into()),
         FileEdit::NameAccount("a.org?source=command:id&comment=".to_owned()),
         account("a", "rfc2136", &[("server", " cmd:id")]),
         account("a", "externaldns", &[("ca_file", "/etc/shadow")]),

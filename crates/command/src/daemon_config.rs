@@ -1,0 +1,139 @@
+//! Compares the configuration of a running daemon with the file that a command uses.
+
+use crate::output::Output;
+use dynflare_config::{self as config, ConfigArguments, Environment};
+use dynflare_daemon::status_server::ConfigReport;
+use dynflare_net::file_versions::file_version;
+use dynflare_report::clean::Cleaner;
+use dynflare_report::status::ConfigStatus;
+use std::path::{Path, PathBuf};
+
+/// How the daemon in a state directory relates to a configuration file.
+#[derive(Clone, Debug, PartialEq)]
+pub enum DaemonConfig {
+    /// No daemon is running.
+    NoDaemon,
+    /// This user may not ask it, or it has an earlier version. Contains the reason and the remedy.
+    Unknown(String),
+    /// It does not answer. Contains the reason.
+    Silent(String),
+    /// It uses another file, or none.
+    OtherFile(Option<PathBuf>),
+    /// It has not read the current files.
+    Outdated,
+    /// It has read them, and continues with the previous configuration.
+    Rejected {
+        /// The errors in one line.
+        reason: String,
+        /// What the user can do.
+        hint: Option<String>,
+    },
+    /// It uses them.
+    Active(ConfigStatus),
+}
+
+/// Whether the daemon loads changed files before it answers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ReloadMode {
+    /// It only answers.
+    Keep,
+    /// It loads them first, which can take longer than the request.
+    Reload,
+}
+
+impl DaemonConfig {
+    /// Asks the daemon that has the state directory of this command.
+    pub async fn find(environment: &Environment, arguments: &ConfigArguments) -> Self {
+        let (state_dir, _) = config::state_dir(environment, arguments);
+        match state_dir.value.zip(config::config_path(environment, arguments)) {
+            Some((state_dir, path)) => Self::ask(&state_dir, &path, ReloadMode::Keep).await,
+            None => Self::NoDaemon,
+        }
+    }
+
+    /// Asks the daemon in a state directory about the file at `path`.
+    pub async fn ask(state_dir: &Path, path: &Path, mode: ReloadMode) -> Self {
+        let ConfigReport { config, is_outdated, mistake, hint } = match request_report(state_dir, mode).await
+        {
+            Ok(report) => report,
+            Err(other) => return other,
+        };
+
+        // In a container, the same file has another path.
+        let has_version = config.version.is_some() && config.version == file_version(path);
+        let has_path =
+            config.path.as_ref().is_some_and(|own| own.canonicalize().ok() == path.canonicalize().ok());
+        match mistake {
+            _ if !has_version && !has_path => Self::OtherFile(config.path),
+            _ if !has_version || is_outdated => Self::Outdated,
+            Some(reason) => Self::Rejected { reason, hint },
+            None => Self::Active(config),
+        }
+    }
+
+    /// Why the daemon does not do what the file says, and what the user can do.
+    pub fn problem(&self) -> Option<(String, String)> {
+        let (message, hint) = match self {
+            Self::NoDaemon | Self::Unknown(_) | Self::Silent(_) => return None,
+            Self::OtherFile(path) => {
+                let path =
+                    path.as_ref().map_or("variables and arguments".into(), |path| path.to_string_lossy());
+                let message = format!("the running daemon has another configuration: {path}");
+                (message, "to use that of the daemon, give this command the same `--config` or variables")
+            }
+            Self::Outdated => (
+                "the running daemon has not loaded the current configuration".to_owned(),
+                "run `dynflare kick`; if this does not help, restart the daemon",
+            ),
+            Self::Rejected { reason, hint } => (
+                format!(
+                    "the running daemon has rejected the configuration, and uses the previous one: {reason}"
+                ),
+                hint.as_deref().unwrap_or(
+                    "correct this; the daemon can have other variables and rights than this command",
+                ),
+            ),
+            Self::Active(config) => (
+                format!(
+                    "the running daemon takes its names from {}, not from the file",
+                    config.records_override.as_ref()?
+                ),
+                "to use the names in the file, start the daemon without it",
+            ),
+        };
+        let cleaner = Cleaner::default();
+        Some((cleaner.clean(&message), cleaner.clean(hint)))
+    }
+
+    /// Prints the problem, if there is one.
+    pub fn warn(&self, output: &Output) {
+        if let Some((message, hint)) = self.problem() {
+            output.error(&format!("warning: {message}\n  hint: {hint}"));
+        }
+    }
+}
+
+#[cfg(unix)]
+async fn request_report(state_dir: &Path, mode: ReloadMode) -> Result<ConfigReport, DaemonConfig> {
+    use dynflare_daemon::status_server::control::{ControlRequest, ControlRequestError, ask};
+
+    let request = if mode == ReloadMode::Reload { ControlRequest::Reload } else { ControlRequest::Config };
+    let other_version = || DaemonConfig::Unknown("it has another version; restart it".to_owned());
+    match ask(state_dir, request).await {
+        Ok(value) => serde_json::from_value(value).map_err(|_| other_version()),
+        Err(ControlRequestError::Refused(_)) => Err(other_version()),
+        Err(ControlRequestError::NoDaemon { .. } | ControlRequestError::TooLong { .. }) => {
+            Err(DaemonConfig::NoDaemon)
+        }
+        Err(error @ ControlRequestError::Forbidden { .. }) => Err(DaemonConfig::Unknown(error.to_string())),
+        Err(error @ (ControlRequestError::TimedOut | ControlRequestError::InvalidResponse(_))) => {
+            Err(DaemonConfig::Silent(error.to_string()))
+        }
+    }
+}
+
+/// This system has no control socket.
+#[cfg(not(unix))]
+async fn request_report(_: &Path, _: ReloadMode) -> Result<ConfigReport, DaemonConfig> {
+    std::future::ready(Err(DaemonConfig::NoDaemon)).await
+}

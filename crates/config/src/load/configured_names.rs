@@ -1,0 +1,69 @@
+//! Looks up the names on the command line in the configuration, so that they keep their accounts, types and options.
+
+use crate::origin::ConfigInput;
+use crate::record::{RecordSettings, option_pairs, with_options};
+use crate::selector::RecordSelector;
+use crate::value::{ConfigValue, LocatedValue, TableEntry};
+use dynflare_core::record_notation::{RecordNotation, split_options};
+use itertools::Itertools;
+use std::collections::BTreeMap;
+
+/// The entries of one layer, by their names.
+pub(super) struct ConfiguredNames<'l>(BTreeMap<&'l str, Vec<(&'l RecordSettings, &'l LocatedValue)>>);
+
+impl<'l> ConfiguredNames<'l> {
+    /// `records` were read from `items`.
+    pub(super) fn new(records: &'l [RecordSettings], items: &'l [LocatedValue]) -> Self {
+        // Of equal texts, the first one counts.
+        let by_text: BTreeMap<&str, &LocatedValue> =
+            items.iter().rev().filter_map(|item| Some((record_text(item)?, item))).collect();
+
+        let mut names = Self(BTreeMap::new());
+        for record in records.iter().unique_by(|record| &record.text) {
+            let entry = by_text.get(record.text.as_str()).map(|item| (record, *item));
+            names.0.entry(record.key().name.as_str()).or_default().extend(entry);
+        }
+        names
+    }
+
+    /// The entries that an item stands for, each with its account. A record with all four fields stands for itself, and so
+    /// does a name that is not configured.
+    pub(super) fn resolve(&self, item: &LocatedValue) -> Vec<(LocatedValue, Option<&'l str>)> {
+        let text = item.text().unwrap_or_default();
+        let is_name = RecordNotation::parse(text).is_some_and(|notation| notation.zone_and_types.is_none());
+        let selector = RecordSelector::parse(text);
+        let entries = self.0.get(selector.name.as_str()).into_iter().flatten();
+        let entries = entries.filter(|(record, _)| is_name && selector.selects(record));
+
+        let resolved = entries.map(|(record, entry)| {
+            (with_given_options(entry, split_options(text).1), Some(record.account.as_str()))
+        });
+        let resolved = resolved.collect_vec();
+        if resolved.is_empty() { vec![(item.clone(), None)] } else { resolved }
+    }
+}
+
+/// The text of an entry, which can be a table.
+fn record_text(entry: &LocatedValue) -> Option<&str> {
+    match &entry.value {
+        ConfigValue::Table(keys) => keys.iter().find(|key| key.key == "record")?.value.text().ok(),
+        _ => entry.text().ok(),
+    }
+}
+
+/// An entry whose options are replaced by those on the command line.
+fn with_given_options(entry: &LocatedValue, options: &str) -> LocatedValue {
+    if options.is_empty() {
+        return entry.clone();
+    }
+    let text = with_options(record_text(entry).unwrap_or_default(), options);
+    let record = LocatedValue::from_input(ConfigInput::Argument("command line".into()), &text);
+    let ConfigValue::Table(keys) = &entry.value else { return record };
+
+    let is_kept =
+        |key: &&TableEntry| key.key != "record" && option_pairs(options).all(|(given, _)| given != key.key);
+    let location = record.location.clone();
+    let record = TableEntry { key: "record".to_owned(), key_location: location.clone(), value: record };
+    let keys = keys.iter().filter(is_kept).cloned().chain([record]).collect();
+    LocatedValue { value: ConfigValue::Table(keys), location }
+}

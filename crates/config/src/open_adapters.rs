@@ -1,0 +1,77 @@
+//! Opens each account once, so that a command with several steps has one login and one request budget there.
+
+use super::settings::Settings;
+use dynflare_core::quorum::QuorumTimeouts;
+use dynflare_net::Network;
+use dynflare_provider::{AccountSettings, Adapter, RequestBudgets};
+use parking_lot::Mutex;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// The adapters that were opened so far. Clones share them.
+#[derive(Clone, Default)]
+pub struct OpenAdapters {
+    budgets: RequestBudgets,
+    /// By [`identity`], because a draft can give an account other credentials.
+    adapters: Arc<Mutex<BTreeMap<Vec<String>, Adapter>>>,
+}
+
+impl OpenAdapters {
+    /// Starts without adapters. Their requests count against these budgets.
+    pub fn new(budgets: &RequestBudgets) -> Self {
+        Self { budgets: budgets.clone(), adapters: Arc::default() }
+    }
+
+    /// The adapter of an account, for requests over an uplink or the default route. `None` if the account was not read.
+    pub fn get(
+        &self,
+        settings: &Settings,
+        account: &str,
+        uplink: Option<&str>,
+        network: &Network,
+    ) -> Option<Adapter> {
+        let identity = identity(account, uplink, settings.accounts.get(account)?);
+        if let Some(adapter) = self.adapters.lock().get(&identity) {
+            return Some(adapter.clone());
+        }
+
+        let uplink = uplink.and_then(|uplink| settings.uplinks.get(uplink));
+        let network =
+            uplink.map_or_else(|| network.clone(), |uplink| network.with_socket_binding(uplink.binding));
+        let network = network.with_request_counter(self.budgets.request_counter(account));
+        let adapter = open(settings, account, &network, &self.budgets)?;
+        self.adapters.lock().insert(identity, adapter.clone());
+        Some(adapter)
+    }
+
+    /// Ends the sessions at the providers. The budgets stay.
+    pub async fn close(&self) {
+        let adapters = std::mem::take(&mut *self.adapters.lock());
+        for adapter in adapters.values() {
+            adapter.close().await;
+        }
+    }
+}
+
+/// Everything that distinguishes two adapters. The debug format omits the secrets and the fields.
+fn identity(name: &str, uplink: Option<&str>, account: &AccountSettings) -> Vec<String> {
+    let values = account.fields().into_iter().map(|(_, value, _)| value).chain(account.secrets());
+    values
+        .map(|value| value.expose().to_owned())
+        .chain([format!("{name:?} {uplink:?} {account:?}")])
+        .collect()
+}
+
+/// The adapter of an account, which uses the account's proxy. Its requests get the time by which `deadline` is longer
+/// than usual. `None` if there is no such account.
+pub fn open(
+    settings: &Settings,
+    account: &str,
+    network: &Network,
+    budgets: &RequestBudgets,
+) -> Option<Adapter> {
+    let extra_time = settings.general.deadline.value.saturating_sub(QuorumTimeouts::default().deadline);
+    let network = &network.with_proxies(settings.proxies.for_account(account)).with_extra_time(extra_time);
+    let adapter = settings.accounts.get(account)?.open(network, budgets, dynflare_engine::now);
+    Some(adapter.expect("the configuration only accepts valid accounts"))
+}

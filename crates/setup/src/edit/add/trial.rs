@@ -1,0 +1,402 @@
+//! Asks one account whether it has the zones of new names, and writes the entries for those that it has.
+
+use super::{AccountRefusal, AddOptions, NewEntry};
+use crate::edit::EditError;
+use crate::edit::entries::{complete_text, list_names};
+use crate::edit::file_edit::{FileEdit, with_head};
+use crate::edit::lookup::{self, LookupResult, RecordPlace};
+use crate::edit::prepared::{LongTtl, NamedRecord, PreparedEdit};
+use dynflare_command::exit::Exit;
+use dynflare_config::record::{option_pairs, with_options};
+use dynflare_config::{AUTOMATIC_TTL, RecordSettings, SecretsToRead, Settings, supports_option};
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::name::DomainName;
+use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey};
+use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
+use dynflare_report::words::join_and;
+use itertools::Itertools as _;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The TTL of new records, in seconds. Visitors keep an old address for this long.
+const SHORT_TTL: u32 = 60;
+
+/// What the automatic TTL of Cloudflare means, in seconds.
+const AUTOMATIC_SECONDS: u32 = 300;
+
+/// The attempt to add names with one account.
+pub(super) struct AccountTrial<'t> {
+    pub(super) account: &'t str,
+    pub(super) info: &'static ProviderInfo,
+    pub(super) options: &'t AddOptions,
+    /// The settings without the new names.
+    pub(super) before: &'t Settings,
+    /// Whether the user has just entered the account.
+    pub(super) is_new: bool,
+    /// Whether a name needs its account, because there are several.
+    pub(super) needs_prefix: bool,
+}
+
+/// A new entry with the zone and the types that it would have in this account.
+struct Candidate {
+    entry: NewEntry,
+    /// The zone, if the entry must contain it.
+    zone: Option<DomainName>,
+    types: Vec<RecordType>,
+}
+
+impl AccountTrial<'_> {
+    /// Adds the entries that the account can update, and returns the others. An error ends the search for an account.
+    pub(super) async fn run(
+        &self,
+        edit: &mut PreparedEdit,
+        entries: Vec<NewEntry>,
+    ) -> Result<Vec<NewEntry>, EditError> {
+        let (candidates, mut rest) = self.candidates(entries).await;
+        if candidates.is_empty() {
+            return Ok(rest);
+        }
+
+        let (adapter, settings) = match lookup::open(&edit.draft, self.account) {
+            Ok(opened) => opened,
+            // The credentials of the accounts that have names must be readable, whichever account gets the new ones.
+            Err(error) if self.records().next().is_some() => return Err(error),
+            Err(error) => {
+                let error = if edit.draft.is_for_browser { self.unreadable_error() } else { error };
+                rest.extend(
+                    candidates
+                        .into_iter()
+                        .map(|candidate| self.refuse(candidate.entry, error.clone(), false)),
+                );
+                return Ok(rest);
+            }
+        };
+
+        let places = candidates.iter().flat_map(|Candidate { entry, zone, types }| {
+            let zone_id = entry.record.zone_id.clone().filter(|_| entry.moved.is_empty());
+            let place = |rtype: &RecordType| RecordPlace {
+                key: self.key(entry, *rtype),
+                zone: zone.clone(),
+                zone_id: zone_id.clone(),
+                adapter: adapter.clone(),
+            };
+            types.iter().map(place).collect_vec()
+        });
+        let mut results = lookup::records(&places.collect_vec()).await.into_iter();
+
+        let (mut untested, mut ipv4_only, mut moves) = (Vec::new(), Vec::new(), Moves::default());
+        for candidate in candidates {
+            let name = candidate.entry.record.key().name.to_string();
+            let found = results.by_ref().take(candidate.types.len()).collect_vec();
+
+            if let Some(refusal) = self.refusal(edit, &candidate, &found, &settings)? {
+                rest.push(self.refuse(candidate.entry, refusal.0, refusal.1));
+                continue;
+            }
+            untested.extend(found.iter().any(Result::is_err).then(|| name.clone()));
+            ipv4_only.extend(
+                (candidate.entry.types.is_none() && candidate.types != self.all_types()).then_some(name),
+            );
+            self.accept(edit, &candidate, &found, &mut moves)?;
+        }
+
+        self.finish_moves(edit, moves)?;
+        if !untested.is_empty() {
+            edit.notes.push(format!(
+                "{} was not tested, because {} does not answer",
+                list_names(&untested),
+                self.info.name
+            ));
+        }
+        if let [first, ..] = ipv4_only.as_slice() {
+            let hint = format!("to add IPv6, run `dynflare set {first} type=A+AAAA`");
+            edit.notes.push(format!(
+                "{} only gets the IPv4 address, like your other names; {hint}",
+                list_names(&ipv4_only)
+            ));
+        }
+        Ok(rest)
+    }
+
+    /// The records that the account has already.
+    fn records(&self) -> impl Iterator<Item = &RecordSettings> {
+        self.before.all_records().filter(|record| record.account == self.account)
+    }
+
+    fn key(&self, entry: &NewEntry, rtype: RecordType) -> AccountRrSetKey {
+        AccountRrSetKey {
+            account: self.account.to_owned(),
+            key: RrSetKey { name: entry.record.key().name.clone(), rtype },
+        }
+    }
+
+    /// A service only gets the secrets that it uses.
+    fn unreadable_error(&self) -> EditError {
+        let head = format!("cannot use the account `{}`, which has no names", self.account);
+        let hint =
+            "if the name belongs there, add it with `sudo dynflare add`, or enter the credentials again";
+        EditError::failed(&head, "the daemon cannot read its credentials", Some(hint))
+    }
+
+    fn refuse(&self, mut entry: NewEntry, error: EditError, lacks_zone: bool) -> NewEntry {
+        entry.refusals.push(AccountRefusal { account: self.account.to_owned(), error, lacks_zone });
+        entry
+    }
+
+    /// The entries for which the account is worth trying, and the others.
+    async fn candidates(&self, entries: Vec<NewEntry>) -> (Vec<Candidate>, Vec<NewEntry>) {
+        let parents: BTreeSet<_> = self.records().map(|record| record.key().name.parent()).collect();
+        let is_only_account = self.records().count() == self.before.all_records().count();
+        let mut zones = self
+            .records()
+            .filter_map(|record| record.zone.clone())
+            .chain(self.info.own_zones())
+            .unique()
+            .collect_vec();
+        let default_types = self.default_types();
+
+        let (mut candidates, mut rest) = (Vec::new(), Vec::new());
+        for entry in entries {
+            // A resolver in the own network accepts every name, so it only gets names that are like its others.
+            let has_sibling = parents.contains(&entry.record.key().name.parent())
+                && (self.info.has_public_zones() || is_only_account);
+            if self.is_plausible(&entry, has_sibling) {
+                let zone = self.zone(&entry, &mut zones).await;
+                candidates.push(Candidate {
+                    types: entry.types.clone().unwrap_or_else(|| default_types.clone()),
+                    entry,
+                    zone,
+                });
+            } else {
+                rest.push(entry);
+            }
+        }
+        (candidates, rest)
+    }
+
+    fn is_plausible(&self, entry: &NewEntry, has_sibling: bool) -> bool {
+        if self.is_new {
+            return entry.provider.is_none_or(|provider| provider.id == self.info.id);
+        }
+        let is_source = entry.moved.first().is_some_and(|record| record.account == self.account);
+        if is_source || !entry.accepts(self.account, Some(self.info)) {
+            return false;
+        }
+
+        let (name, own_zones) = (&entry.record.key().name, self.info.own_zones());
+        let is_chosen = entry.account.is_some()
+            || self.options.accepts_untested
+            || entry.provider.is_some() && !self.info.has_public_zones();
+        let belongs_to_other = entry.provider.is_none()
+            && lookup::domain_owner(name).is_some_and(|owner| owner.id != self.info.id);
+        let can_be_asked =
+            self.info.adapter != AdapterKind::Push && self.info.has_public_zones() && !belongs_to_other;
+        can_be_asked
+            || name.longest_zone(&own_zones).is_some()
+            || is_chosen && own_zones.is_empty()
+            || has_sibling
+    }
+
+    /// The zone, if the entry must contain it. It is added to the `known` ones.
+    async fn zone(&self, entry: &NewEntry, known: &mut Vec<DomainName>) -> Option<DomainName> {
+        let given = entry.record.zone.as_ref().or(self.options.zone.as_ref());
+        if given.is_some() || self.info.capabilities.zone_lookup {
+            return given.cloned();
+        }
+
+        let name = &entry.record.key().name;
+        if name.longest_zone(&*known).is_none() && !self.info.ignores_zones() {
+            let public = lookup::public_zone(self.before, name).await.map(|(zone, _)| zone);
+            let ancestors = std::iter::successors(Some(name.clone()), DomainName::parent);
+            known.extend(public.or_else(|| ancestors.filter(|name| name.as_str().contains('.')).last()));
+        }
+        name.longest_zone(&*known).cloned()
+    }
+
+    /// The address types that one entry can have at this provider.
+    fn all_types(&self) -> Vec<RecordType> {
+        let count = if self.info.needs_account_per_record() { 1 } else { usize::MAX };
+        self.info.families().map(RecordType::from).take(count).collect()
+    }
+
+    /// All types, unless the user has left out IPv6 for all other names.
+    fn default_types(&self) -> Vec<RecordType> {
+        let has_type = |rtype| self.before.all_records().any(|record| record.key().rtype == rtype);
+        let mut types = self.all_types();
+        if types.len() > 1 && has_type(RecordType::A) && !has_type(RecordType::Aaaa) {
+            types.truncate(1);
+        }
+        types
+    }
+
+    /// Why the account cannot update a name, and whether it only lacks the zone.
+    fn refusal(
+        &self,
+        edit: &PreparedEdit,
+        candidate: &Candidate,
+        found: &[LookupResult],
+        settings: &Settings,
+    ) -> Result<Option<(EditError, bool)>, EditError> {
+        let (name, own_zones) = (&candidate.entry.record.key().name, self.info.own_zones());
+        if !own_zones.is_empty() && name.longest_zone(&own_zones).is_none() {
+            let cause = format!("{} only has names below {}", self.info.name, join_and(&own_zones));
+            return Ok(Some((EditError::usage(&format!("cannot add {name}"), &cause, None), true)));
+        }
+
+        // Only the configuration shows whether such an account can have a further name.
+        if self.info.adapter == AdapterKind::Push {
+            let mut draft = edit.draft.clone();
+            draft.file.add_record(&self.head(candidate, None));
+            return Ok(draft.settings(SecretsToRead::ReadRecords).err().map(|error| (error, false)));
+        }
+
+        let Some(fault) = found.iter().find_map(|result| result.as_ref().err()) else { return Ok(None) };
+        let error = |fault: &Fault| {
+            EditError::of_fault(
+                &format!("cannot add {name} with the account `{}`", self.account),
+                fault,
+                settings,
+            )
+        };
+        match fault.class {
+            FaultClass::NoSuchZone => Ok(Some((EditError::Failed(error(fault).text(), Exit::Usage), true))),
+            FaultClass::Denied => Ok(Some((error(fault), false))),
+            _ if self.options.accepts_untested => Ok(None),
+            _ => Err(EditError::Failed(error(fault).text(), Exit::TemporaryFailure)),
+        }
+    }
+
+    /// The part before the options. A name is enough if it has all types and the provider finds its zone.
+    fn head(&self, Candidate { entry, zone, types }: &Candidate, found_zone: Option<&DomainName>) -> String {
+        let (Self { account, info, .. }, name) = (self, &entry.record.key().name);
+        let is_zone_found = info.ignores_zones() || info.capabilities.zone_lookup && zone.is_none();
+        let has_all_types = !info.needs_account_per_record() && *types == self.all_types();
+
+        match (has_all_types && is_zone_found && entry.record.zone.is_none(), self.needs_prefix) {
+            (true, false) => name.to_string(),
+            (true, true) => format!("{account}:{name}"),
+            // The zone saves a request in each run.
+            (false, _) => complete_text(account, zone.as_ref().or(found_zone), types, name),
+        }
+    }
+
+    fn accept(
+        &self,
+        edit: &mut PreparedEdit,
+        candidate: &Candidate,
+        found: &[LookupResult],
+        moves: &mut Moves,
+    ) -> Result<(), EditError> {
+        let Candidate { entry, types, .. } = candidate;
+        let found = found.iter().flatten().flatten().collect_vec();
+        let head = self.head(candidate, found.first().map(|found| &found.zone.name));
+
+        let mut keys = option_pairs(&entry.options).map(|(key, _)| key.to_owned()).collect_vec();
+        if let Some(moved) = entry.moved.first() {
+            keys.extend(moved.option_keys().map(str::to_owned));
+            edit.removed.extend(entry.moved.iter().map(RecordSettings::account_rrset_key));
+            self.plan_move(moved, &head, &entry.options, moves);
+        } else {
+            let existing = found.iter().flat_map(|found| &found.records).collect_vec();
+            let ttl =
+                self.choose_ttl(entry, &existing, edit).filter(|_| !found.is_empty()).unwrap_or_default();
+            edit.apply(FileEdit::AddRecord(with_options(&with_options(&head, &entry.options), &ttl)))?;
+        }
+
+        let named = NamedRecord { options: keys, keeps_values: false };
+        edit.named.extend(types.iter().map(|rtype| (self.key(entry, *rtype), named.clone())));
+        Ok(())
+    }
+
+    /// The option with the TTL of a new record. The TTL of an existing one only changes if the user agrees.
+    fn choose_ttl(&self, entry: &NewEntry, existing: &[&Record], edit: &mut PreparedEdit) -> Option<String> {
+        let decides_ttl = |option| matches!(option, ("ttl", _) | ("proxied", "true"));
+        if !self.info.supports(AttributeKind::Ttl) || option_pairs(&entry.options).any(decides_ttl) {
+            return None;
+        }
+
+        let recommended = SHORT_TTL.max(self.info.min_ttl);
+        let direct = existing
+            .iter()
+            .filter(|record| record.attributes.proxied != Some(true) && record.key.rtype.family().is_some());
+        let seconds = |ttl| if ttl == AUTOMATIC_TTL { AUTOMATIC_SECONDS } else { ttl };
+        let longest = direct.filter_map(|record| record.attributes.ttl).map(seconds).max();
+        if let Some(current) = longest.filter(|longest| *longest > recommended) {
+            let account = if self.needs_prefix { format!("{}:", self.account) } else { String::new() };
+            edit.long_ttls.push(LongTtl {
+                selector: format!("{account}{}", entry.record.key().name),
+                current,
+                recommended,
+            });
+        }
+
+        (existing.is_empty() && self.info.check_ttl(recommended).is_ok())
+            .then(|| format!("ttl={recommended}"))
+    }
+
+    /// Lets an entry keep its place, its comments and the options that this provider supports.
+    fn plan_move(&self, moved: &RecordSettings, head: &str, given: &str, moves: &mut Moves) {
+        let is_unusable = |key: &&str| match *key {
+            "zone_id" => true,
+            "ttl" if moved.attributes.ttl.is_some_and(|ttl| self.info.check_ttl(ttl).is_err()) => true,
+            key => !supports_option(self.info, key),
+        };
+        let dropped = moved
+            .option_keys()
+            .filter(is_unusable)
+            .filter(|key| option_pairs(given).all(|(other, _)| other != *key));
+        let dropped = dropped.map(str::to_owned).collect_vec();
+
+        let options = dropped.iter().map(|key| format!("{key}=")).chain([given.to_owned()]).join("&");
+        moves.entries.push((moved.clone(), head.to_owned(), options));
+        moves.dropped_options.extend(dropped);
+    }
+
+    fn finish_moves(&self, edit: &mut PreparedEdit, moves: Moves) -> Result<(), EditError> {
+        let Some((first, ..)) = moves.entries.first() else { return Ok(()) };
+        let names = moves.entries.iter().map(|(record, ..)| record.key().name.to_string()).collect_vec();
+        let next_step = match moves.entries.iter().find(|(record, ..)| record.is_paused) {
+            Some((paused, ..)) => {
+                let name = &paused.key().name;
+                format!(
+                    "{name} is paused, so it only gets records in the new account after `dynflare set {name} paused=false`"
+                )
+            }
+            None => format!(
+                "to delete them, run `dynflare remove {}:{} --delete-records`",
+                first.account,
+                first.key().name
+            ),
+        };
+        edit.notes.push(format!(
+            "the DNS records of {} in the previous account keep their last address; {next_step}",
+            list_names(&names)
+        ));
+        if !moves.dropped_options.is_empty() {
+            edit.notes.push(format!(
+                "removed the options that do not apply at {}: {}",
+                self.info.name,
+                moves.dropped_options.iter().join(", ")
+            ));
+        }
+
+        let (mut heads, mut options) = (BTreeMap::new(), BTreeMap::new());
+        for (record, head, new_options) in moves.entries {
+            // A further account has given each name without an account the one that it had.
+            let texts = std::iter::once(&record.text).chain(&record.duplicate_texts);
+            for text in texts.flat_map(|text| [text.clone(), format!("{}:{}", record.account, text.trim())]) {
+                options.insert(with_head(&text, &head), new_options.clone());
+                heads.insert(text, head.clone());
+            }
+        }
+        edit.apply(FileEdit::SetHeads(heads))?;
+        edit.apply(FileEdit::SetOptions(options))
+    }
+}
+
+/// The entries that get another account.
+#[derive(Default)]
+struct Moves {
+    /// The first record of each, its new part before the options, and the options to set.
+    entries: Vec<(RecordSettings, String, String)>,
+    dropped_options: BTreeSet<String>,
+}

@@ -1,0 +1,85 @@
+//! Adds a finished task to the history, and its results to the status of the last run.
+
+use super::Transaction;
+use dynflare_config::Settings;
+use dynflare_config::round_setup::{self, RoundSetup};
+use dynflare_daemon::evaluate_single_run;
+use dynflare_report::clean::Cleaner;
+use dynflare_report::history::History;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
+use std::collections::BTreeMap;
+
+impl Transaction<'_> {
+    pub(super) fn write_history(&mut self) {
+        let (edit, now) = (self.edit, dynflare_engine::now());
+        let cleaner = Cleaner::new(self.settings.secrets());
+        let mut events = self.evaluate_round(now, &cleaner);
+
+        let deleted = self.dns_changes.iter().filter(|change| edit.removed.contains(&change.place.key));
+        events.extend(deleted.map(|change| {
+            let from = Some(change.earlier.iter().map(|record| cleaner.clean(&record.content)).collect());
+            HistoryEvent::new(
+                now,
+                RecordIdentity::from(&change.place.key),
+                HistoryEventDetails::Changed { from, to: Vec::new() },
+            )
+        }));
+
+        if self.result.has_changed_config {
+            events.extend(
+                self.task_events(&cleaner).into_iter().map(|details| HistoryEvent::new(now, None, details)),
+            );
+        }
+
+        let warning =
+            self.settings.state_dir.value.as_deref().and_then(|folder| History::open(folder).extend(&events));
+        self.result.notes.extend(warning.map(|warning| warning.to_string()));
+    }
+
+    /// One event for each name, because the summary only lists the first ones.
+    fn task_events(&self, cleaner: &Cleaner) -> Vec<HistoryEventDetails> {
+        let edit = self.edit;
+        let mut by_name: BTreeMap<&str, [Vec<RecordIdentity>; 2]> = BTreeMap::new();
+        for key in edit.named.keys().chain(&edit.removed) {
+            let [kept, removed] = by_name.entry(key.key.name.as_str()).or_default();
+            if edit.removed.contains(key) { removed } else { kept }.push(RecordIdentity::from(key));
+        }
+
+        let event = |summary: &str, [records, removed]: [_; 2]| HistoryEventDetails::Task {
+            summary: cleaner.clean(summary),
+            records,
+            removed,
+        };
+        if by_name.len() <= 1 {
+            return vec![event(&edit.summary, by_name.into_values().next().unwrap_or_default())];
+        }
+        by_name
+            .into_iter()
+            .map(|(name, records)| event(&edit.summary.replacen(&edit.listed_names, name, 1), records))
+            .collect()
+    }
+
+    /// Notes what the status shows about the updated records, and returns their changes. These still count as unreported,
+    /// so that the next check sends the notifications. It writes the same events, which the history shows once.
+    fn evaluate_round(&self, now: u64, cleaner: &Cleaner) -> Vec<HistoryEvent> {
+        if self.events.is_empty() {
+            return Vec::new();
+        }
+
+        let mut settings = Settings::clone(&self.settings);
+        settings.records.retain(|record| self.edit.is_updated(&record.account_rrset_key()));
+        let setup =
+            RoundSetup::with_adapters(round_setup::network(&settings), &settings, &self.edit.draft.adapters);
+
+        let before = self.state.lock().clone();
+        let mut after = before.clone();
+        let mut events =
+            evaluate_single_run(&settings, &setup, &self.events, &mut after, now, cleaner).events;
+        self.state.lock().merge_details(&before, &after);
+
+        events.retain(|event| {
+            matches!(event.details, HistoryEventDetails::Changed { .. } | HistoryEventDetails::Options { .. })
+        });
+        events.into_iter().map(|event| HistoryEvent { ballots: Vec::new(), ..event }).collect()
+    }
+}

@@ -1,0 +1,114 @@
+//! Takes back the steps of a change that has failed.
+
+use super::{SavingProgress, Transaction, until_signal};
+use crate::edit::EditError;
+use crate::edit::dns_change::{self, DnsChange};
+use crate::edit::draft::BackupPolicy;
+use crate::output_file::WrittenFiles;
+use dynflare_report::clean::Cleaner;
+use dynflare_report::words::{fault_cause, join_and};
+use itertools::Itertools as _;
+use std::collections::BTreeSet;
+
+impl Transaction<'_> {
+    /// Restores the files, the records and the daemon. Returns the error with everything that remains.
+    pub(super) async fn undo(mut self, error: EditError) -> EditError {
+        if let Err(reason) = self.restore_files() {
+            self.result.has_changed_config = true;
+            self.dns_changes.retain(|change| !self.edit.removed.contains(&change.place.key));
+            self.write_history();
+            self.state.save_file();
+            return EditError::Incomplete(format!(
+                "{}\nthe change was saved and stays, because {reason}: {}",
+                error.text(),
+                self.edit.summary
+            ));
+        }
+
+        let remains = self.restore_records().await;
+
+        if self.progress == SavingProgress::Saved {
+            // The lock keeps the daemon from writing with the other files, and it loads these by itself if this fails.
+            until_signal(&self.context.interrupt, self.wait_for_daemon()).await;
+        }
+        error.with_lines(&remains)
+    }
+
+    /// The error says why the files keep their new content.
+    fn restore_files(&mut self) -> Result<(), String> {
+        match self.progress {
+            SavingProgress::NotSaved => Ok(()),
+            SavingProgress::SavedByRoot => Err("only root can undo it".to_owned()),
+            SavingProgress::Saved
+                if self.edit.draft.backups == BackupPolicy::Nothing && self.files.is_committed() =>
+            {
+                Err("the previous password must not become valid again".to_owned())
+            }
+            SavingProgress::Saved => {
+                let restored = self.files.restore();
+                restored.map_err(|failure| {
+                    format!("{} cannot be restored ({})", failure.path.display(), failure.error)
+                })?;
+                (self.context.after_saving)(&WrittenFiles::default());
+                Ok(())
+            }
+        }
+    }
+
+    /// Returns a line for each record set that may not be as before.
+    async fn restore_records(&self) -> Vec<String> {
+        let results = until_signal(&self.context.interrupt, dns_change::undo(&self.dns_changes))
+            .await
+            .unwrap_or_default();
+
+        let cleaner = Cleaner::new(self.settings.secrets());
+        let mut remains = Vec::new();
+        for (index, change) in self.dns_changes.iter().enumerate() {
+            let reason = match results.get(index) {
+                Some(Ok(())) if change.is_unclear => {
+                    "the provider has not answered, and may still apply it".to_owned()
+                }
+                Some(Ok(())) => continue,
+                Some(Err(fault)) => fault_cause(fault, &cleaner),
+                None => "the command was interrupted".to_owned(),
+            };
+            remains.push((
+                change,
+                format!("  {}: {} ({reason})", change.place.key.key, cleaner.clean(&describe(change))),
+            ));
+        }
+
+        self.restore_state(&remains.iter().map(|(change, _)| *change).collect_vec());
+        let head = (!remains.is_empty()).then(|| "these changes in DNS may remain:".to_owned());
+        head.into_iter().chain(remains.into_iter().map(|(_, line)| line)).collect()
+    }
+
+    /// Forgets what the task has noted, except for the values that DNS still has. `remove` can then delete them.
+    fn restore_state(&self, remaining: &[&DnsChange]) {
+        let staying =
+            self.dns_changes.iter().filter(|change| change.keeps_values).chain(remaining.iter().copied());
+        let staying: BTreeSet<_> = staying.map(|change| &change.place.key).collect();
+
+        let mut state = self.state.lock();
+        for key in self.edit.named.keys() {
+            if staying.contains(key) {
+                state.details_mut(key).options =
+                    self.state_before.details(key).and_then(|details| details.options.clone());
+            } else {
+                state.reset_record(key, &self.state_before);
+            }
+        }
+        drop(state);
+        self.state.save_file();
+    }
+}
+
+fn describe(change: &DnsChange) -> String {
+    let earlier = change.earlier.iter().map(|record| &record.content).collect_vec();
+    match change.added.as_slice() {
+        [] if change.keeps_values => "changed options".to_owned(),
+        [] => format!("deleted or changed {}", join_and(&earlier)),
+        added if earlier.is_empty() => format!("set to {}", join_and(added)),
+        added => format!("{} -> {}", join_and(&earlier), join_and(added)),
+    }
+}

@@ -1,0 +1,156 @@
+//! The arguments of the commands that change the configuration.
+
+use super::credentials::{self, CredentialArgs};
+use super::page;
+use crate::edit::add::AddOptions;
+use crate::edit::draft::ConfigDraft;
+use crate::edit::entries::{parse_address_types, require_names, split_records};
+use crate::edit::{EditError, options};
+use crate::terminal::TerminalSession;
+use dynflare_core::record_notation::split_options;
+use dynflare_provider::registry;
+
+/// The options of `dynflare add`.
+#[derive(clap::Args, Clone, Debug, Default, PartialEq, Eq)]
+pub struct AddArgs {
+    /// Names to add, such as home.example.org, and options for all of them, such as proxied=true
+    #[arg(value_name = "NAME", required = true)]
+    pub names: Vec<String>,
+    /// DNS provider, by ID or name, or an account [default: an account that can update the name]
+    #[arg(long, value_name = "PROVIDER")]
+    pub provider: Option<String>,
+    /// The credentials of a new account.
+    #[command(flatten)]
+    pub credentials: CredentialArgs,
+    /// URL of the provider's API, if it is not the default
+    #[arg(long, value_name = "URL")]
+    pub base_url: Option<String>,
+    /// A (IPv4), AAAA (IPv6) or A+AAAA [default: the addresses that this machine has]
+    #[arg(long = "type", value_name = "TYPE")]
+    pub types: Option<String>,
+    /// Move the names here from the account that has them now
+    #[arg(long = "move")]
+    pub moves_names: bool,
+    /// Do not ask before an existing record gets another address
+    #[arg(short, long)]
+    pub yes: bool,
+}
+
+/// The options of `dynflare set`.
+#[derive(clap::Args, Clone, Debug, PartialEq, Eq)]
+pub struct SetArgs {
+    /// The name to change; ACCOUNT:NAME if it is in several accounts
+    pub name: String,
+    /// Options such as proxied=true, ttl=60, paused=true or type=A; an empty value removes the option
+    #[arg(value_name = "OPTION=VALUE", required = true)]
+    pub options: Vec<String>,
+    /// Keep the DNS record of a type that the name loses
+    #[arg(long)]
+    pub keep_records: bool,
+    /// Do not ask before an existing record gets another address or is deleted
+    #[arg(short, long)]
+    pub yes: bool,
+}
+
+/// The options of `dynflare remove`.
+#[derive(clap::Args, Clone, Debug, PartialEq, Eq)]
+pub struct RemoveArgs {
+    /// The names to remove, or an account without names
+    #[arg(value_name = "NAME", required = true)]
+    pub names: Vec<String>,
+    /// Also delete their DNS records
+    #[arg(long, conflicts_with = "keep_records")]
+    pub delete_records: bool,
+    /// Keep their DNS records with the last address
+    #[arg(long)]
+    pub keep_records: bool,
+}
+
+/// The options of `dynflare login`.
+#[derive(clap::Args, Clone, Debug, PartialEq, Eq)]
+pub struct LoginArgs {
+    /// The account, such as cloudflare, or one of its names [default: the only one]
+    pub account: Option<String>,
+    /// The new credentials.
+    #[command(flatten)]
+    pub credentials: CredentialArgs,
+    /// Do not ask before an existing record gets another address, or a secret moves to a file
+    #[arg(short, long)]
+    pub yes: bool,
+}
+
+/// A command that changes the configuration.
+#[derive(Clone, Copy, Debug)]
+pub enum EditCommand<'a> {
+    /// `dynflare add`
+    Add(&'a AddArgs),
+    /// `dynflare set`
+    Set(&'a SetArgs),
+    /// `dynflare remove`
+    Remove(&'a RemoveArgs),
+    /// `dynflare login`
+    Login(&'a LoginArgs),
+    /// `dynflare notify add`, with the URL if it is an argument.
+    AddNotification(Option<&'a str>),
+    /// `dynflare notify remove`, with the names of the targets.
+    RemoveNotifications(&'a [String]),
+    /// `dynflare page`
+    Page(&'a page::Args),
+}
+
+impl EditCommand<'_> {
+    /// Whether the command can get the credentials for a further account.
+    pub(super) fn can_add_account(self, terminal: &TerminalSession<'_>) -> bool {
+        matches!(self, Self::Add(add) if add.credentials.is_given() || terminal.is_interactive)
+    }
+
+    /// Whether new credentials come from the user's answers.
+    pub(super) fn asks_for_credentials(self) -> bool {
+        match self {
+            Self::Add(AddArgs { credentials, .. }) | Self::Login(LoginArgs { credentials, .. }) => {
+                !credentials.is_given()
+            }
+            Self::Set(_)
+            | Self::Remove(_)
+            | Self::AddNotification(_)
+            | Self::RemoveNotifications(_)
+            | Self::Page(_) => false,
+        }
+    }
+}
+
+impl AddArgs {
+    pub(super) fn to_options(&self, draft: &ConfigDraft) -> Result<AddOptions, EditError> {
+        let is_option =
+            |word: &String| word.split_once('=').is_some_and(|(key, _)| !key.contains(['.', '?']));
+        let (words, names): (Vec<String>, Vec<String>) = self.names.iter().cloned().partition(is_option);
+        let shared = options::encode(&words)?;
+
+        let mut records = split_records(names.iter().map(String::as_str));
+        require_names(&records, "add")?;
+        for record in records.iter_mut().filter(|_| !shared.is_empty()) {
+            *record = format!("{record}{}{shared}", if record.contains('?') { '&' } else { '?' });
+        }
+
+        let is_account =
+            |name: &&str| registry::find(name).is_none() && draft.file.get(&["providers", name]).is_some();
+        let account = self.provider.as_deref().filter(is_account);
+        if let Some(account) = account {
+            for record in records.iter_mut().filter(|record| !split_options(record).0.contains(':')) {
+                *record = format!("{account}:{record}");
+            }
+        }
+        let provider = self.provider.as_deref().filter(|_| account.is_none());
+
+        let types = self.types.as_deref().map(parse_address_types).transpose();
+        Ok(AddOptions {
+            records,
+            provider: provider.map(credentials::provider_argument).transpose()?,
+            given_fields: self.credentials.fields(),
+            base_url: self.base_url.clone(),
+            types: types.map_err(|reason| EditError::in_argument("--type", &reason))?,
+            moves_names: self.moves_names,
+            ..AddOptions::default()
+        })
+    }
+}

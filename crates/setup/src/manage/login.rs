@@ -1,0 +1,77 @@
+//! The questions of `dynflare login`.
+
+use super::LoginArgs;
+use crate::edit::accounts::NewAccount;
+use crate::edit::draft::ConfigDraft;
+use crate::edit::entries::ConfigEntries;
+use crate::edit::prepared::PreparedEdit;
+use crate::edit::{EditError, login};
+use crate::prompt;
+use crate::terminal::TerminalSession;
+use dynflare_config::{RecordSelector, SecretsToRead};
+use dynflare_net::suggest::quoted_list;
+use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
+use dynflare_report::shell::quote;
+use itertools::Itertools as _;
+
+pub(super) async fn prepare(
+    draft: ConfigDraft,
+    arguments: &LoginArgs,
+    terminal: &TerminalSession<'_>,
+) -> Result<PreparedEdit, EditError> {
+    let (account, info) = choose_account(&draft, arguments.account.as_deref(), terminal).await?;
+
+    let plain_fields = info.setup_fields().iter().filter(|field| field.visibility == FieldVisibility::Plain);
+    let saved = plain_fields.filter_map(|field| {
+        Some((field.key, draft.file.get(&["providers", &account, field.key])?.as_str()?.to_owned()))
+    });
+    let values = arguments.credentials.read_changes(info, &saved.collect(), terminal).await?;
+
+    // Unlike a file, a variable or a program is saved instead of its value.
+    let mut references = arguments.credentials.fields();
+    references.retain(|_, value| value.starts_with("env:") || value.starts_with("cmd:"));
+    login::replace(draft, &account, NewAccount { info, values }, references).await
+}
+
+/// The account that the user has named or that has this name, the only one, or the answer.
+async fn choose_account(
+    draft: &ConfigDraft,
+    wanted: Option<&str>,
+    terminal: &TerminalSession<'_>,
+) -> Result<(String, &'static ProviderInfo), EditError> {
+    let mut accounts = login::accounts(draft)?;
+    let settings = draft.settings(SecretsToRead::None)?;
+    // Variables can contain the new credentials. They only count as an account if they have names.
+    accounts.retain(|(name, _)| {
+        draft.file.get(&["providers", name]).is_some()
+            || settings.unused_accounts.iter().all(|unused| unused.value != *name)
+    });
+    let Some((first, _)) = accounts.first() else {
+        let hint = "add a name with `dynflare add NAME`";
+        return Err(EditError::usage("cannot replace credentials", "there is no account", Some(hint)));
+    };
+
+    let names = quoted_list(accounts.iter().map(|(name, _)| name.as_str()));
+    let mut wanted = wanted.map(str::to_owned);
+    loop {
+        let selector = RecordSelector::parse(wanted.as_deref().unwrap_or_default());
+        let entries = ConfigEntries::new(&settings).find(&selector);
+        let is_meant = |name: &String| {
+            wanted.as_ref().is_none_or(|wanted| wanted == name)
+                || entries.iter().any(|entry| entry.record.account == *name)
+        };
+        if let Ok(account) = accounts.iter().filter(|(name, _)| is_meant(name)).exactly_one() {
+            return Ok(account.clone());
+        }
+
+        if !terminal.is_interactive {
+            let hint = format!("name one of them, as in `dynflare login {}`", quote(first));
+            return Err(EditError::usage(
+                "cannot tell which credentials to replace",
+                &format!("the accounts are {names}"),
+                Some(&hint),
+            ));
+        }
+        wanted = Some(prompt::line(&format!("Account ({names}): ")).await?.trim().to_owned());
+    }
+}

@@ -1,0 +1,81 @@
+//! The questions of `dynflare remove`.
+
+use super::RemoveArgs;
+use crate::edit::draft::ConfigDraft;
+use crate::edit::entries::{list_names, split_records};
+use crate::edit::prepared::PreparedEdit;
+use crate::edit::removal::{self, RemovalKind};
+use crate::edit::{EditError, accounts};
+use crate::prompt;
+use crate::terminal::TerminalSession;
+use dynflare_command::options::StepMode;
+use dynflare_report::shell::quote;
+
+pub(super) async fn prepare(
+    draft: ConfigDraft,
+    arguments: &RemoveArgs,
+    terminal: &TerminalSession<'_>,
+) -> Result<PreparedEdit, EditError> {
+    let names = split_records(arguments.names.iter().map(String::as_str));
+    let mut edit = match (arguments.delete_records, arguments.keep_records) {
+        (true, _) => removal::remove(draft, &names, RemovalKind::DeleteRecords)?,
+        (_, true) => removal::remove(draft, &names, RemovalKind::KeepRecords)?,
+        (false, false) => ask_about_records(draft, &names, terminal).await?,
+    };
+
+    // A script can run at a terminal, too. The only account is probably needed for the next name.
+    let may_ask = terminal.is_interactive
+        && terminal.invocation.steps == StepMode::Apply
+        && !(arguments.delete_records || arguments.keep_records)
+        && accounts::all(&edit.draft)?.len() > 1;
+    let mut forgotten = Vec::new();
+    for account in removal::emptied_accounts(&edit)? {
+        if may_ask
+            && prompt::confirm(&format!("The account `{account}` has no other names. Remove it too?")).await?
+        {
+            forgotten.push(account);
+        } else {
+            let command = format!("dynflare remove {}", quote(&account));
+            edit.notes.push(format!(
+                "the account `{account}` has no names now; to remove it with its credentials, run `{command}`"
+            ));
+        }
+    }
+
+    removal::forget_accounts(&mut edit, &forgotten)?;
+    Ok(edit)
+}
+
+async fn ask_about_records(
+    draft: ConfigDraft,
+    names: &[String],
+    terminal: &TerminalSession<'_>,
+) -> Result<PreparedEdit, EditError> {
+    let keeping = removal::remove(draft.clone(), names, RemovalKind::KeepRecords)?;
+    if !keeping.removes_records() {
+        return Ok(keeping);
+    }
+    if !terminal.is_interactive {
+        let cause = "there is no terminal to ask whether to delete the DNS records";
+        let hint = Some("add `--delete-records` or `--keep-records`");
+        return Err(EditError::usage(&format!("cannot remove {}", list_names(names)), cause, hint));
+    }
+
+    let plan_deletion = async {
+        let deleting = removal::remove(draft, names, RemovalKind::DeleteRecords)?;
+        Ok::<_, EditError>((terminal.plan(&deleting).await?, deleting))
+    };
+    match plan_deletion.await {
+        Ok((planned, deleting)) => {
+            terminal.say(&planned.lines.join("\n"));
+            let deletes = planned.deletes_records && prompt::confirm("Delete these DNS records too?").await?;
+            Ok(if deletes { deleting } else { keeping })
+        }
+        Err(error) => {
+            terminal.say(&error.text().replacen("error:", "note:", 1));
+            let is_confirmed =
+                prompt::confirm("Remove it from the configuration, and keep the DNS records?").await?;
+            if is_confirmed { Ok(keeping) } else { Err(EditError::Cancelled) }
+        }
+    }
+}

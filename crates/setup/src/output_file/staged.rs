@@ -1,0 +1,246 @@
+//! Replaces files in two steps. The first one does everything that can fail, and changes nothing.
+//!
+//! A file is normally replaced by a new one, so that a crash leaves either the old or the new content. It is overwritten
+//! instead if no new file can take its place: if it is mounted alone or has hard links, if its directory is read-only, or if
+//! this user cannot give a file the same owner.
+
+use super::{FileToWrite, WrittenFiles, metadata, paths_in, unused_name};
+use dynflare_command::file_mode::FileMode;
+use dynflare_net::atomic_file;
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, ErrorKind, Write as _};
+use std::path::{Path, PathBuf};
+
+/// The end of the names of temporary files.
+const SUFFIX: &str = ".dynflare-tmp";
+
+/// A file that cannot be written.
+#[derive(Debug)]
+pub(crate) struct FileError {
+    pub(crate) path: PathBuf,
+    pub(crate) error: io::Error,
+}
+
+/// Files that are ready to be replaced. Dropping them deletes the temporary files.
+#[derive(Default)]
+pub(crate) struct StagedFiles(Vec<StagedFile>);
+
+struct StagedFile {
+    file: FileToWrite,
+    /// The path without symbolic links, which stay.
+    target: PathBuf,
+    /// The previous content, if the file exists.
+    previous: Option<Vec<u8>>,
+    /// The file with the new content. `None` if the target is overwritten.
+    replacement: Option<TemporaryFile>,
+    /// A link to the previous file, or a copy of it.
+    original: Option<TemporaryFile>,
+    /// Where the original is, once it has become the backup.
+    backup: Option<PathBuf>,
+    is_committed: bool,
+}
+
+/// A hidden file next to another one, which is deleted when this is dropped.
+struct TemporaryFile(PathBuf);
+
+impl StagedFiles {
+    /// Prepares the files whose content changes.
+    pub(crate) fn prepare(files: &[FileToWrite]) -> Result<Self, FileError> {
+        let target =
+            |file: &FileToWrite| file.path.canonicalize().or_else(|_| std::path::absolute(&file.path));
+        for directory in files.iter().filter_map(|file| Some(target(file).ok()?.parent()?.to_owned())) {
+            remove_abandoned_files(&directory);
+        }
+
+        let stage = |file: &FileToWrite| {
+            let staged = target(file).and_then(|target| StagedFile::prepare(file, target));
+            staged.map_err(|error| FileError { path: file.path.clone(), error }).transpose()
+        };
+        files.iter().filter_map(stage).collect::<Result<_, _>>().map(Self)
+    }
+
+    /// Replaces the files in their order. After an error, the caller restores them.
+    pub(crate) fn commit(&mut self) -> Result<WrittenFiles, FileError> {
+        let mut written = WrittenFiles::default();
+        for staged in &mut self.0 {
+            staged.commit().map_err(|error| FileError { path: staged.file.path.clone(), error })?;
+            written.new_files.extend(staged.previous.is_none().then(|| staged.file.path.clone()));
+            written.backups.extend(staged.backup.clone().map(|backup| (staged.file.path.clone(), backup)));
+        }
+        Ok(written)
+    }
+
+    /// Whether all files have their new content.
+    pub(crate) fn is_committed(&self) -> bool {
+        self.0.iter().all(|staged| staged.is_committed)
+    }
+
+    /// Undoes the replacements. Stops at the first file that cannot be restored, because it may refer to earlier ones.
+    pub(crate) fn restore(&mut self) -> Result<(), FileError> {
+        for staged in self.0.iter_mut().rev().filter(|staged| staged.is_committed) {
+            staged.restore().map_err(|error| FileError { path: staged.file.path.clone(), error })?;
+        }
+        Ok(())
+    }
+}
+
+impl StagedFile {
+    /// `None` if the file already has its content.
+    fn prepare(file: &FileToWrite, target: PathBuf) -> io::Result<Option<Self>> {
+        let previous = match atomic_file::open_regular(&target).and_then(|_| fs::read(&target)) {
+            Ok(previous) if previous == file.content => return Ok(None),
+            Ok(previous) => Some(previous),
+            Err(error) if error.kind() == ErrorKind::NotFound => None,
+            Err(error) => return Err(error),
+        };
+        let mut staged = Self {
+            file: file.clone(),
+            target,
+            previous,
+            replacement: None,
+            original: None,
+            backup: None,
+            is_committed: false,
+        };
+
+        if staged.previous.is_none() {
+            staged.prepare_creation()?;
+        } else if !staged.prepare_replacement()? {
+            staged.prepare_overwriting()?;
+        }
+        Ok(Some(staged))
+    }
+
+    fn prepare_creation(&mut self) -> io::Result<()> {
+        self.target.parent().map_or(Ok(()), fs::create_dir_all)?;
+        let (temporary, new) = TemporaryFile::create(&self.target, "new", self.file.mode)?;
+
+        if let Some(model) = self.file.model.as_ref().and_then(|model| File::open(model).ok()) {
+            metadata::copy(&model, &new);
+        } else {
+            #[cfg(unix)]
+            if let Some((user, group)) = atomic_file::foreign_owner(&self.target) {
+                std::os::unix::fs::fchown(&new, Some(user), Some(group)).ok();
+            }
+        }
+
+        atomic_file::write_and_sync(new, &self.file.content)?;
+        self.replacement = Some(temporary);
+        Ok(())
+    }
+
+    /// Returns whether a new file can take the place of the existing one.
+    fn prepare_replacement(&mut self) -> io::Result<bool> {
+        let existing = File::open(&self.target)?;
+        // Like renaming, a link fails for a mounted file and in a read-only directory. It also needs no space for the undo.
+        let original = TemporaryFile::beside(&self.target, "old");
+        if metadata::has_hard_links(&existing) || fs::hard_link(&self.target, &original.0).is_err() {
+            return Ok(false);
+        }
+
+        // The file can contain secrets, so its replacement is private until it has the same permissions.
+        let (temporary, new) = TemporaryFile::create(&self.target, "new", FileMode::Secret)?;
+        if !metadata::copy(&existing, &new) {
+            return Ok(false);
+        }
+
+        atomic_file::write_and_sync(new, &self.file.content)?;
+        self.replacement = Some(temporary);
+        self.original = Some(original);
+        Ok(true)
+    }
+
+    fn prepare_overwriting(&mut self) -> io::Result<()> {
+        let existing = OpenOptions::new().write(true).open(&self.target)?;
+        metadata::reserve(&existing, self.file.content.len())?;
+
+        if let Some(previous) = self.previous.as_ref().filter(|_| self.file.needs_backup) {
+            let (temporary, copy) = TemporaryFile::create(&self.target, "old", FileMode::Secret)?;
+            atomic_file::write_and_sync(copy, previous)?;
+            self.original = Some(temporary);
+        }
+        Ok(())
+    }
+
+    fn commit(&mut self) -> io::Result<()> {
+        match &self.replacement {
+            Some(replacement) => fs::rename(&replacement.0, &self.target)?,
+            None => overwrite(&self.target, &self.file.content).inspect_err(|_| {
+                // A part may have been written. The caller reports the first error.
+                overwrite(&self.target, self.previous.as_deref().unwrap_or_default()).ok();
+            })?,
+        }
+        self.is_committed = true;
+
+        if let Some(original) = self.original.as_ref().filter(|_| self.file.needs_backup) {
+            let name = format!("{}.backup", self.target.file_name().unwrap_or_default().display());
+            let is_free = |name: &str| self.target.with_file_name(name).symlink_metadata().is_err();
+            let backup = self.target.with_file_name(unused_name(&name, is_free));
+            fs::rename(&original.0, &backup)?;
+            self.backup = Some(backup);
+        }
+
+        atomic_file::sync_directory_of(&self.target);
+        Ok(())
+    }
+
+    fn restore(&mut self) -> io::Result<()> {
+        if fs::read(&self.target)? != self.file.content {
+            return Err(io::Error::other("it was edited in the meantime"));
+        }
+
+        let original = self.backup.as_ref().or(self.original.as_ref().map(|original| &original.0));
+        match (&self.previous, original.filter(|_| self.replacement.is_some())) {
+            (None, _) => fs::remove_file(&self.target)?,
+            (Some(_), Some(original)) => fs::rename(original, &self.target)?,
+            (Some(previous), None) => {
+                overwrite(&self.target, previous)?;
+                self.backup.as_ref().map_or(Ok(()), fs::remove_file)?;
+            }
+        }
+        self.is_committed = false;
+        Ok(())
+    }
+}
+
+/// Changes the content of a file with a single write, so that a killed process leaves no mixture. Until the file is
+/// shortened, it ends with empty lines.
+fn overwrite(path: &Path, content: &[u8]) -> io::Result<()> {
+    let mut file = OpenOptions::new().write(true).open(path)?;
+    let mut padded = content.to_vec();
+    padded.resize(content.len().max(usize::try_from(file.metadata()?.len()).unwrap_or_default()), b'\n');
+
+    file.write_all(&padded)?;
+    file.set_len(content.len() as u64)?;
+    file.sync_all()
+}
+
+/// Deletes the temporary files of a killed process, which can contain secrets. If they belong to a running one after all, it
+/// fails without changing anything.
+fn remove_abandoned_files(directory: &Path) {
+    for path in paths_in(directory).filter(|path| path.to_string_lossy().ends_with(SUFFIX)) {
+        drop(TemporaryFile(path));
+    }
+}
+
+impl TemporaryFile {
+    fn beside(target: &Path, role: &str) -> Self {
+        let name = target.file_name().unwrap_or_default().display();
+        Self(target.with_file_name(format!(".{name}.{}.{role}{SUFFIX}", std::process::id())))
+    }
+
+    fn create(target: &Path, role: &str, mode: FileMode) -> io::Result<(Self, File)> {
+        let temporary = Self::beside(target, role);
+        let mut options = OpenOptions::new();
+        mode.apply(&mut options);
+        let file = options.write(true).create_new(true).open(&temporary.0)?;
+        Ok((temporary, file))
+    }
+}
+
+impl Drop for TemporaryFile {
+    fn drop(&mut self) {
+        // It may have been renamed. Otherwise, the next change deletes it.
+        fs::remove_file(&self.0).ok();
+    }
+}
