@@ -67,12 +67,16 @@ mod providers;
 #[cfg(unix)]
 mod proxies;
 mod push;
+#[cfg(target_os = "linux")]
+mod random_tasks;
 mod record_policies;
 mod records;
 #[cfg(unix)]
 mod refusals;
 mod released_state;
 mod resilience;
+#[cfg(target_os = "linux")]
+mod safe_changes;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod sandbox;
 mod secrets;

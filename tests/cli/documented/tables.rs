@@ -58,6 +58,13 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
         "tests/cli/everyday.rs",
         "\"notify\", \"add\"",
     ),
+    (
+        "",
+        "dynflare notify remove",
+        "it changes the configuration",
+        "tests/cli/safe_changes.rs",
+        "\"notify\", \"remove\"",
+    ),
     ("", "dynflare page", "it changes the configuration", "tests/cli/everyday.rs", "\"page\""),
     ("", "dynflare doctor --write", "it is interactive", "tests/cli/doctor_write.rs", "--write"),
     ("", "dynflare demo$", "it waits for keyboard input", "tests/cli/demo.rs", ".arg(\"demo\")"),
