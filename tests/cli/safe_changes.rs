@@ -356,6 +356,12 @@ async fn login_refuses_a_token_that_can_only_read() {
         &home.type_in(&format!("login {}", home.token_option(NEW_TOKEN))).await.exits(1),
         "can read home.example.org, but cannot change it",
     );
+
+    home.lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::json(503, "{}"));
+    assert_says(
+        &home.type_in(&format!("login {}", home.token_option(NEW_TOKEN))).await.exits(75),
+        "could not confirm",
+    );
     assert_eq!(home.read("token"), ORG_TOKEN);
 }
 

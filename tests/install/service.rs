@@ -155,7 +155,7 @@ impl Drop for FakeSystem {
 }
 
 const STARTED: &str = "started the service, which also starts with the system";
-const UNTESTED: &str = "was not tested, because Cloudflare does not answer";
+const UNTESTED: &str = "could not be tested, because Cloudflare does not answer";
 const UNIT: &str = "etc/systemd/system/dynflare.service";
 
 #[test]

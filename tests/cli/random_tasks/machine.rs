@@ -182,6 +182,11 @@ impl Machine {
         fs::remove_file(self.path("filler")).ok();
     }
 
+    /// Waits until Knot has applied an update that a killed process has sent. It applies them in order.
+    pub(super) fn wait_for_knot(&self) {
+        self.knot.change("update add foreign.example.org 300 A 198.51.100.4");
+    }
+
     pub(super) fn task_time(&self) -> Duration {
         self.task_time.get()
     }

@@ -84,6 +84,9 @@ impl SeededRun {
         }
         self.run_tasks(&tasks, trouble).await;
         self.machine.end_trouble();
+        if matches!(trouble, Trouble::KilledTask | Trouble::KilledCheck) {
+            self.machine.wait_for_knot();
+        }
     }
 
     fn choose_trouble(&mut self) -> Trouble {

@@ -449,7 +449,7 @@ fn leave_out_unknown_ipv6(
     if !heads.is_empty() {
         edit.apply(FileEdit::SetHeads(heads))?;
         edit.notes.push(format!(
-            "{} only gets the IPv4 address, because IPv6 does not work here",
+            "only IPv4 is published for {}, because IPv6 does not work here",
             list_names(&names)
         ));
     }

@@ -2,8 +2,8 @@
 
 use super::EditError;
 use super::lookup::{self, FoundRecords};
-use dynflare_config::Settings;
 use dynflare_config::open_adapters::OpenAdapters;
+use dynflare_config::{Settings, round_setup};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RecordChange;
@@ -26,7 +26,7 @@ pub(super) async fn run(
     adapters: &OpenAdapters,
 ) -> Result<Option<String>, EditError> {
     let events = events.iter().filter(|event| event.account == account).collect_vec();
-    let adapter = adapters.get(settings, account, None, &dynflare_config::round_setup::network(settings));
+    let adapter = adapters.get(settings, account, None, &round_setup::network(settings));
     let permissions = zone_permissions(adapter.as_ref()).await;
 
     // A provider that reports permissions has one for the whole zone. Others can limit credentials to names.
@@ -53,14 +53,22 @@ pub(super) async fn run(
     let records = settings.records.iter().filter(|record| sample.contains(&record.account_rrset_key()));
     let places = lookup::places(records, settings, adapters);
     for (place, found) in places.iter().zip(lookup::records(&places).await) {
-        let Ok(Some(found)) = found else { continue };
-        match rewrite(&found).await {
-            Ok(true) => drop(untested.remove(&found.key.name)),
+        let name = &place.key.key.name;
+        let result = match found {
+            Ok(Some(found)) => rewrite(&found).await,
+            unreadable => unreadable.map(|_| false),
+        };
+
+        let error = |head: String, fault| Err(EditError::of_fault(&head, fault, settings));
+        match &result {
+            Ok(true) => drop(untested.remove(name)),
             Err(fault) if fault.class == FaultClass::Denied => {
-                let head =
-                    format!("the new credentials can read {}, but cannot change it", place.key.key.name);
-                return Err(EditError::of_fault(&head, &fault, settings));
+                return error(format!("the new credentials can read {name}, but cannot change it"), fault);
             }
+            Err(fault) if fault.class.policy().is_temporary() || fault.class == FaultClass::Unconfirmed => {
+                return error(format!("could not confirm that the new credentials can change {name}"), fault);
+            }
+            // The provider has no such write, or does not accept one that changes nothing.
             Ok(false) | Err(_) => {}
         }
     }

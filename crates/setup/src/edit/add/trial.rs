@@ -102,7 +102,7 @@ impl AccountTrial<'_> {
         self.finish_moves(edit, moves)?;
         if !untested.is_empty() {
             edit.notes.push(format!(
-                "{} was not tested, because {} does not answer",
+                "{} could not be tested, because {} does not answer",
                 list_names(&untested),
                 self.info.name
             ));
@@ -110,7 +110,7 @@ impl AccountTrial<'_> {
         if let [first, ..] = ipv4_only.as_slice() {
             let hint = format!("to add IPv6, run `dynflare set {first} type=A+AAAA`");
             edit.notes.push(format!(
-                "{} only gets the IPv4 address, like your other names; {hint}",
+                "only IPv4 is published for {}, as for your other names; {hint}",
                 list_names(&ipv4_only)
             ));
         }

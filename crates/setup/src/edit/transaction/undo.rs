@@ -66,7 +66,7 @@ impl Transaction<'_> {
         for (index, change) in self.dns_changes.iter().enumerate() {
             let reason = match results.get(index) {
                 Some(Ok(())) if change.is_unclear => {
-                    "the provider has not answered, and may still apply it".to_owned()
+                    "the provider has not confirmed it, and may still apply it".to_owned()
                 }
                 Some(Ok(())) => continue,
                 Some(Err(fault)) => fault_cause(fault, &cleaner),
