@@ -81,6 +81,7 @@ async fn a_task_for_one_account_leaves_the_same_name_in_another_alone() {
     home.type_in("remove duckdns:home.example.org --delete-records").await.exits(2);
 
     let server = pihole.account().split('"').nth(1).expect("a URL").to_owned();
+    home.type_in(&format!("add {HOME} source=192.168.7.2 --credential server={server}")).await.exits(2);
     let add = format!(
         "add pihole:{HOME} source=192.168.7.2 --credential server={server} {}",
         home.token_option("secret")
@@ -443,7 +444,9 @@ async fn the_requests_do_not_grow_with_the_number_of_names() {
 #[tokio::test]
 async fn a_name_moves_to_another_account_and_the_emptied_one_can_be_removed() {
     let (home, Some(knot)) = (Home::new().await, TestNameServer::start(NameServerKind::Knot)) else { return };
-    home.type_in("set home.example.org proxied=false ttl=120 type=A --keep-records").await.exits(0);
+    home.type_in("set home.example.org proxied=false ttl=auto on_stop=keep type=A --keep-records")
+        .await
+        .exits(0);
     let credentials = format!("--credential server={} {}", knot.v4(), home.token_option(&key_text(KEYS[0])));
     let ran = home
         .type_in(&format!("add home.example.org --move --provider rfc2136 --yes {credentials}"))
@@ -451,11 +454,11 @@ async fn a_name_moves_to_another_account_and_the_emptied_one_can_be_removed() {
         .exits(0);
     assert_says(&ran, "moved home.example.org to the account `rfc2136`");
     assert!(
-        home.read("dynflare.toml").contains("\"rfc2136:example.org:A:home?ttl=120\", # my router"),
+        home.read("dynflare.toml").contains("\"rfc2136:example.org:A:home?on_stop=keep\", # my router"),
         "{}",
         home.read("dynflare.toml")
     );
-    assert_eq!((knot.read(HOME, "A"), knot.ttl(HOME, "A")), (vec![ADDRESS.to_owned()], Some(120)));
+    assert_eq!((knot.read(HOME, "A"), knot.ttl(HOME, "A")), (vec![ADDRESS.to_owned()], Some(300)));
 
     assert_eq!(home.addresses(HOME), [ADDRESS]);
     let ran = home.type_in("remove cloudflare:home.example.org --delete-records").await.exits(0);
@@ -572,4 +575,48 @@ async fn a_task_names_what_it_leaves_unfinished() {
         taken.local_addr().expect("an address")
     );
     assert_says(&home.type_in(&page).await.exits(0), "the page may not start");
+}
+
+#[tokio::test]
+async fn a_record_that_another_account_still_updates_is_not_deleted() {
+    let home = Home::new().await;
+    let before = home.record(HOME);
+    let ran = home
+        .type_in(&format!("add {HOME} --move --provider cloudflare {}", home.token_option(NEW_TOKEN)))
+        .await
+        .exits(0);
+    assert!(!ran.stderr.contains("--delete-records"), "{ran:?}");
+
+    assert_says(
+        &home.type_in("remove cloudflare:home.example.org --delete-records").await.exits(0),
+        "were not deleted",
+    );
+    assert_eq!(home.record(HOME), before);
+}
+
+#[tokio::test]
+async fn remove_recognizes_a_value_that_the_provider_spells_differently() {
+    let home = Home::new().await;
+    home.type_in("add cloudflare:example.org:CNAME:alias content=Home.Example.org.").await.exits(0);
+    home.type_in("remove alias.example.org --delete-records").await.exits(0);
+    assert_eq!(home.record("alias.example.org"), None);
+}
+
+#[tokio::test]
+async fn a_lost_secret_of_another_account_does_not_prevent_a_task() {
+    let home = Home::new().await;
+    home.type_in(&format!("add vpn.example.net --provider cloudflare {}", home.token_option(NET_TOKEN)))
+        .await
+        .exits(0);
+    fs::remove_file(home.path("cloudflare-2-token")).expect("a file");
+    for task in
+        ["set home.example.org ttl=120", "add nas.example.org", "remove nas.example.org --delete-records"]
+    {
+        home.type_in(task).await.exits(0);
+    }
+
+    fs::remove_file(home.path("token")).expect("a file");
+    home.type_in(&format!("login cloudflare {}", home.token_option(NEW_TOKEN))).await.exits(0);
+    home.type_in(&format!("login cloudflare-2 {}", home.token_option(NET_TOKEN))).await.exits(0);
+    home.type_in("check").await.exits(0);
 }

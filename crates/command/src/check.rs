@@ -86,7 +86,7 @@ fn summary(settings: &Settings) -> String {
         ": {}{names}{discovery} at {}; each check asks {} of {}, and {} must agree{serve}",
         pluralize(records, "record"),
         pluralize(settings.accounts.len(), "account"),
-        settings.rules.panel_size(),
+        settings.rules.panel_size().min(settings.pool.value.len()),
         pluralize(settings.pool.value.len(), "service"),
         settings.rules.quorum(),
     )

@@ -150,13 +150,21 @@ impl SeededRun {
     async fn settle(&mut self) {
         let end = Instant::now() + SETTLING_TIME;
         loop {
+            let has_time = Instant::now() < end;
             self.machine.check(None).await;
             let status = self.machine.start(&["status", "--json"]).finish(None).await;
 
             match self.model.compare(&self.machine, &status.json()) {
                 Ok(()) => return,
                 Err(difference) => {
-                    self.machine.expect(difference.can_settle && Instant::now() < end, || difference.text);
+                    self.machine.expect(difference.can_settle && has_time, || {
+                        format!(
+                            "{}\n{}\n{}",
+                            difference.text,
+                            status.text,
+                            self.machine.read("state/memory.json")
+                        )
+                    });
                 }
             }
             sleep(Duration::from_millis(100)).await;

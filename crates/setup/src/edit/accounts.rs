@@ -9,6 +9,7 @@ use dynflare_config::{SecretsToRead, secret_from_variables};
 use dynflare_core::record_notation::split_options;
 use dynflare_provider::registry::ProviderInfo;
 use std::collections::{BTreeMap, BTreeSet};
+use toml_edit::Item;
 
 /// The credentials that the user has entered for a provider.
 #[derive(Clone)]
@@ -34,6 +35,15 @@ pub(crate) fn all(draft: &ConfigDraft) -> Result<BTreeMap<String, &'static Provi
         .into_iter()
         .filter_map(|name| Some((name.to_owned(), provider_of(&draft.file, name)?)))
         .collect())
+}
+
+/// Whether two accounts are at the same provider and server, so that a name can be the same record in both.
+pub(super) fn may_share_records(draft: &ConfigDraft, first: &str, second: &str) -> bool {
+    let location = |account: &str| {
+        let setting = |key| draft.file.get(&["providers", account, key]).and_then(Item::as_str);
+        (provider_of(&draft.file, account).map(|info| info.id), ["base_url", "server"].map(setting))
+    };
+    location(first) == location(second)
 }
 
 /// Lets the names without an account keep theirs if there is a further one.

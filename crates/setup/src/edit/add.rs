@@ -1,5 +1,8 @@
 //! Adds names, or moves them to another account. [`trial`] finds the account that can update each of them.
 
+mod missing_account;
+mod moves;
+mod new_entry;
 mod trial;
 
 use super::accounts::{self, NewAccount};
@@ -9,17 +12,17 @@ use super::file_edit::{FileEdit, provider_of};
 use super::nat_warning::nat_warning;
 use super::prepared::PreparedEdit;
 use super::removal::RemovalKind;
-use super::{EditError, lookup, options};
-use dynflare_config::record::parse_typed;
+use super::{EditError, options};
 use dynflare_config::{RecordSelector, RecordSettings, SecretsToRead, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
-use dynflare_core::record_notation::{RecordNotation, split_options};
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_engine::round::{Interrupt, RoundMode};
-use dynflare_net::suggest::{nearest, quoted_alternatives, quoted_list};
-use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
+use dynflare_net::suggest::quoted_list;
+use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
 use itertools::Itertools as _;
+pub(crate) use missing_account::{AccountRefusal, MissingAccount, similar_name, suggest_provider};
+use new_entry::{NewEntry, sort_requests};
 use std::collections::{BTreeMap, BTreeSet};
 use toml_edit::Item;
 use trial::AccountTrial;
@@ -53,11 +56,14 @@ impl AddOptions {
     fn fits(&self, account: &str, draft: &ConfigDraft) -> bool {
         let saved = |key: &str| draft.file.get(&["providers", account, key]).and_then(Item::as_str);
         let fields = provider_of(&draft.file, account).map(ProviderInfo::setup_fields).unwrap_or_default();
-        let plain = fields.iter().filter(|field| field.visibility == FieldVisibility::Plain);
+        let is_same = |key: &str, value: &str| saved(key).is_none_or(|saved| saved == value);
 
-        let given = plain.filter_map(|field| Some((field.key, self.given_fields.get(field.key)?)));
-        let mut given = given.chain(self.base_url.as_ref().map(|url| ("base_url", url)));
-        given.all(|(key, value)| saved(key).is_none_or(|saved| saved == value))
+        let has_value = |(key, value): (&String, &String)| {
+            let field = fields.iter().find(|field| field.key == key);
+            field.is_some_and(|field| field.visibility == FieldVisibility::Secret || is_same(key, value))
+        };
+        self.given_fields.iter().all(has_value)
+            && self.base_url.as_ref().is_none_or(|url| is_same("base_url", url))
     }
 }
 
@@ -67,72 +73,10 @@ pub(crate) enum AddError {
     Other(EditError),
 }
 
-/// A name that no account can update.
-pub(crate) struct MissingAccount {
-    pub(crate) name: DomainName,
-    /// The provider that the user has named.
-    pub(crate) provider: Option<&'static ProviderInfo>,
-    /// The accounts that were tried, with their errors. The new one is the last.
-    pub(crate) refusals: Vec<AccountRefusal>,
-}
-
-/// Why an account cannot update a name.
-#[derive(Clone)]
-pub(crate) struct AccountRefusal {
-    pub(crate) account: String,
-    pub(crate) error: EditError,
-    /// Whether the account works, and only lacks the zone. That is normal for a further domain.
-    pub(crate) lacks_zone: bool,
-}
-
-impl MissingAccount {
-    /// Why a further account is necessary, if there are others. It is normal that they lack the zone.
-    pub(crate) fn explanation(&self) -> Vec<String> {
-        let (normal, problems): (Vec<_>, Vec<_>) =
-            self.refusals.iter().partition(|refusal| refusal.lacks_zone);
-        let accounts = quoted_alternatives(normal.iter().map(|refusal| refusal.account.as_str()));
-        let normal = (!normal.is_empty())
-            .then(|| format!("{} is not in the account {accounts}, so it needs another one.", self.name));
-
-        problems
-            .iter()
-            .map(|refusal| refusal.error.text().replacen("error:", "note:", 1))
-            .chain(normal)
-            .collect()
-    }
-
-    /// The error of the last account that was tried.
-    pub(crate) fn error(&self) -> EditError {
-        let Self { name, refusals, .. } = self;
-        if let Some(refusal) = refusals.last() {
-            return refusal.error.clone();
-        }
-        let hint = format!("run `dynflare add {name}` alone, which asks for credentials");
-        EditError::usage(&format!("cannot add {name}"), "no account can update it", Some(&hint))
-    }
-}
-
 impl From<EditError> for AddError {
     fn from(error: EditError) -> Self {
         Self::Other(error)
     }
-}
-
-/// One entry to add.
-#[derive(Clone)]
-struct NewEntry {
-    /// Its first record. The account is not decided yet.
-    record: RecordSettings,
-    /// The options, as the user has written them.
-    options: String,
-    /// The types, unless they are chosen automatically.
-    types: Option<Vec<RecordType>>,
-    /// The account that the user has named.
-    account: Option<String>,
-    provider: Option<&'static ProviderInfo>,
-    /// The records in another account, if they are moved.
-    moved: Vec<RecordSettings>,
-    refusals: Vec<AccountRefusal>,
 }
 
 /// Adds the records to the draft. A name that the account has already only gets the given options.
@@ -141,61 +85,17 @@ pub(crate) async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<
     let before = edit.draft.settings(SecretsToRead::None)?;
     let accounts = accounts::all(&edit.draft)?;
 
-    let (mut pending, existing) = sort_requests(&mut edit, options, &accounts)?;
-    let names = list_names(&pending.iter().map(|entry| entry.record.key().name.to_string()).collect_vec());
-    let is_automatic = pending.iter().any(|entry| entry.types.is_none());
-    let has_new_entries = !pending.is_empty();
+    let (new, existing) = sort_requests(&mut edit, options, &accounts)?;
+    let has_automatic_types = new.iter().any(|entry| entry.types.is_none());
+    let new_names = new.iter().map(|entry| entry.record.key().name.to_string()).collect_vec();
 
-    let is_usable = |account: &str| !options.needs_new_account && options.fits(account, &edit.draft);
-    for (account, info) in accounts.iter().filter(|(account, _)| is_usable(account)).collect_vec() {
-        let trial = AccountTrial {
-            account,
-            info,
-            options,
-            before: &before,
-            is_new: false,
-            needs_prefix: accounts.len() > 1,
-        };
-        pending = trial.run(&mut edit, pending).await?;
-    }
-    if let Some(new) = options.account.as_ref().filter(|_| !pending.is_empty()) {
-        let account = &accounts::add(&mut edit, new, options.base_url.as_deref())?;
-        let trial = AccountTrial {
-            account,
-            info: new.info,
-            options,
-            before: &before,
-            is_new: true,
-            needs_prefix: !accounts.is_empty(),
-        };
-        pending = trial.run(&mut edit, pending).await?;
-    }
-    if let Some(NewEntry { record, provider, refusals, .. }) = pending.into_iter().next() {
-        return Err(AddError::NoAccount(Box::new(MissingAccount {
-            name: record.key().name.clone(),
-            provider,
-            refusals,
-        })));
-    }
-
-    let targets = quoted_list(edit.named.keys().map(|key| key.account.as_str()).unique());
-    let names = if has_new_entries {
-        names
-    } else {
-        list_names(&existing.iter().map(|text| RecordSelector::parse(text).name).collect_vec())
-    };
-    edit.listed_names.clone_from(&names);
-    edit.summary = match &edit.new_credentials {
-        _ if !has_new_entries => format!("changed {names}"),
-        _ if options.moves_names => format!("moved {names} to the account {targets}"),
-        Some(account) => format!("added {names}, and the account `{account}`"),
-        None => format!("added {names}"),
-    };
+    add_to_accounts(&mut edit, new, options, &accounts).await?;
+    summarize(&mut edit, &new_names, &existing, options);
     options::change(&mut edit, &existing, RemovalKind::DeleteRecords)?;
     note_other_accounts(&mut edit, &before);
 
-    if is_automatic {
-        let settings = edit.draft.settings(SecretsToRead::ReadRecords)?;
+    if has_automatic_types {
+        let settings = edit.round_settings()?;
         let events =
             edit.round(&settings, &edit.saved_state()?, RoundMode::Plan, &Interrupt::default()).await;
         edit.notes.extend(Box::pin(nat_warning(&settings, &events)).await);
@@ -205,160 +105,47 @@ pub(crate) async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<
     Ok(edit)
 }
 
-/// Returns the new entries, and the requests for the options of existing ones.
-fn sort_requests(
+/// Tries the existing accounts, and then the new one.
+async fn add_to_accounts(
     edit: &mut PreparedEdit,
+    mut pending: Vec<NewEntry>,
     options: &AddOptions,
     accounts: &BTreeMap<String, &'static ProviderInfo>,
-) -> Result<(Vec<NewEntry>, Vec<String>), EditError> {
-    let settings = edit.draft.settings(SecretsToRead::None)?;
-    let entries = ConfigEntries::new(&settings);
+) -> Result<(), AddError> {
+    let before = &*edit.draft.settings(SecretsToRead::None)?;
 
-    let (mut new, mut existing, mut known_names) = (Vec::new(), Vec::new(), Vec::new());
-    for text in &options.records {
-        let entry = NewEntry::parse(text, options, accounts, &settings).map_err(|error| match error {
-            // A location would speak of the command line.
-            EditError::Invalid(errors) if edit.draft.is_for_browser => EditError::in_draft(errors),
-            error => error,
-        })?;
-        let (name, rtype) = (entry.record.key().name.to_string(), entry.record.key().rtype);
-        let types = match rtype.family() {
-            _ if options.moves_names => RecordSelector::parse(text).types,
-            Some(_) => vec![RecordType::A, RecordType::Aaaa],
-            None => vec![rtype],
-        };
-
-        let found = entries.find(&RecordSelector { account: None, name, types });
-        if options.moves_names {
-            new.extend(entry.for_moving(&found).ok_or_else(|| moving_error(text, &found, &entries))?);
-            continue;
+    for (account, info) in accounts {
+        if !options.needs_new_account && options.fits(account, &edit.draft) {
+            let needs_prefix = accounts.len() > 1;
+            let trial = AccountTrial { account, info, options, before, is_new: false, needs_prefix };
+            pending = trial.run(edit, pending).await?;
         }
-
-        // A complete record for the other type is a further entry, because it can have other options.
-        let is_complete =
-            RecordNotation::parse(text).is_some_and(|notation| notation.zone_and_types.is_some());
-        let has_types = |found: &&ConfigEntry<'_>| {
-            !is_complete || entry.types.iter().flatten().any(|rtype| found.types.contains(rtype))
-        };
-        let is_meant = |found: &&ConfigEntry<'_>| {
-            entry.accepts(&found.record.account, accounts.get(&found.record.account).copied())
-                && options.fits(&found.record.account, &edit.draft)
-        };
-        let meant = found.iter().filter(has_types).filter(is_meant).collect_vec();
-        known_names.extend(meant.iter().map(|found| found.label.clone()));
-        existing.extend(entry.request_for(&meant, is_complete));
-        new.extend(meant.is_empty().then_some(entry));
     }
 
-    if !known_names.is_empty() {
-        let verb = if known_names.iter().all_equal() { "is" } else { "are" };
-        edit.notes.push(format!("{} {verb} already in the configuration", list_names(&known_names)));
+    if let Some(new) = options.account.as_ref().filter(|_| !pending.is_empty()) {
+        let account = &accounts::add(edit, new, options.base_url.as_deref())?;
+        let needs_prefix = !accounts.is_empty();
+        let trial = AccountTrial { account, info: new.info, options, before, is_new: true, needs_prefix };
+        pending = trial.run(edit, pending).await?;
     }
 
-    let identity =
-        |entry: &NewEntry| (entry.record.account.clone(), entry.record.key().clone(), entry.options.clone());
-    Ok((new.into_iter().unique_by(identity).collect(), existing))
+    let Some(NewEntry { record, provider, refusals, .. }) = pending.into_iter().next() else { return Ok(()) };
+    let missing = MissingAccount { name: record.key().name.clone(), provider, refusals };
+    Err(AddError::NoAccount(Box::new(missing)))
 }
 
-impl NewEntry {
-    fn parse(
-        text: &str,
-        options: &AddOptions,
-        accounts: &BTreeMap<String, &'static ProviderInfo>,
-        settings: &Settings,
-    ) -> Result<Self, EditError> {
-        options::check_notation(text)?;
-        let (text, types) = options::take_types(text)?;
-        let records = parse_typed(&text, &settings.owner.value).map_err(EditError::Invalid)?;
-        let is_complete =
-            RecordNotation::parse(&text).is_some_and(|notation| notation.zone_and_types.is_some());
-        let written_types = is_complete.then(|| records.iter().map(|record| record.key().rtype).collect());
+fn summarize(edit: &mut PreparedEdit, new_names: &[String], existing: &[String], options: &AddOptions) {
+    let existing_names = existing.iter().map(|text| RecordSelector::parse(text).name).collect_vec();
+    let names = list_names(if new_names.is_empty() { &existing_names } else { new_names });
+    let targets = quoted_list(edit.named.keys().map(|key| key.account.as_str()).unique());
 
-        // Before its account exists, a name can start with the provider.
-        let (record, head) = (records[0].clone(), format!("cannot add {}", split_options(&text).0));
-        let account = Some(record.account.clone()).filter(|account| accounts.contains_key(account));
-        let provider = accounts.get(&record.account).copied().or_else(|| registry::find(&record.account));
-        if provider.is_none() && !record.account.is_empty() {
-            let known =
-                accounts.keys().map(String::as_str).chain(registry::all().into_iter().map(|info| info.id));
-            let hint = nearest(&record.account, known).map(|similar| format!("did you mean `{similar}`?"));
-            return Err(EditError::usage(
-                &head,
-                &format!("there is no account or provider `{}`", record.account),
-                hint.as_deref(),
-            ));
-        }
-        if let Some((named, chosen)) =
-            provider.zip(options.provider).filter(|(named, chosen)| named.id != chosen.id)
-        {
-            return Err(EditError::usage(
-                &head,
-                &format!("it names {}, but the provider is {}", named.name, chosen.name),
-                None,
-            ));
-        }
-
-        Ok(Self {
-            options: split_options(&text).1.to_owned(),
-            types: written_types.or(types).or_else(|| options.types.clone()),
-            account,
-            provider: provider.or(options.provider),
-            record,
-            moved: Vec::new(),
-            refusals: Vec::new(),
-        })
-    }
-
-    /// Whether the user's choice allows an account.
-    fn accepts(&self, account: &str, info: Option<&ProviderInfo>) -> bool {
-        self.account.as_ref().is_none_or(|named| named == account)
-            && self.provider.is_none_or(|provider| info.is_some_and(|info| info.id == provider.id))
-    }
-
-    /// The request that gives the options and types to the entries that the configuration has already.
-    fn request_for(&self, entries: &[&ConfigEntry<'_>], is_complete: bool) -> Option<String> {
-        let record = entries.first()?.record;
-        let has_one_account = entries.iter().map(|entry| &entry.record.account).all_equal();
-        let account = if has_one_account { format!("{}:", record.account) } else { String::new() };
-        let types = entries.iter().flat_map(|entry| &entry.types).unique().join("+");
-
-        // A complete record can only add a type, because the user has not asked to remove one.
-        let new_types = self.types.as_ref().filter(|types| !is_complete || types.len() > 1);
-        let new_types =
-            new_types.map(|types| format!("&type={}", types.iter().join("+"))).unwrap_or_default();
-        Some(format!("{account}{}:{types}?{}{new_types}", record.key().name, self.options))
-    }
-
-    /// A new entry for each of the found ones. `None` unless they are in exactly one other account.
-    fn for_moving(&self, found: &[ConfigEntry<'_>]) -> Option<Vec<Self>> {
-        let source = found.iter().map(|entry| &entry.record.account).all_equal_value().ok()?;
-        let moved = |entry: &ConfigEntry<'_>| Self {
-            record: RecordSettings::clone(entry.record),
-            types: Some(entry.types.clone()),
-            moved: entry.selected.iter().copied().cloned().collect(),
-            ..self.clone()
-        };
-        let is_possible =
-            self.account.as_ref() != Some(source) && !found.iter().any(ConfigEntry::is_partly_selected);
-        is_possible.then(|| found.iter().map(moved).collect())
-    }
-}
-
-fn moving_error(text: &str, found: &[ConfigEntry<'_>], entries: &ConfigEntries<'_>) -> EditError {
-    let name = RecordSelector::parse(text).name;
-    let labels = found.iter().map(|entry| entry.label.as_str()).unique().collect_vec();
-    let (cause, hint) = match labels[..] {
-        [] => return entries.missing_error(&name, "move"),
-        [_] if found.iter().any(ConfigEntry::is_partly_selected) => {
-            ("its A and AAAA records belong together", "leave out the type".to_owned())
-        }
-        [_] => ("it is in this account already", "name the account or the provider that gets it".to_owned()),
-        _ => (
-            "it is in several accounts",
-            format!("add it without `--move`, and remove one of {}", quoted_list(labels)),
-        ),
+    edit.summary = match &edit.new_credentials {
+        _ if new_names.is_empty() => format!("changed {names}"),
+        _ if options.moves_names => format!("moved {names} to the account {targets}"),
+        Some(account) => format!("added {names}, and the account `{account}`"),
+        None => format!("added {names}"),
     };
-    EditError::usage(&format!("cannot move {name}"), cause, Some(&hint))
+    edit.listed_names = names;
 }
 
 /// Says which of the added names another account updates, too.
@@ -377,36 +164,6 @@ fn note_other_accounts(edit: &mut PreparedEdit, before: &Settings) {
     if !others.is_empty() {
         edit.notes.push(format!("the configuration also keeps {}", list_names(&others)));
     }
-}
-
-/// The provider of a name, according to its domain or its name servers.
-pub(crate) async fn suggest_provider(
-    draft: &ConfigDraft,
-    name: &DomainName,
-) -> Option<&'static ProviderInfo> {
-    match lookup::domain_owner(name) {
-        Some(owner) => Some(owner),
-        None => lookup::public_zone(&*draft.settings(SecretsToRead::None).ok()?, name).await?.1,
-    }
-}
-
-/// The name in a domain of the configuration that the user may have meant.
-pub(crate) fn similar_name(draft: &ConfigDraft, name: &DomainName) -> Option<String> {
-    let with_parents =
-        |name: &DomainName| std::iter::successors(Some(name.clone()), DomainName::parent).collect_vec();
-    let domain_of =
-        |name: &DomainName| with_parents(name).into_iter().rfind(|parent| parent.as_str().contains('.'));
-    let settings = draft.settings(SecretsToRead::None).ok()?;
-    let known: BTreeSet<DomainName> =
-        settings.all_records().filter_map(|record| domain_of(&record.key().name)).collect();
-
-    // The same domain with another ending is more likely to be a further one.
-    let domain = domain_of(name).filter(|domain| !known.contains(domain))?;
-    let candidates = known.iter().filter(|other| {
-        other.parent() == domain.parent() && other.as_str().len().abs_diff(domain.as_str().len()) <= 1
-    });
-    let similar = nearest(domain.as_str(), candidates.map(DomainName::as_str))?;
-    Some(format!("{}{similar}", name.as_str().strip_suffix(domain.as_str())?))
 }
 
 /// Limits the new records to IPv4 if the IPv6 address cannot be found. A family that this machine certainly lacks is

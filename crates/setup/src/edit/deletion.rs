@@ -1,7 +1,7 @@
 //! Chooses the values that `remove` deletes. Unlike an automatic deletion, it includes records that were taken over.
 
 use super::EditError;
-use super::dns_change::write_only_fault;
+use super::dns_change::{has_content, write_only_fault};
 use super::entries::record_labels;
 use super::lookup::{self, FoundRecords, RecordPlace};
 use dynflare_config::Settings;
@@ -42,7 +42,7 @@ impl DeletionRequest {
     ) -> Result<Vec<RecordDeletion>, EditError> {
         let mut deletions = Vec::new();
         for (place, found) in self.places.iter().zip(lookup::records(&self.places).await) {
-            let hint = "keep the records here, and delete the name on the provider's website";
+            let hint = "keep the records (`--keep-records`), and delete the name on the provider's website";
             let found = found.and_then(|found| found.ok_or_else(|| write_only_fault().with_hint(hint)));
             let found = found.map_err(|fault| self.error(&place.key, &fault))?;
 
@@ -54,7 +54,7 @@ impl DeletionRequest {
                     .value
                     .ownership_of(record.attributes.comment.as_deref().unwrap_or_default());
                 // A record keeps its mark if the user gives it another address, so the saved state comes first.
-                if managed.is_empty() { mark == Ownership::Ours } else { managed.contains(&record.content) }
+                if managed.is_empty() { mark == Ownership::Ours } else { has_content(&managed, record) }
             };
             let (deleted, kept) = found.records.iter().cloned().partition(is_managed);
             deletions.push(RecordDeletion { place: place.clone(), found, deleted, kept });
@@ -65,7 +65,7 @@ impl DeletionRequest {
             self.own_values(unclear.map(|deletion| deletion.place.key.clone()).collect(), adapters).await;
         for RecordDeletion { place, deleted, kept, .. } in &mut deletions {
             let is_own =
-                |record: &mut Record| own.get(&place.key).is_some_and(|own| own.contains(&record.content));
+                |record: &mut Record| own.get(&place.key).is_some_and(|own| has_content(own, record));
             deleted.extend(kept.extract_if(.., is_own));
         }
         Ok(deletions)

@@ -3,7 +3,7 @@
 use super::lookup::{self, FoundRecords, PARALLEL_REQUESTS, RecordPlace};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{DEFAULT_TTL, PlanEffect, RecordChange, RrSetReplacement, Steps};
-use dynflare_core::record::{Record, RecordAttributes};
+use dynflare_core::record::{Record, RecordAttributes, RecordType, comparison_form};
 use dynflare_provider::{Adapter, ProviderZone, RecordAdapter, RrSetAdapter};
 use futures_util::{StreamExt as _, stream};
 use itertools::{EitherOrBoth, Itertools as _};
@@ -49,11 +49,20 @@ impl DnsChange {
         }
 
         let is_untouched = |record: &&Record| {
-            !self.added.contains(&record.content)
+            !has_content(&self.added, record)
                 && self.earlier.iter().all(|earlier| earlier.content != record.content)
         };
         self.earlier.iter().chain(current.iter().filter(is_untouched)).cloned().collect()
     }
+}
+
+/// Whether a record has one of these contents. A provider can return another spelling than it was given.
+pub(super) fn has_content(contents: &[String], record: &Record) -> bool {
+    is_among(record.key.rtype, &record.content, contents)
+}
+
+pub(super) fn is_among(rtype: RecordType, content: &str, contents: &[String]) -> bool {
+    contents.iter().any(|other| comparison_form(rtype, other) == comparison_form(rtype, content))
 }
 
 /// Undoes changes, and returns their results.

@@ -19,6 +19,7 @@ use dynflare_net::secret::Secret;
 use dynflare_report::human::error_text;
 use parking_lot::Mutex;
 pub(crate) use secrets::BackupPolicy;
+use std::collections::BTreeSet;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -169,6 +170,21 @@ impl ConfigDraft {
         let settings = Arc::new(self.load(secrets).map_err(EditError::in_draft)?.0);
         *self.last_loaded.lock() = Some((input, Arc::clone(&settings)));
         Ok(settings)
+    }
+
+    /// The settings with the secrets of these accounts. If those of another account cannot be read, its records are left out.
+    pub(crate) fn settings_for(&self, is_needed: impl Fn(&str) -> bool) -> Result<Arc<Settings>, EditError> {
+        self.settings(SecretsToRead::ReadRecords).or_else(|_| {
+            let settings = self.settings(SecretsToRead::None)?;
+            let others = settings.all_records().filter(|record| !is_needed(&record.account));
+            let texts: BTreeSet<&String> =
+                others.flat_map(|record| record.duplicate_texts.iter().chain([&record.text])).collect();
+
+            let mut reduced = self.clone();
+            reduced.file.remove_records(|text| texts.contains(&text.to_owned()));
+            reduced.file.remove(&["discovery"]);
+            reduced.settings(SecretsToRead::ReadRecords)
+        })
     }
 
     fn load_input(&self, secrets: SecretsToRead) -> LoadInput {

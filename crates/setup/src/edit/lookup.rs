@@ -79,7 +79,7 @@ pub(crate) fn open(
         draft.file.add_record(&info.example_record().replacen(info.id, account, 1));
     }
 
-    let settings = draft.settings(SecretsToRead::ReadRecords)?;
+    let settings = draft.settings_for(|other| other == account)?;
     Ok((draft.adapters.get(&settings, account, None, &round_setup::network(&settings)), settings))
 }
 

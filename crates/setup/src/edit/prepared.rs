@@ -2,6 +2,7 @@
 
 use super::EditError;
 use super::deletion::DeletionRequest;
+use super::dns_change::is_among;
 use super::draft::ConfigDraft;
 use super::entries::record_labels;
 use super::file_edit::FileEdit;
@@ -114,7 +115,7 @@ impl PreparedEdit {
         let mut effect = DnsEffect::default();
 
         if self.updates_records() {
-            let settings = self.draft.settings(SecretsToRead::ReadRecords)?;
+            let settings = self.round_settings()?;
             effect.events = match &self.planned {
                 Some(events) => events.clone(),
                 None => {
@@ -144,6 +145,17 @@ impl PreparedEdit {
     pub(super) fn saved_state(&self) -> Result<StateHandle, EditError> {
         let settings = self.draft.settings(SecretsToRead::None)?;
         Ok(StateHandle::new(round_setup::read_saved_state(&settings).saved_state, None))
+    }
+
+    /// The settings with the secrets that the round needs.
+    pub(super) fn round_settings(&self) -> Result<Arc<Settings>, EditError> {
+        let accounts: BTreeSet<&str> = self
+            .named
+            .keys()
+            .map(|key| key.account.as_str())
+            .chain(self.new_credentials.as_deref())
+            .collect();
+        self.draft.settings_for(|account| accounts.contains(account))
     }
 
     /// Whether the providers are asked. Pausing also works while they do not.
@@ -244,10 +256,7 @@ impl PreparedEdit {
             self.named.get(&event.account_rrset_key()).is_some_and(|named| !named.keeps_values)
         };
 
-        // The task is not saved, so no check continues it.
-        let promises_check = |line: &&str| line.contains("the next check") && !line.starts_with(' ');
-        let error =
-            || lines.iter().flat_map(|text| text.lines()).filter(|line| !promises_check(line)).join("\n");
+        let error = || without_promises(&lines.join("\n"));
         match Exit::for_round(&relevant.cloned().collect::<Vec<_>>()) {
             Exit::Success => Ok(lines),
             _ if denied.clone().any(has_new_credentials) => Err(EditError::Denied(error())),
@@ -257,11 +266,17 @@ impl PreparedEdit {
     }
 }
 
+/// Removes what an error says about the next check. A task that fails is not saved, so no check continues it.
+fn without_promises(error: &str) -> String {
+    let lines = error.lines().filter(|line| line.starts_with(' ') || !line.contains("the next check"));
+    lines.filter_map(|line| line.split("; the next check").next()).join("\n")
+}
+
 /// Whether an update replaces a value of another origin.
 fn replaces_address(event: &RecordEvent, state: &SavedState) -> bool {
     let RecordOutcome::Pending(_, effect) = &event.outcome else { return false };
     let managed = state.managed_values(&event.account_rrset_key());
-    effect.removed.iter().any(|value| !managed.contains(value))
+    effect.removed.iter().any(|value| !is_among(event.key.rtype, value, &managed))
 }
 
 fn lines(events: &[RecordEvent], mode: RoundMode, cleaner: &Cleaner) -> Vec<String> {

@@ -1,6 +1,7 @@
 //! Removes names, and accounts without names.
 
 use super::EditError;
+use super::accounts::may_share_records;
 use super::deletion::DeletionRequest;
 use super::draft::ConfigDraft;
 use super::entries::{ConfigEntries, ConfigEntry, list_names, require_names};
@@ -61,6 +62,8 @@ pub(crate) fn remove(
 
     remove_leftovers(&mut edit, &leftovers, kind)?;
     remove_entries(&mut edit, &found, kind)?;
+    keep_shared_records(&mut edit)?;
+
     if !labels.is_empty() {
         edit.listed_names = list_names(&labels);
         edit.summary = format!("removed {}", edit.listed_names);
@@ -143,7 +146,8 @@ pub(super) fn remove_entries(
         entries.iter().flat_map(|entry| &entry.selected).map(|record| record.account_rrset_key()).collect();
 
     if kind == RemovalKind::DeleteRecords {
-        let settings = edit.draft.settings(SecretsToRead::ReadRecords)?;
+        let accounts: BTreeSet<&str> = keys.iter().map(|key| key.account.as_str()).collect();
+        let settings = edit.draft.settings_for(|account| accounts.contains(account))?;
         let records = settings.all_records().filter(|record| keys.contains(&record.account_rrset_key()));
         let mut places = lookup::places(records, &settings, &edit.draft.adapters);
         places.extend(edit.deletion.take().into_iter().flat_map(|earlier| earlier.places));
@@ -187,6 +191,25 @@ pub(super) fn remove_entries(
     edit.apply(FileEdit::SetOptions(ipv6_options))?;
     edit.removed.extend(keys);
     edit.draft.settings(SecretsToRead::None).map(drop)
+}
+
+/// Takes the records out of the deletion that a remaining entry may reach through another account.
+pub(super) fn keep_shared_records(edit: &mut PreparedEdit) -> Result<(), EditError> {
+    let settings = edit.draft.settings(SecretsToRead::None)?;
+    let remaining = settings.all_records().into_group_map_by(|record| record.key());
+    let Some(deletion) = &mut edit.deletion else { return Ok(()) };
+
+    let is_shared = |place: &mut RecordPlace| {
+        let mut others = remaining.get(&place.key.key).into_iter().flatten();
+        others.any(|other| may_share_records(&edit.draft, &other.account, &place.key.account))
+    };
+    let shared =
+        deletion.places.extract_if(.., is_shared).map(|place| place.key.key.name.to_string()).collect_vec();
+
+    if !shared.is_empty() {
+        edit.notes.push(format!("the DNS records of {} were not deleted, because another account at the same provider updates them", list_names(&shared)));
+    }
+    Ok(())
 }
 
 fn note_kept_records(edit: &mut PreparedEdit, names: &[String]) {

@@ -67,6 +67,8 @@ struct Transaction<'t> {
     state_before: SavedState,
     files: StagedFiles,
     progress: SavingProgress,
+    /// Whether the daemon had rejected the configuration before this change.
+    was_rejected: bool,
     /// What may have been written at the providers.
     dns_changes: Vec<DnsChange>,
     events: Vec<RecordEvent>,
@@ -145,8 +147,11 @@ pub(crate) async fn until_signal<T>(interrupt: &Interrupt, work: impl Future<Out
 
 impl<'t> Transaction<'t> {
     fn begin(edit: &'t PreparedEdit, context: &'t TaskContext<'t>) -> Result<Self, EditError> {
-        let secrets = if edit.updates_records() { SecretsToRead::ReadRecords } else { SecretsToRead::None };
-        let settings = edit.draft.settings(secrets)?;
+        let settings = if edit.updates_records() {
+            edit.round_settings()?
+        } else {
+            edit.draft.settings(SecretsToRead::None)?
+        };
 
         let loaded = round_setup::load_saved_state(&settings);
         let notes =
@@ -159,6 +164,7 @@ impl<'t> Transaction<'t> {
             state: StateHandle::new(loaded.saved_state, loaded.file),
             files: StagedFiles::default(),
             progress: SavingProgress::NotSaved,
+            was_rejected: false,
             dns_changes: Vec::new(),
             events: Vec::new(),
             result: TaskResult { notes, ..TaskResult::default() },

@@ -43,7 +43,10 @@ pub(super) async fn run(
         untested.remove(&event.key.name);
     }
 
-    let has_values = |event: &&RecordEvent| matches!(&event.outcome, RecordOutcome::Unchanged(values) if !values.is_empty());
+    let has_values = |event: &&RecordEvent| match &event.outcome {
+        RecordOutcome::Unchanged(values) => !values.is_empty(),
+        _ => false,
+    };
     let candidates =
         events.iter().copied().filter(has_values).filter(|event| untested.contains(&event.key.name));
     let first_of_zones = candidates.clone().unique_by(|event| &event.zone);

@@ -1,21 +1,22 @@
 //! Asks one account whether it has the zones of new names, and writes the entries for those that it has.
 
+use super::moves::EntryMoves;
 use super::{AccountRefusal, AddOptions, NewEntry};
 use crate::edit::EditError;
 use crate::edit::entries::{complete_text, list_names};
-use crate::edit::file_edit::{FileEdit, with_head};
+use crate::edit::file_edit::FileEdit;
 use crate::edit::lookup::{self, LookupResult, RecordPlace};
 use crate::edit::prepared::{LongTtl, NamedRecord, PreparedEdit};
 use dynflare_command::exit::Exit;
 use dynflare_config::record::{option_pairs, with_options};
-use dynflare_config::{AUTOMATIC_TTL, RecordSettings, SecretsToRead, Settings, supports_option};
+use dynflare_config::{AUTOMATIC_TTL, RecordSettings, Settings};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey};
 use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
 use dynflare_report::words::join_and;
 use itertools::Itertools as _;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// The TTL of new records, in seconds. Visitors keep an old address for this long.
 const SHORT_TTL: u32 = 60;
@@ -58,10 +59,12 @@ impl AccountTrial<'_> {
 
         let (adapter, settings) = match lookup::open(&edit.draft, self.account) {
             Ok(opened) => opened,
-            // The credentials of the accounts that have names must be readable, whichever account gets the new ones.
-            Err(error) if self.records().next().is_some() => return Err(error),
+            // The user would be asked for credentials that the configuration has.
+            Err(error) if self.has_all_records() && self.records().next().is_some() => return Err(error),
             Err(error) => {
-                let error = if edit.draft.is_for_browser { self.unreadable_error() } else { error };
+                let is_unused = self.records().next().is_none();
+                let error =
+                    if edit.draft.is_for_browser && is_unused { self.unreadable_error() } else { error };
                 rest.extend(
                     candidates
                         .into_iter()
@@ -83,7 +86,7 @@ impl AccountTrial<'_> {
         });
         let mut results = lookup::records(&places.collect_vec()).await.into_iter();
 
-        let (mut untested, mut ipv4_only, mut moves) = (Vec::new(), Vec::new(), Moves::default());
+        let (mut untested, mut ipv4_only, mut moves) = (Vec::new(), Vec::new(), EntryMoves::to(self.info));
         for candidate in candidates {
             let name = candidate.entry.record.key().name.to_string();
             let found = results.by_ref().take(candidate.types.len()).collect_vec();
@@ -99,7 +102,7 @@ impl AccountTrial<'_> {
             self.accept(edit, &candidate, &found, &mut moves)?;
         }
 
-        self.finish_moves(edit, moves)?;
+        moves.apply(self.account, edit)?;
         if !untested.is_empty() {
             edit.notes.push(format!(
                 "{} could not be tested, because {} does not answer",
@@ -120,6 +123,10 @@ impl AccountTrial<'_> {
     /// The records that the account has already.
     fn records(&self) -> impl Iterator<Item = &RecordSettings> {
         self.before.all_records().filter(|record| record.account == self.account)
+    }
+
+    fn has_all_records(&self) -> bool {
+        self.before.all_records().all(|record| record.account == self.account)
     }
 
     fn key(&self, entry: &NewEntry, rtype: RecordType) -> AccountRrSetKey {
@@ -145,7 +152,7 @@ impl AccountTrial<'_> {
     /// The entries for which the account is worth trying, and the others.
     async fn candidates(&self, entries: Vec<NewEntry>) -> (Vec<Candidate>, Vec<NewEntry>) {
         let parents: BTreeSet<_> = self.records().map(|record| record.key().name.parent()).collect();
-        let is_only_account = self.records().count() == self.before.all_records().count();
+        let is_only_account = self.has_all_records();
         let mut zones = self
             .records()
             .filter_map(|record| record.zone.clone())
@@ -246,7 +253,10 @@ impl AccountTrial<'_> {
         if self.info.adapter == AdapterKind::Push {
             let mut draft = edit.draft.clone();
             draft.file.add_record(&self.head(candidate, None));
-            return Ok(draft.settings(SecretsToRead::ReadRecords).err().map(|error| (error, false)));
+            return Ok(draft
+                .settings_for(|account| account == self.account)
+                .err()
+                .map(|error| (error, false)));
         }
 
         let Some(fault) = found.iter().find_map(|result| result.as_ref().err()) else { return Ok(None) };
@@ -284,7 +294,7 @@ impl AccountTrial<'_> {
         edit: &mut PreparedEdit,
         candidate: &Candidate,
         found: &[LookupResult],
-        moves: &mut Moves,
+        moves: &mut EntryMoves,
     ) -> Result<(), EditError> {
         let Candidate { entry, types, .. } = candidate;
         let found = found.iter().flatten().flatten().collect_vec();
@@ -294,7 +304,7 @@ impl AccountTrial<'_> {
         if let Some(moved) = entry.moved.first() {
             keys.extend(moved.option_keys().map(str::to_owned));
             edit.removed.extend(entry.moved.iter().map(RecordSettings::account_rrset_key));
-            self.plan_move(moved, &head, &entry.options, moves);
+            moves.add(moved, &head, &entry.options);
         } else {
             let existing = found.iter().flat_map(|found| &found.records).collect_vec();
             let ttl =
@@ -332,71 +342,4 @@ impl AccountTrial<'_> {
         (existing.is_empty() && self.info.check_ttl(recommended).is_ok())
             .then(|| format!("ttl={recommended}"))
     }
-
-    /// Lets an entry keep its place, its comments and the options that this provider supports.
-    fn plan_move(&self, moved: &RecordSettings, head: &str, given: &str, moves: &mut Moves) {
-        let is_unusable = |key: &&str| match *key {
-            "zone_id" => true,
-            "ttl" if moved.attributes.ttl.is_some_and(|ttl| self.info.check_ttl(ttl).is_err()) => true,
-            key => !supports_option(self.info, key),
-        };
-        let dropped = moved
-            .option_keys()
-            .filter(is_unusable)
-            .filter(|key| option_pairs(given).all(|(other, _)| other != *key));
-        let dropped = dropped.map(str::to_owned).collect_vec();
-
-        let options = dropped.iter().map(|key| format!("{key}=")).chain([given.to_owned()]).join("&");
-        moves.entries.push((moved.clone(), head.to_owned(), options));
-        moves.dropped_options.extend(dropped);
-    }
-
-    fn finish_moves(&self, edit: &mut PreparedEdit, moves: Moves) -> Result<(), EditError> {
-        let Some((first, ..)) = moves.entries.first() else { return Ok(()) };
-        let names = moves.entries.iter().map(|(record, ..)| record.key().name.to_string()).collect_vec();
-        let next_step = match moves.entries.iter().find(|(record, ..)| record.is_paused) {
-            Some((paused, ..)) => {
-                let name = &paused.key().name;
-                format!(
-                    "{name} is paused, so it only gets records in the new account after `dynflare set {name} paused=false`"
-                )
-            }
-            None => format!(
-                "to delete them, run `dynflare remove {}:{} --delete-records`",
-                first.account,
-                first.key().name
-            ),
-        };
-        edit.notes.push(format!(
-            "the DNS records of {} in the previous account keep their last address; {next_step}",
-            list_names(&names)
-        ));
-        if !moves.dropped_options.is_empty() {
-            edit.notes.push(format!(
-                "removed the options that do not apply at {}: {}",
-                self.info.name,
-                moves.dropped_options.iter().join(", ")
-            ));
-        }
-
-        let (mut heads, mut options) = (BTreeMap::new(), BTreeMap::new());
-        for (record, head, new_options) in moves.entries {
-            // A further account has given each name without an account the one that it had.
-            let texts = std::iter::once(&record.text).chain(&record.duplicate_texts);
-            for text in texts.flat_map(|text| [text.clone(), format!("{}:{}", record.account, text.trim())]) {
-                options.insert(with_head(&text, &head), new_options.clone());
-                heads.insert(text, head.clone());
-            }
-        }
-        edit.apply(FileEdit::SetHeads(heads))?;
-        edit.apply(FileEdit::SetOptions(options))
-    }
-}
-
-/// The entries that get another account.
-#[derive(Default)]
-struct Moves {
-    /// The first record of each, its new part before the options, and the options to set.
-    entries: Vec<(RecordSettings, String, String)>,
-    dropped_options: BTreeSet<String>,
 }

@@ -23,8 +23,10 @@ impl Transaction<'_> {
     }
 
     /// Fails if the daemon would ignore the change, because its variables or arguments replace that part of the file.
-    pub(super) async fn check_daemon_uses_file(&self) -> Result<(), EditError> {
-        self.check_overrides(&self.ask_daemon(ReloadMode::Keep).await)
+    pub(super) async fn check_daemon_uses_file(&mut self) -> Result<(), EditError> {
+        let config = self.ask_daemon(ReloadMode::Keep).await;
+        self.was_rejected = matches!(config, DaemonConfig::Rejected { .. });
+        self.check_overrides(&config)
     }
 
     fn check_overrides(&self, config: &DaemonConfig) -> Result<(), EditError> {

@@ -44,6 +44,15 @@ impl Transaction<'_> {
             {
                 Err("the previous password must not become valid again".to_owned())
             }
+            // Otherwise, neither of two lost secrets could be replaced.
+            SavingProgress::Saved
+                if self.was_rejected
+                    && self.edit.named.is_empty()
+                    && self.edit.new_credentials.is_some()
+                    && self.files.is_committed() =>
+            {
+                Err("the daemon had already rejected the previous configuration".to_owned())
+            }
             SavingProgress::Saved => {
                 let restored = self.files.restore();
                 restored.map_err(|failure| {

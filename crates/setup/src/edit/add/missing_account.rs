@@ -1,0 +1,85 @@
+//! Explains why no account can update a name, and guesses what the user needs.
+
+use crate::edit::draft::ConfigDraft;
+use crate::edit::{EditError, lookup};
+use dynflare_config::SecretsToRead;
+use dynflare_core::name::DomainName;
+use dynflare_net::suggest::{nearest, quoted_alternatives};
+use dynflare_provider::registry::ProviderInfo;
+use itertools::Itertools as _;
+use std::collections::BTreeSet;
+
+/// A name that no account can update.
+pub(crate) struct MissingAccount {
+    pub(crate) name: DomainName,
+    /// The provider that the user has named.
+    pub(crate) provider: Option<&'static ProviderInfo>,
+    /// The accounts that were tried, with their errors. The new one is the last.
+    pub(crate) refusals: Vec<AccountRefusal>,
+}
+
+/// Why an account cannot update a name.
+#[derive(Clone)]
+pub(crate) struct AccountRefusal {
+    pub(crate) account: String,
+    pub(crate) error: EditError,
+    /// Whether the account works, and only lacks the zone. That is normal for a further domain.
+    pub(crate) lacks_zone: bool,
+}
+
+impl MissingAccount {
+    /// Why a further account is necessary, if there are others. It is normal that they lack the zone.
+    pub(crate) fn explanation(&self) -> Vec<String> {
+        let (normal, problems): (Vec<_>, Vec<_>) =
+            self.refusals.iter().partition(|refusal| refusal.lacks_zone);
+        let accounts = quoted_alternatives(normal.iter().map(|refusal| refusal.account.as_str()));
+        let normal = (!normal.is_empty())
+            .then(|| format!("{} is not in the account {accounts}, so it needs another one.", self.name));
+
+        problems
+            .iter()
+            .map(|refusal| refusal.error.text().replacen("error:", "note:", 1))
+            .chain(normal)
+            .collect()
+    }
+
+    /// The error of the last account that was tried.
+    pub(crate) fn error(&self) -> EditError {
+        let Self { name, refusals, .. } = self;
+        if let Some(refusal) = refusals.last() {
+            return refusal.error.clone();
+        }
+        let hint = format!("run `dynflare add {name}` alone, which asks for credentials");
+        EditError::usage(&format!("cannot add {name}"), "no account can update it", Some(&hint))
+    }
+}
+
+/// The provider of a name, according to its domain or its name servers.
+pub(crate) async fn suggest_provider(
+    draft: &ConfigDraft,
+    name: &DomainName,
+) -> Option<&'static ProviderInfo> {
+    match lookup::domain_owner(name) {
+        Some(owner) => Some(owner),
+        None => lookup::public_zone(&*draft.settings(SecretsToRead::None).ok()?, name).await?.1,
+    }
+}
+
+/// The name in a domain of the configuration that the user may have meant.
+pub(crate) fn similar_name(draft: &ConfigDraft, name: &DomainName) -> Option<String> {
+    let with_parents =
+        |name: &DomainName| std::iter::successors(Some(name.clone()), DomainName::parent).collect_vec();
+    let domain_of =
+        |name: &DomainName| with_parents(name).into_iter().rfind(|parent| parent.as_str().contains('.'));
+    let settings = draft.settings(SecretsToRead::None).ok()?;
+    let known: BTreeSet<DomainName> =
+        settings.all_records().filter_map(|record| domain_of(&record.key().name)).collect();
+
+    // The same domain with another ending is more likely to be a further one.
+    let domain = domain_of(name).filter(|domain| !known.contains(domain))?;
+    let candidates = known.iter().filter(|other| {
+        other.parent() == domain.parent() && other.as_str().len().abs_diff(domain.as_str().len()) <= 1
+    });
+    let similar = nearest(domain.as_str(), candidates.map(DomainName::as_str))?;
+    Some(format!("{}{similar}", name.as_str().strip_suffix(domain.as_str())?))
+}
