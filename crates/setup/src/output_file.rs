@@ -4,10 +4,9 @@ mod metadata;
 mod staged;
 
 use dynflare_command::file_mode::FileMode;
-use dynflare_net::atomic_file;
 pub(crate) use staged::{FileError, StagedFiles};
 use std::borrow::Cow;
-use std::fs::{self, File, OpenOptions};
+use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -114,43 +113,9 @@ pub(crate) fn replace(file: &FileToWrite) -> io::Result<()> {
     write(&[FileToWrite { needs_backup: false, ..file.clone() }]).map(drop).map_err(|failure| failure.error)
 }
 
-/// Replaces a file in one step. The new one starts with this mode, and `adjust` sets its owner and permissions.
-/// [`atomic_file::replace`] only writes private files.
-pub(crate) fn replace_content(
-    path: &Path,
-    content: &[u8],
-    mode: FileMode,
-    adjust: impl FnOnce(&File) -> io::Result<()>,
-) -> io::Result<()> {
-    let name = path.file_name().unwrap_or_default().display();
-    let temporary = path.with_file_name(format!(".{name}.{}", std::process::id()));
-    let mut options = OpenOptions::new();
-    mode.apply(&mut options);
-    let written = options.write(true).create_new(true).open(&temporary).and_then(|file| {
-        adjust(&file)?;
-        atomic_file::write_and_sync(file, content)
-    });
-    written.and_then(|()| fs::rename(&temporary, path)).inspect_err(|_| {
-        // It may also be left by a killed process with the same ID. The caller reports the first error.
-        fs::remove_file(&temporary).ok();
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_temporary_file_of_a_killed_process_only_makes_one_attempt_fail() {
-        let id = std::process::id();
-        let folder = std::env::temp_dir().join(format!("dynflare-stale-file-{id}"));
-        fs::create_dir_all(&folder).expect("the temporary directory can be written");
-        fs::write(folder.join(format!(".a.{id}")), "stale").expect("a file");
-        let replace = || replace_content(&folder.join("a"), b"new", FileMode::Secret, |_| Ok(())).is_ok();
-        assert_eq!([replace(), replace()], [false, true]);
-        assert_eq!(fs::read_to_string(folder.join("a")).expect("a file"), "new");
-        fs::remove_dir_all(&folder).expect("the folder exists");
-    }
 
     #[test]
     fn keeps_a_copy_of_each_replaced_file_and_can_restore_it() {

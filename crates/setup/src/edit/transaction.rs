@@ -120,6 +120,7 @@ pub(crate) async fn run(
 }
 
 /// Updates the records with new credentials, and fails if they cannot write. The caller saves them later.
+#[cfg(unix)]
 pub(crate) async fn test_credentials(edit: &PreparedEdit) -> Result<TaskResult, EditError> {
     let context = TaskContext {
         lock: lock(&edit.draft).await?,

@@ -2,9 +2,10 @@
 
 use super::init_system::InitSystem;
 use crate::generate::SERVICE_CONFIG_DIR;
-use crate::output_file::{self, WrittenFiles, paths_in};
+use crate::output_file::{WrittenFiles, paths_in};
 use dynflare_command::file_mode::FileMode;
 use dynflare_command::state_dirs::SERVICE_FILE_LIST;
+use dynflare_net::atomic_file;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::fs::{self, Permissions};
@@ -51,7 +52,7 @@ impl InstalledFile {
 
     /// Replaces the file in one step. Its directory must exist.
     pub(super) fn write(&self) -> io::Result<()> {
-        output_file::replace_content(&self.path, &self.content, FileMode::Secret, |file| {
+        replace_content(&self.path, &self.content, |file| {
             // The user's umask does not apply.
             file.set_permissions(Permissions::from_mode(self.mode))?;
             self.owner.map_or(Ok(()), |(user, group)| fchown(file, Some(user), Some(group)))
@@ -197,4 +198,42 @@ fn make_directory(file: &Path) -> io::Result<()> {
     make_directory(directory)?;
     fs::create_dir(directory)?;
     fs::set_permissions(directory, Permissions::from_mode(0o755))
+}
+
+/// Replaces a file in one step. The new one is private at first, and `adjust` sets its owner and permissions.
+/// [`atomic_file::replace`] only writes private files.
+fn replace_content(
+    path: &Path,
+    content: &[u8],
+    adjust: impl FnOnce(&fs::File) -> io::Result<()>,
+) -> io::Result<()> {
+    let name = path.file_name().unwrap_or_default().display();
+    let temporary = path.with_file_name(format!(".{name}.{}", std::process::id()));
+    let mut options = fs::OpenOptions::new();
+    FileMode::Secret.apply(&mut options);
+    let written = options.write(true).create_new(true).open(&temporary).and_then(|file| {
+        adjust(&file)?;
+        atomic_file::write_and_sync(file, content)
+    });
+    written.and_then(|()| fs::rename(&temporary, path)).inspect_err(|_| {
+        // It may also be left by a killed process with the same ID. The caller reports the first error.
+        fs::remove_file(&temporary).ok();
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_temporary_file_of_a_killed_process_only_makes_one_attempt_fail() {
+        let id = std::process::id();
+        let folder = std::env::temp_dir().join(format!("dynflare-stale-file-{id}"));
+        fs::create_dir_all(&folder).expect("the temporary directory can be written");
+        fs::write(folder.join(format!(".a.{id}")), "stale").expect("a file");
+        let replace = || replace_content(&folder.join("a"), b"new", |_| Ok(())).is_ok();
+        assert_eq!([replace(), replace()], [false, true]);
+        assert_eq!(fs::read_to_string(folder.join("a")).expect("a file"), "new");
+        fs::remove_dir_all(&folder).expect("the folder exists");
+    }
 }
