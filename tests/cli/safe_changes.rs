@@ -5,6 +5,7 @@ use crate::cli::init::talk;
 use crate::cli::lab::Ran;
 use crate::cli::sessions::PiHole;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, RequestFilter, ScriptedFailure};
+use dynflare_testkit::echo::EchoAnswer;
 use dynflare_testkit::nameserver::{HOME_ONLY, KEYS, NameServerKind, TestNameServer, TestTsigKey};
 use dynflare_testkit::skipped::{MachineLimit, skip};
 use rustix::process::{Pid, Signal, kill_process};
@@ -619,4 +620,26 @@ async fn a_lost_secret_of_another_account_does_not_prevent_a_task() {
     home.type_in(&format!("login cloudflare {}", home.token_option(NEW_TOKEN))).await.exits(0);
     home.type_in(&format!("login cloudflare-2 {}", home.token_option(NET_TOKEN))).await.exits(0);
     home.type_in("check").await.exits(0);
+}
+
+#[tokio::test]
+async fn a_signal_during_the_detection_is_not_blamed_on_the_sources() {
+    let home = Home::new().await;
+    let lock = fs::File::create(home.path("state/config.lock")).expect("the state directory exists");
+    lock.lock().expect("no other process has it");
+    let child = home.spawn(&[], "set home.example.org ttl=120", &[]);
+
+    // The task plans, and then waits for the lock. A slower machine cancels an earlier step.
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    home.lab.sources.iter().for_each(|source| source.set_answer(EchoAnswer::Nothing));
+    drop(lock);
+    tokio::time::sleep(Duration::from_millis(300)).await;
+    let id = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)).expect("it is running");
+    kill_process(id, Signal::TERM).expect("it belongs to the test");
+
+    let output = child.wait_with_output().await.expect("it ends");
+    assert!(
+        String::from_utf8_lossy(&output.stderr).ends_with("cancelled; the configuration was not changed\n"),
+        "{output:?}"
+    );
 }

@@ -110,6 +110,8 @@ pub(crate) async fn run(
     let mut transaction = Transaction::begin(edit, &context)?;
 
     let applied = until_signal(&context.interrupt, Box::pin(transaction.apply(planned))).await;
+    // A signal ends the detection, so the error would blame the sources.
+    let applied = applied.filter(|result| result.is_ok() || !context.interrupt.is_set());
     let result = match applied.unwrap_or(Err(EditError::Cancelled)) {
         Ok(()) => Ok(transaction.finish()),
         Err(error) => Err(Box::pin(transaction.undo(error)).await),
