@@ -39,6 +39,7 @@ pub const PROGRAMS: &[(&str, &str)] = &[
     ("/usr/bin/mosquitto_passwd", "mosquitto"),
     ("/usr/bin/mosquitto_pub", "mosquitto-clients"),
     ("/usr/bin/mosquitto_sub", "mosquitto-clients"),
+    ("/usr/bin/mount", "mount"),
     ("/usr/bin/mv", "coreutils"),
     ("/usr/bin/nix-instantiate", "nix-bin"),
     ("/usr/bin/node", "nodejs"),
