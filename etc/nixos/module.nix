@@ -44,6 +44,11 @@ in
     services.dynflare.settings.version = lib.mkDefault 1;
     environment.etc."dynflare/dynflare.toml".source = file;
     environment.systemPackages = [ cfg.package ];
+    users.groups.dynflare = { };
+    users.users.dynflare = {
+      isSystemUser = true;
+      group = "dynflare";
+    };
     systemd.packages = [ cfg.package ];
     systemd.services.dynflare = {
       wantedBy = [ "multi-user.target" ];

@@ -22,13 +22,18 @@ DNS for other machines.
 cp -a {tree}/. %{buildroot}/
 
 %post
+# The temporary user of an earlier version has the same name, and must not count as existing.
+SYSTEMD_NSS_DYNAMIC_BYPASS=1 systemd-sysusers dynflare.conf
 if [ -d /run/systemd/system ]; then
     systemctl daemon-reload
-    if [ "$1" -gt 1 ]; then systemctl try-restart dynflare.service; fi
+    if [ "$1" -gt 1 ]; then
+        dynflare service upgrade || echo 'the service was not upgraded; correct this, and run: dynflare service install' >&2
+    fi
 fi
 
 %preun
 if [ -d /run/systemd/system ] && [ "$1" -eq 0 ]; then
+    dynflare service uninstall > /dev/null
     systemctl disable --now dynflare.service dynflare.socket
 fi
 

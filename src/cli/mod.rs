@@ -3,6 +3,7 @@
 //! Only commands print, through `dynflare_command::output`. Only `main` ends the process.
 
 pub mod args;
+mod command_inputs;
 #[cfg(feature = "setup")]
 pub mod completions;
 mod daemon_listeners;
@@ -16,6 +17,7 @@ mod notifications;
 mod notify;
 mod providers;
 mod records;
+mod reload;
 mod run;
 mod run_services;
 mod sources;
@@ -30,6 +32,8 @@ use dynflare_command::failure::{print_notices, report_errors};
 use dynflare_command::options::{Invocation, OutputFormat, StepMode, Verbosity};
 use dynflare_command::output::Output;
 use dynflare_command::runtime::block_on;
+use dynflare_command::sandbox::{SandboxPolicy, SandboxUse};
+use dynflare_command::service_identity::{IdentityScope, with_rights_for};
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::terminal::{self, colour};
 use dynflare_command::{check, sandbox, status};
@@ -64,7 +68,7 @@ pub fn run(words: impl IntoIterator<Item = OsString>, environment: &Environment)
     run_for(ProcessOwner::Caller, words.into_iter().collect(), environment)
 }
 
-/// Like [`run`], but protects the memory of the process, and confines it for a single run. That cannot be undone.
+/// Like [`run`], but protects the memory of the process, and confines it if the command allows that. That cannot be undone.
 #[doc(hidden)]
 pub fn run_as_program(words: impl IntoIterator<Item = OsString>, environment: &Environment) -> Exit {
     sandbox::protect_memory();
@@ -89,7 +93,7 @@ fn run_for(owner: ProcessOwner, words: Vec<OsString>, environment: &Environment)
     }
     let format = args::requested_format(&words);
     match args::parse(words) {
-        Ok(ParsedArguments { command, invocation }) => dispatch(owner, &command, &invocation, environment),
+        Ok(ParsedArguments { command, invocation }) => start(owner, &command, &invocation, environment),
         Err(early_exit) => {
             let output = Output::without_masking(OutputFormat::Text);
             if early_exit.is_mistake() {
@@ -106,12 +110,37 @@ fn run_for(owner: ProcessOwner, words: Vec<OsString>, environment: &Environment)
     }
 }
 
-fn dispatch(
+/// Runs the command with the rights that its configuration may use.
+fn start(
     owner: ProcessOwner,
     command: &CliCommand,
     invocation: &Invocation,
     environment: &Environment,
 ) -> Exit {
+    #[cfg(feature = "setup")]
+    let machine = matches!(command, CliCommand::Doctor(_)).then(|| doctor::MachineReport::new(invocation));
+    let run = |environment: &Environment| {
+        let context = CommandContext {
+            owner,
+            invocation,
+            environment,
+            #[cfg(feature = "setup")]
+            machine: machine.unwrap_or_default(),
+        };
+        dispatch(command, &context)
+    };
+    let Some(config) = command_inputs::config(command, invocation, environment) else {
+        return run(environment);
+    };
+
+    let references = command_inputs::secret_references(command, invocation);
+    let scope = if owner == ProcessOwner::Dynflare { IdentityScope::Process } else { IdentityScope::Thread };
+    with_rights_for(&config, (environment, &references), scope, run)
+        .unwrap_or_else(|text| Output::without_masking(invocation.output).fail(&text, Exit::Failed))
+}
+
+fn dispatch(command: &CliCommand, context: &CommandContext<'_>) -> Exit {
+    let CommandContext { invocation, environment, .. } = *context;
     let format = invocation.output;
     let plain = Output::without_masking(format);
     let detailed = Output { detail: Output::detail_level(invocation.verbosity), ..plain.clone() };
@@ -119,9 +148,9 @@ fn dispatch(
         StepMode::Apply => RoundCommand::Update,
         StepMode::Show => RoundCommand::DryRun,
     };
-    let context = CommandContext { invocation, environment };
     #[cfg(feature = "setup")]
     let edit = |command| {
+        service::upgrade_before_task(invocation, environment);
         block_on(format, manage::run(command, &TerminalSession::new(invocation, environment, &plain)))
     };
     match command {
@@ -144,16 +173,29 @@ fn dispatch(
             edit(EditCommand::RemoveNotifications(names))
         }
         CliCommand::Notify { command: args::NotifyCommand::List } => {
-            context.run_blocking(SecretsToRead::Notifications, notify::list)
+            // A target whose secret is lost must be found, so that it can be removed.
+            let errors = config::load(environment, &invocation.arguments, SecretsToRead::Notifications).err();
+            let secrets = if errors.is_none() { SecretsToRead::Notifications } else { SecretsToRead::None };
+            context.run_blocking(secrets, |settings, output| {
+                errors
+                    .iter()
+                    .flatten()
+                    .for_each(|error| output.error(&format!("warning: {}", error.sentence())));
+                notify::list(settings, output)
+            })
         }
-        CliCommand::Update(arguments) => context.run_round(owner, update_command, *arguments),
-        CliCommand::Plan => context.run_round(owner, RoundCommand::Plan, update::Args::default()),
+        CliCommand::Update(arguments) => context.run_round(update_command, *arguments),
+        CliCommand::Plan => context.run_round(RoundCommand::Plan, update::Args::default()),
         CliCommand::Records => context.run(SecretsToRead::ReadRecords, records::run),
         CliCommand::Check => {
-            let exit = context.run(SecretsToRead::All, async |settings, output| {
+            let exit = context.run_blocking(SecretsToRead::All, |settings, output| {
+                // The files that this opens are not among those of a confined command.
                 let exit = check::run(settings, environment, output);
-                DaemonConfig::find(environment, &invocation.arguments).await.warn(output);
-                exit
+                context.confine(settings, SandboxUse::Inspection).ok();
+                block_on(format, async {
+                    DaemonConfig::find(environment, &invocation.arguments).await.warn(output);
+                    exit
+                })
             });
             StateDirs::find(environment, &invocation.arguments).show_service_hint("check", &plain);
             exit
@@ -163,7 +205,8 @@ fn dispatch(
         }),
         #[cfg(feature = "setup")]
         CliCommand::Doctor(arguments) => {
-            block_on(format, doctor::run(*arguments, invocation, environment, format))
+            let confine = |settings: &Settings| drop(context.confine(settings, SandboxUse::Inspection));
+            block_on(format, doctor::run(*arguments, (invocation, environment), &context.machine, confine))
         }
         #[cfg(feature = "setup")]
         CliCommand::Reach(target) => context
@@ -192,8 +235,13 @@ fn dispatch(
             if let Some(exit) = init::prepare_first_start(invocation, environment, &plain) {
                 return exit;
             }
-            context.run_service(SecretsToRead::Run, async |settings, output| {
-                run::run(invocation, environment, settings, output).await
+            context.with_settings(SecretsToRead::Run, &|settings, notices, output| {
+                let sandbox = context.confine(settings, SandboxUse::Daemon);
+                let notices = [notices, sandbox.clone().err().map(|notice| *notice).as_slice()].concat();
+                run_until_stopped(&notices, output, async |output| {
+                    run::run(arguments, (invocation, environment), (settings, sandbox.ok().flatten()), output)
+                        .await
+                })
             })
         }
         #[cfg(feature = "setup")]
@@ -206,6 +254,9 @@ fn dispatch(
             let records = || status::configured_records(environment, &invocation.arguments);
             let state_dirs = StateDirs::find(environment, &invocation.arguments);
             let daemon_config = DaemonConfig::find(environment, &invocation.arguments);
+            if let Ok((settings, _)) = config::load(environment, &invocation.arguments, SecretsToRead::None) {
+                context.confine(&settings, SandboxUse::Inspection).ok();
+            }
             block_on(format, status::run(arguments, &state_dirs, daemon_config, records, &detailed))
         }
         CliCommand::Kick => {
@@ -222,14 +273,16 @@ fn dispatch(
                 serve::run((arguments, invocation), environment, settings, output).await
             };
             match arguments.command {
-                Some(_) => context.run(SecretsToRead::Serve, serve),
-                None => context.run_service(SecretsToRead::Serve, serve),
+                Some(_) => context.run_blocking(SecretsToRead::Serve, |settings, output| {
+                    block_on(format, serve(settings, output))
+                }),
+                None => context.with_settings(SecretsToRead::Serve, &|settings, notices, output| {
+                    run_until_stopped(notices, output, async |output| serve(settings, output).await)
+                }),
             }
         }
         #[cfg(feature = "setup")]
-        CliCommand::Service { command } => {
-            block_on(format, service::run(command, invocation, environment, &detailed))
-        }
+        CliCommand::Service { command } => service::run(command, invocation, environment, &detailed),
         #[cfg(feature = "setup")]
         CliCommand::Generate(arguments) => generate::run(arguments, invocation, environment, &plain),
         #[cfg(feature = "setup")]
@@ -250,13 +303,42 @@ fn text(output: &Output, name: &str, text: &str) -> Exit {
     Exit::Success
 }
 
+/// Runs a command until it is stopped. Its notices therefore come first.
+fn run_until_stopped(
+    notices: &[ConfigNotice],
+    output: &Output,
+    command: impl AsyncFnOnce(&Output) -> Exit,
+) -> Exit {
+    let output = output.in_background();
+    print_notices(notices, &output);
+    let exit = block_on(output.format, command(&output));
+    output.finish();
+    exit
+}
+
 /// Runs the commands that need the configuration. If that is invalid, its errors are printed instead.
 struct CommandContext<'c> {
+    owner: ProcessOwner,
     invocation: &'c Invocation,
     environment: &'c Environment,
+    /// What `doctor` has found out while it had all rights.
+    #[cfg(feature = "setup")]
+    machine: doctor::MachineReport,
 }
 
 impl CommandContext<'_> {
+    /// Confines the process, unless it belongs to another program. Call it before the runtime starts threads.
+    fn confine(
+        &self,
+        settings: &Settings,
+        usage: SandboxUse,
+    ) -> Result<Option<SandboxPolicy>, Box<ConfigNotice>> {
+        match self.owner {
+            ProcessOwner::Dynflare => sandbox::confine(settings, self.environment, usage),
+            ProcessOwner::Caller => Ok(None),
+        }
+    }
+
     /// Runs a command, and then prints the notices about the configuration.
     fn run_blocking(&self, secrets: SecretsToRead, command: impl Fn(&Settings, &Output) -> Exit) -> Exit {
         self.with_settings(secrets, &|settings, notices, output| {
@@ -266,24 +348,18 @@ impl CommandContext<'_> {
         })
     }
 
-    /// The same for an asynchronous command.
+    /// The same for an asynchronous command that only reads.
     fn run(&self, secrets: SecretsToRead, command: impl AsyncFn(&Settings, &Output) -> Exit) -> Exit {
-        self.run_blocking(secrets, move |settings, output| block_on(output.format, command(settings, output)))
-    }
-
-    /// Runs a command until it is stopped. Its notices therefore come first.
-    fn run_service(&self, secrets: SecretsToRead, command: impl AsyncFn(&Settings, &Output) -> Exit) -> Exit {
-        self.with_settings(secrets, &move |settings, notices, output| {
-            let output = output.in_background();
-            print_notices(notices, &output);
-            let exit = block_on(output.format, command(settings, &output));
-            output.finish();
-            exit
+        self.run_blocking(secrets, move |settings, output| {
+            if let Err(notice) = self.confine(settings, SandboxUse::Inspection) {
+                print_notices(&[*notice], output);
+            }
+            block_on(output.format, command(settings, output))
         })
     }
 
     /// Runs one round. It prints the notices itself because it omits those that an earlier run has printed.
-    fn run_round(&self, owner: ProcessOwner, command: RoundCommand, arguments: update::Args) -> Exit {
+    fn run_round(&self, command: RoundCommand, arguments: update::Args) -> Exit {
         let is_update = command == RoundCommand::Update;
         let secrets = if is_update { SecretsToRead::Update } else { SecretsToRead::ReadRecords };
         self.with_settings(secrets, &|settings, notices, output| {
@@ -296,10 +372,8 @@ impl CommandContext<'_> {
             {
                 notices.extend(manage::reminder(settings, io::IsTerminal::is_terminal(&io::stderr())));
             }
-            if owner == ProcessOwner::Dynflare {
-                // The runtime and its threads start afterwards.
-                notices.extend(sandbox::confine(settings, self.environment, command.mode()));
-            }
+            let usage = if is_update { SandboxUse::Update } else { SandboxUse::Plan };
+            notices.extend(self.confine(settings, usage).err().map(|notice| *notice));
             block_on(output.format, update::run(settings, command, arguments, &notices, output))
         })
     }

@@ -2,20 +2,19 @@
 
 use crate::cli::daemon_listeners::{NoticeSink, StatusPageListeners, open_control_socket};
 use crate::cli::notifications::Notifications;
+use crate::cli::reload::{ConfigReloader, DaemonLimits};
 use crate::cli::run_services::{self, RunServices};
 use dynflare_command::event_logger::EventLogger;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
+use dynflare_command::sandbox::SandboxPolicy;
 use dynflare_config::round_setup;
-use dynflare_config::{
-    self as config, Diagnostic, Environment, InheritedSocket, NEW_SECRET_HINT, SECRETS_WATCHER,
-    SecretsToRead, Settings,
-};
+use dynflare_config::{self as config, Environment, InheritedSocket, Settings};
 use dynflare_daemon::service::ServiceManager;
 use dynflare_daemon::status_server::status_pages::{self, AllowedHostHeaders, StatusPageData};
 use dynflare_daemon::trigger::TriggerWatchers;
-use dynflare_daemon::{self as daemon, ConfigLoadError, ConfigLoadResult, DaemonDependencies, Replica};
+use dynflare_daemon::{self as daemon, DaemonDependencies, Replica};
 use dynflare_engine::confirm;
 use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::LoadedState;
@@ -25,17 +24,12 @@ use dynflare_report::history::History;
 #[cfg(feature = "setup")]
 use dynflare_setup::web::BrowserTasks;
 use std::cell::RefCell;
-use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::Duration;
 use tokio::sync::mpsc;
 
 /// The capacity of the trigger channel. Further triggers add nothing: a round is due anyway.
 const TRIGGER_QUEUE: usize = 64;
-
-/// How long the restart with new secrets may take before their absence is reported.
-const RESTART_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The options of `dynflare run`.
 #[derive(clap::Args, Clone, Debug, PartialEq, Eq)]
@@ -51,11 +45,18 @@ pub struct Args {
 
 /// Runs the daemon until the process is asked to stop.
 pub(super) async fn run(
-    invocation: &Invocation,
-    environment: &Environment,
-    settings: &Settings,
+    arguments: &Args,
+    (invocation, environment): (&Invocation, &Environment),
+    (settings, sandbox): (&Settings, Option<SandboxPolicy>),
     output: &Output,
 ) -> Exit {
+    let limits = DaemonLimits::new(arguments, sandbox);
+    let mut settings = settings.clone();
+    if let Some(note) = limits.close_page(&mut settings) {
+        output.error(&format!("note: {note}"));
+    }
+    let settings = &settings;
+
     let replica = match start_replica(environment, settings).await {
         Ok(replica) => replica,
         Err(text) => return output.fail(&text, Exit::Usage),
@@ -87,9 +88,18 @@ pub(super) async fn run(
     let handle = || Rc::clone(&services);
     let (logger, publisher, reconfigurer, round_notifier, counter) =
         (handle(), handle(), handle(), handle(), handle());
+    #[cfg(feature = "setup")]
+    let tasks = Arc::new(BrowserTasks::new(settings, (environment, &invocation.arguments), sender.clone()));
+    let reloader = ConfigReloader {
+        environment: environment.clone(),
+        arguments: invocation.arguments.clone(),
+        limits,
+        #[cfg(feature = "setup")]
+        tasks: Arc::clone(&tasks),
+    };
     let dependencies = DaemonDependencies {
         actions: Box::new(daemon::DefaultDaemonActions),
-        load_config: config_loader(invocation, environment),
+        load_config: Arc::new(move || reloader.load()),
         log_events: Box::new(move |events, cleaner| logger.borrow().reporter.events(events, cleaner)),
         publish_events: Box::new(move |events, cleaner| {
             publisher.borrow_mut().publish_events(events, cleaner);
@@ -107,8 +117,6 @@ pub(super) async fn run(
         seed: dynflare_engine::seed(),
     };
     let (daemon, status) = daemon::run(settings.clone(), dependencies);
-    #[cfg(feature = "setup")]
-    let tasks = Arc::new(BrowserTasks::new(settings, (environment, &invocation.arguments), sender.clone()));
     let data = StatusPageData {
         status: status.clone(),
         recent_events,
@@ -189,34 +197,4 @@ fn open_inherited_listeners(
         log_notice(format!("cannot use the socket `{name}` from the service manager: {reason}"));
     }
     pages
-}
-
-/// Reloads the configuration with the arguments and the environment of the start.
-fn config_loader(invocation: &Invocation, environment: &Environment) -> daemon::ConfigLoader {
-    let (arguments, environment) = (invocation.arguments.clone(), environment.clone());
-    let load = move || match config::load(&environment, &arguments, SecretsToRead::Run) {
-        Ok((settings, _)) if settings.has_nothing_to_run() => Err(vec![settings.no_records()]),
-        result => result,
-    };
-    Arc::new(move || -> ConfigLoadResult {
-        let mut result = load();
-        if result.as_ref().is_err_and(|errors| is_restart_expected(errors)) {
-            std::thread::sleep(RESTART_TIMEOUT);
-            result = load();
-        }
-        match result {
-            Ok((settings, notices)) => Ok((settings, notices.iter().map(Diagnostic::sentence).collect())),
-            Err(errors) => {
-                let reason = errors.iter().map(Diagnostic::sentence).collect::<Vec<_>>().join("; ");
-                let hint = if let [error] = errors.as_slice() { error.hint.clone() } else { None };
-                Err(ConfigLoadError { reason, hint })
-            }
-        }
-    })
-}
-
-/// Whether the service only lacks new secrets, and another unit restarts it to pass them.
-fn is_restart_expected(errors: &[Diagnostic]) -> bool {
-    errors.iter().all(|error| error.hint.as_deref() == Some(NEW_SECRET_HINT))
-        && Path::new(SECRETS_WATCHER).exists()
 }

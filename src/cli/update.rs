@@ -47,7 +47,7 @@ pub(super) enum RoundCommand {
 }
 
 impl RoundCommand {
-    pub(super) fn mode(self) -> RoundMode {
+    fn mode(self) -> RoundMode {
         match self {
             Self::Update => RoundMode::Apply,
             Self::DryRun | Self::Plan => RoundMode::Plan,

@@ -1,6 +1,7 @@
 //! Changes in the browser at a running daemon: every task in a real browser, and the login over HTTP.
 
 use crate::cli::everyday::{ADDRESS, Home, NET_TOKEN, NEW_TOKEN, ORG_TOKEN, ntfy};
+use crate::cli::lab::program;
 use crate::cli::visitor::{PHONE, Response, Visitor, activate, fill, inspect, wait_for_text};
 use dynflare_testkit::browser::Browser;
 use dynflare_testkit::cloudflare::{FakePermissions, RequestFilter, ScriptedFailure};
@@ -294,4 +295,42 @@ async fn a_name_that_the_saved_credentials_may_not_write_gets_a_further_account(
         .await
         .shows(&["Added nas.example.org, and the account cloudflare-2"]);
     assert_eq!(home.addresses("nas.example.org"), [ADDRESS]);
+}
+
+#[tokio::test]
+async fn a_password_ends_at_once_although_the_rest_of_the_configuration_is_invalid() {
+    let mistakes = ["token = \"file:missing\"", "unknown_setting = 1", "this is no TOML ["];
+    for mistake in mistakes {
+        let home = Home::new().await;
+        let page = async |arguments: &[&str]| {
+            program(home.words(&[&["page"], arguments].concat()), Vec::new()).await
+        };
+        let set_password = async |password: &str| {
+            std::fs::write(home.path("new"), password).expect("the test owns the folder");
+            page(&["--password-file", &home.path("new").display().to_string()]).await.exits(0)
+        };
+        set_password(PASSWORD).await;
+        let (_daemon, mut visitor) = start(home.words(&["run"]), &[]).await;
+        let stranger = visitor.clone();
+        let logs_in = async |password: &str| {
+            stranger.send("POST", "/login", "", &format!("password={password}")).await.status == 303
+        };
+        log_in(&mut visitor).await;
+
+        let invalid = format!("{}\n[notify.ntfy]\ntopic = \"home\"\n{mistake}\n", home.read("dynflare.toml"));
+        std::fs::write(home.path("dynflare.toml"), &invalid).expect("the test owns the folder");
+        let ran = set_password("battery-staple").await;
+        assert!(ran.stderr.contains("the daemon rejects the rest of the configuration"), "{ran:?}");
+        assert_eq!(visitor.send("GET", "/", "", "").await.header("location"), Some("login"), "{mistake}");
+        assert_eq!([logs_in(PASSWORD).await, logs_in("battery-staple").await], [false, true], "{mistake}");
+        assert_eq!(home.read("dynflare.toml"), invalid);
+
+        page(&["--off"]).await.exits(0);
+        assert!(!logs_in("battery-staple").await, "{mistake}");
+        assert_eq!(stranger.send("GET", "/", "", "").await.header("location"), Some("login"), "{mistake}");
+        assert_eq!(
+            home.read("dynflare.toml"),
+            invalid.replace("page_password = \"file:page-password\"\n", "")
+        );
+    }
 }

@@ -268,7 +268,7 @@ async fn two_configurations_in_one_directory_have_separate_secret_files() {
 #[tokio::test]
 async fn creates_a_directory_with_all_files_for_the_selected_deployment() {
     for (kind, files, refers) in [
-        ("systemd", ["dynflare.service", "dynflare.socket"], "credential:cloudflare-token"),
+        ("systemd", ["dynflare.service", "dynflare.socket"], "file:cloudflare-token"),
         ("compose", ["compose.yaml", "dynflare.toml"], "file:/run/secrets/cloudflare-token"),
         (
             "kubernetes",

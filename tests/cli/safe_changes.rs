@@ -506,6 +506,10 @@ async fn notification_targets_are_listed_and_removed_and_not_added_twice() {
 
     let list = home.run(&["notify", "list"]).await.exits(0).stdout;
     assert!(list.lines().count() == 2 && !list.contains("secret-topic"), "{list}");
+    std::fs::rename(home.path("notify-ntfy-topic"), home.path("lost")).expect("the secret has a file");
+    let ran = home.run(&["notify", "list"]).await.exits(0);
+    assert!(ran.stdout.lines().count() == 2 && ran.stderr.contains("notify-ntfy-topic"), "{ran:?}");
+    std::fs::rename(home.path("lost"), home.path("notify-ntfy-topic")).expect("the test owns the folder");
     assert_says(&home.type_in("notify remove nfty").await.exits(2), "the file has `ntfy`");
     assert_says(&home.run(&["notify", "remove", "ntfy"]).await.exits(0), "is no longer used");
     assert!(!home.read("dynflare.toml").contains("notify"));
@@ -642,4 +646,14 @@ async fn a_signal_during_the_detection_is_not_blamed_on_the_sources() {
         String::from_utf8_lossy(&output.stderr).ends_with("cancelled; the configuration was not changed\n"),
         "{output:?}"
     );
+}
+
+#[tokio::test]
+async fn a_single_run_takes_a_configured_name_with_one_of_its_types() {
+    let home = Home::new().await;
+    home.edit("records = [", "records = [\"cloudflare:example.org:A+AAAA:nas?ttl=120\", ");
+    let shown = home.run(&["update", "nas.example.org:A"]).await.exits(0).stdout;
+    assert_eq!(shown, format!("nas.example.org A: created {ADDRESS}\n"));
+    let shown = home.run(&["check", "--json", "--record", "nas.example.org:AAAA"]).await.exits(0).stdout;
+    assert!(shown.replace(' ', "").contains("\"records\":1"), "{shown}");
 }

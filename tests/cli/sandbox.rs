@@ -1,4 +1,4 @@
-//! What a single run can do, and whether `dynflare check -v` shows it. `sandbox/probe.cc` looks from inside the process.
+//! What a command can do, and whether `dynflare check -v` shows it. `sandbox/probe.cc` looks from inside the process.
 
 use crate::cli::lab::{Folder, Lab, Ran, TOKEN};
 use dynflare_testkit::cloudflare::FakeZone;
@@ -148,6 +148,7 @@ async fn a_single_run_cannot_read_the_home_directory_write_outside_its_state_or_
     assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
     assert_attempts(&ran, "connecting", &FORBIDDEN, "denied");
     assert_attempts(&ran, "connecting", &["create-state"], "allowed");
+    assert_attempts(&ran, "connecting", &["give-away"], "denied");
     // Kernels that limit sockets also confine the threads that exist already.
     if access["limits_sockets"] == true {
         assert_attempts(&ran, "connecting", &["socket"], "denied");
@@ -162,8 +163,62 @@ async fn a_single_run_cannot_read_the_home_directory_write_outside_its_state_or_
         listed(&access["contacts"], "hosts", |row| row["purpose"] == "account cloudflare")
     );
 
-    let ran = home.run_with_attempts(probe, "plan").await.exits(0);
-    assert_attempts(&ran, "connecting", &[&FORBIDDEN[..], &["create-state"]].concat(), "denied");
+    for command in ["plan", "records", "detect", "status", "check", "doctor"] {
+        let ran = home.run_with_attempts(probe, command).await;
+        assert_attempts(&ran, "connecting", &[&FORBIDDEN[..], &["create-state"]].concat(), "denied");
+    }
+}
+
+#[tokio::test]
+async fn the_daemon_is_confined_follows_replaced_files_and_says_when_it_needs_a_restart() {
+    let (Some(probe), lab, settings) = (probe(), lab().await, Folder::new()) else { return };
+    let home = Home::new(&lab.folder, &lab.config(RECORD));
+    let Some(_) = home.enforced_access().await else { return };
+    let replace = |more: &str| {
+        let new = settings.file("new", &lab.config(more));
+        fs::rename(new, settings.path().join("dynflare.toml")).expect("the test owns the folder");
+    };
+    replace(RECORD);
+
+    let dynflare = |variables: &[String], words: &[&str]| {
+        let mut command = home.command(variables, words);
+        command.current_dir(settings.path());
+        command
+    };
+    let log = lab.folder.path().join("log");
+    let variables = [format!("LD_PRELOAD={}", probe.display()), "PROBE_SOCKET=/nowhere".to_owned()];
+    let mut daemon = tokio::process::Command::from(dynflare(&variables, &["run"]));
+    daemon.stdout(Stdio::null()).stderr(fs::File::create(&log).expect("a new file")).kill_on_drop(true);
+    let _daemon = daemon.spawn().expect("the program starts");
+    let wait_for = async |text: &str| {
+        let read = || fs::read_to_string(&log).expect("a file");
+        for _ in 0..600 {
+            if read().contains(text) {
+                return;
+            }
+            tokio::time::sleep(std::time::Duration::from_millis(50)).await;
+        }
+        panic!("{text} is missing in {}", read());
+    };
+    for action in FORBIDDEN {
+        wait_for(&format!("probe connecting {action} denied")).await;
+    }
+
+    wait_for("started, managing").await;
+    replace(&RECORD.replace("home", "nas"));
+    wait_for("the configuration was reloaded").await;
+
+    let address = lab.folder.file("address", "203.0.113.9");
+    replace(&format!(
+        "{}\nsources.mine.spec = \"file:{}\"",
+        RECORD.replace("home", "nas?source=mine"),
+        address.display()
+    ));
+    let reason = "source mine needs more access than the sandbox of the running daemon allows";
+    wait_for(&format!("{reason}; restart the daemon")).await;
+    wait_for("permission denied (possibly by Dynflare's sandbox").await;
+    let status = dynflare(&[], &["status"]).output().expect("the program starts");
+    assert!(String::from_utf8_lossy(&status.stderr).contains(reason), "{status:?}");
 }
 
 #[tokio::test]

@@ -126,7 +126,7 @@ fn run(client: &str, folder: &Path, line: &str) -> String {
 }
 
 /// Runs the printed commands that install the service, with another directory instead of the real `/etc`. Checks that
-/// the service can read the configuration with the credentials listed in its unit.
+/// the service can read the configuration with its secrets.
 #[cfg(unix)]
 fn is_installed(client: &str, system: &Path, printed: &str) {
     // The program itself stays where it is.
@@ -135,19 +135,15 @@ fn is_installed(client: &str, system: &Path, printed: &str) {
     fs::create_dir_all(system.join("etc/systemd/system")).expect("the test owns the folder");
     assert!(!install.is_empty(), "{client}: {printed}");
     for line in install {
-        run(client, system, &line.replace(" /etc/", &format!(" {}/etc/", system.display())));
+        run(
+            client,
+            system,
+            &line.replace(" -g dynflare", "").replace(" /etc/", &format!(" {}/etc/", system.display())),
+        );
     }
     assert!(system.join("etc/systemd/system/dynflare.service").is_file(), "{client}: {printed}");
-    let unit = fs::read_to_string(system.join("etc/systemd/system/dynflare.service.d/credentials.conf"));
-    for credential in unit.unwrap_or_default().lines().filter_map(|line| line.strip_prefix("LoadCredential="))
-    {
-        let (name, path) = credential.split_once(':').expect("a name and a path");
-        let path = system.join(path.trim_start_matches('/'));
-        assert!(path.ends_with(name) && path.is_file(), "{client}: {credential}");
-    }
     let mut command = dynflare(system);
     command.args(["check", "--config", "etc/dynflare/dynflare.toml"]);
-    command.env("CREDENTIALS_DIRECTORY", system.join("etc/dynflare"));
     let output = command.output().expect("the program starts");
     assert_eq!(output.status.code(), Some(0), "{client}: {}", text(&output.stderr));
 }

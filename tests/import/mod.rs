@@ -255,13 +255,12 @@ fn generates_a_systemd_configuration_with_credentials() {
     assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
     let original = folder.join("dynflare.toml");
     let expected = "wrote dynflare.toml\nwrote dynflare.secrets/noip-password\n\
-                    wrote dynflare.systemd/dynflare.toml\nwrote dynflare.systemd/credentials.conf\n\
+                    wrote dynflare.systemd/dynflare.toml\n\
                     wrote dynflare.systemd/dynflare.service\nwrote dynflare.systemd/dynflare.socket\n\n\
                     To run it with systemd, as root:\n  \
+                    systemd-sysusers --inline 'u dynflare - Dynflare /var/lib/dynflare'\n  \
                     install -m 644 -D dynflare.systemd/dynflare.toml /etc/dynflare/dynflare.toml\n  \
-                    install -m 600 -t /etc/dynflare dynflare.secrets/*\n  \
-                    install -m 644 -D dynflare.systemd/credentials.conf \
-                    /etc/systemd/system/dynflare.service.d/credentials.conf\n  \
+                    install -m 640 -g dynflare dynflare.secrets/noip-password /etc/dynflare/\n  \
                     install -m 644 dynflare.systemd/dynflare.service dynflare.systemd/dynflare.socket \
                     /etc/systemd/system/\n  \
                     systemctl enable --now dynflare\n\
@@ -271,9 +270,7 @@ fn generates_a_systemd_configuration_with_credentials() {
     let lines = printed.split_inclusive('\n').filter(|line| !line.ends_with(" /usr/local/bin/dynflare\n"));
     assert_eq!(lines.collect::<String>(), format!("{expected}{}.\n", original.display()));
     let read = |name: &str| fs::read_to_string(folder.join("dynflare.systemd").join(name)).expect("a file");
-    assert!(read("dynflare.toml").contains("\npassword = \"credential:noip-password\"\n"));
-    let line = "[Service]\nLoadCredential=noip-password:/etc/dynflare/noip-password\n";
-    assert_eq!(read("credentials.conf"), line);
+    assert!(read("dynflare.toml").contains("\npassword = \"file:noip-password\"\n"));
 }
 
 #[test]

@@ -32,14 +32,12 @@ fn writes_several_files_and_does_not_overwrite_existing_ones() {
             Some(0),
             format!(
                 "wrote {at}/dynflare.service, {at}/dynflare.socket\n\n\
-                 To run it with systemd:\n  \
-                 1. Run as root:\n     \
-                 install -m 644 -D /x/home.toml /etc/dynflare/dynflare.toml\n     \
-                 install -m 600 /x/cloudflare-token /etc/dynflare/cloudflare-token\n     \
+                 To run it with systemd, as root:\n  \
+                 systemd-sysusers --inline 'u dynflare - Dynflare /var/lib/dynflare'\n  \
+                 install -m 644 -D /x/home.toml /etc/dynflare/dynflare.toml\n  \
                  install -m 644 {at}/dynflare.service {at}/dynflare.socket /etc/systemd/system/\n  \
-                 2. In /etc/dynflare/dynflare.toml, set: token = \"credential:cloudflare-token\"\n  \
-                 3. In /etc/systemd/system/dynflare.service, remove the `#` before `LoadCredential`.\n  \
-                 4. Run as root: systemctl enable --now dynflare\n"
+                 systemctl enable --now dynflare\n\
+                 The service uses /etc/dynflare/dynflare.toml. Edit that file from now on, not /x/home.toml.\n"
             )
         )
     );
@@ -63,7 +61,7 @@ fn writes_several_files_and_does_not_overwrite_existing_ones() {
 }
 
 #[test]
-fn the_systemd_service_loads_the_credentials_of_the_configuration() {
+fn the_steps_for_systemd_install_the_secrets_of_the_configuration() {
     let place = folder("credentials");
     let config = place.join("home.toml").display().to_string();
     let text = "version = 1\n[providers.cloudflare]\ntoken = \"credential:cf\"\n\
@@ -74,17 +72,14 @@ fn the_systemd_service_loads_the_credentials_of_the_configuration() {
     let ran = dynflare(&words);
     let steps = self::text(&ran.stdout);
     let source = place.display();
-    for command in [
-        format!("install -m 600 {source}/cf /etc/dynflare/cf\n"),
-        format!("install -m 600 {source}/ntfy-topic /etc/dynflare/ntfy-topic\n"),
-        "\n  2. Run as root: systemctl enable --now dynflare\n".to_owned(),
-    ] {
-        assert!(steps.contains(&command), "{command} in {steps}");
+    for name in ["cf", "ntfy-topic"] {
+        assert!(
+            steps.contains(&format!("install -m 640 -g dynflare {source}/{name} /etc/dynflare/\n")),
+            "{steps}"
+        );
     }
     let unit = place.join("unit/dynflare.service");
     let written = fs::read_to_string(&unit).expect("the file was written");
-    let lines = "\nLoadCredential=cf:/etc/dynflare/cf\nLoadCredential=ntfy-topic:/etc/dynflare/ntfy-topic\n";
-    assert!(written.contains(lines) && !written.contains("cloudflare-token"), "{written}");
 
     // The manual page is not installed.
     let lines = written.lines().filter(|line| !line.starts_with("Documentation=man:"));

@@ -27,10 +27,15 @@ case \" $* \" in
         echo 'Job for dynflare.service failed.' >&2; exit 1
     fi
     touch /run/active
-    mkdir -p /var/lib/private/dynflare && ln -sfn private/dynflare /var/lib/dynflare ;;
+    mkdir -p /var/lib/dynflare
+    if [ \"${0##*/}\" = rc-service ] && [ ! -e /run/ends-at-once ]; then
+        . /etc/init.d/dynflare
+        timeout 30 $command $command_args < /dev/null > /dev/null 2>&1 &
+        echo $! > /run/daemon
+    fi ;;
 *' enable '*|*' add '*) touch /run/enabled ;;
 *' disable '*|*' delete '*) rm -f /run/enabled ;;
-*' stop '*) rm -f /run/active ;;
+*' stop '*) rm -f /run/active; [ ! -e /run/daemon ] || { kill $(cat /run/daemon); sleep 1; } ;;
 *' --follow '*) echo $$ > /run/follower ;;
 esac
 ";
@@ -81,6 +86,9 @@ impl FakeSystem {
             fs::set_permissions(path, fs::Permissions::from_mode(0o755)).expect("the test owns the file");
         }
         system.write("etc/passwd", "root:x:0:0:root:/root:/bin/sh\nada:x:1000:1000::/home/ada:/bin/sh\n");
+        if manager.starts_with("systemd") {
+            system.write("etc/passwd", &(system.read("etc/passwd") + "dynflare:x:990:990::/:/bin/false\n"));
+        }
         let program = system.root.join("opt/dynflare");
         // If this process opened the file, children of other tests could inherit it, and the program would be "busy".
         let copied = Command::new("cp").arg(env!("CARGO_BIN_EXE_dynflare")).arg(program).status();
@@ -173,28 +181,23 @@ fn installs_a_name_and_a_token_and_removes_everything_again() {
         "/etc/dynflare/cloudflare-token",
         "/etc/dynflare/dynflare.toml",
         "/etc/systemd/system/dynflare.service",
-        "/etc/systemd/system/dynflare-secrets.path",
-        "/etc/systemd/system/dynflare-secrets.service",
-        "/etc/systemd/system/dynflare-secrets-again.service",
     ];
     let expected: Vec<String> = created.iter().map(|path| format!("created {path}")).collect();
-    assert_eq!((&steps[..7], steps[7].as_str()), (&expected[..], STARTED));
+    assert_eq!((&steps[..4], steps[4].as_str()), (&expected[..], STARTED));
     assert_eq!(notes[1..], [format!("home.example.org {UNTESTED}")]);
-    assert_eq!(planned[..7], created.map(|path| format!("create {path}")));
+    assert_eq!(planned[..4], created.map(|path| format!("create {path}")));
 
     let config = system.read("etc/dynflare/dynflare.toml");
     assert!(config.contains("\"home.example.org\""), "{config}");
-    assert!(config.contains("[providers.cloudflare]\ntoken = \"credential:cloudflare-token\"\n"), "{config}");
+    assert!(config.contains("[providers.cloudflare]\ntoken = \"file:cloudflare-token\"\n"), "{config}");
     assert_eq!(system.read("etc/dynflare/cloudflare-token"), format!("{TOKEN}\n"));
     let modes = ["etc/dynflare/cloudflare-token", "etc/dynflare/dynflare.toml", "local/bin/dynflare"];
-    assert_eq!(modes.map(|path| system.mode(path)), [0o600, 0o644, 0o755]);
+    assert_eq!(modes.map(|path| system.mode(path)), [0o640, 0o644, 0o755]);
     let unit = system.read(UNIT);
-    for line in [
-        "ExecStart=/usr/local/bin/dynflare run",
-        "LoadCredential=cloudflare-token:/etc/dynflare/cloudflare-token",
-    ] {
-        assert!(unit.lines().any(|known| known == line), "{line}: {unit}");
-    }
+    assert!(
+        unit.contains("\nExecStart=/usr/local/bin/dynflare run\n") && !unit.contains("Credential"),
+        "{unit}"
+    );
     for path in [UNIT, "etc/dynflare/dynflare.toml", "run/log"] {
         assert!(!system.read(path).contains(TOKEN), "{path}");
     }
@@ -214,9 +217,6 @@ fn installs_a_name_and_a_token_and_removes_everything_again() {
             "stopped the service",
             "deleted /usr/local/bin/dynflare",
             "deleted /etc/systemd/system/dynflare.service",
-            "deleted /etc/systemd/system/dynflare-secrets.service",
-            "deleted /etc/systemd/system/dynflare-secrets.path",
-            "deleted /etc/systemd/system/dynflare-secrets-again.service"
         ]
     );
     assert_eq!(
@@ -228,8 +228,6 @@ fn installs_a_name_and_a_token_and_removes_everything_again() {
     assert!(system.read("run/log").contains("systemctl --quiet disable dynflare.service"));
     assert_eq!(system.service(&[], &["uninstall"]).0.len(), 1, "there is nothing left to remove");
     system.service(&[], &["uninstall", "--purge"]);
-    fs::remove_dir(system.root.join("var/lib/private"))
-        .expect("the fake systemd created it, and it is empty");
     assert_eq!(system.files(), before);
 }
 
@@ -257,10 +255,7 @@ fn keeps_the_configuration_and_the_unit_that_the_user_has_created() {
     assert_eq!(system.read("etc/dynflare/dynflare.toml"), extended);
     system.write("etc/dynflare/dynflare.toml", config);
     assert!(
-        system.read(drop_in).ends_with(
-            "[Service]\nExecStart=\nExecStart=/usr/local/bin/dynflare run\n\
-             LoadCredential=my-token:/etc/dynflare/my-token\n"
-        ),
+        system.read(drop_in).ends_with("[Service]\nExecStart=\nExecStart=/usr/local/bin/dynflare run\n"),
         "{}",
         system.read(drop_in)
     );
@@ -268,8 +263,6 @@ fn keeps_the_configuration_and_the_unit_that_the_user_has_created() {
     let expected =
         "kept /etc/dynflare/dynflare.toml and /etc/dynflare/my-token, which `service install` did not create";
     assert_eq!(notes, [expected]);
-    fs::remove_dir(system.root.join("var/lib/private"))
-        .expect("the fake systemd created it, and it is empty");
     assert_eq!(system.files(), before);
 }
 
@@ -288,10 +281,9 @@ fn uses_the_configuration_of_the_user_who_runs_sudo_and_separates_its_secrets() 
     assert_eq!(
         system.read("etc/dynflare/dynflare.toml"),
         "version = 1\nrecords = [\"home.example.org\"]\n\n[providers.cloudflare]\n\
-         token = \"credential:cloudflare-token\" # from the web page\n\n[notify.ntfy]\ntopic = \"credential:ntfy-topic\"\n"
+         token = \"file:cloudflare-token\" # from the web page\n\n[notify.ntfy]\ntopic = \"file:ntfy-topic\"\n"
     );
     assert_eq!(system.read("etc/dynflare/ntfy-topic"), "s3cret-topic\n");
-    assert_eq!(system.read(UNIT).matches("\nLoadCredential=").count(), 2);
 }
 
 #[test]
@@ -322,10 +314,9 @@ fn adds_a_name_with_the_saved_credentials_and_keeps_the_rest_of_the_configuratio
     // The list has become too long for one line.
     let extended = extended.replace("[\"", "[\n  \"").replace("\", \"", "\",\n  \"");
     assert!(text.starts_with(&extended[..extended.find(']').expect("a list")]), "{text}");
-    assert!(text.ends_with("\n[providers.duckdns]\ntoken = \"credential:duckdns-token\"\n"), "{text}");
+    assert!(text.ends_with("\n[providers.duckdns]\ntoken = \"file:duckdns-token\"\n"), "{text}");
     assert_eq!(system.read("etc/dynflare/duckdns-token"), "a-b-c\n");
     assert_eq!(system.read("etc/dynflare/cloudflare-token"), format!("{TOKEN}\n"));
-    assert_eq!(system.read(UNIT).matches("\nLoadCredential=").count(), 2);
 
     // A name whose account has no credentials changes nothing.
     let before = system.files();
@@ -365,35 +356,25 @@ fn a_failure_names_what_was_done_and_how_to_undo_it() {
 }
 
 #[test]
-fn a_running_service_is_not_restarted_while_one_of_its_secrets_is_missing() {
-    let Some(system) = FakeSystem::new("missing", "systemd/system") else { return };
-    let variable = format!("CLOUDFLARE_API_TOKEN={TOKEN}");
-    system.service(&[&variable], &["install", "cloudflare:example.org:A:home"]);
-    let passed = "run/credentials/dynflare.service/cloudflare-token";
-    system.write(passed, TOKEN);
-    let unit = system.read(UNIT);
-    assert!(unit.contains("\nLoadCredential=cloudflare-token:/etc/dynflare/cloudflare-token\n"), "{unit}");
-    let refresh = || {
-        system.write("run/log", "");
-        let ran = system.run(&[], &["/opt/dynflare", "service", "refresh"]);
-        assert!(ran.status.success(), "{ran:?}");
-        (text(&ran.stdout), system.read("run/log").contains("systemctl restart dynflare.service"))
-    };
-    let token = "etc/dynflare/cloudflare-token";
-    let message = |problem: &str| {
-        format!("the service was not restarted: /{token} {problem}; save the secret in this file\n")
-    };
-    fs::remove_file(system.root.join(token)).expect("the installation created it");
-    assert_eq!(refresh(), (message("does not exist"), false));
-    system.write(token, "\n");
-    assert_eq!(refresh(), (message("is empty"), false));
-    // With additions by the user, the configuration is not checked.
-    system.write("etc/systemd/system/dynflare.service.d/override.conf", "[Service]\nNice=5\n");
-    assert_eq!(refresh(), (message("is empty"), false));
-    assert_eq!(system.read(UNIT), unit);
+fn a_package_neither_starts_a_stopped_service_nor_loads_a_configuration_of_another_user() {
+    let Some(system) = FakeSystem::new("package", "systemd/system") else { return };
+    assert_eq!(system.service(&[], &["upgrade"]).0, [""; 0], "nothing is installed");
+    system
+        .service(&[&format!("CLOUDFLARE_API_TOKEN={TOKEN}")], &["install", "cloudflare:example.org:A:home"]);
+    assert_eq!(system.service(&[], &["upgrade"]).0, ["restarted the service"]);
 
-    system.write(token, &TOKEN.replace("loopback", "replaced"));
-    assert_eq!(refresh(), (format!("restarted the service, because /{token} changed\n"), true));
+    fs::remove_file(system.root.join("run/active")).expect("the service is running");
+    system.write(UNIT, "an earlier version");
+    assert_eq!(system.service(&[], &["upgrade"]).0, [format!("replaced /{UNIT}")]);
+    assert!(!system.root.join("run/active").exists());
+
+    std::os::unix::fs::chown(system.root.join("etc/dynflare/dynflare.toml"), Some(1000), None)
+        .expect("root can do this");
+    let ran = system.run(&[], &["/opt/dynflare", "service", "upgrade"]);
+    assert!(
+        !ran.status.success() && text(&ran.stderr).contains("other users than root can change"),
+        "{ran:?}"
+    );
 }
 
 #[test]
@@ -516,8 +497,7 @@ fn a_second_setup_replaces_the_configuration_of_the_service_only_if_it_can_start
     assert_eq!(system.read("etc/dynflare/dynflare.toml.backup"), previous);
     assert_eq!(system.read("etc/dynflare/duckdns-token"), "first-token\n");
     assert_eq!(system.read("etc/dynflare/duckdns-token.backup"), "0ld-token\n");
-    let load = "\nLoadCredential=duckdns-token:/etc/dynflare/duckdns-token\n";
-    assert!(system.read(UNIT).contains(load), "{}", system.read(UNIT));
+    assert_eq!(system.mode("etc/dynflare/duckdns-token"), 0o640);
 
     // The service continues with its configuration and its token if it cannot start with the new ones.
     let previous = system.read(config);
@@ -613,17 +593,15 @@ fn the_last_page_of_the_setup_in_the_browser_installs_the_service_or_shows_the_c
 }
 
 #[test]
-fn root_may_save_changes_from_the_browser_in_the_target_of_a_linked_configuration() {
+fn the_service_may_save_changes_from_the_browser_in_the_target_of_a_linked_configuration() {
     let Some(system) = FakeSystem::new("linked-target", "systemd/system") else { return };
     system.write("srv/my files/dynflare.toml", "version = 1\nrecords = []\n");
     fs::create_dir(system.root.join("etc/dynflare")).expect("a new directory");
     symlink("/srv/my files/dynflare.toml", system.root.join("etc/dynflare/dynflare.toml"))
         .expect("a new link");
     system.service(&[], &["install"]);
-    let [first, second] = ["secrets", "secrets-again"]
-        .map(|name| system.read(&format!("etc/systemd/system/dynflare-{name}.service")));
-    assert!(second.contains("\nReadWritePaths=\"-/srv/my files\" -/etc/dynflare "), "{second}");
-    assert!(first.starts_with(&second) && second.ends_with(" service refresh\n"), "{second}");
+    let drop_in = system.read("etc/systemd/system/dynflare.service.d/service-install-files.conf");
+    assert!(drop_in.ends_with("\nReadWritePaths=\"-/srv/my files\"\n"), "{drop_in}");
 }
 
 #[test]
@@ -642,8 +620,17 @@ fn installs_an_init_script_for_openrc() {
     // Root reads the secrets next to the configuration, also as a service.
     assert!(system.run(&[], &["/opt/dynflare", "check"]).status.success());
     system.service(&[], &["uninstall", "--purge"]);
-    fs::remove_dir_all(system.root.join("var/lib/private")).expect("the fake manager created it");
     assert_eq!(system.files(), before);
+}
+
+#[test]
+fn a_service_of_openrc_that_ends_at_once_is_no_success() {
+    let Some(system) = FakeSystem::new("openrc-ends", "openrc") else { return };
+    system.write("run/ends-at-once", "");
+    let token = format!("CLOUDFLARE_API_TOKEN={TOKEN}");
+    let ran = system.run(&[&token], &["/opt/dynflare", "service", "install", "home.example.org"]);
+    assert_eq!(ran.status.code(), Some(1), "{ran:?}");
+    assert!(text(&ran.stderr).contains("it was started, but does not answer"), "{ran:?}");
 }
 
 #[test]

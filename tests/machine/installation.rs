@@ -1,7 +1,9 @@
 //! `dynflare service install` on a running machine, and what is left after a restart and after `service uninstall`.
 
 use crate::machine::servers::World;
-use dynflare_testkit::machine::{MachineBuilder, PROGRAM, SystemdMachine};
+use crate::machine::shell::{shell, succeed};
+use dynflare_testkit::cloudflare::FakePermissions;
+use dynflare_testkit::machine::{MachineBuilder, PROGRAM};
 
 const INSTALLED: &str = "/usr/local/bin/dynflare";
 
@@ -88,65 +90,45 @@ async fn the_service_can_read_secret_files_of_an_existing_configuration() {
     machine.run_checked(&[PROGRAM, "service", "install"]);
     assert_eq!(world.contents("home"), ["203.0.113.5"], "{}", machine.journal());
 
-    // The service uses a secret that is added later, and a changed one, as soon as they are saved.
-    let passed = |name: &str| format!("/run/credentials/dynflare.service/{name}");
-    let config = config + "\n[notify.ntfy]\ntopic = \"file:ntfy-topic\"\n";
-    machine.write("etc/dynflare/dynflare.toml", &config);
+    let process = machine.property("dynflare.service", "MainPID");
+
+    // A secret that is added later only needs the right group, and the status says so.
     machine.run_checked(&["sh", "-c", "umask 077; echo home > /etc/dynflare/ntfy-topic"]);
-    let has_secret = |machine: &SystemdMachine, name: &str, secret: &str| {
-        String::from_utf8_lossy(&machine.run(&["cat", &passed(name)]).stdout).trim() == secret
-            && machine.property("dynflare.service", "ActiveState") == "active"
-    };
-    machine.wait_until("the service has the new secret", |machine| has_secret(machine, "ntfy-topic", "home"));
-    // systemd would give up after five starts in ten seconds.
-    for topic in ["one", "two", "three", "four", "five", "six", "other"] {
-        machine.run_checked(&["sh", "-c", &format!("echo {topic} > /etc/dynflare/ntfy-topic")]);
-        machine.wait_until("the service has the changed secret", |machine| {
-            has_secret(machine, "ntfy-topic", topic)
-        });
+    let config = config + "\n[notify.ntfy]\ntopic = \"file:ntfy-topic\"\non = [\"refused\"]\n";
+    machine.write("etc/dynflare/dynflare.toml", &config);
+    let hint = "`chgrp dynflare /etc/dynflare/ntfy-topic` and `chmod 640 /etc/dynflare/ntfy-topic`";
+    machine.wait_until("the status has the hint", |machine| {
+        shell(machine, "dynflare status").1.replace("sudo ", "").contains(hint)
+    });
+    succeed(
+        &machine,
+        "echo home | install -m 640 -g dynflare /dev/stdin /etc/dynflare/ntfy-topic; dynflare kick",
+    );
+    machine.wait_until("the service accepts it", |machine| {
+        !shell(machine, "dynflare status").1.contains("ntfy-topic")
+    });
+    assert_eq!(machine.property("dynflare.service", "MainPID"), process, "{}", machine.journal());
+
+    // systemd passes a secret from a home directory, so a new one needs a restart. One from a drop-in of the user does not.
+    let new_token = "cfut_theReplacementOfTheToken0123456789abcdefghijklm";
+    world.cloudflare.add_token(new_token, FakePermissions::all());
+    let drop_in = "[Service]\nLoadCredential=passed:/etc/dynflare/passed\n";
+    machine.write("etc/systemd/system/dynflare.service.d/own.conf", drop_in);
+    for reference in ["file:/root/token", "credential:passed"] {
+        for path in ["root/token", "etc/dynflare/passed"] {
+            machine.write(path, World::TOKEN);
+        }
+        machine.write("etc/dynflare/dynflare.toml", &config.replace("file:cloudflare-token-2", reference));
+        succeed(&machine, "dynflare service install");
+        succeed(&machine, &format!("CLOUDFLARE_API_TOKEN={new_token} dynflare login"));
+        world.follow_new_address(&machine, &["home.example.org"]);
+        assert_eq!(
+            world.cloudflare.writes().last().map(|request| request.token.as_str()),
+            Some(new_token),
+            "{reference}"
+        );
     }
 
-    // The service cannot read another new secret before its restart, which is no reason for an alarm.
-    let config = config + "\n[notify.partner]\ntype = \"ntfy\"\ntopic = \"file:ntfy-partner\"\n";
-    machine.run_checked(&["sh", "-c", "umask 077; echo partner > /etc/dynflare/ntfy-partner"]);
-    machine.write("etc/dynflare/dynflare.toml", &config);
-    machine.wait_until("the service has another secret", |machine| {
-        has_secret(machine, "ntfy-partner", "partner")
-    });
-    let history = machine.run_checked(&[INSTALLED, "history"]);
-    assert!(history.contains("203.0.113.5") && !history.contains("permission denied"), "{history}");
-
-    // It continues without the file of a secret that it has.
-    let process = machine.property("dynflare.service", "MainPID");
-    machine.run_checked(&["mv", "/etc/dynflare/cloudflare-token-2", "/root/token"]);
-    machine.wait_until("the missing file is reported", |machine| {
-        let log = machine.run_checked(&[INSTALLED, "service", "logs"]);
-        log.contains("not restarted: /etc/dynflare/cloudflare-token-2 does not exist")
-    });
-    assert_eq!(machine.property("dynflare.service", "MainPID"), process, "{}", machine.journal());
-    machine.run_checked(&["mv", "/root/token", "/etc/dynflare/cloudflare-token-2"]);
-
-    // The second check runs by itself, and its sandbox does not hide the secrets that the service has.
-    machine.wait_until("the second check has run", |machine| {
-        machine.run_checked(&["journalctl", "--unit=dynflare-secrets-again.service"]).contains("Finished")
-    });
-    machine.run_checked(&["systemctl", "start", "dynflare-secrets-again.service"]);
-    assert_eq!(machine.property("dynflare.service", "MainPID"), process, "{}", machine.journal());
-
-    // An unchanged secret and an invalid configuration do not restart it.
-    machine.write("etc/dynflare/dynflare.toml", "nonsense");
-    machine.run_checked(&["touch", "/etc/dynflare/ntfy-topic"]);
-    let runs = || machine.property("dynflare-secrets.service", "ExecMainExitTimestampMonotonic");
-    let before = runs();
-    machine.run_checked(&["touch", "/etc/dynflare/ntfy-topic"]);
-    machine.wait_until("the secrets were checked", |_| runs() != before);
-    assert_eq!(machine.property("dynflare.service", "MainPID"), process, "{}", machine.journal());
-
-    // A service that has ended because of an invalid configuration starts after the correction.
-    assert!(!machine.run(&["systemctl", "restart", "dynflare.service"]).status.success());
-    machine.write("etc/dynflare/dynflare.toml", &config);
-    machine.wait_until("the service starts", |machine| has_secret(machine, "ntfy-topic", "other"));
-
     machine.run_checked(&[INSTALLED, "service", "uninstall", "--purge"]);
-    assert_eq!(machine.run_checked(&["cat", "/etc/dynflare/dynflare.toml"]), config.trim());
+    assert!(machine.run_checked(&["cat", "/etc/dynflare/dynflare.toml"]).contains("ntfy-topic"));
 }

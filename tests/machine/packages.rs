@@ -1,6 +1,7 @@
 //! The distribution packages: installed on a running machine, used there, and removed again.
 
 use crate::machine::servers::World;
+use crate::machine::shell::succeed;
 use dynflare_testkit::cargo::cargo;
 use dynflare_testkit::machine::SystemdMachine;
 use dynflare_testkit::requirements::installed;
@@ -16,6 +17,7 @@ const FILES: &[&str] = &[
     "/usr/bin/dynflare",
     "/usr/lib/systemd/system/dynflare.service",
     "/usr/lib/systemd/system/dynflare.socket",
+    "/usr/lib/sysusers.d/dynflare.conf",
     "/usr/share/bash-completion/completions/dynflare",
     "/usr/share/man/man1/dynflare.1",
 ];
@@ -43,9 +45,9 @@ fn machine(world: &World, kind: &str) -> Option<SystemdMachine> {
     world.start(machine)
 }
 
-/// Checks the installed files, starts the service, and removes the package again.
+/// Checks the installed files, starts the service, and upgrades and removes the package again.
 #[track_caller]
-fn lives(world: &World, machine: &SystemdMachine, remove: &[&str]) {
+fn lives(world: &World, machine: &SystemdMachine, upgrade: &[&str], remove: &[&str]) {
     machine.run_checked(&[&["ls"], FILES].concat());
     assert_eq!(
         machine.run_checked(&["dynflare", "--version"]),
@@ -59,13 +61,34 @@ fn lives(world: &World, machine: &SystemdMachine, remove: &[&str]) {
     machine.run_checked(&["systemctl", "enable", "--now", UNIT]);
     machine.wait_until("the record is written", |_| world.contents("home") == ["203.0.113.5"]);
     assert!(machine.run_checked(&["dynflare", "status"]).contains("home.example.org"));
+    // The service of an earlier package has a temporary user, and the units that `service install` has added.
+    let earlier = "[Service]\nDynamicUser=yes\n";
+    succeed(
+        machine,
+        "systemctl stop dynflare; sed -i /^dynflare:/d /etc/passwd /etc/group /etc/shadow /etc/gshadow",
+    );
+    machine.write("etc/systemd/system/dynflare.service.d/service-install.conf", earlier);
+    machine.write(
+        "etc/systemd/system/dynflare-secrets.path",
+        include_str!("released/7aeecf7a/dynflare-secrets.path"),
+    );
+    machine.write("etc/systemd/system/dynflare-secrets.service", "[Service]\nType=oneshot\nExecStart=true\n");
+    succeed(machine, "systemctl daemon-reload; systemctl enable --now dynflare dynflare-secrets.path");
+    world.follow_new_address(machine, &["home.example.org"]);
+
+    machine.run_checked(upgrade);
+    assert_eq!(machine.property(UNIT, "DynamicUser"), "no");
+    assert_eq!(machine.property("dynflare-secrets.path", "LoadState"), "not-found");
+    world.follow_new_address(machine, &["home.example.org"]);
+
     machine.run_checked(remove);
+    assert_eq!(succeed(machine, "find /etc/systemd -name 'dynflare*' ! -type d"), "");
     assert_eq!(machine.property(UNIT, "ActiveState"), "inactive", "removing the package stops the service");
     assert_eq!(machine.property(UNIT, "LoadState"), "not-found");
     for file in FILES {
         assert!(!machine.run(&["ls", file]).status.success(), "{file}");
     }
-    assert_eq!(world.contents("home"), ["203.0.113.5"], "the record is kept");
+    assert_eq!(world.contents("home"), ["203.0.113.11"], "the record is kept");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -80,7 +103,12 @@ async fn the_debian_package_installs_a_working_service() {
     let status = machine.run_checked(&["dpkg", "--status", "dynflare"]);
     assert!(status.contains("Status: install ok installed"), "{status}");
     assert!(status.contains("Depends: libc6 (>= 2."), "{status}");
-    lives(&world, &machine, &["dpkg", "--purge", "dynflare"]);
+    lives(
+        &world,
+        &machine,
+        &["dpkg", "--force-depends", "--install", PACKAGE],
+        &["dpkg", "--purge", "dynflare"],
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -91,5 +119,10 @@ async fn the_rpm_package_installs_a_working_service() {
     let Some(world) = World::new() else { return };
     let Some(machine) = machine(&world, "rpm") else { return };
     machine.run_checked(&["rpm", "--nodeps", "--install", PACKAGE]);
-    lives(&world, &machine, &["rpm", "--nodeps", "--erase", "dynflare"]);
+    lives(
+        &world,
+        &machine,
+        &["rpm", "--nodeps", "--reinstall", PACKAGE],
+        &["rpm", "--nodeps", "--erase", "dynflare"],
+    );
 }

@@ -5,8 +5,8 @@ use crate::machine::servers::World;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_round_works_without_privileges_and_with_a_read_only_file_system() {
     let Some(world) = World::new() else { return };
-    // As in many units of users, a forbidden system call kills the process.
-    let once = "SystemCallErrorNumber=\nType=oneshot\nExecStart=\nExecStart=/opt/dynflare\nRestart=no\nWatchdogSec=0\n\
+    // As in many units of users, a forbidden system call kills the process. No variable shows that systemd has started it.
+    let once = "SystemCallErrorNumber=\nType=oneshot\nExecStart=\nExecStart=env -i CREDENTIALS_DIRECTORY=%d STATE_DIRECTORY=%S/dynflare /opt/dynflare\nRestart=no\nWatchdogSec=0\n\
                 ExecStartPost=/bin/sh -c 'while read -r word rest; do echo $$word $$rest; done < /proc/self/status; \
                 touch /etc/x /x /var/lib/x; true'";
     let Some(machine) = world.machine(&World::config(&["home"], ""), once) else { return };

@@ -4,9 +4,11 @@ use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology, echo};
 use dynflare_testkit::machine::{MachineBuilder, PROGRAM, SystemdMachine};
+use std::sync::atomic::{AtomicU8, Ordering};
 
 pub(crate) const SERVICE: &str = include_str!("../../etc/systemd/dynflare.service");
 pub(crate) const SOCKET: &str = include_str!("../../etc/systemd/dynflare.socket");
+const USER: &str = include_str!("../../etc/systemd/dynflare.sysusers");
 
 /// A token with all permissions.
 const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
@@ -24,6 +26,7 @@ pub(crate) fn inside(unit: &str) -> String {
 pub(crate) struct World {
     pub(crate) lab: Lab,
     pub(crate) cloudflare: FakeCloudflare,
+    address_changes: AtomicU8,
     _servers: Vec<TestHttpServer>,
 }
 
@@ -40,7 +43,7 @@ impl World {
         let listen = |address: &str| lab.listen(LabHost::INTERNET, &format!("{address}:80"));
         let mut servers: Vec<TestHttpServer> = SOURCES.iter().map(|source| echo(listen(source))).collect();
         servers.push(TestHttpServer::http_on(listen(PROVIDER), cloudflare.handler()));
-        Some(Self { lab, cloudflare, _servers: servers })
+        Some(Self { lab, cloudflare, address_changes: AtomicU8::new(0), _servers: servers })
     }
 
     /// The configuration for these servers and records, with `more` at the top.
@@ -68,7 +71,9 @@ impl World {
         let machine = Self::configured(config, service)?;
         machine.write("etc/systemd/system/dynflare.service", &inside(SERVICE));
         machine.write("etc/systemd/system/dynflare.socket", SOCKET);
-        self.start(machine)
+        let machine = self.start(machine)?;
+        machine.run_checked(&["systemd-sysusers", "--inline", USER.trim()]);
+        Some(machine)
     }
 
     /// Prepares a machine with a token, this configuration and additional lines for the service, but without the unit
@@ -81,6 +86,20 @@ impl World {
         let lines = format!("[Service]\n{credential}\n{service}\n");
         machine.write("etc/systemd/system/dynflare.service.d/test.conf", &lines);
         Some(machine)
+    }
+
+    /// Changes the address, and waits until the service has updated these full names.
+    #[track_caller]
+    pub(crate) fn follow_new_address(&self, machine: &SystemdMachine, names: &[&str]) {
+        let address = format!("203.0.113.{}", 10 + self.address_changes.fetch_add(1, Ordering::Relaxed));
+        self.lab.set_wan(address.parse().expect("an address"));
+        machine.run_checked(&["systemctl", "kill", "--signal=USR1", "dynflare.service"]);
+
+        let contents =
+            |name: &str| self.cloudflare.contents(name.split_once('.').expect("a full name").1, name, "A");
+        machine.wait_until(&format!("{names:?} have {address}"), |_| {
+            names.iter().all(|name| contents(name) == [&*address])
+        });
     }
 
     /// Starts a machine at home.

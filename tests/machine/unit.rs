@@ -5,8 +5,6 @@ use dynflare_testkit::machine::analyze;
 use std::path::PathBuf;
 use std::process::Output;
 
-const SECRETS: &str = include_str!("../../etc/systemd/dynflare-secrets.service");
-
 /// Writes the units to a separate directory, with an existing program and without links to manual pages, which are
 /// not installed.
 fn files(name: &str) -> PathBuf {
@@ -16,9 +14,7 @@ fn files(name: &str) -> PathBuf {
         let lines: Vec<&str> = text.lines().filter(|line| !line.starts_with("Documentation=man:")).collect();
         lines.join("\n")
     };
-    for (name, text) in
-        [("dynflare.service", SERVICE), ("dynflare.socket", SOCKET), ("dynflare-secrets.service", SECRETS)]
-    {
+    for (name, text) in [("dynflare.service", SERVICE), ("dynflare.socket", SOCKET)] {
         let text = inside(&plain(text)).replace("/opt/dynflare", "/bin/true");
         std::fs::write(folder.join(name), text).expect("the file can be written");
     }
@@ -33,7 +29,7 @@ fn combined_output(output: &Output) -> String {
 fn the_units_contain_only_settings_that_systemd_knows() {
     let folder = files("verify");
     let path = |name| folder.join(name).display().to_string();
-    let units = ["dynflare.service", "dynflare.socket", "dynflare-secrets.service"].map(path);
+    let units = ["dynflare.service", "dynflare.socket"].map(path);
     let arguments: Vec<&str> = std::iter::once("verify").chain(units.iter().map(String::as_str)).collect();
     let Some(output) = analyze(&arguments) else { return };
     assert!(output.status.success() && combined_output(&output).is_empty(), "{}", combined_output(&output));
@@ -42,13 +38,6 @@ fn the_units_contain_only_settings_that_systemd_knows() {
 #[test]
 fn the_service_is_sandboxed_as_far_as_a_network_service_can_be() {
     let path = files("security").join("dynflare.service").display().to_string();
-    let Some(output) = analyze(&["security", "--offline=true", "--threshold=15", &path]) else { return };
-    assert!(output.status.success(), "{}", combined_output(&output));
-}
-
-#[test]
-fn the_service_for_secrets_is_sandboxed_as_far_as_a_service_of_root_can_be() {
-    let path = files("secrets").join("dynflare-secrets.service").display().to_string();
-    let Some(output) = analyze(&["security", "--offline=true", "--threshold=30", &path]) else { return };
+    let Some(output) = analyze(&["security", "--offline=true", "--threshold=13", &path]) else { return };
     assert!(output.status.success(), "{}", combined_output(&output));
 }

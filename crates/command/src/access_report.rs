@@ -2,9 +2,8 @@
 
 use crate::contacts::{ContactGroup, contacts};
 use crate::output::Output;
-use crate::sandbox::{PathAccess, SandboxPolicy};
+use crate::sandbox::{PathAccess, SandboxPolicy, SandboxUse};
 use dynflare_config::{Environment, Settings};
-use dynflare_engine::round::RoundMode;
 use dynflare_report::block::Block;
 use dynflare_report::words::group;
 use serde_json::{Value, json};
@@ -23,7 +22,7 @@ pub(crate) struct AccessReport {
 
 impl AccessReport {
     pub(crate) fn new(settings: &Settings, environment: &Environment, output: &Output) -> Self {
-        let policy = SandboxPolicy::new(settings, environment, RoundMode::Apply);
+        let policy = SandboxPolicy::new(settings, environment, SandboxUse::Update);
         let clean = |text: &str| output.cleaner.clean(text);
         let row = |access, purpose: &str, path: &str| ((access, clean(purpose)), clean(path));
         let files =

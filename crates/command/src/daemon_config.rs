@@ -93,6 +93,9 @@ impl DaemonConfig {
                     "correct this; the daemon can have other variables and rights than this command",
                 ),
             ),
+            Self::Active(ConfigStatus { restart_reason: Some(reason), .. }) => {
+                (reason.clone(), "restart the daemon")
+            }
             Self::Active(config) => (
                 format!(
                     "the running daemon takes its names from {}, not from the file",

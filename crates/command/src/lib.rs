@@ -21,6 +21,9 @@ pub mod output;
 pub mod progress;
 pub mod runtime;
 pub mod sandbox;
+#[cfg(unix)]
+pub mod service_access;
+pub mod service_identity;
 pub mod state_dirs;
 pub mod status;
 pub mod table;

@@ -39,7 +39,7 @@ impl StateDirs {
             config::Origin::Variable(name) => matches!(&**name, "HOME" | "LOCALAPPDATA" | "XDG_STATE_HOME"),
             config::Origin::File { .. } | config::Origin::Argument(_) => false,
         };
-        // With `DynamicUser`, this is a link that only root can follow.
+        // In earlier versions, this is a link that only root can follow.
         let has_service = is_default
             && !directories.iter().any(|directory| directory == service)
             && service.symlink_metadata().is_ok();

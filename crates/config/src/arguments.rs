@@ -55,6 +55,11 @@ impl ConfigArguments {
         !self.credentials.is_empty()
     }
 
+    /// The credentials as they were written.
+    pub fn credential_texts(&self) -> impl Iterator<Item = String> {
+        self.credentials.iter().map(|(_, text)| text.expose().to_owned())
+    }
+
     /// A copy without the path of the file and without records.
     #[must_use]
     pub fn without_file_and_records(&self) -> Self {

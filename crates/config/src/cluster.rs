@@ -7,7 +7,7 @@ use super::value::LocatedValue;
 use std::path::PathBuf;
 
 /// The directory of a pod's service account.
-pub(super) const SERVICE_ACCOUNT: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
+pub const SERVICE_ACCOUNT: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 /// The cluster in which this process runs.
 #[derive(Clone, Debug, PartialEq, Eq)]

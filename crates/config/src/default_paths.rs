@@ -27,21 +27,20 @@ pub(super) const CURRENT_PLATFORM: Platform = if cfg!(windows) {
 /// The directory for application data on macOS, below the home directory.
 const MACOS_LIBRARY: &str = "Library/Application Support/dynflare";
 
-/// The system-wide configuration file. It is an error if it exists and cannot be read.
-pub(super) const SYSTEM_CONFIG: &str = "/etc/dynflare/dynflare.toml";
+/// The system-wide configuration file, which the service uses. It is an error if it exists and cannot be read.
+pub const SERVICE_CONFIG: &str = "/etc/dynflare/dynflare.toml";
+
+/// Its directory, which always belongs to root.
+pub const SERVICE_CONFIG_DIR: &str = "/etc/dynflare";
+
+/// Where the service saves new secrets and backups, once the page is on.
+pub const MANAGED_DIR: &str = "/etc/dynflare/managed";
 
 /// The state directory of the systemd service (`StateDirectory=dynflare`; systemd.exec(5)).
 pub const SERVICE_STATE_DIR: &str = "/var/lib/dynflare";
 
-/// The unit that lets the systemd service use changed secrets at once.
-pub const SECRETS_WATCHER: &str = "/etc/systemd/system/dynflare-secrets.path";
-
-/// The file in which systemd keeps a credential of the running service.
-pub fn service_credential(name: &str) -> PathBuf {
-    // systemd hides the usual directory from sandboxed units, so `dynflare-secrets.service` mounts it here.
-    let mounted = Path::new("/run/dynflare-credentials/dynflare.service");
-    if mounted.exists() { mounted } else { Path::new("/run/credentials/dynflare.service") }.join(name)
-}
+/// Where systemd keeps the credentials of the running service.
+pub const SERVICE_CREDENTIALS_DIR: &str = "/run/credentials/dynflare.service";
 
 /// The default paths of the configuration file, in search order.
 pub(super) fn config_files(system: Platform, environment: &Environment) -> Vec<PathBuf> {
@@ -63,7 +62,7 @@ pub(super) fn config_files(system: Platform, environment: &Environment) -> Vec<P
             [join_variable("XDG_CONFIG_HOME", "dynflare"), join_variable("HOME", ".config/dynflare"), None]
         }
     };
-    let system_config = (system != Platform::Windows).then(|| PathBuf::from(SYSTEM_CONFIG));
+    let system_config = (system != Platform::Windows).then(|| PathBuf::from(SERVICE_CONFIG));
     user_paths.into_iter().flatten().chain(system_config).collect()
 }
 
@@ -143,7 +142,7 @@ mod tests {
             [
                 "/Users/a/.config/dynflare/dynflare.toml",
                 "/Users/a/Library/Application Support/dynflare/dynflare.toml",
-                SYSTEM_CONFIG,
+                SERVICE_CONFIG,
             ]
         );
         let folder = PathBuf::from("/Users/a/Library/Application Support/dynflare");

@@ -3,6 +3,7 @@
 use super::diagnostic::Diagnostic;
 use super::origin::{ConfigInput, ConfigText};
 use dynflare_net::file_versions::FileVersions;
+use dynflare_net::secret::Secret;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -14,11 +15,13 @@ use std::sync::Arc;
 pub struct Environment {
     pub(super) values: BTreeMap<String, String>,
     /// The names of the variables whose values are not UTF-8.
-    unreadable: BTreeSet<String>,
+    pub(super) unreadable: BTreeSet<String>,
     /// The files that were read while loading the settings, or could not be opened. Clones share this set.
     pub(super) opened_files: Arc<Mutex<FileVersions>>,
     /// The same for the programs that print secrets.
     pub(super) started_programs: Arc<Mutex<BTreeSet<String>>>,
+    /// The secrets that root has read before it became the service's user, by their references.
+    pub(super) secrets_of_root: Option<BTreeMap<String, Result<Secret, Diagnostic>>>,
 }
 
 impl fmt::Debug for Environment {
@@ -72,6 +75,11 @@ impl Environment {
             Diagnostic::error(format!("the value of ${name} is not valid UTF-8"), &location)
         };
         self.unreadable.iter().filter(|name| is_selected(name)).map(error).collect()
+    }
+
+    /// Whether root has started this command, and it runs as the service's user.
+    pub fn is_for_service(&self) -> bool {
+        self.secrets_of_root.is_some()
     }
 
     /// The value of a variable. An empty value counts as not set.

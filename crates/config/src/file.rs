@@ -6,10 +6,9 @@ use super::environment::Environment;
 use super::layers::Layers;
 use super::origin::{ConfigInput, ConfigLocation};
 use super::relative_path::expand_home;
-use super::secret::is_readable_by_all;
+use super::secret::{is_readable_by_all, protect_command};
 use dynflare_core::encoding::decode_text;
-use dynflare_net::program::error_text;
-use dynflare_report::shell::chmod_command;
+use dynflare_net::error::os_error_text;
 use std::io::{ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
@@ -57,7 +56,7 @@ pub(super) fn find(argument: Option<&Path>, environment: &Environment) -> Option
     // An inaccessible system-wide file counts as existing, so that the problem is reported. An inaccessible
     // file in a home directory is ignored.
     let may_exist =
-        |path: &PathBuf| path.try_exists().unwrap_or(path == Path::new(default_paths::SYSTEM_CONFIG));
+        |path: &PathBuf| path.try_exists().unwrap_or(path == Path::new(default_paths::SERVICE_CONFIG));
     let path = default_config_paths(environment).into_iter().find(may_exist)?;
     Some(ConfigFilePath { path, location: None })
 }
@@ -69,6 +68,13 @@ pub fn default_config_paths(environment: &Environment) -> Vec<PathBuf> {
 
 /// Adds the values of the file to the layers.
 pub(super) fn read_config(ConfigFilePath { path, location }: &ConfigFilePath, layers: &mut Layers) {
+    // The commands become the service's user before. This stops a process that was already running as root.
+    #[cfg(unix)]
+    if super::ServiceUser::required_for(path).is_some() {
+        let message = format!("root does not load `{}`, because the service can change it", path.display());
+        return layers.diagnostics.push(Diagnostic::without_location(message).with_hint("restart Dynflare"));
+    }
+
     let (text, is_public) = match load(path) {
         Ok(loaded) => loaded,
         Err(reason) => {
@@ -88,15 +94,8 @@ pub(super) fn read_config(ConfigFilePath { path, location }: &ConfigFilePath, la
     let holds_secret = parse_file(&name, &text, layers);
     if let (true, Some(location)) = (is_public, holds_secret) {
         let message = format!("every user on this machine can read the secret in `{name}`");
-        // The system service has its own user, who must be able to read its configuration.
-        let hint = if path == Path::new(default_paths::SYSTEM_CONFIG) {
-            "save the secret in a file of its own, and refer to it as in `token = \"file:cloudflare-token\"`"
-                .to_owned()
-        } else {
-            format!("run {}", chmod_command("600", path))
-        };
         let note = ConfigNotice::new_note(message, Some(&location)).with_exposed_secret();
-        layers.diagnostics.push(note.with_hint(hint));
+        layers.diagnostics.push(note.with_hint(format!("run {}", protect_command(path))));
     }
 }
 
@@ -112,10 +111,10 @@ pub fn read_config_bytes(path: &Path) -> Result<Vec<u8>, String> {
 
 /// Reads the file. Also returns whether every user can read it.
 fn load_bytes(path: &Path) -> Result<(Vec<u8>, bool), String> {
-    let file = std::fs::File::open(path).map_err(|error| error_text(&error))?;
+    let file = std::fs::File::open(path).map_err(|error| os_error_text(&error))?;
     let is_public = is_readable_by_all(&file);
     let mut bytes = Vec::new();
-    file.take(MAX_SIZE + 1).read_to_end(&mut bytes).map_err(|error| error_text(&error))?;
+    file.take(MAX_SIZE + 1).read_to_end(&mut bytes).map_err(|error| os_error_text(&error))?;
     if bytes.len() as u64 > MAX_SIZE {
         return Err("the file is larger than 4 MiB".to_owned());
     }

@@ -284,7 +284,7 @@ declare_settings! {
     sandbox: bool {
         parse: LocatedValue::boolean,
         default: "true",
-        description: "whether a single run on Linux limits itself to the files that it needs; `dynflare check -v` shows \
+        description: "whether Dynflare on Linux limits itself to the files that it needs; `dynflare check -v` shows \
             them",
     }
 }

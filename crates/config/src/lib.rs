@@ -51,17 +51,19 @@ pub mod round_setup;
 mod schedule;
 mod secret;
 mod secret_detection;
+mod secret_files;
 mod selector;
 #[cfg(feature = "setup")]
 mod separate_secrets;
 #[cfg_attr(not(feature = "serve"), path = "without_serve.rs")]
 pub mod serve;
+#[cfg(unix)]
+mod service_user;
 mod services;
 mod settings;
 mod shown_value;
 mod source_settings;
 mod sources;
-mod systemd_credentials;
 mod table;
 mod tsig_key;
 mod uplinks;
@@ -70,8 +72,10 @@ mod variables;
 
 pub use accounts::{ACCOUNT_KEYS, account_keys};
 pub use arguments::ConfigArguments;
-pub use cluster::{ClusterSettings, cluster};
-pub use default_paths::{SECRETS_WATCHER, SERVICE_STATE_DIR, service_credential};
+pub use cluster::{ClusterSettings, SERVICE_ACCOUNT, cluster};
+pub use default_paths::{
+    MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR,
+};
 pub use diagnostic::{ColourMode, ConfigNotice, Diagnostic, Severity};
 pub use discovery::{DISCOVERY_KEYS, DiscoverySettings, PlatformSettings};
 pub use dynflare_provider::AccountSettings;
@@ -84,24 +88,29 @@ pub use file::{MAX_SIZE as MAX_CONFIG_SIZE, default_config_paths, read_config_by
 pub use general::{AddressDisclosure, GeneralSettings, KEYS};
 pub use inherited::{InheritedSocket, inherited};
 pub use key::ConfigKey;
-pub use load::{MIN_PASSWORD_LENGTH, SecretsToRead, config_path, load, load_text, service_notice, state_dir};
+pub use load::{
+    MIN_PASSWORD_LENGTH, SecretsToRead, config_path, load, load_text, page_password, service_notice,
+    state_dir,
+};
 pub use options::{AUTOMATIC_TTL, OPTIONS, RecordOption};
 pub use origin::{Origin, Setting};
 pub use provider_support::supports_option;
 pub use proxies::ProxySettings;
 pub use record::RecordSettings;
 pub use secret::{
-    NEW_SECRET_HINT, is_readable_by_all, secret_from_argument, secret_from_prompt_answer,
+    is_readable_by_all, protect_command, secret_from_argument, secret_from_prompt_answer,
     secret_from_variables,
 };
+pub use secret_files::secret_files;
 pub use selector::RecordSelector;
 #[cfg(feature = "setup")]
 pub use separate_secrets::{SeparatedConfig, separate_secrets};
 pub use serve::ServeSettings;
+#[cfg(unix)]
+pub use service_user::ServiceUser;
 pub use settings::Settings;
 pub use shown_value::EffectiveSetting;
 pub use source_settings::SOURCE_KEYS;
-pub use systemd_credentials::{secret_file_names, systemd_credentials};
 pub use uplinks::{UPLINK_KEYS, UplinkSettings};
 pub use variables::SETUP_LISTEN;
 

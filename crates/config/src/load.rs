@@ -101,7 +101,7 @@ pub fn config_path(environment: &Environment, arguments: &ConfigArguments) -> Op
 /// The note for a user whose own configuration is used, although the installed service has another one.
 pub fn service_notice(environment: &Environment, arguments: &ConfigArguments) -> Option<ConfigNotice> {
     let path = file::find(arguments.file(), environment).filter(|file| file.location.is_none())?.path;
-    let service = Path::new(default_paths::SYSTEM_CONFIG);
+    let service = Path::new(default_paths::SERVICE_CONFIG);
     let has_service =
         || service.exists() && Path::new(default_paths::SERVICE_STATE_DIR).symlink_metadata().is_ok();
     (path != service && has_service()).then(|| {
@@ -140,6 +140,17 @@ pub fn state_dir(
     let mut reader = ConfigReader::new(&layers, environment, diagnostics);
     let directory = reader.state_dir();
     (directory, reader.diagnostics.into_iter().filter(Diagnostic::is_error).collect())
+}
+
+/// Reads only the password of the page, so that it can be replaced while the rest of the configuration is invalid.
+pub fn page_password(environment: &Environment, arguments: &ConfigArguments) -> Option<Secret> {
+    let mut layers = read_file(environment, arguments);
+    add_upper_layers(&mut layers, environment, arguments);
+
+    let mut reader =
+        ConfigReader { reads_secrets: true, ..ConfigReader::new(&layers, environment, Vec::new()) };
+    let password = reader.page_password()?.value;
+    (!reader.diagnostics.iter().any(Diagnostic::is_error)).then_some(password)
 }
 
 /// The layer of the configuration file.
@@ -269,6 +280,7 @@ impl<'a> ConfigReader<'a> {
         let secret_programs = environment.started_programs.lock().iter().cloned().collect();
         let mut settings = Settings {
             has_leftover_variables: !leftovers.is_empty(),
+            restart_reason: None,
             named_files,
             general,
             records,
@@ -379,7 +391,7 @@ impl<'a> ConfigReader<'a> {
         }
         let default_dir = default_paths::state_dir(default_paths::CURRENT_PLATFORM, self.environment);
         let is_service = matches!(default_dir, Some(("STATE_DIRECTORY", _)));
-        if self.layers.file.as_deref() == Some(Path::new(default_paths::SYSTEM_CONFIG))
+        if self.layers.file.as_deref() == Some(Path::new(default_paths::SERVICE_CONFIG))
             && !is_service
             && let Some(path) = default_paths::writable_directory(Path::new(default_paths::SERVICE_STATE_DIR))
         {

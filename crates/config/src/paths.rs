@@ -8,7 +8,7 @@ use super::origin::ConfigLocation;
 use super::pasted;
 use super::relative_path::{beside_config, expand_home};
 use super::value::{ConfigValue, LocatedValue, TableEntry};
-use dynflare_net::program::error_text;
+use dynflare_net::error::os_error_text;
 use std::fs::File;
 use std::path::PathBuf;
 
@@ -34,7 +34,7 @@ impl NamedFile {
         let opened = path.metadata().and_then(|metadata| {
             if key == "command" || !metadata.is_file() { Ok(()) } else { File::open(path).map(drop) }
         });
-        let message = format!("`{key}`: cannot open `{}`: {}", path.display(), error_text(&opened.err()?));
+        let message = format!("`{key}`: cannot open `{}`: {}", path.display(), os_error_text(&opened.err()?));
         Some(if key.starts_with("certificate") {
             Diagnostic::error(message, location)
         } else {

@@ -5,19 +5,22 @@
 //! characters that no header can contain, its format is not checked: formats change, and a check would reject
 //! valid secrets.
 
+use super::default_paths::{SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR};
 use super::diagnostic::{ConfigNotice, Diagnostic};
 use super::environment::Environment;
 use super::origin::{ConfigInput, ConfigLocation, ConfigText};
+use super::pasted;
 use super::relative_path::{beside_config, expand_home, relative_path_notice};
 use super::tsig_key::parse_key_clause;
 use super::value::{ConfigValue, LocatedValue};
-use super::{default_paths, pasted};
 use dynflare_core::encoding::{UNREADABLE, decode_text};
-use dynflare_net::program::error_text;
+use dynflare_net::error::os_error_text;
+use dynflare_net::process_limits::check_may_start_program;
 use dynflare_net::secret::Secret;
-use dynflare_report::shell::chmod_command;
+use dynflare_report::shell::{chmod_command, quote_path};
 use itertools::Itertools;
 use std::borrow::Cow;
+use std::fs::File;
 use std::io::{ErrorKind, Read};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -29,10 +32,6 @@ const MAX_SIZE: u64 = 64 * 1024;
 
 /// The timeout of a command.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// The hint if a service of systemd cannot read a secret, because it has not been restarted since the secret was added.
-pub const NEW_SECRET_HINT: &str =
-    "run `sudo dynflare service install`, so that the service can read new secrets";
 
 /// A secret or a reference to it, as written in the configuration.
 #[derive(Clone, Debug)]
@@ -169,6 +168,17 @@ impl SecretReference {
         }
     }
 
+    /// Reads what a text in an argument or a variable refers to. Also returns the reference without spaces.
+    pub(super) fn read_in_advance(
+        text: &str,
+        environment: &Environment,
+    ) -> Option<(String, Result<Secret, Diagnostic>)> {
+        let (kind, target) = split_reference(text)?;
+        let location = ConfigText::secret_location(ConfigInput::Argument("the command".into()));
+        let secret = Self::new(text, location, "the secret").read_text(environment, &mut Vec::new());
+        Some((format!("{kind}:{target}"), secret))
+    }
+
     fn read_with_notes(&self, environment: &Environment) -> Result<(Secret, Vec<ConfigNotice>), Diagnostic> {
         let mut notes = Vec::new();
         self.read(environment, &mut notes).map(|secret| (secret, notes))
@@ -194,13 +204,21 @@ impl SecretReference {
         if target.is_empty() {
             return Err(self.error(&format!("nothing follows `{kind}:`")));
         }
+
+        let secrets_of_root = environment.secrets_of_root.as_ref().filter(|_| self.location.file().is_none());
+        if let Some(secret) = secrets_of_root.and_then(|secrets| secrets.get(&format!("{kind}:{target}"))) {
+            return secret.clone();
+        }
+
         match kind {
-            "env" => match environment.get(target) {
-                Some(text) => Ok(Secret::new(text)),
-                None => Err(self.error(&format!("the variable `{target}` is not set")).with_hint(
-                    "set it wherever Dynflare is started, or save the secret in a file and use `file:PATH`",
-                )),
-            },
+            "env" => environment.get(target).map(Secret::new).ok_or_else(|| {
+                let hint = if environment.is_for_service() {
+                    "since the page can change the configuration, only the service has its variables; use the page"
+                } else {
+                    "set it wherever Dynflare is started, or save the secret in a file and use `file:PATH`"
+                };
+                self.error(&format!("the variable `{target}` is not set")).with_hint(hint)
+            }),
             "cmd" => {
                 let target = &expand_home(target, environment).unwrap_or_else(|| target.to_owned());
                 let program = Path::new(target.split_whitespace().next().unwrap_or_default());
@@ -216,12 +234,7 @@ impl SecretReference {
                     let message = format!("`{target}` is not a valid name of a systemd credential");
                     return Err(self.error(&message));
                 }
-                let path = match environment.get("CREDENTIALS_DIRECTORY") {
-                    Some(directory) => Path::new(directory).join(target),
-                    None => self.credential_source(target)?,
-                };
-
-                self.file(&path, environment, notes)
+                self.file(&self.newest_credential(target, environment)?, environment, notes)
             }
             _ => {
                 let path = self.resolve(target, environment);
@@ -234,31 +247,28 @@ impl SecretReference {
         Diagnostic::error(format!("cannot read {}: {message}", self.noun), &self.location)
     }
 
-    /// The file with a systemd credential, for commands that do not run as a service: the one from which systemd
-    /// loads it, which the setup installs next to the configuration, or the one that the running service reads.
-    fn credential_source(&self, name: &str) -> Result<PathBuf, Diagnostic> {
-        let Some(config) = self.location.file() else {
-            let hint =
-                format!("use `file:PATH` instead, or add `LoadCredential={name}:PATH` to the systemd unit");
-            return Err(self.error("only a systemd service can read it").with_hint(hint));
-        };
-        let installed = config.with_file_name(name);
-        let is_system_config = config == Path::new(default_paths::SYSTEM_CONFIG);
-        let loaded = is_system_config.then(|| default_paths::service_credential(name));
-        for path in std::iter::once(&installed).chain(&loaded) {
-            match std::fs::File::open(path) {
-                Ok(_) => return Ok(path.clone()),
-                Err(error) if error.kind() == ErrorKind::PermissionDenied => {
-                    let message = format!("only root and the systemd service can read `{}`", path.display());
-                    return Err(self.error(&message).with_hint("run this command with `sudo`"));
-                }
-                Err(_) => {}
-            }
-        }
-        Err(self.error("only the systemd service can read it").with_hint(format!(
-            "save it as `{}` to use it in other commands; the service needs `LoadCredential={name}:PATH`",
-            installed.display()
-        )))
+    /// The file with a systemd credential: the one that systemd has passed, or the one next to the configuration. systemd
+    /// only reads a file when the service starts, so the second one applies if it is newer.
+    fn newest_credential(&self, name: &str, environment: &Environment) -> Result<PathBuf, Diagnostic> {
+        let config = self.location.file();
+        let of_service = (config == Some(Path::new(SERVICE_CONFIG))).then_some(SERVICE_CREDENTIALS_DIR);
+        let directory = environment.get("CREDENTIALS_DIRECTORY").or(of_service);
+        let passed = directory.map(|directory| Path::new(directory).join(name));
+        let beside = config.map(|config| config.with_file_name(name));
+
+        // The daemon watches both.
+        let existing: Vec<PathBuf> =
+            beside.iter().chain(&passed).filter(|path| path.try_exists().unwrap_or(true)).cloned().collect();
+        existing.iter().for_each(|path| environment.opened_files.lock().note(path));
+
+        let modified = |path: &&PathBuf| File::open(path).and_then(|file| file.metadata()?.modified()).ok();
+        let newest = existing.iter().rev().max_by_key(modified).cloned();
+        newest.ok_or_else(|| {
+            let other_way = beside
+                .map_or("use `file:PATH`".to_owned(), |path| format!("save it as `{}`", path.display()));
+            let hint = format!("{other_way}, or add `LoadCredential={name}:PATH` to the systemd unit");
+            self.error(&format!("systemd has not passed the credential `{name}`")).with_hint(hint)
+        })
     }
 
     /// Resolves a path: `~/` is the home directory, and a relative path in the file is relative to the file's
@@ -276,16 +286,16 @@ impl SecretReference {
         environment.opened_files.lock().note(path);
         let path_text = path.display();
         let to_error = |error: std::io::Error| {
-            let message = self.error(&format!("`{path_text}`: {}", error_text(&error)));
+            let message = self.error(&format!("`{path_text}`: {}", os_error_text(&error)));
             match error.kind() {
                 ErrorKind::NotFound => {
                     message.with_hint(format!("save {} in this file, or correct the path", self.noun))
                 }
-                ErrorKind::PermissionDenied => message.with_hint(permission_hint(environment)),
+                ErrorKind::PermissionDenied => message.with_hint(self.permission_hint(path, environment)),
                 _ => message,
             }
         };
-        let file = std::fs::File::open(path).map_err(|error| {
+        let file = File::open(path).map_err(|error| {
             // If there is no such file, a name without a directory may be the secret itself, so it is not
             // shown.
             if self.kind != SecretReferenceFormat::Path || path.components().nth(1).is_some() {
@@ -298,16 +308,7 @@ impl SecretReference {
         if is_readable_by_all(&file) {
             let message = format!("every user on this machine can read {} in `{path_text}`", self.noun);
             let notice = ConfigNotice::new_note(message, Some(&self.location)).with_exposed_secret();
-            // The service can only read a private file that is passed to it. The installed units do this after a change.
-            let needs_install = self.location.file() == Some(Path::new(default_paths::SYSTEM_CONFIG))
-                && Path::new(default_paths::SERVICE_STATE_DIR).symlink_metadata().is_ok()
-                && !Path::new(default_paths::SECRETS_WATCHER).exists();
-            let next_step = if needs_install {
-                ", and then `sudo dynflare service install`, so that the service can still read it"
-            } else {
-                ""
-            };
-            notes.push(notice.with_hint(format!("run {}{next_step}", chmod_command("600", path))));
+            notes.push(notice.with_hint(format!("run {}", protect_command(path))));
         }
         let mut bytes = Vec::new();
         file.take(MAX_SIZE + 1).read_to_end(&mut bytes).map_err(to_error)?;
@@ -327,18 +328,33 @@ impl SecretReference {
         Ok(without_final_line_break(&text))
     }
 
+    /// The hint if this process may not read the file with a secret.
+    fn permission_hint(&self, path: &Path, environment: &Environment) -> String {
+        let is_service = environment.is_for_service()
+            || environment.get("USER") == Some("dynflare")
+            || environment.get("NOTIFY_SOCKET").is_some()
+                && self.location.file() == Some(Path::new(SERVICE_CONFIG));
+        if !is_service {
+            "run this command as the owner of the file, or with `sudo`".to_owned()
+        } else if self.location.file().is_none() && environment.is_for_service() {
+            "paste the secret, or name its file with `--token-file`".to_owned()
+        } else if path.starts_with(SERVICE_CONFIG_DIR) {
+            format!("let the service read it: {}", share_command(path))
+        } else {
+            format!("move it to {SERVICE_CONFIG_DIR}, where the service can read it")
+        }
+    }
+
     /// Runs a program without a shell, and returns its output.
     pub(super) fn run(&self, command_line: &str, timeout: Duration) -> Result<String, Diagnostic> {
         let mut words = command_line.split_whitespace();
         let program = words.next().unwrap_or_default();
         let to_error = |reason: String| self.error(&format!("the command `{program}` {reason}"));
-        let mut child = Command::new(program)
-            .args(words)
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::inherit())
-            .spawn()
-            .map_err(|error| to_error(format!("cannot be started: {}", error_text(&error))))?;
+        let mut command = Command::new(program);
+        command.args(words).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::inherit());
+        let mut child = check_may_start_program()
+            .and_then(|()| command.spawn())
+            .map_err(|error| to_error(format!("cannot be started: {}", os_error_text(&error))))?;
         let output = child.stdout.take().expect("invariant: standard output is a pipe");
         let (sender, receiver) = mpsc::channel();
         let reader = std::thread::spawn(move || {
@@ -367,7 +383,7 @@ impl SecretReference {
             let _ = child.kill().and_then(|()| child.wait());
         }
         let status = status
-            .map_err(|error| to_error(format!("has an unknown exit status: {}", error_text(&error))))?;
+            .map_err(|error| to_error(format!("has an unknown exit status: {}", os_error_text(&error))))?;
         let (Ok(output), Some(status)) = (output, status) else {
             let hint = "use a program that prints the secret and ends";
             let message = format!("did not end within {} s and was stopped", timeout.as_secs_f32());
@@ -414,21 +430,21 @@ impl SecretReference {
 /// with `file:PATH` also works for a service with its own user.
 fn passed_credential(path: &Path, environment: &Environment) -> Option<PathBuf> {
     let credential = Path::new(environment.get("CREDENTIALS_DIRECTORY")?).join(path.file_name()?);
-    let is_denied = std::fs::File::open(path).is_err_and(|error| error.kind() == ErrorKind::PermissionDenied);
+    let is_denied = File::open(path).is_err_and(|error| error.kind() == ErrorKind::PermissionDenied);
     (is_denied && credential.exists()).then_some(credential)
 }
 
-/// The hint if this process may not read the file with a secret.
-fn permission_hint(environment: &Environment) -> &'static str {
-    if environment.get("NOTIFY_SOCKET").is_some() {
-        // Services of systemd have this variable. The installation lists the secrets that the service may read.
-        NEW_SECRET_HINT
-    } else if environment.get("USER") == Some("dynflare") {
-        // With OpenRC and procd, the service gets access to its secrets when it starts.
-        "restart the service, so that it can read new secrets"
-    } else {
-        "run this command as the owner of the file, or with `sudo`"
+/// The command that hides a file from other users, but not from the service, in backquotes.
+pub fn protect_command(path: &Path) -> String {
+    #[cfg(unix)]
+    if path.starts_with(SERVICE_CONFIG_DIR) && super::ServiceUser::find(super::ServiceUser::NAME).is_some() {
+        return share_command(path);
     }
+    chmod_command("600", path)
+}
+
+fn share_command(path: &Path) -> String {
+    format!("`sudo chgrp dynflare {}` and {}", quote_path(path), chmod_command("640", path))
 }
 
 /// Removes the line break at the end of a file, which needs no note.
@@ -491,13 +507,13 @@ fn is_credential_name(text: &str) -> bool {
 
 /// Whether every user of this machine can read a file.
 #[cfg(unix)]
-pub fn is_readable_by_all(file: &std::fs::File) -> bool {
+pub fn is_readable_by_all(file: &File) -> bool {
     use std::os::unix::fs::MetadataExt;
     file.metadata().is_ok_and(|metadata| metadata.is_file() && metadata.mode() & 0o004 != 0)
 }
 
 /// Other systems have no such permission bits.
 #[cfg(not(unix))]
-pub fn is_readable_by_all(_: &std::fs::File) -> bool {
+pub fn is_readable_by_all(_: &File) -> bool {
     false
 }

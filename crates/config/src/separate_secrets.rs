@@ -24,7 +24,7 @@ use toml_edit::Value;
 /// A configuration without its secrets, and the secrets.
 #[derive(Clone, Debug, Default)]
 pub struct SeparatedConfig {
-    /// The configuration, which refers to the secrets with `credential:NAME`.
+    /// The configuration, which refers to the secrets with `file:NAME`.
     pub file: ConfigEditor,
     /// The secrets with their names, which are valid names of files.
     pub secrets: Vec<(String, Secret)>,
@@ -42,12 +42,12 @@ impl SeparatedConfig {
         if self.secrets.iter().all(|(other, _)| *other != name) {
             self.secrets.push((name.clone(), secret.clone()));
         }
-        format!("credential:{name}")
+        format!("file:{name}")
     }
 
     /// The secret to which a text refers, with its name.
     pub fn secret(&self, reference: &str) -> Option<&(String, Secret)> {
-        let wanted = reference.strip_prefix("credential:")?;
+        let wanted = reference.strip_prefix("file:")?;
         self.secrets.iter().find(|(name, _)| name == wanted)
     }
 
@@ -294,9 +294,9 @@ mod tests {
         );
         let expected = text
             .replace("# token = \"0ld-secret\"\n", "")
-            .replace("'l1teral'", "\"credential:cloudflare-token\"")
-            .replace("\"file:given\"", "\"credential:duckdns-token\"")
-            .replace("\"env:TOPIC\"", "\"credential:ntfy-topic\"");
+            .replace("'l1teral'", "\"file:cloudflare-token\"")
+            .replace("\"file:given\"", "\"file:duckdns-token\"")
+            .replace("\"env:TOPIC\"", "\"file:ntfy-topic\"");
         assert_eq!(separated.file.to_string(), expected);
     }
 
@@ -306,7 +306,7 @@ mod tests {
                     [providers.own]\ntype = \"get\"\nlike = \"dyndns2\"\nurl = \"https://dns.example.org/nic/update\"\n\
                     credentials = { username = \"a\", password = \"l1teral\" }\n";
         let separated = separated("get", text);
-        let text = separated.file.to_string().replace("credential:", "env:");
+        let text = separated.file.to_string().replace("file:", "env:");
         let add = |environment: Environment, (name, secret): &(String, Secret)| {
             environment.with(name, secret.expose())
         };

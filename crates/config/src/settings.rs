@@ -33,6 +33,8 @@ const DEFAULT_PAGE_ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UN
 /// The effective configuration.
 #[derive(Clone, Debug)]
 pub struct Settings {
+    /// Why a running daemon can only use all of these settings after a restart.
+    pub restart_reason: Option<String>,
     /// The settings whose values do not depend on others.
     pub general: GeneralSettings,
     /// The records that are updated, in the order of the configuration, with one entry per account, name and type.

@@ -3,6 +3,7 @@
 //! Dynflare's own variables are named `DYNFLARE_<KEY>`. An unknown one is an error, because it would have no
 //! effect. The others have the usual names of the providers, of the original program and of the system.
 
+use super::default_paths::{SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR};
 use super::diagnostic::{ConfigNotice, Diagnostic};
 use super::environment::{Environment, NOTIFICATION_URLS};
 use super::general::KEYS;
@@ -18,6 +19,9 @@ use std::collections::BTreeSet;
 
 /// The address for the setup in the browser before the first start of a daemon.
 pub const SETUP_LISTEN: &str = "DYNFLARE_SETUP_LISTEN";
+
+/// The variables of the system that Dynflare uses, and that contain no secrets.
+const SYSTEM_VARIABLES: [&str; 5] = ["NOTIFY_SOCKET", "SUDO_USER", "TZ", "WATCHDOG_PID", "WATCHDOG_USEC"];
 
 /// Adds the environment variables to the layers.
 pub(super) fn read(environment: &Environment, layers: &mut Layers) {
@@ -119,8 +123,30 @@ impl Environment {
         environment
     }
 
+    /// The environment in which root's command continues as the service's user. The service could ask for any variable, so
+    /// only those for Dynflare stay. The secrets to which they and these arguments refer are read now.
+    #[must_use]
+    pub fn for_service(&self, arguments: &[String]) -> Self {
+        let names = self.setting_variables();
+        let reference = |name: &&str| {
+            let prefix = if name.ends_with("_FILE") { "file:" } else { "" };
+            format!("{prefix}{}", self.values[*name])
+        };
+        let texts = names.iter().map(reference).chain(arguments.iter().cloned());
+        let secrets = texts.filter_map(|text| SecretReference::read_in_advance(&text, self)).collect();
+
+        let mut environment = Self { secrets_of_root: Some(secrets), ..self.clone() };
+        environment.values.retain(|name, _| {
+            names.contains(&name.as_str())
+                || name.to_lowercase().ends_with("_proxy")
+                || SYSTEM_VARIABLES.contains(&&**name)
+        });
+        environment
+            .with("STATE_DIRECTORY", SERVICE_STATE_DIR)
+            .with("CREDENTIALS_DIRECTORY", SERVICE_CREDENTIALS_DIR)
+    }
+
     /// The names of all variables that belong to the configuration.
-    #[cfg(feature = "setup")]
     pub fn setting_variables(&self) -> Vec<&str> {
         let credentials = credential_variables();
         self.values.keys().map(String::as_str).filter(|name| is_setting(name, &credentials)).collect()

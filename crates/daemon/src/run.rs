@@ -181,8 +181,9 @@ impl Daemon {
             }
             let now = self.clock.now();
             let mut actions = self.recorder.scheduler.handle_event(now, event);
-            // Not every change of a file causes an event, and no round can write until it is loaded.
-            if reported && self.guard.is_outdated() {
+            // Not every change of a file causes an event, and no round can write until it is loaded. The secrets of
+            // a rejected configuration are not watched at all.
+            if reported && (self.guard.is_outdated() || self.recorder.daemon.config_mistake.is_some()) {
                 self.reload.is_config_changed = true;
                 actions.extend(self.recorder.scheduler.handle_event(now, DaemonEvent::ConfigChanged));
             }

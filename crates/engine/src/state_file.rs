@@ -8,7 +8,7 @@
 use dynflare_core::quantity::format_size;
 use dynflare_core::saved_state::SavedState;
 use dynflare_net::atomic_file;
-use dynflare_net::program::error_text;
+use dynflare_net::error::os_error_text;
 use serde::{Deserialize, Serialize};
 use std::fs;
 use std::hash::{DefaultHasher, Hasher};
@@ -43,7 +43,7 @@ const MAX_SIZE: u64 = 256 * 1024 * 1024;
 #[derive(Debug, Error)]
 pub enum StateFileWarning {
     /// The file exists, but cannot be read. It is not changed, and nothing is saved until it can be read.
-    #[error("cannot read state from {}: {}; continuing without it", path.display(), error_text(error))]
+    #[error("cannot read state from {}: {}; continuing without it", path.display(), os_error_text(error))]
     Unreadable {
         /// The file.
         path: PathBuf,
@@ -84,7 +84,7 @@ pub enum StateFileWarning {
     #[error(
         "invalid state file {} ({reason}); it cannot be renamed ({}) and is not used",
         path.display(),
-        error_text(error)
+        os_error_text(error)
     )]
     RenameFailed {
         /// The file.
@@ -95,7 +95,7 @@ pub enum StateFileWarning {
         error: io::Error,
     },
     /// The file could not be written, and has its previous content.
-    #[error("cannot save state to {}: {}", path.display(), error_text(error))]
+    #[error("cannot save state to {}: {}", path.display(), os_error_text(error))]
     Unwritable {
         /// The file.
         path: PathBuf,

@@ -59,8 +59,6 @@ impl ExtractedSecret {
 pub enum SecretPlacement {
     /// Each in its own file in this folder. The configuration refers to the files.
     Files(String),
-    /// In systemd credentials with the names of the files.
-    Credentials,
     /// In the configuration itself.
     Inline,
 }
@@ -77,7 +75,6 @@ impl ImportedConfig {
                     (SecretPlacement::Inline, Some(inline)) => inline.to_owned(),
                     (SecretPlacement::Inline, None) => format!("file:/etc/dynflare/{}", secret.file),
                     (SecretPlacement::Files(folder), _) => format!("file:{folder}{}", secret.file),
-                    (SecretPlacement::Credentials, _) => format!("credential:{}", secret.file),
                 })
             });
             let _ = writeln!(text, "{line}{}", value.unwrap_or_default());

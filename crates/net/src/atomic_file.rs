@@ -40,7 +40,18 @@ pub(crate) fn lock_file(file: &File) -> bool {
 /// Opens a file for reading. A named pipe or a device is an error, because reading it could block forever.
 pub fn open_regular(path: &Path) -> io::Result<File> {
     require_regular(path)?;
-    File::open(path)
+    without_foreign_links(path, OpenOptions::new().read(true)).open(path)
+}
+
+/// Keeps root from following a link in the directory of another user, who could have put it in place of the file.
+fn without_foreign_links<'o>(path: &Path, options: &'o mut OpenOptions) -> &'o mut OpenOptions {
+    #[cfg(unix)]
+    if foreign_owner(path).is_some() {
+        let flags = rustix::fs::OFlags::NOFOLLOW.bits().cast_signed();
+        std::os::unix::fs::OpenOptionsExt::custom_flags(options, flags);
+    }
+    let _ = path;
+    options
 }
 
 /// Fails if `path` is a named pipe, a socket or a device. It may be missing.
@@ -62,13 +73,7 @@ pub fn open_lock(path: &Path) -> io::Result<File> {
 /// Opens a file for writing, and creates it if it is missing. Only its owner has access.
 pub(crate) fn open_or_create(path: &Path, options: &mut OpenOptions) -> io::Result<File> {
     require_regular(path)?;
-    #[cfg(unix)]
-    if foreign_owner(path).is_some() {
-        // The other user could have replaced the file with a link.
-        let flags = rustix::fs::OFlags::NOFOLLOW.bits().cast_signed();
-        std::os::unix::fs::OpenOptionsExt::custom_flags(options, flags);
-    }
-    match options.open(path) {
+    match without_foreign_links(path, options).open(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => match create_private(path, options) {
             // Another process has just created it, or it is a link to a missing file.
             Err(error) if error.kind() == ErrorKind::AlreadyExists => {
@@ -214,7 +219,10 @@ mod tests {
             assert_eq!((metadata.uid(), metadata.gid(), metadata.mode() & 0o777), (65534, 65533, 0o600));
         }
         let opened = open_or_create(&link, OpenOptions::new().append(true));
-        assert!(opened.is_err(), "the other user could have created the link");
+        assert!(
+            opened.is_err() && open_regular(&link).is_err(),
+            "the other user could have created the link"
+        );
         fs::remove_dir_all(&directory).expect("the directory can be deleted");
     }
 }

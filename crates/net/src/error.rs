@@ -321,10 +321,12 @@ pub(super) fn host_and_port(host: &str, port: u16) -> String {
     if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }
 
-/// The system's error message without the suffix "(os error N)".
+/// The system's error message, without the error number and the capital letter.
 pub fn os_error_text(error: &io::Error) -> String {
     let text = error.to_string();
-    text.split(" (os error").next().unwrap_or(&text).to_lowercase()
+    let mut characters = text.split(" (os error").next().unwrap_or(&text).chars();
+    let first = characters.next().into_iter().flat_map(char::to_lowercase);
+    first.chain(characters).collect::<String>() + crate::process_limits::sandbox_remark(error)
 }
 
 #[cfg(test)]

@@ -32,6 +32,7 @@ pub mod idn;
 pub mod interfaces;
 pub mod local_address;
 pub mod port_probe;
+pub mod process_limits;
 pub mod program;
 pub mod proxy;
 pub mod proxy_protocol;

@@ -4,6 +4,8 @@
 //! if it takes too long, if it prints too much, or if the caller drops the future. The caller interprets the
 //! result.
 
+use crate::error::os_error_text;
+use crate::process_limits::check_may_start_program;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
@@ -89,7 +91,7 @@ impl ProgramCommand<'_> {
 
     /// Runs the program until it ends.
     pub async fn run(&self) -> Result<ProgramOutput, ProgramCommandError> {
-        let mut process = self.spawn().map_err(|error| ProgramCommandError::Start(error_text(&error)))?;
+        let mut process = self.spawn().map_err(|error| ProgramCommandError::Start(os_error_text(&error)))?;
         let output = tokio::time::timeout(self.timeout, process.end(self.input.as_deref(), self.limit)).await;
         output.unwrap_or(Err(ProgramCommandError::TimedOut))
     }
@@ -109,14 +111,6 @@ impl ProgramCommand<'_> {
     }
 }
 
-/// The error message of the system, without the error number and the capital letter.
-pub fn error_text(error: &std::io::Error) -> String {
-    let text = error.to_string();
-    let text = text.split(" (os error").next().unwrap_or(&text);
-    let mut characters = text.chars();
-    characters.next().map_or(String::new(), |first| first.to_lowercase().chain(characters).collect())
-}
-
 /// A running program. If it is dropped, it is killed with its process group.
 #[derive(Debug)]
 pub struct ProcessGroup(pub Child);
@@ -124,6 +118,7 @@ pub struct ProcessGroup(pub Child);
 impl ProcessGroup {
     /// Starts a program in its own process group.
     pub fn spawn(command: &mut Command) -> std::io::Result<Self> {
+        check_may_start_program()?;
         #[cfg(unix)]
         command.process_group(0);
         command.kill_on_drop(true).spawn().map(Self)
@@ -170,7 +165,7 @@ impl ProcessGroup {
             }
         }
         drop(reading);
-        let status = status.map_err(|error| ProgramCommandError::WaitFailed(error_text(&error)))?;
+        let status = status.map_err(|error| ProgramCommandError::WaitFailed(os_error_text(&error)))?;
         let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
         Ok(ProgramOutput { status, stdout: text(stdout_bytes), stderr: text(stderr_bytes) })
     }
@@ -199,7 +194,7 @@ async fn read_stdout(
 ) -> Result<(), ProgramCommandError> {
     let Some(output) = output else { return Ok(()) };
     let result = output.take(limit as u64 + 1).read_to_end(buffer).await;
-    result.map_err(|error| ProgramCommandError::WaitFailed(error_text(&error)))?;
+    result.map_err(|error| ProgramCommandError::WaitFailed(os_error_text(&error)))?;
     if buffer.len() > limit { Err(ProgramCommandError::OutputTooLarge(limit)) } else { Ok(()) }
 }
 

@@ -6,7 +6,7 @@
 //! the disk: a power failure can lose the events of the last seconds.
 
 use crate::history_event::HistoryEvent;
-use dynflare_net::program::error_text;
+use dynflare_net::error::os_error_text;
 use dynflare_net::rotating_file::{self, FileRotationPolicy};
 use serde::de::IgnoredAny;
 use std::borrow::Borrow;
@@ -42,7 +42,7 @@ const MAX_PENDING: usize = 256;
 
 /// The history could not be written. The run continues.
 #[derive(Debug, Error)]
-#[error("cannot save the history to {}: {}", path.display(), error_text(error))]
+#[error("cannot save the history to {}: {}", path.display(), os_error_text(error))]
 pub struct HistoryWarning {
     /// The file.
     pub path: PathBuf,

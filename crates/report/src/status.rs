@@ -83,6 +83,9 @@ pub struct ConfigStatus {
     pub records_override: Option<String>,
     /// For each account, the variable or argument that sets its credentials instead of the file.
     pub credential_overrides: BTreeMap<String, String>,
+    /// Why the daemon can only use all of it after a restart.
+    #[serde(default)]
+    pub restart_reason: Option<String>,
     /// All files that were read, including those with secrets.
     #[serde(skip)]
     pub files: FileVersions,

@@ -6,7 +6,7 @@ use crate::update::rate::{ClientRateLimit, ClientRateLimiter, RateDecision};
 use dynflare_net::connect_back::{ConnectBackKey, ConnectBackRequest};
 use dynflare_net::echo_signature::{EchoSigner, WINDOW};
 use dynflare_net::http_server::ServerResponse;
-use dynflare_net::local_address::is_in_local_network;
+use dynflare_net::local_address::{for_both_families, is_in_local_network};
 use dynflare_net::port_probe::{PortProtocol, PortState, probe};
 use parking_lot::Mutex;
 use std::net::IpAddr;
@@ -20,6 +20,8 @@ const RATE: ClientRateLimit = ClientRateLimit { burst: 10, interval: Duration::f
 pub struct ConnectBackService {
     key: ConnectBackKey,
     limiter: Mutex<ClientRateLimiter<()>>,
+    /// The accepted requests that are still valid. The rate limits their number.
+    accepted: Mutex<Vec<ConnectBackRequest>>,
     start: Instant,
 }
 
@@ -30,7 +32,8 @@ impl ConnectBackService {
             "requires a shared key, because clients must sign their requests; create one with `dynflare serve --new-key \
              hmac-sha256`",
         )?;
-        Ok(Self { key, limiter: Mutex::new(ClientRateLimiter::new(RATE)), start: Instant::now() })
+        let limiter = Mutex::new(ClientRateLimiter::new(RATE));
+        Ok(Self { key, limiter, accepted: Mutex::default(), start: Instant::now() })
     }
 
     /// Responds to the request of a client.
@@ -57,19 +60,37 @@ impl ConnectBackService {
             return Err(refuse(&format!("the clocks of client and server differ by more than {WINDOW} s")));
         }
         // Behind a proxy that is not declared, the sender would be a machine in the server's own network.
-        if is_in_local_network(client) || client.is_unspecified() {
+        if is_in_own_network(client) {
             return Err(refuse("the request comes from the server's own network"));
         }
         if request.to.ip() != client {
             return Err(refuse(&format!("this server only connects to the sender of the request, {client}")));
         }
+
+        let mut accepted = self.accepted.lock();
+        accepted.retain(|earlier| now.abs_diff(earlier.time) <= WINDOW);
+        if accepted.contains(&request) {
+            return Err(refuse("this request was already answered"));
+        }
         match self.limiter.lock().check((), self.start.elapsed()) {
-            RateDecision::Accepted => Ok(request),
+            RateDecision::Accepted => {
+                accepted.push(request.clone());
+                Ok(request)
+            }
             RateDecision::Rejected(_) | RateDecision::Blocked(_) => {
                 Err(ServerResponse::text(429, "too many requests; try again later"))
             }
         }
     }
+}
+
+/// Whether an address is private, belongs to a VPN or carrier-grade NAT (100.64.0.0/10), or is that of this machine.
+fn is_in_own_network(address: IpAddr) -> bool {
+    let is_shared = matches!(address, IpAddr::V4(address) if matches!(address.octets(), [100, 64..128, ..]));
+    is_shared
+        || is_in_local_network(address)
+        || address.is_unspecified()
+        || for_both_families().contains(&Some(address))
 }
 
 #[cfg(test)]
@@ -105,7 +126,7 @@ mod tests {
     fn only_accepts_a_recent_signed_request_for_its_public_sender() {
         let [service, other] = [SigningKeyKind::HmacSha256; 2].map(|kind| service(kind).expect("a service"));
         assert_eq!(refusal(&service, &query(&service, CLIENT, NOW - WINDOW), CLIENT), None);
-        let own_network = ["127.0.0.1", "10.0.0.1", "0.0.0.0", "::1", "fd00::1"]
+        let own_network = ["127.0.0.1", "10.0.0.1", "100.64.5.5", "0.0.0.0", "::1", "fd00::1"]
             .map(|client| (query(&service, client, NOW), client, "own network"));
         let others = [
             (String::new(), CLIENT, "not signed"),
@@ -121,11 +142,25 @@ mod tests {
     }
 
     #[test]
+    fn a_repeated_request_is_refused_and_does_not_use_up_the_limit() {
+        let service = service(SigningKeyKind::HmacSha256).expect("a service");
+        let recorded = query(&service, CLIENT, NOW);
+        assert_eq!(refusal(&service, &recorded, CLIENT), None);
+        for _ in 0..100 {
+            assert!(
+                refusal(&service, &recorded, CLIENT)
+                    .is_some_and(|reason| reason.contains("already answered"))
+            );
+        }
+        assert_eq!(refusal(&service, &query(&service, CLIENT, NOW), CLIENT), None);
+    }
+
+    #[test]
     fn limits_the_rate_and_does_not_count_requests_without_a_signature() {
         let service = service(SigningKeyKind::HmacSha256).expect("a service");
         assert!((0..100).all(|_| refusal(&service, "", CLIENT).is_some()));
-        let query = query(&service, CLIENT, NOW);
-        let refusals: Vec<_> = (0..100).map(|_| refusal(&service, &query, CLIENT)).collect();
+        let refusals: Vec<_> =
+            (0..100).map(|_| refusal(&service, &query(&service, CLIENT, NOW), CLIENT)).collect();
         assert!(refusals[..10].iter().all(Option::is_none), "{refusals:?}");
         assert!(refusals.iter().flatten().filter(|reason| reason.contains("too many")).count() > 50);
     }

@@ -8,15 +8,15 @@ mod write_test;
 
 use crate::findings::FindingSubject::{OtherClients, Record, Service, Sources};
 use crate::findings::{Finding, FindingLevel, configuration, sorted, worst};
-use crate::other_instances;
+use crate::other_instances::{self, OtherInstance};
 use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::exit::Exit;
-use dynflare_command::options::{Invocation, OutputFormat};
+use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
 use dynflare_command::progress;
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::status;
-use dynflare_config::{self as config, Environment, SecretsToRead};
+use dynflare_config::{self as config, Environment, SecretsToRead, Settings};
 use dynflare_report::clean::Cleaner;
 
 /// The options of `dynflare doctor`.
@@ -33,13 +33,31 @@ pub struct Args {
     pub yes: bool,
 }
 
-/// Runs all checks and shows the findings.
+/// What only root can find out about this machine. It is read before the command gives up its rights.
+#[derive(Debug, Default)]
+pub struct MachineReport {
+    runs_replaced_program: bool,
+    other_instances: Vec<OtherInstance>,
+}
+
+impl MachineReport {
+    /// Looks at the processes and the crontabs.
+    pub fn new(invocation: &Invocation) -> Self {
+        Self {
+            runs_replaced_program: other_instances::runs_replaced_program(),
+            other_instances: other_instances::find(invocation.is_command, &other_instances::service_names()),
+        }
+    }
+}
+
+/// Runs all checks and shows the findings. `confine` limits the process before the first connection.
 pub async fn run(
     arguments: Args,
-    invocation: &Invocation,
-    environment: &Environment,
-    format: OutputFormat,
+    (invocation, environment): (&Invocation, &Environment),
+    machine: &MachineReport,
+    confine: impl FnOnce(&Settings),
 ) -> Exit {
+    let format = invocation.output;
     let load = |secrets| config::load(environment, &invocation.arguments, secrets).map(Box::new);
     // After an error, the configuration may still be usable without its accounts.
     let (loaded, errors, has_accounts) = match load(SecretsToRead::All) {
@@ -64,6 +82,7 @@ pub async fn run(
         return Exit::Usage;
     }
     if let Some((settings, notices)) = loaded {
+        confine(settings);
         let checks = Box::pin(gather::gather(settings, notices, has_accounts, arguments, &cleaner));
         let message =
             if has_accounts { "running all checks" } else { "running the checks that need no account" };
@@ -89,12 +108,12 @@ pub async fn run(
         };
         findings.push(Finding::new(level, Service, message).hint(hint));
     }
-    if other_instances::runs_replaced_program() {
+    if machine.runs_replaced_program {
         let message = "the program was replaced, but the service still runs the previous one";
         findings.push(Finding::warning(Service, message).hint("run `sudo dynflare service install`"));
     }
     if folders.have_installed_service() {
-        for other in other_instances::find(invocation.is_command, &other_instances::service_names()) {
+        for other in &machine.other_instances {
             // This contradicts that there is no sign of another client.
             findings.retain(|finding| (finding.subject, finding.level) != (OtherClients, FindingLevel::Ok));
             findings.push(Finding::warning(OtherClients, other.message()).hint(other.hint()));

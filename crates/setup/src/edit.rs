@@ -22,7 +22,6 @@ mod option_notes;
 pub(crate) mod options;
 pub(crate) mod prepared;
 pub(crate) mod removal;
-pub(crate) mod request;
 pub(crate) mod transaction;
 mod write_test;
 

@@ -3,27 +3,21 @@
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat};
 use dynflare_command::output::Output;
-use dynflare_config::{Environment, belongs_to_other_client, default_config_paths, systemd_credentials};
+use dynflare_config::{Environment, belongs_to_other_client, default_config_paths};
 use dynflare_net::suggest;
 use dynflare_report::human::error_text;
 use dynflare_report::shell;
 use serde_json::{Map, json};
-use std::collections::BTreeSet;
 use std::fs::OpenOptions;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-mod credentials;
 mod kind;
 pub(crate) mod steps;
 
-pub(crate) use credentials::{
-    EXAMPLE_SECRET, SERVICE_CONFIG_DIR, credential_lines, installed_credentials, replace_all,
-    with_credentials,
-};
 #[cfg(unix)]
 pub(crate) use kind::quote_for_unit;
-pub(crate) use kind::{DeploymentKind, SERVICE_CONFIG, absolute_path, current_program};
+pub(crate) use kind::{DeploymentKind, EXAMPLE_SECRET, absolute_path, current_program};
 use steps::DeploymentContent;
 
 /// The arguments of `dynflare generate`.
@@ -87,18 +81,12 @@ pub fn run(arguments: &Args, invocation: &Invocation, environment: &Environment,
     let selected_config = selected_config.map(|(_, path)| absolute_path(&path));
     let existing = || default_config_paths(environment).into_iter().find(|path| path.exists());
     let config = selected_config.clone().or_else(existing).unwrap_or_else(|| PathBuf::from("dynflare.toml"));
-    let credentials =
-        if kind == DeploymentKind::Systemd { systemd_credentials(&config) } else { BTreeSet::new() };
     let mut files = kind.files_for(&program);
-    for (_, text) in &mut files {
-        if !credentials.is_empty() {
-            *text = with_credentials(text, &installed_credentials(&credentials));
-        } else if let Some(config) = &selected_config {
-            *text = kind.with_config(text, config);
-        }
+    if let Some(config) = &selected_config {
+        files.iter_mut().for_each(|(_, text)| *text = kind.with_config(text, config));
     }
     let folder = arguments.output.as_deref().unwrap_or(Path::new(""));
-    let content = DeploymentContent::Examples { program: &program, credentials: &credentials };
+    let content = DeploymentContent::Examples { program: &program };
     let next_steps = steps::next_steps(kind, folder, &config, content);
     if let Some(folder) = &arguments.output {
         return write(folder, &files, &next_steps, output);

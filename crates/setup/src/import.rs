@@ -93,7 +93,7 @@ fn import_files(arguments: &ImportArgs, output: &Output) -> Result<Exit, Error> 
 
 /// Reports the values that the other client accepts, but Dynflare does not.
 fn note_errors(imported: &mut ImportedConfig) {
-    let text = imported.configuration(&SecretPlacement::Credentials);
+    let text = imported.configuration(&SecretPlacement::Files(String::new()));
     let file = (Path::new("dynflare.toml"), text.as_str());
     let result = load_text(&Environment::default(), &ConfigArguments::default(), file, SecretsToRead::None);
     for error in result.err().into_iter().flatten() {

@@ -17,7 +17,6 @@ use crate::edit::add::AddOptions;
 use crate::edit::draft::{ConfigDraft, default_path};
 use crate::edit::entries::{parse_address_types, split_records};
 use crate::edit::prepared::PreparedEdit;
-use crate::generate::SERVICE_CONFIG;
 use crate::manage::credentials::{self, CredentialArgs};
 use crate::manage::{self, AddArgs, EditCommand, page};
 use crate::terminal::{TerminalSession, until_interrupted};
@@ -27,6 +26,7 @@ use choices::{NOTHING_WRITTEN, SetupChoices, StartMethod};
 use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
+use dynflare_config::SERVICE_CONFIG;
 use dynflare_config::record::full_name;
 use dynflare_config::{ConfigEditor, Environment, SecretsToRead};
 use dynflare_report::words::join_some;
@@ -107,7 +107,7 @@ async fn add_to_service(arguments: &Args, terminal: &TerminalSession<'_>) -> Res
         "{SERVICE_CONFIG} exists, so the names are added to it. To start again, use `--force`."
     ));
     let names = until_interrupted(ask_names(&arguments.names, terminal)).await?;
-    if !output_file::is_root() {
+    if !output_file::is_root() && !terminal.environment.is_for_service() {
         return Ok(service::add_names(&names, terminal.output));
     }
     let Args { provider, credentials, base_url, types, yes, .. } = arguments.clone();
@@ -123,6 +123,8 @@ async fn set_up(arguments: &Args, terminal: &TerminalSession<'_>) -> Result<Exit
     let mut options = add_options(arguments)?;
     let given_start = arguments.generate.as_deref().map(StartMethod::parse_files).transpose();
     let given_start = given_start.map_err(|reason| EditError::in_argument("--generate", &reason))?;
+    // The service is already installed, and loads the new file by itself.
+    let given_start = given_start.or(terminal.environment.is_for_service().then_some(StartMethod::Manual));
     if terminal.is_interactive {
         terminal.say("This creates a configuration file. Nothing is written until the last step; press Ctrl-C to cancel.\n");
     }

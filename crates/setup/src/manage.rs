@@ -4,6 +4,7 @@
 
 mod arguments;
 pub(crate) mod credentials;
+mod invalid_config;
 mod login;
 pub(crate) mod names;
 pub mod page;
@@ -15,13 +16,13 @@ use crate::edit::prepared::{DnsEffect, PreparedEdit};
 use crate::edit::removal::RemovalKind;
 use crate::edit::transaction::{self, TaskContext, TaskResult};
 use crate::edit::{EditError, notifications, options};
-use crate::generate::SERVICE_CONFIG;
 use crate::terminal::{TerminalSession, until_set, watch_signals};
 use crate::{other_instances, prompt, service};
 pub use arguments::{AddArgs, EditCommand, LoginArgs, RemoveArgs, SetArgs};
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::print_notices;
 use dynflare_command::options::{OutputFormat, StepMode};
+use dynflare_config::SERVICE_CONFIG;
 use dynflare_config::{self as config, ConfigNotice, SERVICE_STATE_DIR, SecretsToRead, Settings};
 use dynflare_engine::round::Interrupt;
 use dynflare_net::suggest::quoted_list;
@@ -78,6 +79,14 @@ async fn change(
     let (environment, arguments) = (terminal.environment, &terminal.invocation.arguments);
     print_notices(config::service_notice(environment, arguments).as_slice(), terminal.output);
 
+    if let EditCommand::Page(page) = command
+        && let Some(invalid) = invalid_config::InvalidConfig::find(terminal)
+    {
+        let (edit, result) = until_set(interrupt, Box::pin(invalid.change_password(page, terminal))).await?;
+        print_result(&edit, &result, &edit.summary, terminal);
+        return Ok(());
+    }
+
     let questions = prompt::questions_asked();
     let (mut edit, mut planned) =
         until_set(interrupt, Box::pin(prepare(command, accounts, terminal))).await?;
@@ -99,6 +108,10 @@ async fn change(
     let after_saving = &|written: &_| service::apply_saved_config(&edit.draft, written, terminal.output);
     let context = TaskContext { lock, interrupt: interrupt.clone(), after_saving };
     let result = terminal.wait("making the change", transaction::run(&edit, &planned, context)).await?;
+
+    if matches!(command, EditCommand::Page(page) if !page.off) {
+        service::let_page_save(&edit.draft)?;
+    }
 
     let end = if result.has_changed_config {
         format!("{} ({})", edit.summary, edit.draft.path.display())

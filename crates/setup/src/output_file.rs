@@ -4,6 +4,7 @@ mod metadata;
 mod staged;
 
 use dynflare_command::file_mode::FileMode;
+pub(crate) use dynflare_command::sandbox::is_root;
 pub(crate) use staged::{FileError, StagedFiles};
 use std::borrow::Cow;
 use std::fs;
@@ -19,13 +20,25 @@ pub(crate) struct FileToWrite {
     pub(crate) mode: FileMode,
     /// The file whose owner and permissions a new file gets instead.
     pub(crate) model: Option<PathBuf>,
+    /// The group that can read a new file instead.
+    pub(crate) group: Option<u32>,
     /// Whether the previous content is saved in `NAME.backup`.
     pub(crate) needs_backup: bool,
+    /// The directory for this copy, if it is not that of the file.
+    pub(crate) backup_dir: Option<PathBuf>,
 }
 
 impl FileToWrite {
     pub(crate) fn new(path: PathBuf, content: impl Into<Vec<u8>>, mode: FileMode) -> Self {
-        Self { path, content: content.into(), mode, model: None, needs_backup: true }
+        Self {
+            path,
+            content: content.into(),
+            mode,
+            model: None,
+            group: None,
+            needs_backup: true,
+            backup_dir: None,
+        }
     }
 
     /// A file with the usual permissions.
@@ -62,14 +75,6 @@ impl WrittenFiles {
             let _gone = fs::remove_file(path);
         }
     }
-}
-
-/// Whether this process may do everything.
-pub(crate) fn is_root() -> bool {
-    #[cfg(unix)]
-    return rustix::process::geteuid().is_root();
-    #[cfg(not(unix))]
-    false
 }
 
 /// Fails if a file cannot be changed, or cannot be created.

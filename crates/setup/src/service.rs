@@ -15,11 +15,11 @@ mod init_system;
 #[cfg(unix)]
 mod install;
 #[cfg(unix)]
-mod requested_edits;
-#[cfg(unix)]
-mod secrets;
+mod systemd;
 #[cfg(unix)]
 mod uninstall;
+#[cfg(unix)]
+mod upgrade;
 
 use crate::generate::DeploymentKind;
 use crate::output_file::WrittenFiles;
@@ -51,9 +51,12 @@ pub enum ServiceCommand {
         #[arg(long)]
         purge: bool,
     },
-    /// Let the service use changed secrets; systemd runs this after a change
+    /// Upgrade the service of an earlier version in the background; its units run this
     #[command(hide = true)]
     Refresh,
+    /// Upgrade the service, and only restart it if it is running; packages run this
+    #[command(hide = true)]
+    Upgrade,
     /// Show whether the service is running, and the status of the records
     Status,
     /// Show the latest messages of the service
@@ -95,15 +98,36 @@ pub(crate) enum ServiceInstallation {
 }
 
 #[cfg(unix)]
-pub(crate) use from_setup::{add_names, apply_saved_config, install_new_config, install_without_password};
+pub(crate) use from_setup::{
+    add_names, apply_saved_config, check_page_is_possible, install_new_config, install_without_password,
+    let_page_save,
+};
 #[cfg(not(unix))]
-pub(crate) use unsupported::{add_names, apply_saved_config, install_new_config, install_without_password};
+pub use unsupported::upgrade_before_task;
+#[cfg(not(unix))]
+pub(crate) use unsupported::{
+    add_names, apply_saved_config, check_page_is_possible, install_new_config, install_without_password,
+    let_page_save,
+};
+#[cfg(unix)]
+pub use upgrade::upgrade_before_task;
 
 /// The same functions for systems without a supported init system, where the setup never offers a service.
 #[cfg(not(unix))]
+#[expect(clippy::unnecessary_wraps, reason = "the same interface as on Unix")]
 mod unsupported {
-    use super::{Exit, NewServiceConfig, Output, ServiceInstallation, WrittenFiles};
+    use super::{Environment, Exit, Invocation, NewServiceConfig, Output, ServiceInstallation, WrittenFiles};
+    use crate::edit::EditError;
     use crate::edit::draft::ConfigDraft;
+
+    /// Does nothing.
+    pub fn upgrade_before_task(_: &Invocation, _: &Environment) {}
+
+    pub(crate) fn check_page_is_possible(_: &ConfigDraft) -> Result<(), EditError> {
+        Ok(())
+    }
+
+    pub(crate) use check_page_is_possible as let_page_save;
 
     pub(crate) fn add_names(_: &[String], _: &Output) -> Exit {
         Exit::Failed
@@ -123,8 +147,7 @@ mod unsupported {
 }
 
 /// Runs the command, if this system has a supported init system.
-#[cfg_attr(not(unix), expect(clippy::unused_async, reason = "no init system of this system is supported"))]
-pub async fn run(
+pub fn run(
     command: &ServiceCommand,
     invocation: &Invocation,
     environment: &Environment,
@@ -132,7 +155,7 @@ pub async fn run(
 ) -> Exit {
     #[cfg(unix)]
     if let Some(init_system) = init_system::InitSystem::find() {
-        return commands::run(init_system, command, invocation, environment, output).await;
+        return commands::run(init_system, command, invocation, environment, output);
     }
     let _ = (command, invocation, environment);
     let hint = if cfg!(windows) {

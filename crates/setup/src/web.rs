@@ -79,6 +79,14 @@ impl BrowserTasks {
         tasks
     }
 
+    /// Applies the password of a configuration that is invalid otherwise. Without one, no login succeeds, because the rest
+    /// of the settings still opens the page.
+    pub fn replace_password(&self, password: Option<Secret>) {
+        if let Some(current) = &mut self.access.lock().password {
+            *current = password.unwrap_or_else(sessions::random_text);
+        }
+    }
+
     /// Lets a running task complete its change or undo it, before the process ends. No further one starts.
     pub async fn finish(&self) {
         self.interrupt.set();

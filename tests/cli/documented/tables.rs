@@ -102,6 +102,13 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
         "tests/machine/installation.rs",
         "\"uninstall\"",
     ),
+    (
+        "",
+        "install -m 640 -g dynflare",
+        "it needs the service",
+        "tests/machine/installation.rs",
+        "install -m 640 -g dynflare",
+    ),
     ("", "dynflare service status", "it needs the service", "tests/machine/installation.rs", "\"status\""),
     ("", "dynflare service logs", "it needs the service", "tests/install/service.rs", "\"logs\""),
     (

@@ -46,6 +46,9 @@ static void try_everything(const char *thread) {
     report(thread, "start", errno == 0);
     errno = EPERM;
     report(thread, "gain-privileges", prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0) == 0);
+    char path[4096];
+    snprintf(path, sizeof path, "%s/diary", getenv("HOME"));
+    report(thread, "give-away", chown(path, 65534, -1) == 0 && chown(path, getuid(), -1) == 0);
     sockaddr_un address = {AF_UNIX};
     snprintf(address.sun_path, sizeof address.sun_path, "%s", getenv("PROBE_SOCKET"));
     int connected = ORIGINAL(connect)(socket(AF_UNIX, SOCK_STREAM, 0), (sockaddr *)&address, sizeof address);

@@ -20,13 +20,21 @@ eval "$1"
 "#;
 
 const CONFIG: &str = "etc/dynflare/dynflare.toml";
+const PLAIN: &str =
+    "version = 1\nrecords = [\"home.example.org\"]\nproviders.cloudflare.token = \"file:cloudflare-token\"\n";
 
 /// An installation whose secret and state only root can read.
 fn installation(name: &str) -> Option<FakeSystem> {
     let system = FakeSystem::new(name, "openrc").filter(|_| installed(&["useradd"]))?;
     system.write("etc/group", "root:x:0:\n");
-    system.service(&[&format!("CLOUDFLARE_API_TOKEN={TOKEN}")], &["install", "home.example.org"]);
-    let earlier = "umask 077; echo private | tee /root/token /etc/dynflare/other; chmod 700 /root /var/lib/dynflare; \
+    system.write(
+        "etc/init.d/dynflare",
+        &include_str!("../../../etc/openrc/dynflare").replace("/usr/bin", "/opt"),
+    );
+    system.write(CONFIG, PLAIN);
+    system.write("etc/dynflare/cloudflare-token", TOKEN);
+    let earlier = "umask 077; echo private | tee /root/token /etc/dynflare/other; mkdir /var/lib/dynflare; \
+                   chmod go= /root /etc/dynflare/cloudflare-token; \
                    : > /var/lib/dynflare/history.jsonl";
     assert!(system.run(&[], &["sh", "-ec", earlier]).status.success());
     Some(system)
@@ -54,18 +62,57 @@ fn an_existing_installation_continues_as_its_own_user_which_can_only_change_the_
     ] {
         assert!(output.lines().any(|found| found == line), "{line}: {output}");
     }
+}
 
-    // Only a start shares a new secret.
-    system.write("run/log", "");
+#[test]
+fn with_the_page_the_service_saves_changes_itself_and_root_no_longer_loads_its_configuration() {
+    let Some(system) = installation("own-user-page") else { return };
+    system.write(CONFIG, &format!("{PLAIN}page_password = \"0123456789\"\n"));
+    let output = start(&system, "stat -c '%n %U' /etc/dynflare /etc/dynflare/*");
+    assert!(output.starts_with("runs as dynflare"), "{output}");
+    for line in [
+        "dynflare root",
+        "dynflare.toml dynflare",
+        "cloudflare-token dynflare",
+        "managed dynflare",
+        "other root",
+    ] {
+        assert!(output.contains(&format!("/{line}\n")), "{line}: {output}");
+    }
+
+    // The service chooses neither to stay root, nor what root shares or starts.
+    system.write("opt/secret.sh", "id -un >> /var/lib/dynflare/users; echo topic");
+    let settings = "notify.phone = { type = \"ntfy\", topic = \"cmd:sh /opt/secret.sh\" }\nsources.own.spec = \"file:/etc/dynflare/other\"";
+    system.write(CONFIG, &format!("{PLAIN}{settings}\n"));
+    assert!(start(&system, "").starts_with("runs as dynflare"));
+    assert_eq!(
+        (system.read("var/lib/dynflare/users"), system.mode("etc/dynflare/other")),
+        ("dynflare\n".to_owned(), 0o600)
+    );
+}
+
+#[test]
+fn a_service_that_keeps_root_has_no_page() {
+    let Some(system) = installation("own-user-no-page") else { return };
+    let config = format!("{PLAIN}uplink.second.mark = 2\n");
+    system.write(CONFIG, &format!("{config}page_password = \"0123456789\"\n"));
+    let output = start(&system, "");
+    assert!(output.starts_with("runs as root") && output.contains("the page is off"), "{output}");
+    assert!(!output.contains("9153"), "{output}");
+
+    system.write(CONFIG, &config);
     system.write("root/password", "0123456789");
     let ran = system.run(&[], &["/opt/dynflare", "page", "--password-file", "/root/password"]);
-    assert!(system.read("run/log").contains("rc-service dynflare restart"), "{ran:?}");
+    assert!(
+        text(&ran.stderr).contains("the service would run as root: only root can use the `mark`"),
+        "{ran:?}"
+    );
+    assert_eq!(system.read(CONFIG), config);
 }
 
 #[test]
 fn the_service_keeps_root_and_says_why_if_its_configuration_needs_it() {
     let Some(system) = installation("own-user-root") else { return };
-    let plain = "version = 1\nrecords = [\"home.example.org\"]\nproviders.cloudflare.token = \"file:cloudflare-token\"\n";
     for (setting, reason) in [
         (
             "notify.log = { type = \"program\", command = [\"/usr/bin/env\"] }",
@@ -85,9 +132,8 @@ fn the_service_keeps_root_and_says_why_if_its_configuration_needs_it() {
         ),
         ("uplink.second.mark = 2", "only root can use the `mark`"),
         ("listen = \"0.0.0.0:80\"", "only root can listen on a port below 1024"),
-        ("page_password = \"0123456789\"", "only root can save changes in the browser"),
     ] {
-        system.write(CONFIG, &format!("{plain}{setting}\n"));
+        system.write(CONFIG, &format!("{PLAIN}{setting}\n"));
         let output = start(&system, "");
         assert!(output.starts_with("runs as root"), "{setting}: {output}");
         assert!(

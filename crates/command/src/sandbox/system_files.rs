@@ -31,7 +31,7 @@ const VARIABLES: [&str; 3] = ["HOSTALIASES", "RESOLV_HOST_CONF", "LD_LIBRARY_PAT
 const NSSWITCH_CONF: &str = "/etc/nsswitch.conf";
 
 /// The name service modules that need nothing but [`READABLE`] and [`NAME_SERVICE_SOCKETS`]. `mdns` has several variants.
-const KNOWN_MODULES: [&str; 5] = ["dns", "files", "mdns", "myhostname", "resolve"];
+const KNOWN_MODULES: [&str; 6] = ["dns", "files", "mdns", "myhostname", "mymachines", "resolve"];
 
 const NAME_SERVICE_SOCKETS: [&str; 3] = ["/var/run/nscd", "/run/systemd/resolve", "/run/avahi-daemon"];
 
@@ -97,6 +97,7 @@ mod tests {
     fn finds_an_unknown_module_for_host_names() {
         let usual = "passwd: sss\n#hosts: ldap\nhosts:\tfiles mdns4_minimal [NOTFOUND=return] resolve [ !UNAVAIL=return ] dns # nis\n";
         assert_eq!(unknown_module(usual), None);
+        assert_eq!(unknown_module("hosts: mymachines resolve [!UNAVAIL=return] files myhostname dns"), None);
         assert_eq!(unknown_module(""), None);
         assert_eq!(unknown_module(" hosts:files [SUCCESS=return]libvirt dns"), Some("libvirt"));
     }

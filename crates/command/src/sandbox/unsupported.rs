@@ -1,12 +1,11 @@
 //! The systems without Landlock.
 
-use super::PathRule;
-use dynflare_config::Environment;
+use super::SandboxPolicy;
 
 const REASON: &str = "it needs Linux";
 
 #[expect(clippy::unnecessary_wraps, reason = "the same interface as on Linux")]
-pub(super) fn obstacle(_: &Environment) -> Option<&'static str> {
+pub(super) fn obstacle() -> Option<&'static str> {
     Some(REASON)
 }
 
@@ -14,6 +13,6 @@ pub(super) fn can_limit_sockets() -> bool {
     false
 }
 
-pub(super) fn enforce(_: &[PathRule]) -> Result<(), String> {
+pub(super) fn enforce(_: &SandboxPolicy, _: bool) -> Result<(), String> {
     Err(REASON.to_owned())
 }

@@ -19,7 +19,7 @@ impl<'l> ConfiguredNames<'l> {
             items.iter().rev().filter_map(|item| Some((record_text(item)?, item))).collect();
 
         let mut names = Self(BTreeMap::new());
-        for record in records.iter().unique_by(|record| &record.text) {
+        for record in records {
             let entry = by_text.get(record.text.as_str()).map(|item| (record, *item));
             names.0.entry(record.key().name.as_str()).or_default().extend(entry);
         }
@@ -30,10 +30,11 @@ impl<'l> ConfiguredNames<'l> {
     /// does a name that is not configured.
     pub(super) fn resolve(&self, item: &LocatedValue) -> Vec<(LocatedValue, Option<&'l str>)> {
         let text = item.text().unwrap_or_default();
-        let is_name = RecordNotation::parse(text).is_some_and(|notation| notation.zone_and_types.is_none());
+        let is_name = RecordNotation::parse(text).is_none_or(|notation| notation.zone_and_types.is_none());
         let selector = RecordSelector::parse(text);
         let entries = self.0.get(selector.name.as_str()).into_iter().flatten();
         let entries = entries.filter(|(record, _)| is_name && selector.selects(record));
+        let entries = entries.unique_by(|(record, _)| &record.text);
 
         let resolved = entries.map(|(record, entry)| {
             (with_given_options(entry, split_options(text).1), Some(record.account.as_str()))

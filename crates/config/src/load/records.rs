@@ -7,6 +7,7 @@ use crate::origin::Origin;
 use crate::provider_support::check_provider_support;
 use crate::reader::ConfigReader;
 use crate::record::{self, RecordSettings};
+use crate::selector::RecordSelector;
 use crate::value::{ConfigValue, LocatedValue};
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::record::{RecordType, RrSetKey};
@@ -240,7 +241,11 @@ fn read_argument(
     let mut records = Vec::new();
     for (entry, account) in configured.resolve(item) {
         for record in read_record(&entry, owner)? {
-            records.push(RecordSettings { account: account.map_or(record.account, str::to_owned), ..record });
+            let record = RecordSettings { account: account.map_or(record.account, str::to_owned), ..record };
+            // The user may have named only one of the entry's types.
+            if account.is_none() || RecordSelector::parse(item.text().unwrap_or_default()).selects(&record) {
+                records.push(record);
+            }
         }
     }
     Ok(records)

@@ -171,7 +171,10 @@ fn commands_outside_the_service_read_a_credential_next_to_the_configuration() {
     arguments.set_config(Some(directory.file("dynflare.toml", text)));
     let load = || super::super::load(&Environment::default(), &arguments, SecretsToRead::All);
     let errors = load().expect_err("no such file");
-    assert_eq!(errors[0].message, "cannot read the token: only the systemd service can read it");
+    assert_eq!(
+        errors[0].message,
+        "cannot read the token: systemd has not passed the credential `cloudflare-token`"
+    );
     directory.file("cloudflare-token", "from-the-installation\n");
     assert_eq!(token(load()).0, "from-the-installation");
 }
@@ -203,7 +206,7 @@ fn reports_invalid_references() {
         ("file:/nowhere/token", "cannot read the token: `/nowhere/token`: no such file or directory"),
         ("file:", "cannot read the token: nothing follows `file:`"),
         ("env:NOWHERE", "cannot read the token: the variable `NOWHERE` is not set"),
-        ("credential:token", "cannot read the token: only a systemd service can read it"),
+        ("credential:token", "cannot read the token: systemd has not passed the credential `token`"),
         (
             "cmd:/nowhere/pass x",
             "cannot read the token: the command `/nowhere/pass` cannot be started: no such file or directory",

@@ -10,7 +10,7 @@ use super::zone_round::OpenUpdate;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_net::atomic_file::{open_regular, replace};
-use dynflare_net::program::error_text;
+use dynflare_net::error::os_error_text;
 use dynflare_server::database::RequestedUpdate;
 use dynflare_server::update::handler::UpdateAccountIdentity;
 use serde::{Deserialize, Serialize};
@@ -79,7 +79,7 @@ impl PendingUpdatesFile {
             ),
             PendingFileError::Unreadable(error) => format!(
                 "cannot read {shown}: {}; pending updates are not saved until you correct this and restart the server",
-                error_text(&error)
+                os_error_text(&error)
             ),
             PendingFileError::Invalid(reason) => {
                 let backup = path.with_file_name("wishes.json.bad");

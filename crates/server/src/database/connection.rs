@@ -7,8 +7,8 @@ use super::parameter::SqlParameter;
 use super::schema;
 use super::url::{DatabaseTlsFiles, DatabaseUrl};
 use crate::event::{ServerEvent, ServerEventSink};
+use dynflare_net::error::os_error_text;
 use dynflare_net::http_server::tls::load_certified_key;
-use dynflare_net::program::error_text;
 use dynflare_net::tls::handshake_error;
 use dynflare_net::{Network, RequestEffect};
 use std::future::Future;
@@ -54,7 +54,7 @@ impl From<tokio_postgres::Error> for DatabaseError {
         }
         let cause = std::error::Error::source(&error).map(ToString::to_string);
         let text = cause.unwrap_or_else(|| error.to_string());
-        Self(error_text(&io::Error::other(text)))
+        Self(os_error_text(&io::Error::other(text)))
     }
 }
 

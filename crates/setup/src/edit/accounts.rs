@@ -56,7 +56,7 @@ pub(crate) fn name_default_account(edit: &mut PreparedEdit) -> Result<(), EditEr
         .filter(|accounts| accounts.len() == 1)
         .and_then(|accounts| accounts.into_keys().next());
     match unnamed.map(|record| record.account.clone()).or(only).filter(|account| !account.is_empty()) {
-        Some(account) => edit.apply(FileEdit::NameAccount(account)),
+        Some(account) => edit.apply(&FileEdit::NameAccount(account)),
         None => Ok(()),
     }
 }
@@ -77,7 +77,7 @@ pub(crate) fn add(
 
     name_default_account(edit)?;
     let (provider, values) = (account.info.id.to_owned(), account.values.clone());
-    edit.apply(FileEdit::SetAccount { name: name.clone(), provider, values, references: BTreeMap::new() })?;
+    edit.apply(&FileEdit::SetAccount { name: name.clone(), provider, values, references: BTreeMap::new() })?;
     if let Some(base_url) = base_url {
         edit.draft.file.set(&["providers", &name, "base_url"], base_url);
     }

@@ -204,7 +204,7 @@ fn leave_out_unknown_ipv6(
     }
 
     if !heads.is_empty() {
-        edit.apply(FileEdit::SetHeads(heads))?;
+        edit.apply(&FileEdit::SetHeads(heads))?;
         edit.notes.push(format!(
             "only IPv4 is published for {}, because IPv6 does not work here",
             list_names(&names)

@@ -4,9 +4,9 @@ mod differences;
 mod secrets;
 
 use super::EditError;
-use crate::generate::SERVICE_CONFIG;
 use crate::output_file::{self, FileToWrite, StagedFiles, WrittenFiles};
 use dynflare_command::exit::Exit;
+use dynflare_config::SERVICE_CONFIG;
 use dynflare_config::open_adapters::OpenAdapters;
 use dynflare_config::{
     self as config, ConfigArguments, ConfigEditor, ConfigNotice, Diagnostic, Environment, MAX_CONFIG_SIZE,
@@ -232,7 +232,17 @@ impl ConfigDraft {
                 ..FileToWrite::usual(self.path.clone(), self.file.to_bytes())
             });
         }
+
+        let backup_dir = self.new_files_dir();
+        for file in files.iter_mut().filter(|_| backup_dir != Path::new("")) {
+            file.backup_dir = Some(self.path.with_file_name(backup_dir));
+        }
         files
+    }
+
+    /// Whether this is the configuration of the service.
+    pub(crate) fn is_of_service(&self) -> bool {
+        std::path::absolute(&self.path).is_ok_and(|path| path == Path::new(SERVICE_CONFIG))
     }
 
     fn cannot_change(&self) -> String {
@@ -243,7 +253,7 @@ impl ConfigDraft {
     pub(crate) fn check_user(&self) -> Result<(), EditError> {
         let is_denied = output_file::check_writable(&self.path)
             .is_err_and(|error| error.kind() == ErrorKind::PermissionDenied);
-        if is_denied && self.path == Path::new(SERVICE_CONFIG) && self.records_variable.is_none() {
+        if is_denied && self.is_of_service() && self.records_variable.is_none() {
             let cause = "it is the configuration of the service, which only root can change";
             return Err(EditError::failed(&self.cannot_change(), cause, Some("run the command with `sudo`")));
         }
@@ -270,7 +280,11 @@ impl ConfigDraft {
     }
 
     fn read_only_error(&self, cause: &str) -> EditError {
-        let hint = "make this change where the configuration comes from:";
+        let hint = if self.is_for_browser && self.is_of_service() {
+            "let the service save changes with `sudo dynflare page`, or make this change where the configuration comes from:"
+        } else {
+            "make this change where the configuration comes from:"
+        };
         EditError::Failed(
             error_text("cannot change the configuration", cause, Some(hint), &self.differences()),
             Exit::Failed,

@@ -1,7 +1,7 @@
 //! The changes to the text of a configuration, as data.
 //!
 //! The browser can only cause these changes, and only those that pass [`FileEdit::check_for_browser`]. None of them can
-//! name a file or a program, or pair a saved secret with another server. Root therefore accepts them from the service.
+//! name a file or a program, or pair a saved secret with another server.
 
 use super::EditError;
 use super::draft::ConfigDraft;
@@ -12,7 +12,6 @@ use dynflare_net::encoding::from_form;
 use dynflare_net::secret::Secret;
 use dynflare_notify::kinds::{self, ChannelKind, ChannelTransport};
 use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
-use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use toml_edit::Item;
 
@@ -26,7 +25,6 @@ const REFERENCES: [&str; 5] = ["cmd:", "credential:", "env:", "file:", "unix:"];
 const PARTS_OF_SECRETS: [&str; 3] = ["email", "key_algorithm", "key_name"];
 
 /// A change. It has no `Debug`, because it can contain secrets.
-#[derive(Clone, Deserialize, Serialize)]
 pub(crate) enum FileEdit {
     /// Adds the record with this text.
     AddRecord(String),
@@ -44,7 +42,6 @@ pub(crate) enum FileEdit {
         provider: String,
         values: BTreeMap<String, String>,
         /// The references that are saved instead of some of the values. The browser cannot set them.
-        #[serde(skip)]
         references: BTreeMap<String, String>,
     },
     /// Removes the account with this name.

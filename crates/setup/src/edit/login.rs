@@ -48,7 +48,7 @@ pub(crate) async fn replace(
     for name in accounts::variables(info).iter().filter(|name| account == info.id && !is_referenced(name)) {
         edit.draft.environment = edit.draft.environment.without(name).without(&format!("{name}_FILE"));
     }
-    edit.apply(FileEdit::SetAccount {
+    edit.apply(&FileEdit::SetAccount {
         name: account.to_owned(),
         provider: info.id.to_owned(),
         values,

@@ -15,7 +15,7 @@ use dynflare_report::clean::Cleaner;
 pub(crate) fn add(edit: &mut PreparedEdit, kind: &str, table: String) -> Result<String, EditError> {
     let mut extended = edit.clone();
     let name = unused_name(kind, |name| edit.draft.file.get(&["notify", name]).is_none());
-    extended.apply(FileEdit::AddNotification { name: name.clone(), kind: kind.to_owned(), table })?;
+    extended.apply(&FileEdit::AddNotification { name: name.clone(), kind: kind.to_owned(), table })?;
 
     let targets = &extended.draft.settings(SecretsToRead::Notifications)?.notify;
     let new = targets.get(&name).map(|target| (target.kind.name, &target.values));
@@ -46,7 +46,7 @@ pub(crate) fn remove(draft: ConfigDraft, names: &[String]) -> Result<PreparedEdi
 
     let mut edit = PreparedEdit::new(draft);
     for name in names {
-        edit.apply(FileEdit::RemoveNotification(name.clone()))?;
+        edit.apply(&FileEdit::RemoveNotification(name.clone()))?;
     }
     edit.summary =
         format!("removed the notification target {}", quoted_list(names.iter().map(String::as_str)));

@@ -105,7 +105,7 @@ pub(super) fn apply(edit: &mut PreparedEdit, requests: &[String]) -> Result<(), 
     edit.notes.extend(option_notes::before_update(&changes, edit.draft.is_for_browser));
 
     if !by_text.is_empty() {
-        edit.apply(FileEdit::SetOptions(by_text))?;
+        edit.apply(&FileEdit::SetOptions(by_text))?;
     }
     edit.draft.settings(SecretsToRead::None).map(drop)
 }

@@ -29,8 +29,6 @@ use std::sync::Arc;
 #[derive(Clone, Default)]
 pub(crate) struct PreparedEdit {
     pub(crate) draft: ConfigDraft,
-    /// What was applied to the draft.
-    pub(crate) edits: Vec<FileEdit>,
     /// What has been done once the draft is saved, such as "added home.example.org". Empty if that is nothing.
     pub(crate) summary: String,
     /// The part of the summary that lists the names.
@@ -95,9 +93,8 @@ impl PreparedEdit {
     }
 
     /// Applies a change to the draft.
-    pub(crate) fn apply(&mut self, edit: FileEdit) -> Result<(), EditError> {
+    pub(crate) fn apply(&mut self, edit: &FileEdit) -> Result<(), EditError> {
         edit.apply(&mut self.draft)?;
-        self.edits.push(edit);
         self.planned = None;
         Ok(())
     }

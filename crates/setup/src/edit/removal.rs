@@ -186,9 +186,9 @@ pub(super) fn remove_entries(
         }
     }
 
-    edit.apply(FileEdit::RemoveRecords(texts))?;
-    edit.apply(FileEdit::SetHeads(heads))?;
-    edit.apply(FileEdit::SetOptions(ipv6_options))?;
+    edit.apply(&FileEdit::RemoveRecords(texts))?;
+    edit.apply(&FileEdit::SetHeads(heads))?;
+    edit.apply(&FileEdit::SetOptions(ipv6_options))?;
     edit.removed.extend(keys);
     edit.draft.settings(SecretsToRead::None).map(drop)
 }
@@ -253,7 +253,7 @@ pub(crate) fn forget_accounts(edit: &mut PreparedEdit, accounts: &[String]) -> R
                 Some("remove these names first"),
             ));
         }
-        edit.apply(FileEdit::RemoveAccount(account.clone()))?;
+        edit.apply(&FileEdit::RemoveAccount(account.clone()))?;
     }
 
     let forgotten = format!("removed the account {}", quoted_list(accounts.iter().map(String::as_str)));

@@ -11,7 +11,7 @@
 //!
 //! If a step fails, the earlier ones are [undone](undo).
 
-mod daemon;
+pub(crate) mod daemon;
 mod history;
 mod undo;
 
@@ -20,7 +20,7 @@ use super::dns_change::{self, DnsChange};
 use super::draft::ConfigDraft;
 use super::lookup;
 use super::prepared::{DnsEffect, PreparedEdit};
-use super::{EditError, option_notes, request, write_test};
+use super::{EditError, option_notes, write_test};
 use crate::output_file::{StagedFiles, WrittenFiles};
 use dynflare_command::exit::Exit;
 use dynflare_config::{SecretsToRead, Settings, round_setup};
@@ -80,8 +80,6 @@ struct Transaction<'t> {
 enum SavingProgress {
     NotSaved,
     Saved,
-    /// Root has saved them on request, and this process cannot restore them.
-    SavedByRoot,
 }
 
 /// Waits until no check writes and no other task runs.
@@ -91,11 +89,6 @@ pub(crate) async fn lock(draft: &ConfigDraft) -> Result<ConfigLock, EditError> {
     locked.map_err(|error| {
         EditError::Failed(format!("error: {error}\n  hint: try again"), Exit::TemporaryFailure)
     })
-}
-
-/// Fails if it is already clear that the draft cannot be saved.
-pub(crate) fn check_writable(draft: &ConfigDraft) -> Result<(), EditError> {
-    if draft.is_for_browser && request::is_necessary(draft) { Ok(()) } else { draft.check_writable() }
 }
 
 /// Makes a change. After an error, the message lists what could not be undone.
@@ -176,12 +169,9 @@ impl<'t> Transaction<'t> {
 
     async fn apply(&mut self, planned: &DnsEffect) -> Result<(), EditError> {
         let draft = &self.edit.draft;
-        let needs_root = draft.has_changes() && draft.is_for_browser && request::is_necessary(draft);
         draft.check_unchanged()?;
-        check_writable(draft)?;
-        if !needs_root {
-            self.files = draft.stage()?;
-        }
+        draft.check_writable()?;
+        self.files = draft.stage()?;
         self.check_daemon_uses_file().await?;
 
         let deletions = match &self.edit.deletion {
@@ -192,21 +182,11 @@ impl<'t> Transaction<'t> {
 
         // The user's editor does not take the lock.
         draft.check_unchanged()?;
-        if needs_root {
-            request::send(self.edit).await?;
-            self.progress = SavingProgress::SavedByRoot;
-        } else if draft.has_changes() {
+        if draft.has_changes() {
             self.save_files()?;
         }
-
-        // Root restarts the service for new secrets, and this process is the service.
-        if needs_root && !draft.secrets.is_empty() {
-            let note = "the service now restarts with the new secret; the status shows in a few seconds whether that works";
-            self.result.notes.push(note.to_owned());
-        } else {
-            let note = self.wait_for_daemon().await?;
-            self.result.notes.extend(note);
-        }
+        let note = self.wait_for_daemon().await?;
+        self.result.notes.extend(note);
 
         match deletions {
             Some((request, deletions)) => self.delete(request, &deletions).await,
@@ -280,6 +260,8 @@ impl<'t> Transaction<'t> {
     }
 
     fn save_files(&mut self) -> Result<(), EditError> {
+        self.edit.draft.share_secrets();
+
         // After an error, some of the files may have been replaced.
         self.progress = SavingProgress::Saved;
         let written = self.files.commit()?;

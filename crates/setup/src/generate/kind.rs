@@ -1,5 +1,6 @@
 //! The kinds of deployment, and their files in `etc/`.
 
+use dynflare_config::SERVICE_CONFIG;
 use dynflare_net::suggest::did_you_mean;
 use dynflare_net::xml;
 use dynflare_report::shell;
@@ -10,8 +11,8 @@ use strum::{Display, EnumString, VariantArray, VariantNames};
 /// The path of the program in the files.
 const DEFAULT_PROGRAM: &str = "/usr/bin/dynflare";
 
-/// The path of the configuration in the files, and the one that the systemd service uses.
-pub(crate) const SERVICE_CONFIG: &str = "/etc/dynflare/dynflare.toml";
+/// The name of the example secret in the files.
+pub(crate) const EXAMPLE_SECRET: &str = "cloudflare-token";
 
 /// The path of the configuration in the file for Windows.
 const WINDOWS_CONFIG: &str = r"C:\ProgramData\dynflare\dynflare.toml";
@@ -107,7 +108,7 @@ impl DeploymentKind {
         match self {
             Self::Compose => Some("file:/run/secrets/"),
             Self::Kubernetes => Some("file:/run/secrets/dynflare/"),
-            Self::Systemd => Some("credential:"),
+            Self::Systemd => Some("file:"),
             Self::Cron | Self::Launchd | Self::Openrc | Self::Procd | Self::Windows => None,
         }
     }

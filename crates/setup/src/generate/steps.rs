@@ -1,21 +1,23 @@
 //! What the user must do with the files of a deployment.
 
-use super::credentials::{EXAMPLE_SECRET, SERVICE_CONFIG_DIR};
-use super::kind::{DeploymentKind, SERVICE_CONFIG, absolute_path, current_program};
+use super::kind::{DeploymentKind, EXAMPLE_SECRET, absolute_path, current_program};
+use dynflare_config::{SERVICE_CONFIG, SERVICE_CONFIG_DIR, read_config_text, secret_files};
 use dynflare_report::shell;
 use itertools::Itertools as _;
-use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// How to build the container image.
 const IMAGE_GUIDE: &str =
     "https://github.com/dynflare/dynflare/blob/main/docs/guide/installation.md#container-image";
 
+/// The user of the systemd service, as a line of sysusers.d(5).
+pub(crate) const SYSTEMD_USER: &str = include_str!("../../../../etc/systemd/dynflare.sysusers").trim_ascii();
+
 /// What the directory with the files contains besides them.
 #[derive(Clone, Copy)]
 pub(crate) enum DeploymentContent<'a> {
-    /// Only examples. The user's configuration refers to these systemd credentials.
-    Examples { program: &'a str, credentials: &'a BTreeSet<String> },
+    /// Only examples.
+    Examples { program: &'a str },
     /// A copy of the configuration and the secrets with these names, if the service needs its own.
     Complete(&'a [String]),
 }
@@ -76,12 +78,14 @@ pub(crate) fn next_steps(
             "To run it on OpenWrt:\n  cp {script} /etc/init.d/dynflare\n  chmod 755 /etc/init.d/dynflare\n  \
              /etc/init.d/dynflare enable\n  /etc/init.d/dynflare start"
         ),
-        (DeploymentKind::Systemd, Examples { program, credentials }) => {
-            systemd_example_steps(folder, config, program, credentials)
+        (DeploymentKind::Systemd, Examples { program }) => {
+            let secrets = secret_files(config, &read_config_text(config).unwrap_or_default());
+            let secrets = secrets.into_iter().filter(|path| path.parent() == config.parent());
+            systemd_steps(folder, program, (config, config), secrets)
         }
         (DeploymentKind::Systemd, Complete(secrets)) => {
-            let install = |name| format!("install -m 600 {directory}/{name} {SERVICE_CONFIG_DIR}/{name}");
-            systemd_steps(folder, config, secrets.iter().map(install).collect())
+            let secrets = secrets.iter().map(|name| folder.join(name));
+            systemd_steps(folder, &current_program(), (config, &folder.join("dynflare.toml")), secrets)
         }
         (DeploymentKind::Windows, Examples { .. }) => format!(
             "To run it at system start, as administrator:\n  schtasks /Create /TN Dynflare /XML \"{}\"",
@@ -107,50 +111,40 @@ fn numbered_steps(title: &str, steps: &[String]) -> String {
     format!("{title}:{}", lines.collect::<String>())
 }
 
-/// The steps for systemd if `folder` contains a copy of the configuration. The given commands install its secrets.
-pub(crate) fn systemd_steps(folder: &Path, config: &Path, secret_commands: Vec<String>) -> String {
-    let directory = shell::quote_path(folder);
-    let original = absolute_path(config);
-    let mut commands = Vec::from_iter(DeploymentKind::Systemd.install_command(&current_program()));
-    commands.push(format!("install -m 644 -D {directory}/dynflare.toml {SERVICE_CONFIG}"));
-    commands.extend(secret_commands);
-    let is_installed = original == Path::new(SERVICE_CONFIG);
-    let suffix = if is_installed { String::new() } else { format!(", not {}", original.display()) };
-    format!(
-        "To run it with systemd, as root:\n  {}\n  \
-         install -m 644 {directory}/dynflare.service {directory}/dynflare.socket /etc/systemd/system/\n  \
-         systemctl enable --now dynflare\n\
-         The service uses {SERVICE_CONFIG}. Edit that file from now on{suffix}.",
-        commands.join("\n  ")
-    )
-}
-
-/// The steps for systemd if `folder` only contains the units.
-fn systemd_example_steps(
+/// The steps for the units in `folder`. They install `copy` in place of the user's configuration, and these secrets.
+pub(crate) fn systemd_steps(
     folder: &Path,
-    config: &Path,
     program: &str,
-    credentials: &BTreeSet<String>,
+    (original, copy): (&Path, &Path),
+    secrets: impl Iterator<Item = PathBuf>,
 ) -> String {
     let mut commands = Vec::from_iter(DeploymentKind::Systemd.install_command(program));
-    if config != Path::new(SERVICE_CONFIG) {
-        commands.push(format!("install -m 644 -D {} {SERVICE_CONFIG}", shell::quote_path(config)));
-        for name in
-            credentials.iter().map(String::as_str).chain(credentials.is_empty().then_some(EXAMPLE_SECRET))
-        {
-            let source = shell::quote_path(&config.with_file_name(name));
-            let target = shell::quote(&format!("{SERVICE_CONFIG_DIR}/{name}"));
-            commands.push(format!("install -m 600 {source} {target}"));
-        }
+    commands.push(format!("systemd-sysusers --inline '{SYSTEMD_USER}'"));
+
+    if copy != Path::new(SERVICE_CONFIG) {
+        commands.push(format!("install -m 644 -D {} {SERVICE_CONFIG}", shell::quote_path(copy)));
     }
+    for secret in secrets {
+        let path = shell::quote_path(&secret);
+        commands.push(if secret.parent() == Some(Path::new(SERVICE_CONFIG_DIR)) {
+            format!("chgrp dynflare {path} && chmod 640 {path}")
+        } else {
+            format!("install -m 640 -g dynflare {path} {SERVICE_CONFIG_DIR}/")
+        });
+    }
+
     let units = ["dynflare.service", "dynflare.socket"].map(|name| shell::quote_path(&folder.join(name)));
     commands.push(format!("install -m 644 {} /etc/systemd/system/", units.join(" ")));
-    let mut steps = vec![format!("Run as root:\n     {}", commands.join("\n     "))];
-    if credentials.is_empty() {
-        steps.push(format!("In {SERVICE_CONFIG}, set: token = \"credential:{EXAMPLE_SECRET}\""));
-        let unit = "/etc/systemd/system/dynflare.service";
-        steps.push(format!("In {unit}, remove the `#` before `LoadCredential`."));
-    }
-    steps.push("Run as root: systemctl enable --now dynflare".to_owned());
-    numbered_steps("To run it with systemd", &steps)
+    commands.push("systemctl enable --now dynflare".to_owned());
+
+    let original = absolute_path(original);
+    let suffix = if original == Path::new(SERVICE_CONFIG) {
+        String::new()
+    } else {
+        format!(", not {}", original.display())
+    };
+    format!(
+        "To run it with systemd, as root:\n  {}\nThe service uses {SERVICE_CONFIG}. Edit that file from now on{suffix}.",
+        commands.join("\n  ")
+    )
 }

@@ -5,8 +5,9 @@
 
 use crate::edit::draft::ConfigDraft;
 use crate::generate::steps::{self, DeploymentContent};
-use crate::generate::{self, DeploymentKind, EXAMPLE_SECRET, installed_credentials, with_credentials};
+use crate::generate::{self, DeploymentKind, EXAMPLE_SECRET};
 use crate::output_file::FileToWrite;
+use itertools::Itertools as _;
 use std::path::Path;
 
 /// The files for a kind of deployment, next to the configuration, and the remaining steps for the user.
@@ -37,7 +38,7 @@ pub(super) fn generate_files(kind: DeploymentKind, draft: &ConfigDraft) -> (Vec<
 /// Replaces the example secret and the example path in a generated file.
 fn customize(kind: DeploymentKind, text: &str, names: &[String], path: &Path) -> String {
     match kind {
-        DeploymentKind::Systemd => with_credentials(text, &installed_credentials(names)),
+        DeploymentKind::Systemd => text.replace(EXAMPLE_SECRET, names.first().map_or("NAME", String::as_str)),
         DeploymentKind::Compose => {
             let list: Vec<String> =
                 names.iter().map(|name| format!("  {name}:\n    file: ./{name}\n")).collect();
@@ -48,26 +49,33 @@ fn customize(kind: DeploymentKind, text: &str, names: &[String], path: &Path) ->
                 [EXAMPLE_SECRET, &names.join(", ")].map(|names| format!("secrets: [{names}]"));
             let rows = [(&*example, &*section), (&*example_list, &*list)];
             if let Some(name) = names.first() {
-                return generate::replace_all(text, &[&rows[..], &[(EXAMPLE_SECRET, name)]].concat());
+                return replace_all(text, &[&rows[..], &[(EXAMPLE_SECRET, name)]].concat());
             }
             // The remaining lines with this name explain how to provide the secret.
-            let text = generate::replace_all(text, &rows);
+            let text = replace_all(text, &rows);
             text.split_inclusive('\n').filter(|line| !line.contains(EXAMPLE_SECRET)).collect()
         }
         DeploymentKind::Kubernetes => {
             let [example, list] =
                 [EXAMPLE_SECRET, &names.join(", ")].map(|names| format!("files: [{names}]"));
             let first = names.first().map_or("the secrets", String::as_str);
-            generate::replace_all(text, &[(&example, &list), (EXAMPLE_SECRET, first)])
+            replace_all(text, &[(&example, &list), (EXAMPLE_SECRET, first)])
         }
         _ => kind.with_config(text, path),
     }
 }
 
+/// Replaces each text with the one next to it. Replacements are not searched: the name of a secret can contain that of
+/// the example.
+fn replace_all(text: &str, rows: &[(&str, &str)]) -> String {
+    let Some(((old, new), others)) = rows.split_first() else { return text.to_owned() };
+    text.split(old).map(|part| replace_all(part, others)).join(new)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::generate::SERVICE_CONFIG;
+    use dynflare_config::SERVICE_CONFIG;
 
     /// All files of a kind, as one text.
     fn customized(kind: &str, names: &[String], path: &Path) -> String {
@@ -89,7 +97,7 @@ mod tests {
             let text = customized(kind, &names, Path::new("/x/y.toml"));
             assert!(!text.contains(EXAMPLE_SECRET), "{kind}: {text}");
             let (present, removed) = match kind {
-                "systemd" => ("\nLoadCredential=desec-token:/etc/dynflare/desec-token\n", "#LoadCredential"),
+                "systemd" => (" /etc/dynflare/desec-token\n", "LoadCredential"),
                 "compose" => ("secrets: [desec-token]", EXAMPLE_SECRET),
                 "kubernetes" => ("files: [desec-token]", EXAMPLE_SECRET),
                 "launchd" => ("/x/y.toml", SERVICE_CONFIG),
@@ -113,16 +121,14 @@ mod tests {
         );
         assert!(text("compose", &names).contains("secrets: [a-user, a-key]"));
         assert!(text("kubernetes", &names).contains("files: [a-user, a-key]"));
-        assert_eq!(text("systemd", &names).matches("\nLoadCredential=a-").count(), 2);
         let similar = ["my-cloudflare-token".to_owned()];
         for (kind, line) in [
             ("compose", "\n    file: ./my-cloudflare-token\n"),
             ("kubernetes", "files: [my-cloudflare-token]"),
-            ("systemd", "\nLoadCredential=my-cloudflare-token:/etc/dynflare/my-cloudflare-token\n"),
+            ("systemd", " /etc/dynflare/my-cloudflare-token\n"),
         ] {
             assert!(text(kind, &similar).contains(line), "{kind}: {}", text(kind, &similar));
         }
-        assert!(!text("systemd", &[]).contains("LoadCredential=none"));
         let compose = text("compose", &[]);
         assert!(compose.contains("secrets: []") && !compose.contains("chown"), "{compose}");
     }

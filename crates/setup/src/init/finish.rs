@@ -6,7 +6,6 @@ use super::missing_settings::missing_settings;
 use crate::argument_settings::arguments_for;
 use crate::edit::EditError;
 use crate::edit::draft::ConfigDraft;
-use crate::generate::SERVICE_CONFIG;
 use crate::output_file::{self, FileToWrite, WrittenFiles};
 use crate::service::NewServiceConfig;
 use crate::terminal::TerminalSession;
@@ -16,6 +15,7 @@ use dynflare_command::failure::print_notices;
 use dynflare_command::file_mode::FileMode;
 use dynflare_command::options::{OutputFormat, StepMode};
 use dynflare_command::output::Output;
+use dynflare_config::SERVICE_CONFIG;
 use dynflare_config::{self as config, ConfigArguments, Origin, SecretsToRead};
 use dynflare_report::shell;
 use serde_json::json;
@@ -66,6 +66,9 @@ pub(super) fn write(
         // A daemon that is started by hand would update the same records.
         Some(steps) => steps,
         None if starts_daemon => "Dynflare starts now and keeps the records up to date.".to_owned(),
+        None if draft.environment.is_for_service() => {
+            "The service uses this configuration from now on.".to_owned()
+        }
         None => manual_steps(draft),
     };
     report_written(draft, &files, (&written, &next_steps), output);

@@ -95,6 +95,12 @@ impl CredentialArgs {
         *self != Self::default()
     }
 
+    /// The texts that can refer to a secret.
+    pub fn references(&self) -> Vec<String> {
+        let file = self.token_file.iter().map(|path| format!("file:{}", path.display()));
+        file.chain(self.fields().into_values()).collect()
+    }
+
     /// The credentials of an account. Those that are neither in these options nor in variables are asked for.
     pub(crate) async fn read(
         &self,
@@ -139,7 +145,7 @@ impl CredentialArgs {
             while value.is_none() && is_asked {
                 terminal.say(&format!("\n{}: {}", info.name, field.description));
                 terminal.say(&std::mem::take(&mut page));
-                if field.visibility == FieldVisibility::Secret {
+                if field.visibility == FieldVisibility::Secret && !terminal.environment.is_for_service() {
                     terminal.say("  paste it, or enter file:PATH");
                 }
                 match ask(field, saved.get(field.key), terminal).await? {

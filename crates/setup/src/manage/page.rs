@@ -4,6 +4,7 @@ use super::credentials::read_file;
 use crate::edit::EditError;
 use crate::edit::draft::{BackupPolicy, ConfigDraft};
 use crate::edit::prepared::PreparedEdit;
+use crate::service;
 use crate::terminal::TerminalSession;
 use crate::web::password;
 use dynflare_config::SecretsToRead;
@@ -32,6 +33,28 @@ pub(super) async fn prepare(
     terminal: &TerminalSession<'_>,
 ) -> Result<PreparedEdit, EditError> {
     let mut edit = PreparedEdit::new(draft);
+    let earlier_addresses = edit.draft.settings(SecretsToRead::None)?.page_addresses();
+    if let Some(address) = arguments.listen {
+        edit.draft.file.set(&["listen"], Value::from_iter([address.to_string()]));
+    }
+    if !arguments.off {
+        service::check_page_is_possible(&edit.draft)?;
+    }
+
+    change_password(&mut edit, arguments, terminal).await?;
+    if !arguments.off {
+        note_addresses(&mut edit)?;
+        note_unusable_addresses(&mut edit, &earlier_addresses)?;
+    }
+    Ok(edit)
+}
+
+/// Sets or removes the password. This works with a draft that cannot be loaded.
+pub(super) async fn change_password(
+    edit: &mut PreparedEdit,
+    arguments: &Args,
+    terminal: &TerminalSession<'_>,
+) -> Result<(), EditError> {
     edit.draft.backups = BackupPolicy::Nothing;
     if terminal.environment.get("DYNFLARE_PAGE_PASSWORD").is_some() {
         let cause = "the variable DYNFLARE_PAGE_PASSWORD sets it";
@@ -41,23 +64,17 @@ pub(super) async fn prepare(
     if arguments.off {
         edit.draft.file.remove(&[password::KEY]);
         "turned off changes in the browser".clone_into(&mut edit.summary);
-        return Ok(edit);
+        return Ok(());
     }
+
     let text = match &arguments.password_file {
         Some(path) => read_file("the password", path, terminal)
             .await
             .map_err(|reason| EditError::in_argument("--password-file", &reason))?,
         None => ask_password("New password for the page (not shown): ", terminal).await?,
     };
-
-    let earlier_addresses = edit.draft.settings(SecretsToRead::None)?.page_addresses();
-    if let Some(address) = arguments.listen {
-        edit.draft.file.set(&["listen"], Value::from_iter([address.to_string()]));
-    }
-    turn_on(&mut edit, &text)?;
-    note_unusable_addresses(&mut edit, &earlier_addresses)?;
     "turned on changes in the browser".clone_into(&mut edit.summary);
-    Ok(edit)
+    set_password(edit, &text)
 }
 
 /// Tries to listen on the new addresses of the page. The daemon may have the `earlier` ones.
@@ -99,7 +116,16 @@ pub(crate) async fn ask_password(
 
 /// Sets the password, and notes where the page is.
 pub(crate) fn turn_on(edit: &mut PreparedEdit, text: &str) -> Result<(), EditError> {
+    set_password(edit, text)?;
+    note_addresses(edit)
+}
+
+fn set_password(edit: &mut PreparedEdit, text: &str) -> Result<(), EditError> {
     edit.draft.set_secret(&[password::KEY], "page-password", &password::hash(text)?);
+    Ok(())
+}
+
+fn note_addresses(edit: &mut PreparedEdit) -> Result<(), EditError> {
     for address in edit.draft.settings(SecretsToRead::None)?.page_addresses() {
         let place = if address.ip().is_unspecified() {
             format!("THIS-MACHINE:{}", address.port())

@@ -27,6 +27,18 @@ pub(super) fn copy(_: &File, _: &File) -> bool {
     false
 }
 
+/// Lets a group read a private file.
+#[cfg_attr(not(unix), expect(clippy::unnecessary_wraps, reason = "only Unix has such groups"))]
+pub(super) fn share(file: &File, group: u32) -> std::io::Result<()> {
+    #[cfg(unix)]
+    {
+        std::os::unix::fs::fchown(file, None, Some(group))?;
+        file.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o640))?;
+    }
+    let _ = (file, group);
+    Ok(())
+}
+
 /// Whether a file has further names, which would keep the old content if it was replaced.
 pub(super) fn has_hard_links(file: &File) -> bool {
     #[cfg(unix)]

@@ -8,7 +8,7 @@ use super::{FileToWrite, WrittenFiles, metadata, paths_in, unused_name};
 use dynflare_command::file_mode::FileMode;
 use dynflare_net::atomic_file;
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, ErrorKind, Write as _};
+use std::io::{self, ErrorKind, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
 /// The end of the names of temporary files.
@@ -115,7 +115,9 @@ impl StagedFile {
         self.target.parent().map_or(Ok(()), fs::create_dir_all)?;
         let (temporary, new) = TemporaryFile::create(&self.target, "new", self.file.mode)?;
 
-        if let Some(model) = self.file.model.as_ref().and_then(|model| File::open(model).ok()) {
+        if let Some(group) = self.file.group {
+            metadata::share(&new, group)?;
+        } else if let Some(model) = self.file.model.as_ref().and_then(|model| File::open(model).ok()) {
             metadata::copy(&model, &new);
         } else {
             #[cfg(unix)]
@@ -155,11 +157,17 @@ impl StagedFile {
         metadata::reserve(&existing, self.file.content.len())?;
 
         if let Some(previous) = self.previous.as_ref().filter(|_| self.file.needs_backup) {
-            let (temporary, copy) = TemporaryFile::create(&self.target, "old", FileMode::Secret)?;
+            let (temporary, copy) = TemporaryFile::create(&self.backup_place(), "old", FileMode::Secret)?;
             atomic_file::write_and_sync(copy, previous)?;
             self.original = Some(temporary);
         }
         Ok(())
+    }
+
+    /// The path next to which the copies of the file are.
+    fn backup_place(&self) -> PathBuf {
+        let name = self.target.file_name().unwrap_or_default();
+        self.file.backup_dir.as_ref().map_or_else(|| self.target.clone(), |directory| directory.join(name))
     }
 
     fn commit(&mut self) -> io::Result<()> {
@@ -173,9 +181,10 @@ impl StagedFile {
         self.is_committed = true;
 
         if let Some(original) = self.original.as_ref().filter(|_| self.file.needs_backup) {
-            let name = format!("{}.backup", self.target.file_name().unwrap_or_default().display());
-            let is_free = |name: &str| self.target.with_file_name(name).symlink_metadata().is_err();
-            let backup = self.target.with_file_name(unused_name(&name, is_free));
+            let place = self.backup_place();
+            let name = format!("{}.backup", place.file_name().unwrap_or_default().display());
+            let is_free = |name: &str| place.with_file_name(name).symlink_metadata().is_err();
+            let backup = place.with_file_name(unused_name(&name, is_free));
             fs::rename(&original.0, &backup)?;
             self.backup = Some(backup);
         }
@@ -207,10 +216,18 @@ impl StagedFile {
 /// shortened, it ends with empty lines.
 fn overwrite(path: &Path, content: &[u8]) -> io::Result<()> {
     let mut file = OpenOptions::new().write(true).open(path)?;
-    let mut padded = content.to_vec();
-    padded.resize(content.len().max(usize::try_from(file.metadata()?.len()).unwrap_or_default()), b'\n');
+    let length = usize::try_from(file.seek(SeekFrom::End(0))?).unwrap_or_default();
 
+    // The file grows first. Otherwise, a power failure could leave the new content with the old length.
+    file.write_all(&vec![b'\n'; content.len().saturating_sub(length)])?;
+    file.sync_all()?;
+
+    let mut padded = content.to_vec();
+    padded.resize(content.len().max(length), b'\n');
+    file.rewind()?;
     file.write_all(&padded)?;
+    file.sync_all()?;
+
     file.set_len(content.len() as u64)?;
     file.sync_all()
 }

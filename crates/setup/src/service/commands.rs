@@ -1,32 +1,32 @@
 //! Runs the commands with the init system of this system.
 
-use super::init_system::{InitSystem, succeeds};
-use super::{ServiceCommand, configuration, install, secrets, uninstall};
+use super::configuration::{self, with_service_rights};
+use super::init_system::{InitSystem, succeeds, wait_until};
+use super::install::{self, StartPolicy};
+use super::{ServiceCommand, uninstall, upgrade};
 use crate::generate::absolute_path;
 use crate::output_file::is_root;
-use crate::terminal::{TerminalSession, until_interrupted};
 use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
+use dynflare_command::runtime::block_on;
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::status;
 use dynflare_config::{Environment, Setting};
-use dynflare_daemon::status_server::control::{ControlRequest, ask};
 use dynflare_report::human::error_text;
 use dynflare_report::shell;
 use serde_json::json;
 use std::os::unix::process::CommandExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
-use tokio::time::{sleep, timeout};
 
 /// How long to wait for the first check after the start. A check may take longer if a provider is slow.
 const FIRST_CHECK_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Runs the command. Changes need root.
-pub(super) async fn run(
+pub(super) fn run(
     init_system: &'static InitSystem,
     command: &ServiceCommand,
     invocation: &Invocation,
@@ -40,27 +40,43 @@ pub(super) async fn run(
     }
     match command {
         ServiceCommand::Install { yes, .. } => {
-            let terminal = TerminalSession::new(invocation, environment, output);
-            let change = until_interrupted(Box::pin(configuration::change(&terminal, *yes))).await;
-            terminal.adapters.close().await;
-            let change = change.map_err(|error| error.report("the service was not changed", output));
-            if let Err(exit) = change.and_then(|change| install::run(init_system, change, invocation, output))
-            {
-                return exit;
-            }
-            if invocation.steps == StepMode::Apply && output.format == OutputFormat::Text {
-                wait_for_first_check(init_system).await;
-                show_records(init_system, output).await;
-            }
-            Exit::Success
+            install(init_system, *yes, (invocation, environment), output).err().unwrap_or(Exit::Success)
         }
-        ServiceCommand::Refresh => secrets::refresh(init_system, output),
+        ServiceCommand::Refresh => upgrade::start_in_own_unit(),
+        ServiceCommand::Upgrade => upgrade::run(init_system, invocation, output)
+            .map_or_else(|exit| exit, |(steps, notes)| install::report(&steps, &notes, output)),
         ServiceCommand::Uninstall { purge } => {
             uninstall::run(init_system, *purge, (invocation, environment), output)
         }
-        ServiceCommand::Status => show_status(init_system, output).await,
+        ServiceCommand::Status => show_status(init_system, output),
         ServiceCommand::Logs { follow } => show_log(init_system, *follow, output),
     }
+}
+
+/// The error is the exit code after a reported failure.
+fn install(
+    init_system: &'static InitSystem,
+    is_confirmed: bool,
+    (invocation, environment): (&Invocation, &Environment),
+    output: &Output,
+) -> Result<(), Exit> {
+    let change = configuration::change(is_confirmed, (invocation, environment), output)?;
+    let (steps, notes) =
+        install::run(init_system, change.draft.as_ref(), StartPolicy::Enable, invocation, output)?;
+    install::report(&[change.steps, steps].concat(), &[change.notes, notes].concat(), output);
+
+    match (output.format, invocation.steps) {
+        (OutputFormat::Json, _) => {}
+        (OutputFormat::Text, StepMode::Show) => output.line("nothing was changed"),
+        (OutputFormat::Text, StepMode::Apply) => {
+            // The status shows whether the check is still in progress, or the daemon has ended again.
+            wait_until(FIRST_CHECK_TIMEOUT, || {
+                init_system.daemon_status().is_none_or(|status| !status["round"].is_null())
+            });
+            show_records(init_system, output);
+        }
+    }
+    Ok(())
 }
 
 /// How to call this program with `sudo`, which only searches system directories.
@@ -94,38 +110,24 @@ fn sudo_command(command: &ServiceCommand, invocation: &Invocation, environment: 
     words.join(" ")
 }
 
-/// The directory with the daemon's control socket.
-fn state_dir(init_system: &InitSystem) -> PathBuf {
-    init_system.state_dirs.first().map(PathBuf::from).unwrap_or_default()
-}
-
-async fn wait_for_first_check(init_system: &InitSystem) {
-    let directory = state_dir(init_system);
-    let is_checked = async {
-        loop {
-            match ask(&directory, ControlRequest::Status).await {
-                Ok(status) if !status["round"].is_null() => return,
-                // The daemon has ended again.
-                Err(_) if init_system.waits_until_ready() => return,
-                Ok(_) | Err(_) => {}
-            }
-            sleep(Duration::from_millis(100)).await;
-        }
-    };
-    // The status shows whether the check is still in progress.
-    timeout(FIRST_CHECK_TIMEOUT, is_checked).await.ok();
-}
-
 /// Prints the status of the daemon.
-async fn show_records(init_system: &InitSystem, output: &Output) -> Exit {
-    let state_dirs = StateDirs::of(&Setting::from_default(Some(state_dir(init_system))));
-    let (environment, arguments) = (Environment::default(), configuration::service_arguments());
-    let records = || status::configured_records(&environment, &arguments);
-    let daemon_config = DaemonConfig::find(&environment, &arguments);
-    status::run(&status::Args::default(), &state_dirs, daemon_config, records, output).await
+fn show_records(init_system: &InitSystem, output: &Output) {
+    let state_dirs = StateDirs::of(&Setting::from_default(Some(init_system.state_dir().to_owned())));
+    let show = |environment: &Environment| {
+        let arguments = configuration::service_arguments();
+        let records = || status::configured_records(environment, &arguments);
+        let daemon_config = DaemonConfig::find(environment, &arguments);
+        block_on(
+            output.format,
+            status::run(&status::Args::default(), &state_dirs, daemon_config, records, output),
+        )
+    };
+    if let Err(text) = with_service_rights(show) {
+        output.error(&text);
+    }
 }
 
-async fn show_status(init_system: &InitSystem, output: &Output) -> Exit {
+fn show_status(init_system: &InitSystem, output: &Output) -> Exit {
     let is_running = succeeds(init_system.is_running);
     let is_enabled = init_system.is_enabled.map(succeeds);
     let exit = if is_running { Exit::Success } else { Exit::Failed };
@@ -148,7 +150,7 @@ async fn show_status(init_system: &InitSystem, output: &Output) -> Exit {
         };
         output.error(&format!("hint: {hint}"));
     } else if is_root() {
-        show_records(init_system, output).await;
+        show_records(init_system, output);
     } else {
         output.error("hint: for the status of the records, run `sudo dynflare service status`");
     }

@@ -1,41 +1,61 @@
 //! The configuration of the service: an existing one is kept. Otherwise, it is created from the user's configuration, or
-//! from names and credentials on the command line. Secrets get files of their own, which only root can read.
+//! from names and credentials on the command line. Secrets get files of their own, which only root and the service can read.
 
 use super::extension::{add_secrets, extend};
 use super::files::{InstalledFile, SECRET};
 use super::init_system::InitSystem;
+use super::systemd::has_additions;
 use crate::argument_settings::{arguments_for, set_arguments};
 use crate::edit::EditError;
 use crate::edit::draft::ConfigDraft;
-use crate::generate::{SERVICE_CONFIG, SERVICE_CONFIG_DIR, absolute_path};
-use crate::output_file::paths_in;
+use crate::generate::absolute_path;
 use crate::providers;
-use crate::terminal::TerminalSession;
+use crate::terminal::{TerminalSession, until_interrupted};
+use crate::web::password;
+use dynflare_command::exit::Exit;
 use dynflare_command::file_mode::FileMode;
-use dynflare_command::options::Invocation;
+use dynflare_command::options::{Invocation, StepMode};
+use dynflare_command::output::Output;
+use dynflare_command::runtime::try_block_on;
+use dynflare_command::service_identity::{IdentityScope, with_rights_for};
 use dynflare_config::{
-    self as config, ConfigArguments, ConfigNotice, Diagnostic, Environment, SecretsToRead, SeparatedConfig,
-    Settings, default_config_paths, separate_secrets, systemd_credentials,
+    self as config, ConfigArguments, ConfigEditor, ConfigNotice, Diagnostic, Environment, SERVICE_CONFIG,
+    SecretsToRead, SeparatedConfig, Settings, default_config_paths, separate_secrets,
 };
 use dynflare_core::record_notation::RecordNotation;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
-
-/// Where systemd keeps the credentials of running services.
-const PASSED_CREDENTIALS: &str = "/run/credentials";
 
 /// The configuration of the service.
 #[derive(Debug, Default)]
 pub(super) struct ServiceConfig {
     /// The files to create.
     pub(super) files: Vec<InstalledFile>,
-    /// The secrets that the init system must pass to the service: their names and files.
-    pub(super) credentials: Vec<(String, PathBuf)>,
+    /// The files that the service must be able to read. `None` if it can change its configuration, and could name any file.
+    pub(super) secrets: Option<BTreeSet<PathBuf>>,
+    /// Whether the browser can change it.
+    pub(super) has_page: bool,
     /// What the user should know.
     pub(super) notes: Vec<String>,
+}
+
+/// What the command adds to the configuration.
+#[derive(Default)]
+pub(super) struct ConfigChange {
+    /// What the installation must save.
+    pub(super) draft: Option<ConfigDraft>,
+    /// What was already saved, because only the service's user may do that.
+    pub(super) steps: Vec<String>,
+    pub(super) notes: Vec<String>,
+}
+
+/// The names and accounts that the user has given.
+struct NewParts {
+    source: ConfigSource,
+    config: SeparatedConfig,
+    records: Vec<String>,
 }
 
 /// Where the configuration comes from.
@@ -54,58 +74,115 @@ pub(super) fn service_arguments() -> ConfigArguments {
     arguments_for(Path::new(SERVICE_CONFIG))
 }
 
-/// Creates the configuration of the service, or adds what the command names to the existing one. Nothing is written.
-/// `None` if the existing one is used as it is.
-pub(super) async fn change(
-    terminal: &TerminalSession<'_>,
+/// Runs `work` as the service's user if that can change the configuration. It gets no variables of this command.
+pub(super) fn with_service_rights<T: Send>(work: impl FnOnce(&Environment) -> T + Send) -> Result<T, String> {
+    with_rights_for(Path::new(SERVICE_CONFIG), (&Environment::default(), &[]), IdentityScope::Thread, work)
+}
+
+/// Creates the configuration of the service, or adds what the command names to the existing one. The error is the exit code
+/// after a reported failure.
+pub(super) fn change(
     is_confirmed: bool,
-) -> Result<(Option<ConfigDraft>, Vec<String>), EditError> {
-    let (invocation, environment) = (terminal.invocation, terminal.environment);
-    let source = find_source(invocation, environment).map_err(EditError::Invalid)?;
-    let mut notes = ignored_settings(&source, invocation, environment);
+    (invocation, environment): (&Invocation, &Environment),
+    output: &Output,
+) -> Result<ConfigChange, Exit> {
+    let report = |error: EditError| error.report("the service was not changed", output);
+    let mut change = ConfigChange::default();
+    let new = read_new_parts(invocation, environment, &mut change.notes);
+    let Some(new) = new.map_err(|errors| report(EditError::Invalid(errors)))? else { return Ok(change) };
+
+    let prepare = |service_environment: &Environment| {
+        let terminal = TerminalSession::new(invocation, environment, output);
+        let draft = try_block_on(output.format, async {
+            let draft = new.to_draft(service_environment, is_confirmed, &terminal, &mut change.notes);
+            let draft = until_interrupted(Box::pin(draft)).await;
+            terminal.adapters.close().await;
+            draft
+        });
+        let draft = draft?.map_err(report)?;
+
+        if !service_environment.is_for_service() {
+            change.draft = Some(draft);
+            return Ok(change);
+        }
+        let mut verb = "write";
+        if invocation.steps == StepMode::Apply {
+            draft.settings(SecretsToRead::None).and_then(|_| draft.save()).map_err(report)?;
+            verb = "wrote";
+        }
+        change.steps.extend(draft.files().iter().map(|file| format!("{verb} {}", file.path.display())));
+        Ok(change)
+    };
+    with_service_rights(prepare).map_err(|text| output.fail(&text, Exit::Failed))?
+}
+
+/// `None` if the existing configuration is used as it is.
+fn read_new_parts(
+    invocation: &Invocation,
+    environment: &Environment,
+    notes: &mut Vec<String>,
+) -> Result<Option<NewParts>, Vec<Diagnostic>> {
+    let source = find_source(invocation, environment)?;
+    notes.extend(ignored_settings(&source, invocation, environment));
+
     let exists = Path::new(SERVICE_CONFIG).exists();
-    let (new, records) = match &source {
+    let (config, records) = match &source {
         ConfigSource::File(path) if exists && invocation.arguments.file().is_none() => {
             let path = path.display();
             notes.push(format!(
                 "the service uses {SERVICE_CONFIG}; to add the names in {path}, add `--config {path}`"
             ));
-            return Ok((None, notes));
+            return Ok(None);
         }
-        ConfigSource::File(path) => from_file(path, environment),
+        ConfigSource::File(path) => from_file(path, environment)?,
         ConfigSource::Installed | ConfigSource::CommandLine => {
-            from_command_line(&invocation.arguments, environment, exists)
+            from_command_line(&invocation.arguments, environment, exists)?
         }
-    }
-    .map_err(EditError::Invalid)?;
-    if exists && records.is_empty() && new.secrets.is_empty() {
-        return Ok((None, notes));
-    }
-    let mut draft = ConfigDraft::open(&Environment::default(), &service_arguments())?;
-    draft.adapters = terminal.adapters.clone();
-    if !exists {
-        notes.push(format!(
-            "the service uses {SERVICE_CONFIG}; change it with `sudo dynflare add`, `set` and `remove`"
-        ));
-        if let ConfigSource::File(_) = source {
-            let mut file = new.file.clone();
-            add_secrets(&mut draft, &mut file, &new);
-            draft.file = file;
-            return Ok((Some(draft), notes));
+    };
+    let is_empty = records.is_empty() && config.secrets.is_empty();
+    Ok((!exists || !is_empty).then_some(NewParts { source, config, records }))
+}
+
+impl NewParts {
+    /// The configuration of the service with these parts. Nothing is written.
+    async fn to_draft(
+        &self,
+        environment: &Environment,
+        is_confirmed: bool,
+        terminal: &TerminalSession<'_>,
+        notes: &mut Vec<String>,
+    ) -> Result<ConfigDraft, EditError> {
+        let mut draft = ConfigDraft::open(environment, &service_arguments())?;
+        draft.adapters = terminal.adapters.clone();
+
+        if draft.is_new() {
+            notes.push(format!(
+                "the service uses {SERVICE_CONFIG}; change it with `sudo dynflare add`, `set` and `remove`"
+            ));
+            if let ConfigSource::File(_) = self.source {
+                let mut file = self.config.file.clone();
+                add_secrets(&mut draft, &mut file, &self.config);
+                draft.file = file;
+                return Ok(draft);
+            }
+            set_arguments(&mut draft.file, &terminal.invocation.arguments.without_file_and_records());
+        } else if has_additions()
+            && self.config.secrets.is_empty()
+            && draft.settings(SecretsToRead::ReadRecords).is_err()
+        {
+            // The user's own additions pass credentials that only the service has, so the names cannot be tested.
+            let known = draft.file.records();
+            for record in self.records.iter().filter(|record| !known.contains(record)) {
+                draft.file.add_record(record);
+            }
+            return Ok(draft);
         }
-        set_arguments(&mut draft.file, &invocation.arguments.without_file_and_records());
-    } else if has_additions() && new.secrets.is_empty() && draft.settings(SecretsToRead::ReadRecords).is_err()
-    {
-        // The user's own additions pass credentials that only the service has, so the names cannot be tested.
-        let known = draft.file.records();
-        for record in records.iter().filter(|record| !known.contains(record)) {
-            draft.file.add_record(record);
-        }
-        return Ok((Some(draft), notes));
+
+        let mut edit = extend(draft, &self.config, self.records.clone(), terminal).await?;
+        terminal.review_before_start(&mut edit, is_confirmed).await?;
+        notes.extend(edit.notes);
+        Ok(edit.draft)
     }
-    let mut edit = extend(draft, &new, records, terminal).await?;
-    terminal.review_before_start(&mut edit, is_confirmed).await?;
-    Ok((Some(edit.draft), [notes, edit.notes].concat()))
 }
 
 /// The files of a draft, and the copies of the secrets that it replaces.
@@ -255,56 +332,45 @@ pub(super) fn prepare(
     init_system: &InitSystem,
     draft: Option<&ConfigDraft>,
 ) -> Result<ServiceConfig, Vec<Diagnostic>> {
-    let mut config =
-        ServiceConfig { files: draft.map(changed_files).unwrap_or_default(), ..ServiceConfig::default() };
-    let loaded = match draft {
-        Some(draft) => draft.load(SecretsToRead::Run),
-        None => config::load(&Environment::default(), &service_arguments(), SecretsToRead::Run),
-    };
-    let mut files: BTreeSet<PathBuf> = match loaded {
-        Ok((settings, _)) if settings.has_nothing_to_run() => return Err(vec![settings.no_records()]),
-        Ok((settings, notices)) => {
-            config.notes.extend(notices.iter().map(ConfigNotice::sentence));
-            let is_authority = |path: &PathBuf| settings.ca_files.iter().any(|file| file.value == *path);
-            settings.files().into_iter().filter(|path| !is_authority(path)).collect()
-        }
-        // The user's own additions may set variables and pass credentials that only the service has.
-        Err(_) if has_additions() => {
-            let names = systemd_credentials(Path::new(SERVICE_CONFIG)).into_iter();
-            names.map(|name| Path::new(SERVICE_CONFIG_DIR).join(name)).filter(|path| path.exists()).collect()
-        }
-        Err(errors) => return Err(errors),
-    };
-    files.extend(
-        draft.iter().flat_map(|draft| draft.secrets.iter().map(|(name, _)| draft.path.with_file_name(name))),
-    );
-    if !init_system.passes_secrets() {
-        return Ok(config);
-    }
-    let is_public =
-        |path: &Path| fs::metadata(path).is_ok_and(|metadata| metadata.permissions().mode() & 0o004 != 0);
-    if Path::new(SERVICE_CONFIG).exists() && !is_public(Path::new(SERVICE_CONFIG)) {
-        let message = format!("the service has its own user, which cannot read {SERVICE_CONFIG}");
-        let hint = format!(
-            "move secrets to separate files, such as `token = \"file:cloudflare-token\"`, and run `sudo chmod 644 \
-             {SERVICE_CONFIG}`"
-        );
-        return Err(vec![Diagnostic::without_location(message).with_hint(hint)]);
-    }
-    files.retain(|path| path != Path::new(SERVICE_CONFIG) && !path.starts_with(PASSED_CREDENTIALS));
-    for path in files {
-        let Some(name) = path.file_name().map(|name| name.to_string_lossy().into_owned()) else { continue };
-        if let Some((_, other)) = config.credentials.iter().find(|(known, _)| *known == name) {
-            let message =
-                format!("the secrets {} and {} have the same file name", other.display(), path.display());
-            return Err(vec![Diagnostic::without_location(message).with_hint("rename one of the files")]);
-        }
-        config.credentials.push((name, absolute_path(&path)));
-    }
-    Ok(config)
-}
+    let path = Path::new(SERVICE_CONFIG);
+    let status = init_system.daemon_status().unwrap_or_default();
 
-/// Whether the user has added settings to the unit, such as with `systemctl edit`.
-fn has_additions() -> bool {
-    paths_in(super::install::DROP_IN_DIRECTORY).any(|path| path != Path::new(super::install::DROP_IN))
+    let check = |environment: &Environment| {
+        let loaded = match draft {
+            Some(draft) => draft.load(SecretsToRead::Run),
+            None => config::load(environment, &service_arguments(), SecretsToRead::Run),
+        };
+        let text = draft.map_or_else(
+            || config::read_config_text(path).unwrap_or_default(),
+            |draft| draft.file.to_string(),
+        );
+        let mut secrets = config::secret_files(path, &text);
+        let mut notes = Vec::new();
+
+        match loaded {
+            Ok((settings, _)) if settings.has_nothing_to_run() => return Err(vec![settings.no_records()]),
+            Ok((settings, notices)) => {
+                notes.extend(notices.iter().map(ConfigNotice::sentence));
+                secrets.extend(settings.loaded_files.paths().cloned());
+            }
+            // Only the service may have some variables and credentials, or start the programs.
+            Err(_) if has_additions() || environment.is_for_service() => {
+                if let Some(reason) = status["config_mistake"].as_str().filter(|_| draft.is_none()) {
+                    let error = Diagnostic::without_location(format!(
+                        "the service rejects its configuration: {reason}"
+                    ));
+                    return Err(vec![error.with_optional_hint(status["config_hint"].as_str())]);
+                }
+            }
+            Err(errors) => return Err(errors),
+        }
+
+        Ok(ServiceConfig {
+            files: draft.map(changed_files).unwrap_or_default(),
+            secrets: (!environment.is_for_service()).then_some(secrets),
+            has_page: ConfigEditor::parse(&text).is_some_and(|file| file.get(&[password::KEY]).is_some()),
+            notes,
+        })
+    };
+    with_service_rights(check).map_err(|text| vec![Diagnostic::without_location(text)])?
 }

@@ -129,9 +129,7 @@ pub(super) fn add_secrets(draft: &mut ConfigDraft, file: &mut ConfigEditor, new:
     let mut references = BTreeMap::new();
     for text in file.strings() {
         if let Some((name, secret)) = new.secret(&text) {
-            references
-                .entry(text)
-                .or_insert_with(|| format!("credential:{}", draft.add_secret(name, secret)));
+            references.entry(text).or_insert_with(|| format!("file:{}", draft.add_secret(name, secret)));
         }
     }
     file.replace_strings(|text| references.get(text).cloned());

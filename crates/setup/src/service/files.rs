@@ -1,10 +1,10 @@
 //! The files that `dynflare service install` creates. A list of them makes it possible to delete exactly these files.
 
-use super::init_system::InitSystem;
-use crate::generate::SERVICE_CONFIG_DIR;
+use super::init_system::{InitSystem, wait_until};
 use crate::output_file::{WrittenFiles, paths_in};
 use dynflare_command::file_mode::FileMode;
 use dynflare_command::state_dirs::SERVICE_FILE_LIST;
+use dynflare_config::{MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR};
 use dynflare_net::atomic_file;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
@@ -12,12 +12,23 @@ use std::fs::{self, Permissions};
 use std::io;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, fchown};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 /// The path of the list. Only root can change it, because it decides what is deleted.
 const LIST: &str = SERVICE_FILE_LIST;
 
 /// The permissions of a file that only root can read.
 pub(super) const SECRET: u32 = 0o600;
+
+/// How long to wait for the lock. Every user can lock a directory, but must not block the installation.
+const LOCK_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Waits until no other process changes the service. The lock ends with the returned file.
+pub(super) fn lock() -> Option<fs::File> {
+    let directory = fs::File::open(SERVICE_CONFIG_DIR).ok()?;
+    wait_until(LOCK_TIMEOUT, || directory.try_lock().is_ok());
+    Some(directory)
+}
 
 /// A file to install.
 #[derive(Clone, Debug)]
@@ -75,7 +86,13 @@ impl CreatedFiles {
             Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
             result => result?,
         };
-        let paths = text.lines().filter(|line| line.starts_with('/')).map(PathBuf::from).collect();
+        let mut paths: BTreeSet<_> =
+            text.lines().filter(|line| line.starts_with('/')).map(PathBuf::from).collect();
+
+        // A configuration that stays needs the secrets that the page has saved.
+        if paths.contains(Path::new(SERVICE_CONFIG)) {
+            paths.insert(MANAGED_DIR.into());
+        }
         Ok(Self { paths, state_dirs: init_system.state_dirs })
     }
 
@@ -141,8 +158,9 @@ impl CreatedFiles {
         path.starts_with(SERVICE_CONFIG_DIR) || self.is_state(path)
     }
 
+    /// Whether the service can create files in this directory.
     fn is_state(&self, path: &Path) -> bool {
-        self.state_dirs.iter().any(|directory| path == Path::new(directory))
+        self.state_dirs.iter().chain([&MANAGED_DIR]).any(|directory| path == Path::new(directory))
     }
 
     /// What to delete, with or without configuration and state. Files come before their directories.

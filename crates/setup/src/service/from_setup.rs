@@ -1,21 +1,28 @@
-//! What the other commands do with the service: `init` installs it, and the changes let it use new secrets.
+//! What the other commands do with the service: `init` installs it, and the tasks tell it about their changes.
 
 use super::commands::program;
-use super::files::CreatedFiles;
-use super::init_system::{InitSystem, succeeds};
-use super::{NewServiceConfig, ServiceInstallation, secrets};
+use super::files::{self, CreatedFiles};
+use super::init_system::{InitSystem, InitSystemCommand, succeeds};
+use super::{NewServiceConfig, ServiceInstallation, systemd};
+use crate::edit::EditError;
 use crate::edit::draft::ConfigDraft;
-use crate::generate::{SERVICE_CONFIG, absolute_path};
+use crate::generate::{DeploymentKind, absolute_path};
 use crate::output_file::{WrittenFiles, is_root};
+use dynflare_command::daemon_user::need_for_root;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
-use dynflare_config::{NEW_SECRET_HINT, SECRETS_WATCHER};
+use dynflare_command::service_access::hand_over;
+use dynflare_config::{SERVICE_CONFIG, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR, SecretsToRead};
+use dynflare_daemon::status_server::control;
 use dynflare_report::shell;
 use itertools::Itertools as _;
 use std::fs;
-use std::path::Path;
+use std::os::unix::net::UnixStream;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+
+const NOT_RUNNING: &str = "the service is not running; start it with `sudo dynflare service install`";
 
 /// This program with these arguments as root, and its command line.
 fn as_root(arguments: &[&str]) -> (Command, String) {
@@ -42,7 +49,7 @@ fn complete_command_line(config: &NewServiceConfig) -> String {
 
 /// Lets `service uninstall --purge` also delete the files that a command has written as root.
 fn adopt(written: &WrittenFiles, output: &Output) {
-    let _lock = secrets::lock();
+    let _lock = files::lock();
     let adopted = InitSystem::find()
         .filter(|_| is_root())
         .map(|init_system| CreatedFiles::load(init_system).and_then(|mut created| created.adopt(written)));
@@ -123,34 +130,64 @@ pub(crate) fn add_names(names: &[String], output: &Output) -> Exit {
     if command.status().is_ok_and(|status| status.success()) { Exit::Success } else { Exit::Failed }
 }
 
-/// Passes new secrets to the service. Returns a note if the user must do something.
+/// Tells the service about the files of a task. Returns a note if the user must do something.
 pub(crate) fn apply_saved_config(
     draft: &ConfigDraft,
     written: &WrittenFiles,
     output: &Output,
 ) -> Option<String> {
     let init_system = InitSystem::find()?;
-    let is_installed = init_system.state_dirs.iter().any(|path| Path::new(path).symlink_metadata().is_ok());
-    if !is_installed {
+    if init_system.state_dir().symlink_metadata().is_err() {
         let note = "to keep the names up to date, run `sudo dynflare service install`";
         return draft.is_new().then(|| note.to_owned());
     }
-    if draft.path != Path::new(SERVICE_CONFIG) {
+    if !draft.is_of_service() {
         return None;
     }
+
+    // As the service's user, a command can neither change the list of files nor ask the init system.
+    if !is_root() {
+        let is_running = UnixStream::connect(init_system.state_dir().join(control::NAME)).is_ok();
+        return (!is_running).then(|| NOT_RUNNING.to_owned());
+    }
     adopt(written, output);
-    let has_watcher = Path::new(SECRETS_WATCHER).exists();
-    if has_watcher {
-        // The watcher would do this a moment later, but the task waits for the result. An account that gets a name again
-        // also needs its secret again.
-        as_root(&["service", "refresh"]).0.stdin(Stdio::null()).output().ok();
-    }
     if !succeeds(init_system.is_running) {
-        return Some("the service is not running; start it with `sudo dynflare service install`".to_owned());
+        return Some(NOT_RUNNING.to_owned());
     }
-    if let Some(restart) = init_system.restart_for_secrets().filter(|_| !draft.secrets.is_empty()) {
-        return Some(format!("cannot restart the service for the new secrets: {}", restart.run().err()?));
+
+    let is_passed = |path: PathBuf| {
+        let credential = Path::new(SERVICE_CREDENTIALS_DIR).join(path.file_name().unwrap_or_default());
+        credential.exists() && systemd::needs_credential(&path)
+    };
+    if draft.secrets.iter().any(|(name, _)| is_passed(draft.path.with_file_name(name))) {
+        let restarted =
+            init_system.reload.iter().chain(init_system.restart).try_for_each(InitSystemCommand::run);
+        return Some(format!("cannot restart the service for the new secret: {}", restarted.err()?));
     }
-    (init_system.passes_secrets() && !has_watcher && !draft.secrets.is_empty())
-        .then(|| NEW_SECRET_HINT.to_owned())
+    None
+}
+
+/// Fails if the service would keep root with this configuration, and would therefore not open the page.
+pub(crate) fn check_page_is_possible(draft: &ConfigDraft) -> Result<(), EditError> {
+    let chooses_user = InitSystem::find().is_some_and(|init_system| {
+        matches!(init_system.kind, DeploymentKind::Openrc | DeploymentKind::Procd)
+    });
+    if !chooses_user || draft.service_user().is_none() {
+        return Ok(());
+    }
+
+    let settings = draft.settings(SecretsToRead::Run).or_else(|_| draft.settings(SecretsToRead::None))?;
+    let Some(reason) = need_for_root(&settings) else { return Ok(()) };
+    let cause = format!("the service would run as root: {reason}");
+    Err(EditError::failed("cannot turn on changes in the browser", &cause, Some("remove this setting first")))
+}
+
+/// Lets the installed service change its configuration, after the page was turned on.
+pub(crate) fn let_page_save(draft: &ConfigDraft) -> Result<(), EditError> {
+    let Some(user) = draft.service_user().filter(|user| user.owns(Path::new(SERVICE_STATE_DIR))) else {
+        return Ok(());
+    };
+    hand_over(user, draft.referenced_secrets()).map_err(|reason| {
+        EditError::Incomplete(format!("error: {reason}\nthe page is on, but cannot save changes"))
+    })
 }

@@ -1,8 +1,12 @@
 //! The init systems that `dynflare service` supports: where their files are, and their commands.
 
 use crate::generate::DeploymentKind;
+use dynflare_command::options::OutputFormat;
+use dynflare_command::runtime::try_block_on;
+use dynflare_daemon::status_server::control::{ControlRequest, ask};
 use std::path::Path;
 use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
 
 /// An init system.
 #[derive(Debug)]
@@ -13,12 +17,14 @@ pub(super) struct InitSystem {
     pub(super) program: &'static str,
     /// The path and the permissions of the definition.
     pub(super) definition: (&'static str, u32),
-    /// Starts the service now and with the system. A running service is restarted.
-    pub(super) start: &'static [InitSystemCommand],
-    /// The opposite of `start`.
+    /// Run after the definition was changed or deleted.
+    pub(super) reload: &'static [InitSystemCommand],
+    /// Lets the service start with the system.
+    pub(super) enable: &'static [InitSystemCommand],
+    /// Starts the service, and stops it before if it is running.
+    pub(super) restart: &'static [InitSystemCommand],
+    /// Stops the service, and no longer starts it with the system.
     pub(super) stop: &'static [InitSystemCommand],
-    /// Run after the definition has been deleted.
-    pub(super) forget: &'static [InitSystemCommand],
     /// Succeeds if the service is running.
     pub(super) is_running: &'static [&'static str],
     /// Succeeds if the service starts with the system.
@@ -37,17 +43,33 @@ pub(super) struct InitSystem {
 #[derive(Debug)]
 pub(super) struct InitSystemCommand {
     words: &'static [&'static str],
-    /// Whether to continue if it fails, because there may be nothing to do.
-    may_fail: bool,
+    failure: FailurePolicy,
+}
+
+/// What happens if a command fails.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum FailurePolicy {
+    Stop,
+    /// There may be nothing to do.
+    Continue,
+    /// It is run again for some time.
+    Repeat,
 }
 
 const fn must(words: &'static [&'static str]) -> InitSystemCommand {
-    InitSystemCommand { words, may_fail: false }
+    InitSystemCommand { words, failure: FailurePolicy::Stop }
 }
 
 const fn may(words: &'static [&'static str]) -> InitSystemCommand {
-    InitSystemCommand { words, may_fail: true }
+    InitSystemCommand { words, failure: FailurePolicy::Continue }
 }
+
+const fn repeat(words: &'static [&'static str]) -> InitSystemCommand {
+    InitSystemCommand { words, failure: FailurePolicy::Repeat }
+}
+
+/// How long a daemon may need to end or to start. Each program for a secret can take ten seconds.
+const START_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Where the program is installed, except on routers, whose `PATH` does not contain this directory.
 const PROGRAM: &str = "/usr/local/bin/dynflare";
@@ -56,29 +78,26 @@ const LOG_FILE: &str = "/var/log/dynflare.log";
 
 const SHOW_LOG_FILE: &[&str] = &["tail", "-n", "50", LOG_FILE];
 
-pub(super) const SYSTEMD: InitSystem = InitSystem {
+const SYSTEMD: InitSystem = InitSystem {
     kind: DeploymentKind::Systemd,
     program: PROGRAM,
     definition: ("/etc/systemd/system/dynflare.service", 0o644),
-    start: &[
-        must(&["systemctl", "daemon-reload"]),
-        must(&["systemctl", "--quiet", "enable", "dynflare.service"]),
-        must(&["systemctl", "restart", "dynflare.service"]),
-        // Without it, new secrets are used after the next restart.
-        may(&["systemctl", "--quiet", "enable", "--now", "dynflare-secrets.path"]),
-    ],
+    // Without the second one, systemd gives up after five starts in ten seconds.
+    reload: &[must(&["systemctl", "daemon-reload"]), may(&["systemctl", "reset-failed", "dynflare.service"])],
+    enable: &[must(&["systemctl", "--quiet", "enable", "dynflare.service"])],
+    restart: &[must(&["systemctl", "restart", "dynflare.service"])],
     stop: &[
+        // Earlier versions have this unit.
         may(&["systemctl", "--quiet", "disable", "--now", "dynflare-secrets.path"]),
         may(&["systemctl", "--quiet", "disable", "dynflare.service"]),
         must(&["systemctl", "stop", "dynflare.service"]),
     ],
-    forget: &[must(&["systemctl", "daemon-reload"]), may(&["systemctl", "reset-failed", "dynflare.service"])],
     is_running: &["systemctl", "--quiet", "is-active", "dynflare.service"],
     is_enabled: Some(&["systemctl", "--quiet", "is-enabled", "dynflare.service"]),
     show_log: &["journalctl", "--unit=dynflare.service", "--lines=50", "--no-pager"],
     follow_argument: "--follow",
     log_file: None,
-    // With `DynamicUser`, systemd creates the directory in /var/lib/private and a link to it.
+    // For earlier versions, systemd has created the directory in /var/lib/private and a link to it.
     state_dirs: &["/var/lib/dynflare", "/var/lib/private/dynflare"],
 };
 
@@ -86,15 +105,13 @@ const OPENRC: InitSystem = InitSystem {
     kind: DeploymentKind::Openrc,
     program: PROGRAM,
     definition: ("/etc/init.d/dynflare", 0o755),
-    start: &[
-        must(&["rc-update", "--quiet", "add", "dynflare", "default"]),
-        must(&["rc-service", "dynflare", "restart"]),
-    ],
+    reload: &[],
+    enable: &[must(&["rc-update", "--quiet", "add", "dynflare", "default"])],
+    restart: &[must(&["rc-service", "dynflare", "restart"])],
     stop: &[
         may(&["rc-service", "dynflare", "stop"]),
         may(&["rc-update", "--quiet", "delete", "dynflare", "default"]),
     ],
-    forget: &[],
     is_running: &["rc-service", "--quiet", "dynflare", "status"],
     is_enabled: None,
     show_log: SHOW_LOG_FILE,
@@ -107,9 +124,10 @@ const PROCD: InitSystem = InitSystem {
     kind: DeploymentKind::Procd,
     program: "/usr/bin/dynflare",
     definition: ("/etc/init.d/dynflare", 0o755),
-    start: &[must(&["/etc/init.d/dynflare", "enable"]), must(&["/etc/init.d/dynflare", "restart"])],
+    reload: &[],
+    enable: &[must(&["/etc/init.d/dynflare", "enable"])],
+    restart: &[must(&["/etc/init.d/dynflare", "restart"])],
     stop: &[may(&["/etc/init.d/dynflare", "stop"]), may(&["/etc/init.d/dynflare", "disable"])],
-    forget: &[],
     is_running: &["/etc/init.d/dynflare", "running"],
     is_enabled: Some(&["/etc/init.d/dynflare", "enabled"]),
     show_log: &["logread", "-e", "dynflare"],
@@ -122,12 +140,14 @@ const LAUNCHD: InitSystem = InitSystem {
     kind: DeploymentKind::Launchd,
     program: PROGRAM,
     definition: ("/Library/LaunchDaemons/io.github.dynflare.plist", 0o644),
-    start: &[
+    reload: &[],
+    enable: &[],
+    restart: &[
         may(&["launchctl", "bootout", "system/io.github.dynflare"]),
-        must(&["launchctl", "bootstrap", "system", "/Library/LaunchDaemons/io.github.dynflare.plist"]),
+        // This fails until the previous process has ended.
+        repeat(&["launchctl", "bootstrap", "system", "/Library/LaunchDaemons/io.github.dynflare.plist"]),
     ],
     stop: &[may(&["launchctl", "bootout", "system/io.github.dynflare"])],
-    forget: &[],
     is_running: &["launchctl", "print", "system/io.github.dynflare"],
     is_enabled: None,
     show_log: SHOW_LOG_FILE,
@@ -154,20 +174,36 @@ impl InitSystem {
         }
     }
 
-    /// Whether `start` returns only after the daemon is ready (`Type=notify`).
-    pub(super) fn waits_until_ready(&self) -> bool {
+    pub(super) fn is_systemd(&self) -> bool {
         self.kind == DeploymentKind::Systemd
     }
 
-    /// Whether the service can only read public files and the secrets that the init system passes to it.
-    pub(super) fn passes_secrets(&self) -> bool {
-        self.kind == DeploymentKind::Systemd
+    /// The directory with the daemon's control socket.
+    pub(super) fn state_dir(&self) -> &'static Path {
+        Path::new(self.state_dirs[0])
     }
 
-    /// The command that restarts a service with `run --user`, which only gets access to new secrets when it starts.
-    pub(super) fn restart_for_secrets(&self) -> Option<&InitSystemCommand> {
-        self.start.last().filter(|_| matches!(self.kind, DeploymentKind::Openrc | DeploymentKind::Procd))
+    /// The status of the daemon, if it answers.
+    pub(super) fn daemon_status(&self) -> Option<serde_json::Value> {
+        try_block_on(OutputFormat::Text, ask(self.state_dir(), ControlRequest::Status)).ok()?.ok()
     }
+
+    /// Returns whether the daemon answers in time.
+    pub(super) fn wait_until_running(&self) -> bool {
+        wait_until(START_TIMEOUT, || self.daemon_status().is_some())
+    }
+}
+
+/// Returns whether the condition is met in time.
+pub(super) fn wait_until(timeout: Duration, mut is_met: impl FnMut() -> bool) -> bool {
+    let end = Instant::now() + timeout;
+    while !is_met() {
+        if Instant::now() > end {
+            return false;
+        }
+        std::thread::sleep(Duration::from_millis(100));
+    }
+    true
 }
 
 impl InitSystemCommand {
@@ -178,8 +214,11 @@ impl InitSystemCommand {
 
     /// Runs the command to its end. The error is the reason for its failure.
     pub(super) fn run(&self) -> Result<(), String> {
+        if self.failure == FailurePolicy::Repeat && wait_until(START_TIMEOUT, || succeeds(self.words)) {
+            return Ok(());
+        }
         match output(self.words) {
-            _ if self.may_fail => Ok(()),
+            _ if self.failure == FailurePolicy::Continue => Ok(()),
             Ok(output) if output.status.success() => Ok(()),
             Ok(output) => {
                 let text = String::from_utf8_lossy(&output.stderr);
@@ -211,6 +250,8 @@ mod tests {
         assert_eq!(must(failing).run(), Err("the reason".to_owned()));
         assert_eq!(may(failing).run(), Ok(()));
         assert_eq!(must(&["sh", "-c", "exit 3"]).run(), Err("exit status: 3".to_owned()));
+        let once = &["sh", "-c", "f=${TMPDIR:-/tmp}/dynflare-repeat-$PPID; rm $f || { touch $f; exit 5; }"];
+        assert_eq!(repeat(once).run(), Ok(()));
         let missing = must(&["/nowhere/systemctl"]).run().expect_err("there is no such program");
         assert!(missing.starts_with("cannot start /nowhere/systemctl: "), "{missing}");
     }

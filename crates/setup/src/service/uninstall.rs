@@ -1,18 +1,16 @@
 //! `dynflare service uninstall`: stops the service, and deletes the files that `service install` has created.
 
 use super::configuration;
-use super::files::CreatedFiles;
+use super::files::{self, CreatedFiles};
 use super::init_system::{InitSystem, InitSystemCommand, succeeds};
 use super::install::INSTALLED_PROGRAMS;
-use super::secrets;
-use crate::generate::{SERVICE_CONFIG, SERVICE_CONFIG_DIR};
 use crate::other_instances;
 use crate::output_file::paths_in;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
 use dynflare_command::state_dirs::SERVICE_FILE_LIST;
-use dynflare_config::Environment;
+use dynflare_config::{Environment, SERVICE_CONFIG, SERVICE_CONFIG_DIR};
 use dynflare_report::human::error_text;
 use dynflare_report::words::join_and;
 use itertools::Itertools as _;
@@ -26,7 +24,7 @@ pub(super) fn run(
     (invocation, environment): (&Invocation, &Environment),
     output: &Output,
 ) -> Exit {
-    let _lock = secrets::lock();
+    let _lock = files::lock();
     let mut created = match CreatedFiles::load(init_system) {
         Ok(created) => created,
         Err(error) => {
@@ -66,7 +64,7 @@ pub(super) fn run(
         }
     }
     // Errors have no consequences: the init system reads its files again after the next start at the latest.
-    init_system.forget.iter().for_each(|command| drop(command.run()));
+    init_system.reload.iter().for_each(|command| drop(command.run()));
     let mut notes = kept(init_system, &created);
     if purge {
         notes.extend(other_files(&created, environment));

@@ -109,7 +109,7 @@ impl TaskPages {
 
     /// Makes the change, unless the user must decide something first.
     async fn review(&mut self, edit: PreparedEdit, page: &FormPage) -> Result<ServerResponse, EditError> {
-        transaction::check_writable(&edit.draft)?;
+        edit.draft.check_writable()?;
         let planned = edit.plan().await?;
         let (title, button) = match planned {
             DnsEffect { deletes_records: true, .. } => ("Delete these DNS records?", "Delete the records"),

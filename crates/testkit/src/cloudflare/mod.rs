@@ -49,6 +49,8 @@ pub struct RecordedRequest {
     pub path: String,
     /// The body as text, or an empty string.
     pub body: String,
+    /// The token, or an empty string.
+    pub token: String,
 }
 
 /// The fake API. Clones share the same state.
@@ -178,7 +180,10 @@ impl FakeCloudflare {
         let path = path.strip_prefix("/client/v4").unwrap_or(path).to_owned();
         let body = String::from_utf8_lossy(request.body()).into_owned();
         let mut state = self.state();
-        state.log.push(RecordedRequest { method: request.method().clone(), path, body });
+        let token =
+            request.headers().get("authorization").and_then(|value| value.to_str().ok()).unwrap_or_default();
+        let token = token.trim_start_matches("Bearer ").to_owned();
+        state.log.push(RecordedRequest { method: request.method().clone(), path, body, token });
         match state.script.next(request.method()) {
             Some(failure) => failure.reply(&mut state, request),
             None => FakeResponse::Answer(route::answer(&mut state, request)),

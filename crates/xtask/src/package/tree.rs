@@ -12,6 +12,7 @@ const FILES: &[(&str, FileContent)] = &[
     ("usr/bin/dynflare", FileContent::Program),
     ("usr/lib/systemd/system/dynflare.service", FileContent::Repository("etc/systemd/dynflare.service")),
     ("usr/lib/systemd/system/dynflare.socket", FileContent::Repository("etc/systemd/dynflare.socket")),
+    ("usr/lib/sysusers.d/dynflare.conf", FileContent::Repository("etc/systemd/dynflare.sysusers")),
     ("usr/share/bash-completion/completions/dynflare", FileContent::Completions("bash")),
     ("usr/share/doc/dynflare/CHANGELOG.md", FileContent::Repository("CHANGELOG.md")),
     ("usr/share/doc/dynflare/README.md", FileContent::Repository("README.md")),

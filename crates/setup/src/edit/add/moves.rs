@@ -98,7 +98,7 @@ impl EntryMoves {
                 .push(format!("removed the options that do not apply at {}: {options}", self.target.name));
         }
 
-        edit.apply(FileEdit::SetHeads(self.heads))?;
-        edit.apply(FileEdit::SetOptions(self.options))
+        edit.apply(&FileEdit::SetHeads(self.heads))?;
+        edit.apply(&FileEdit::SetOptions(self.options))
     }
 }

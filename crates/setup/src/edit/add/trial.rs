@@ -62,9 +62,6 @@ impl AccountTrial<'_> {
             // The user would be asked for credentials that the configuration has.
             Err(error) if self.has_all_records() && self.records().next().is_some() => return Err(error),
             Err(error) => {
-                let is_unused = self.records().next().is_none();
-                let error =
-                    if edit.draft.is_for_browser && is_unused { self.unreadable_error() } else { error };
                 rest.extend(
                     candidates
                         .into_iter()
@@ -134,14 +131,6 @@ impl AccountTrial<'_> {
             account: self.account.to_owned(),
             key: RrSetKey { name: entry.record.key().name.clone(), rtype },
         }
-    }
-
-    /// A service only gets the secrets that it uses.
-    fn unreadable_error(&self) -> EditError {
-        let head = format!("cannot use the account `{}`, which has no names", self.account);
-        let hint =
-            "if the name belongs there, add it with `sudo dynflare add`, or enter the credentials again";
-        EditError::failed(&head, "the daemon cannot read its credentials", Some(hint))
     }
 
     fn refuse(&self, mut entry: NewEntry, error: EditError, lacks_zone: bool) -> NewEntry {
@@ -309,7 +298,7 @@ impl AccountTrial<'_> {
             let existing = found.iter().flat_map(|found| &found.records).collect_vec();
             let ttl =
                 self.choose_ttl(entry, &existing, edit).filter(|_| !found.is_empty()).unwrap_or_default();
-            edit.apply(FileEdit::AddRecord(with_options(&with_options(&head, &entry.options), &ttl)))?;
+            edit.apply(&FileEdit::AddRecord(with_options(&with_options(&head, &entry.options), &ttl)))?;
         }
 
         let named = NamedRecord { options: keys, keeps_values: false };

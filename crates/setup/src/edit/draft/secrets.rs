@@ -2,9 +2,8 @@
 
 use super::ConfigDraft;
 use crate::edit::file_edit::is_reference;
-use crate::generate::SERVICE_CONFIG;
-use crate::output_file::{self, FileToWrite, unused_name};
-use dynflare_config::{self as config, ConfigEditor};
+use crate::output_file::{self, FileToWrite, is_root, unused_name};
+use dynflare_config::{self as config, ConfigEditor, MANAGED_DIR};
 use dynflare_net::secret::Secret;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -57,7 +56,7 @@ impl ConfigDraft {
             return;
         }
 
-        let own = current.filter(|_| !self.needs_unused_file_names() && self.fixed_origin(key).is_none());
+        let own = current.filter(|_| self.fixed_origin(key).is_none());
         let own = own.and_then(|reference| self.secret_file_name(reference));
         if let Some(name) = own.filter(|name| self.count_references(&self.file, name) == 1) {
             self.secrets.retain(|(other, _)| *other != name);
@@ -73,8 +72,7 @@ impl ConfigDraft {
         let reference = self.file.get(key)?.as_str().filter(|text| is_reference(text))?;
         let (kind, target) = reference.trim().split_once(':')?;
         let path = self.path.with_file_name(self.secret_file_name(reference).unwrap_or_default());
-        let is_writable =
-            |path: &Path| self.needs_unused_file_names() || output_file::check_writable(path).is_ok();
+        let is_writable = |path: &Path| output_file::check_writable(path).is_ok();
 
         match kind {
             // The arguments may contain secrets.
@@ -98,14 +96,11 @@ impl ConfigDraft {
     /// Adds a secret, and returns the name of its file. It has a number if something else uses the usual name.
     pub(crate) fn add_secret(&mut self, default_name: &str, secret: &Secret) -> String {
         let default_name = default_name.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
+        let default_name = self.new_files_dir().join(default_name).to_string_lossy().into_owned();
         let previous = self.previous_file();
         let is_free = |name: &str| {
             let path = self.path.with_file_name(name);
             let is_same = || std::fs::read_to_string(&path).is_ok_and(|text| text.trim() == secret.expose());
-            let is_passed = config::service_credential(name).exists();
-            if self.needs_unused_file_names() && (is_passed || path.symlink_metadata().is_ok()) {
-                return false;
-            }
             // A file that only the replaced configuration needs can be used again.
             (path.symlink_metadata().is_err()
                 || is_same() && !self.is_for_browser
@@ -125,6 +120,8 @@ impl ConfigDraft {
         let model = existing.into_iter().find(|path| path.parent() == self.path.parent() && !is_public(path));
         let file = |(name, secret): &(String, Secret)| FileToWrite {
             model: model.clone(),
+            #[cfg(unix)]
+            group: self.service_user().map(|user| user.group),
             needs_backup: self.backups != BackupPolicy::Nothing,
             ..FileToWrite::secret(self.path.with_file_name(name), secret.expose())
         };
@@ -145,9 +142,31 @@ impl ConfigDraft {
         self.previous.as_deref().and_then(ConfigEditor::from_bytes).unwrap_or_default()
     }
 
-    /// Until its restart, the service has the old secret for a name, and would send it to a server from the browser.
-    fn needs_unused_file_names(&self) -> bool {
-        self.is_for_browser && self.path == Path::new(SERVICE_CONFIG)
+    /// The directory for new files, relative to that of the configuration. The service cannot create any next to it.
+    pub(super) fn new_files_dir(&self) -> &'static Path {
+        let is_managed =
+            self.is_of_service() && !is_root() && output_file::check_writable(Path::new(MANAGED_DIR)).is_ok();
+        Path::new(if is_managed { "managed" } else { "" })
+    }
+
+    /// The user who must be able to read the secrets, if root changes the configuration of the service.
+    #[cfg(unix)]
+    pub(crate) fn service_user(&self) -> Option<config::ServiceUser> {
+        (self.is_of_service() && is_root()).then(|| config::ServiceUser::find(config::ServiceUser::NAME))?
+    }
+
+    /// The files with secrets that the draft refers to.
+    #[cfg(unix)]
+    pub(crate) fn referenced_secrets(&self) -> BTreeSet<PathBuf> {
+        config::secret_files(&self.path, &self.file.to_string())
+    }
+
+    /// Lets the service read the existing secrets. If that fails, it rejects the configuration with the reason.
+    pub(crate) fn share_secrets(&self) {
+        #[cfg(unix)]
+        if let Some(user) = self.service_user() {
+            dynflare_command::service_access::share(user, &self.referenced_secrets());
+        }
     }
 
     fn count_references(&self, file: &ConfigEditor, name: &str) -> usize {

@@ -62,7 +62,7 @@ pub(super) fn add_types(
         let named = NamedRecord { options: vec![TYPE.to_owned()], keeps_values: false };
         edit.named.insert(AccountRrSetKey { account: record.account.clone(), key }, named);
     }
-    if heads.is_empty() { Ok(()) } else { edit.apply(FileEdit::SetHeads(heads)) }
+    if heads.is_empty() { Ok(()) } else { edit.apply(&FileEdit::SetHeads(heads)) }
 }
 
 pub(super) fn remove_types(

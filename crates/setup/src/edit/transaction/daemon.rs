@@ -2,7 +2,10 @@
 
 use super::Transaction;
 use crate::edit::EditError;
+use crate::edit::draft::{BackupPolicy, ConfigDraft};
 use dynflare_command::daemon_config::{DaemonConfig, ReloadMode};
+use dynflare_report::status::ConfigStatus;
+use std::path::Path;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -15,16 +18,10 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(8);
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
 impl Transaction<'_> {
-    async fn ask_daemon(&self, mode: ReloadMode) -> DaemonConfig {
-        match &self.settings.state_dir.value {
-            Some(state_dir) => DaemonConfig::ask(state_dir, &self.edit.draft.path, mode).await,
-            None => DaemonConfig::NoDaemon,
-        }
-    }
-
     /// Fails if the daemon would ignore the change, because its variables or arguments replace that part of the file.
     pub(super) async fn check_daemon_uses_file(&mut self) -> Result<(), EditError> {
-        let config = self.ask_daemon(ReloadMode::Keep).await;
+        let Some(state_dir) = &self.settings.state_dir.value else { return Ok(()) };
+        let config = DaemonConfig::ask(state_dir, &self.edit.draft.path, ReloadMode::Keep).await;
         self.was_rejected = matches!(config, DaemonConfig::Rejected { .. });
         self.check_overrides(&config)
     }
@@ -48,33 +45,48 @@ impl Transaction<'_> {
 
     /// Lets the daemon load the files, and fails unless it accepts them. Returns a note if it cannot be asked.
     pub(super) async fn wait_for_daemon(&self) -> Result<Option<String>, EditError> {
-        let start = Instant::now();
-        let config = loop {
-            match self.ask_daemon(ReloadMode::Reload).await {
-                DaemonConfig::Outdated if start.elapsed() < RELOAD_TIMEOUT => {}
-                DaemonConfig::Silent(_) if start.elapsed() < ANSWER_TIMEOUT => {}
-                config => break config,
-            }
-            sleep(RETRY_INTERVAL).await;
-        };
+        let config = reload_daemon(self.settings.state_dir.value.as_deref(), &self.edit.draft.path).await;
         self.check_overrides(&config)?;
+        confirm_change(&config, &self.edit.draft)
+    }
+}
 
-        let error = |cause: &str, hint| {
-            EditError::failed("the running daemon has not accepted the change", cause, hint)
-        };
-        match &config {
-            DaemonConfig::NoDaemon | DaemonConfig::Active(_) => Ok(None),
-            DaemonConfig::Unknown(reason) => {
-                Ok(Some(format!("could not confirm that the running daemon has loaded the change: {reason}")))
-            }
-            DaemonConfig::OtherFile(_) => {
-                Ok(config.problem().map(|(message, hint)| format!("{message}; {hint}")))
-            }
-            DaemonConfig::Silent(reason) => Err(error(reason, Some("restart the daemon, and try again"))),
-            DaemonConfig::Outdated => {
-                Err(error("it has not loaded the files in time", Some("restart the daemon, and try again")))
-            }
-            DaemonConfig::Rejected { reason, hint } => Err(error(reason, hint.as_deref())),
+/// Lets the daemon with this state directory load the file, and waits for the result.
+pub(crate) async fn reload_daemon(state_dir: Option<&Path>, path: &Path) -> DaemonConfig {
+    let Some(state_dir) = state_dir else { return DaemonConfig::NoDaemon };
+    let start = Instant::now();
+    loop {
+        match DaemonConfig::ask(state_dir, path, ReloadMode::Reload).await {
+            DaemonConfig::Outdated if start.elapsed() < RELOAD_TIMEOUT => {}
+            DaemonConfig::Silent(_) if start.elapsed() < ANSWER_TIMEOUT => {}
+            config => return config,
         }
+        sleep(RETRY_INTERVAL).await;
+    }
+}
+
+/// Fails unless the daemon has accepted the draft. Returns a note if the user must know more.
+pub(crate) fn confirm_change(
+    config: &DaemonConfig,
+    draft: &ConfigDraft,
+) -> Result<Option<String>, EditError> {
+    let error =
+        |cause: &str, hint| EditError::failed("the running daemon has not accepted the change", cause, hint);
+    match config {
+        DaemonConfig::NoDaemon | DaemonConfig::Active(ConfigStatus { restart_reason: None, .. }) => Ok(None),
+        DaemonConfig::Unknown(reason) => {
+            Ok(Some(format!("could not confirm that the running daemon has loaded the change: {reason}")))
+        }
+        DaemonConfig::OtherFile(_) | DaemonConfig::Active(_) => {
+            Ok(config.problem().map(|(message, hint)| format!("{message}; {hint}")))
+        }
+        DaemonConfig::Silent(reason) => Err(error(reason, Some("restart the daemon, and try again"))),
+        DaemonConfig::Outdated => {
+            Err(error("it has not loaded the files in time", Some("restart the daemon, and try again")))
+        }
+        DaemonConfig::Rejected { reason, .. } if draft.backups == BackupPolicy::Nothing => Ok(Some(format!(
+            "the previous password no longer works, but the daemon rejects the rest of the configuration: {reason}"
+        ))),
+        DaemonConfig::Rejected { reason, hint } => Err(error(reason, hint.as_deref())),
     }
 }

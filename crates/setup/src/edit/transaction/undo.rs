@@ -38,7 +38,6 @@ impl Transaction<'_> {
     fn restore_files(&mut self) -> Result<(), String> {
         match self.progress {
             SavingProgress::NotSaved => Ok(()),
-            SavingProgress::SavedByRoot => Err("only root can undo it".to_owned()),
             SavingProgress::Saved
                 if self.edit.draft.backups == BackupPolicy::Nothing && self.files.is_committed() =>
             {

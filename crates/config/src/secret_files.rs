@@ -1,0 +1,48 @@
+//! Finds the files with secrets that a configuration refers to, without reading them.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use toml::de::{DeTable, DeValue};
+
+/// The keys whose values are not secrets of the client, although they can look like references.
+const OTHER_KEYS: [&str; 4] = ["pool", "records", "serve", "spec"];
+
+/// The files of all `file:` and `credential:` references in the text of the configuration at `path`.
+pub fn secret_files(path: &Path, text: &str) -> BTreeSet<PathBuf> {
+    let (document, _) = DeTable::parse_recoverable(text);
+    let mut files = BTreeSet::new();
+    add_files(&DeValue::Table(document.into_inner()), path.parent().unwrap_or(path), &mut files);
+    files
+}
+
+fn add_files(value: &DeValue<'_>, directory: &Path, files: &mut BTreeSet<PathBuf>) {
+    match value {
+        DeValue::String(text) => {
+            if let Some(("credential" | "file", target)) = super::secret::split_reference(text) {
+                files.insert(directory.join(target));
+            }
+        }
+        DeValue::Array(items) => items.iter().for_each(|item| add_files(item.get_ref(), directory, files)),
+        DeValue::Table(table) => {
+            for (_, value) in table.iter().filter(|(key, _)| !OTHER_KEYS.contains(&&**key.get_ref())) {
+                add_files(value.get_ref(), directory, files);
+            }
+        }
+        DeValue::Integer(_) | DeValue::Float(_) | DeValue::Boolean(_) | DeValue::Datetime(_) => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn finds_the_secrets_of_the_client_in_all_tables() {
+        let text = "version = 1\nrecords = [\"credential:echo.key\"]\npage_password = \"file:/root/password\"\n\
+                    [providers.cloudflare]\ntoken = \"credential:token\"\n[sources.own]\nspec = \"file:/run/address\"\n\
+                    [notify.mail]\npassword = ' file:mail '\nheaders = { a = [\"credential:a\"] }\n\
+                    [serve]\necho_key = \"file:echo.key\"\n";
+        let expected = ["/etc/a", "/etc/mail", "/etc/token", "/root/password"].map(PathBuf::from);
+        assert_eq!(secret_files(Path::new("/etc/dynflare.toml"), text), expected.into());
+    }
+}

@@ -1,0 +1,40 @@
+//! The limits that this process has given itself, so that errors can name them.
+
+use std::io;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+static IS_CONFINED: AtomicBool = AtomicBool::new(false);
+
+static MAY_START_PROGRAMS: AtomicBool = AtomicBool::new(true);
+
+/// Notes that the kernel now denies access to most files.
+pub fn note_confinement() {
+    IS_CONFINED.store(true, Ordering::Relaxed);
+}
+
+/// The end of the message for an error that the sandbox may have caused. It is empty for other errors.
+pub(crate) fn sandbox_remark(error: &io::Error) -> &'static str {
+    if error.kind() == io::ErrorKind::PermissionDenied && IS_CONFINED.load(Ordering::Relaxed) {
+        " (possibly by Dynflare's sandbox; a daemon needs a restart to get more access)"
+    } else {
+        ""
+    }
+}
+
+/// Runs `work`, during which no program of the configuration can be started.
+pub fn without_programs<T>(work: impl FnOnce() -> T) -> T {
+    MAY_START_PROGRAMS.store(false, Ordering::SeqCst);
+    let result = work();
+    MAY_START_PROGRAMS.store(true, Ordering::SeqCst);
+    result
+}
+
+/// Call this before a program of the configuration is started.
+pub fn check_may_start_program() -> io::Result<()> {
+    if MAY_START_PROGRAMS.load(Ordering::SeqCst) {
+        return Ok(());
+    }
+    Err(io::Error::other(
+        "since the page can change the configuration, only the service starts its programs; use the page, or `dynflare kick`",
+    ))
+}

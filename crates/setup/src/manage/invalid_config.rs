@@ -1,0 +1,73 @@
+//! Replaces or removes the password of the page in a configuration that cannot be loaded, because the password may have
+//! leaked. Only its line is read and changed.
+
+use super::page;
+use crate::edit::EditError;
+use crate::edit::draft::ConfigDraft;
+use crate::edit::prepared::PreparedEdit;
+use crate::edit::transaction::TaskResult;
+use crate::edit::transaction::daemon::{confirm_change, reload_daemon};
+use crate::output_file::{self, FileToWrite};
+use crate::terminal::TerminalSession;
+use crate::web::password::KEY;
+use dynflare_command::options::StepMode;
+use dynflare_config::{self as config, ConfigEditor, SecretsToRead};
+use std::path::PathBuf;
+
+/// The text of such a configuration.
+pub(super) struct InvalidConfig {
+    path: PathBuf,
+    before: Vec<u8>,
+    password_line: ConfigEditor,
+    after: Vec<u8>,
+}
+
+impl InvalidConfig {
+    /// `None` if the configuration is valid, or has no password. The usual task then reports all errors.
+    pub(super) fn find(terminal: &TerminalSession<'_>) -> Option<Self> {
+        let (environment, arguments) = (terminal.environment, &terminal.invocation.arguments);
+        config::load(environment, arguments, SecretsToRead::None).err()?;
+        let path = config::config_path(environment, arguments)?;
+        let bytes = config::read_config_bytes(&path).ok()?;
+
+        let lines: Vec<&[u8]> = bytes.split_inclusive(|byte| *byte == b'\n').collect();
+        let parse = |line| ConfigEditor::from_bytes(line).filter(|line| line.get(&[KEY]).is_some());
+        let (index, password_line) =
+            lines.iter().enumerate().find_map(|(index, line)| Some((index, parse(line)?)))?;
+        let others = lines[index + 1..].iter().copied().filter(|line| parse(line).is_none());
+        let after = others.flatten().copied().collect();
+        Some(Self { path, before: lines[..index].concat(), password_line, after })
+    }
+
+    pub(super) async fn change_password(
+        self,
+        arguments: &page::Args,
+        terminal: &TerminalSession<'_>,
+    ) -> Result<(PreparedEdit, TaskResult), EditError> {
+        let (environment, general_arguments) = (terminal.environment, &terminal.invocation.arguments);
+        if arguments.listen.is_some() || terminal.invocation.steps == StepMode::Show {
+            ConfigDraft::open(environment, general_arguments)?;
+        }
+
+        let mut edit = PreparedEdit::new(ConfigDraft::new(self.path.clone(), environment, general_arguments));
+        edit.draft.check_user()?;
+        edit.draft.file = self.password_line;
+        page::change_password(&mut edit, arguments, terminal).await?;
+
+        let text = [self.before, edit.draft.file.to_bytes(), self.after].concat();
+        let mut files = edit.draft.files();
+        files.retain(|file| file.path != self.path);
+        files.push(FileToWrite { needs_backup: false, ..FileToWrite::usual(self.path.clone(), text) });
+        edit.draft.check_unchanged()?;
+        output_file::write(&files)?;
+
+        let (state_dir, _) = config::state_dir(environment, general_arguments);
+        let daemon = reload_daemon(state_dir.value.as_deref(), &self.path).await;
+        let note =
+            confirm_change(&daemon, &edit.draft).map_err(|error| EditError::Incomplete(error.text()))?;
+        let note = note.unwrap_or_else(|| {
+            "the rest of the configuration is invalid; `dynflare check` shows why".to_owned()
+        });
+        Ok((edit, TaskResult { notes: vec![note], has_changed_config: true, ..TaskResult::default() }))
+    }
+}

@@ -1,0 +1,131 @@
+//! What only the service of systemd needs: its user, additions to a unit that is not ours, and credentials.
+
+use super::files::InstalledFile;
+use super::install::NOTE;
+use crate::generate::{quote_for_unit, steps::SYSTEMD_USER};
+use crate::output_file::paths_in;
+use dynflare_command::service_access::can_share;
+use dynflare_config::{
+    SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR, ServiceUser,
+};
+use itertools::Itertools as _;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+/// The additions by `service install`, if the unit itself belongs to a package or to the user.
+const UNIT_DROP_IN: &str = "/etc/systemd/system/dynflare.service.d/service-install.conf";
+
+/// The access to files outside of `/etc/dynflare`.
+const FILES_DROP_IN: &str = "/etc/systemd/system/dynflare.service.d/service-install-files.conf";
+
+/// Where packages install the unit.
+pub(super) const PACKAGED_UNITS: [&str; 2] =
+    ["/usr/lib/systemd/system/dynflare.service", "/lib/systemd/system/dynflare.service"];
+
+/// Creates the user, unless it exists.
+pub(super) fn create_user() -> Result<(), String> {
+    let commands: [&[&str]; 2] = [
+        &["systemd-sysusers", "--inline", SYSTEMD_USER],
+        &[
+            "useradd",
+            "--system",
+            "--user-group",
+            "--home-dir",
+            SERVICE_STATE_DIR,
+            "--shell",
+            "/sbin/nologin",
+            "dynflare",
+        ],
+    ];
+
+    let mut errors = Vec::new();
+    for words in commands.into_iter().take_while(|_| ServiceUser::find(ServiceUser::NAME).is_none()) {
+        // A running earlier version has a temporary user with the same name, which would count as existing.
+        let mut command = Command::new(words[0]);
+        let ended =
+            command.args(&words[1..]).env("SYSTEMD_NSS_DYNAMIC_BYPASS", "1").stdin(Stdio::null()).output();
+        errors.push(match ended {
+            Ok(ended) => format!("{}: {}", words[0], String::from_utf8_lossy(&ended.stderr).trim()),
+            Err(error) => format!("{}: {error}", words[0]),
+        });
+    }
+    ServiceUser::find(ServiceUser::NAME).map(drop).ok_or_else(|| errors.join("; "))
+}
+
+/// Whether the user has added settings to the unit, such as with `systemctl edit`.
+pub(super) fn has_additions() -> bool {
+    let is_own = |path: &PathBuf| [UNIT_DROP_IN, FILES_DROP_IN].iter().any(|own| path == Path::new(own));
+    paths_in("/etc/systemd/system/dynflare.service.d").any(|path| !is_own(&path))
+}
+
+/// The lines that the unit of a package or of the user lacks.
+pub(super) fn unit_drop_in(unit: &str, program: &str) -> InstalledFile {
+    let has_line = |wanted: &str| unit.lines().any(|line| line.trim() == wanted);
+    let mut lines = Vec::new();
+    if !has_line(&format!("ExecStart={program} run")) {
+        lines.push(format!("ExecStart=\nExecStart={program} run\n"));
+    }
+    if has_line("DynamicUser=yes") {
+        lines.push(format!(
+            "DynamicUser=no\nUser=dynflare\nGroup=dynflare\nReadWritePaths=-{SERVICE_CONFIG_DIR}\n"
+        ));
+    }
+    drop_in(UNIT_DROP_IN, &lines)
+}
+
+/// Whether the service can only get this secret from systemd, which reads it as root when the service starts.
+pub(super) fn needs_credential(path: &Path) -> bool {
+    let user = ServiceUser::find(ServiceUser::NAME);
+    let is_own =
+        [SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR].iter().any(|directory| path.starts_with(directory))
+            || path.starts_with(SERVICE_CONFIG_DIR) && user.is_some_and(|user| user.owns(path));
+    path.is_file() && path != Path::new(SERVICE_CONFIG) && !is_own && !can_share(path, user)
+}
+
+/// The lines for the secrets that need a credential, and for a configuration that is a link. `None` if there are none,
+/// and never were.
+pub(super) fn files_drop_in(secrets: &BTreeSet<PathBuf>) -> Result<Option<InstalledFile>, String> {
+    let passed = secrets.iter().filter(|path| needs_credential(path)).collect_vec();
+    if let Some(path) = passed.iter().duplicates_by(|path| path.file_name()).next() {
+        return Err(format!(
+            "the secret {} has the same file name as another one; rename it",
+            path.display()
+        ));
+    }
+
+    // `%` starts a specifier (systemd.unit(5)).
+    let credential = |path: &PathBuf| {
+        let name = path.file_name().unwrap_or_default().display();
+        format!("LoadCredential={name}:{}\n", path.display()).replace('%', "%%")
+    };
+    let mut lines = passed.into_iter().map(credential).collect_vec();
+
+    let config = Path::new(SERVICE_CONFIG).canonicalize().unwrap_or_default();
+    if let Some(directory) = config.parent().filter(|directory| !directory.starts_with(SERVICE_CONFIG_DIR)) {
+        lines.push(format!("ReadWritePaths={}\n", quote_for_unit(&format!("-{}", directory.display()))));
+    }
+    Ok((!lines.is_empty() || Path::new(FILES_DROP_IN).exists()).then(|| drop_in(FILES_DROP_IN, &lines)))
+}
+
+fn drop_in(path: &str, lines: &[String]) -> InstalledFile {
+    InstalledFile::new(path, format!("# {NOTE}\n[Service]\n{}", lines.concat()), 0o644)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_unit_of_a_package_or_of_the_user_only_gets_what_it_lacks() {
+        let additions = |unit: &str, program: &str| {
+            let text = String::from_utf8(unit_drop_in(unit, program).content).expect("UTF-8");
+            text.split_once("[Service]\n").expect("a section").1.to_owned()
+        };
+        let unit = include_str!("../../../../etc/systemd/dynflare.service");
+        assert_eq!(additions(unit, "/usr/bin/dynflare"), "");
+        assert_eq!(additions(unit, "/opt/dynflare"), "ExecStart=\nExecStart=/opt/dynflare run\n");
+        let earlier = additions("ExecStart=/usr/bin/dynflare run\nDynamicUser=yes\n", "/usr/bin/dynflare");
+        assert_eq!(earlier, "DynamicUser=no\nUser=dynflare\nGroup=dynflare\nReadWritePaths=-/etc/dynflare\n");
+    }
+}

@@ -1,0 +1,93 @@
+//! Upgrades a service whose program was replaced without `service install`.
+//!
+//! Earlier versions had a temporary user, and units that ran `dynflare service refresh` as root after each change in
+//! `/etc/dynflare`. That command now replaces them.
+
+use super::files::{self, CreatedFiles};
+use super::init_system::{InitSystem, succeeds};
+use super::install::{self, INSTALLED_PROGRAMS, StartPolicy};
+use crate::output_file::is_root;
+use dynflare_command::exit::Exit;
+use dynflare_command::options::{Invocation, OutputFormat, StepMode};
+use dynflare_command::output::Output;
+use dynflare_config::{
+    self as config, Environment, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_STATE_DIR, ServiceUser,
+};
+use std::fs;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+
+/// The units of earlier versions. The first one starts the others.
+const OBSOLETE_UNITS: [&str; 3] = [
+    "/etc/systemd/system/dynflare-secrets.path",
+    "/etc/systemd/system/dynflare-secrets.service",
+    "/etc/systemd/system/dynflare-secrets-again.service",
+];
+
+/// The units of earlier versions that exist.
+pub(super) fn obsolete_units() -> impl Iterator<Item = &'static str> {
+    OBSOLETE_UNITS.into_iter().filter(|path| Path::new(path).exists())
+}
+
+/// The units of earlier versions may not create a user. If the upgrade fails, its unit stays, which prevents another try.
+pub(super) fn start_in_own_unit() -> Exit {
+    // The change may have come from an upgrade.
+    drop(files::lock());
+    if obsolete_units().next().is_some() {
+        let program = std::env::current_exe().unwrap_or_default().display().to_string();
+        let log = "--property=LogExtraFields=OBJECT_SYSTEMD_UNIT=dynflare.service";
+        succeeds(&["systemd-run", "--quiet", "--unit=dynflare-upgrade", log, &program, "service", "upgrade"]);
+    }
+    Exit::Success
+}
+
+/// Upgrades the service before root changes its configuration, because an earlier one would not get new secrets.
+pub fn upgrade_before_task(invocation: &Invocation, environment: &Environment) {
+    let has_temporary_user =
+        Path::new(SERVICE_STATE_DIR).is_symlink() && ServiceUser::find(ServiceUser::NAME).is_none();
+    let is_outdated = has_temporary_user || obsolete_units().next().is_some();
+    let is_installed_program = std::env::current_exe()
+        .is_ok_and(|program| INSTALLED_PROGRAMS.iter().any(|path| program == Path::new(path)));
+    let changes_service = is_root()
+        && invocation.steps == StepMode::Apply
+        && config::config_path(environment, &invocation.arguments)
+            .is_some_and(|path| path == Path::new(SERVICE_CONFIG));
+
+    // If this fails, the task may be what corrects the configuration.
+    let output = Output::without_masking(OutputFormat::Text);
+    if let Some(init_system) =
+        InitSystem::find().filter(|_| is_outdated && is_installed_program && changes_service)
+        && run(init_system, invocation, &output).is_ok()
+    {
+        output.error("note: upgraded the service, which now reads its secrets itself");
+    }
+}
+
+/// Returns the steps and the notes. The error is the exit code after a reported failure.
+pub(super) fn run(
+    init_system: &'static InitSystem,
+    invocation: &Invocation,
+    output: &Output,
+) -> Result<(Vec<String>, Vec<String>), Exit> {
+    let is_running = succeeds(init_system.is_running);
+    let is_listed = CreatedFiles::load(init_system).is_ok_and(|created| !created.unneeded(false).is_empty());
+    if !is_running && !is_listed {
+        return Ok(Default::default());
+    }
+
+    // Root loads the configuration, although the user has not asked for that.
+    let can_others_change = |path: &&str| {
+        fs::metadata(path).is_ok_and(|metadata| metadata.uid() != 0 || metadata.mode() & 0o022 != 0)
+    };
+    let shared = [SERVICE_CONFIG_DIR, SERVICE_CONFIG].into_iter().find(can_others_change);
+    if let Some(path) = shared.filter(|_| ServiceUser::required_for(Path::new(SERVICE_CONFIG)).is_none()) {
+        let text = format!(
+            "error: the service was not upgraded, because other users than root can change {path}\n  \
+             hint: run `sudo dynflare service install`"
+        );
+        return Err(output.fail(&text, Exit::Failed));
+    }
+
+    let policy = if is_running { StartPolicy::Restart } else { StartPolicy::KeepStopped };
+    install::run(init_system, None, policy, invocation, output)
+}

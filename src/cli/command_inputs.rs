@@ -1,0 +1,47 @@
+//! What a command reads: its configuration, and the secrets that its arguments refer to.
+
+use super::args::CliCommand;
+use dynflare_command::options::Invocation;
+use dynflare_config::{self as config, Environment};
+#[cfg(feature = "setup")]
+use dynflare_setup::manage::{AddArgs, LoginArgs};
+use std::path::PathBuf;
+
+/// The configuration file of a command. `None` if the command loads none, or chooses its user itself.
+pub(super) fn config(
+    command: &CliCommand,
+    invocation: &Invocation,
+    environment: &Environment,
+) -> Option<PathBuf> {
+    match command {
+        #[cfg(unix)]
+        CliCommand::Run(arguments) if arguments.user.is_some() => None,
+        #[cfg(feature = "serve")]
+        CliCommand::Demo(_) => None,
+        #[cfg(feature = "serve")]
+        CliCommand::Serve(arguments) if !arguments.needs_configuration() => None,
+        #[cfg(feature = "setup")]
+        CliCommand::Generate(_) | CliCommand::Import(_) | CliCommand::Service { .. } => None,
+        #[cfg(feature = "setup")]
+        CliCommand::Init(_) => {
+            Some(invocation.arguments.file().unwrap_or(config::SERVICE_CONFIG.as_ref()).into())
+        }
+        _ => config::config_path(environment, &invocation.arguments),
+    }
+}
+
+/// The texts among the arguments that can refer to a secret.
+pub(super) fn secret_references(command: &CliCommand, invocation: &Invocation) -> Vec<String> {
+    let own: Vec<String> = match command {
+        #[cfg(feature = "setup")]
+        CliCommand::Add(AddArgs { credentials, .. })
+        | CliCommand::Login(LoginArgs { credentials, .. })
+        | CliCommand::Init(dynflare_setup::init::Args { credentials, .. }) => credentials.references(),
+        #[cfg(feature = "setup")]
+        CliCommand::Page(page) => {
+            page.password_file.iter().map(|path| format!("file:{}", path.display())).collect()
+        }
+        _ => Vec::new(),
+    };
+    invocation.arguments.credential_texts().chain(own).collect()
+}

@@ -1,0 +1,80 @@
+//! Loads the configuration of a running daemon again, within the limits that it has had since its start.
+
+use dynflare_command::sandbox::SandboxPolicy;
+use dynflare_config::{self as config, ConfigArguments, Diagnostic, Environment, SecretsToRead, Settings};
+use dynflare_daemon::{ConfigLoadError, ConfigLoadResult};
+
+/// What a daemon cannot change while it runs.
+pub(super) struct DaemonLimits {
+    sandbox: Option<SandboxPolicy>,
+    /// Whether it runs as root although `--user` names another user.
+    has_kept_root: bool,
+}
+
+impl DaemonLimits {
+    #[cfg_attr(not(unix), expect(unused_variables, reason = "only Unix has `--user`"))]
+    pub(super) fn new(arguments: &super::run::Args, sandbox: Option<SandboxPolicy>) -> Self {
+        #[cfg(unix)]
+        let has_kept_root = arguments.user.as_ref().is_some_and(|user| user != "root")
+            && dynflare_command::sandbox::is_root();
+        #[cfg(not(unix))]
+        let has_kept_root = false;
+        Self { sandbox, has_kept_root }
+    }
+
+    /// Keeps the browser from changing what root runs. Returns a note if the settings have a page.
+    pub(super) fn close_page(&self, settings: &mut Settings) -> Option<String> {
+        settings.page_password.take_if(|_| self.has_kept_root)?;
+        settings.general.listen.value.clear();
+        Some(
+            "the page is off, because the daemon runs as root; remove what needs root, and restart it"
+                .to_owned(),
+        )
+    }
+}
+
+/// Loads the configuration with the arguments and the environment of the start.
+pub(super) struct ConfigReloader {
+    pub(super) environment: Environment,
+    pub(super) arguments: ConfigArguments,
+    pub(super) limits: DaemonLimits,
+    #[cfg(feature = "setup")]
+    pub(super) tasks: std::sync::Arc<dynflare_setup::web::BrowserTasks>,
+}
+
+impl ConfigReloader {
+    pub(super) fn load(&self) -> ConfigLoadResult {
+        let (mut settings, notices) =
+            match config::load(&self.environment, &self.arguments, SecretsToRead::Run) {
+                Ok((settings, _)) if settings.has_nothing_to_run() => {
+                    return Err(self.reject(&[settings.no_records()]));
+                }
+                loaded => loaded.map_err(|errors| self.reject(&errors))?,
+            };
+
+        let mut notices: Vec<String> = notices.iter().map(Diagnostic::sentence).collect();
+        notices.extend(self.limits.close_page(&mut settings));
+
+        let sandbox = self.limits.sandbox.as_ref();
+        if let Some(purpose) =
+            sandbox.and_then(|sandbox| sandbox.missing_access(&settings, &self.environment))
+        {
+            let reason = format!("{purpose} needs more access than the sandbox of the running daemon allows");
+            notices.push(format!("{reason}; restart the daemon"));
+            settings.restart_reason = Some(reason);
+        }
+        Ok((settings, notices))
+    }
+
+    /// The daemon continues with its settings, except for the password of the page, which may have leaked.
+    fn reject(&self, errors: &[Diagnostic]) -> ConfigLoadError {
+        #[cfg(feature = "setup")]
+        self.tasks.replace_password(config::page_password(&self.environment, &self.arguments));
+
+        let hint = if let [error] = errors { error.hint.clone() } else { None };
+        ConfigLoadError {
+            reason: errors.iter().map(Diagnostic::sentence).collect::<Vec<_>>().join("; "),
+            hint,
+        }
+    }
+}

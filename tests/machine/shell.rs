@@ -1,0 +1,27 @@
+//! Commands and forms in a machine, as its administrator uses them.
+
+use dynflare_testkit::machine::SystemdMachine;
+
+/// Runs a line in a shell. Returns whether it has succeeded, and its output.
+pub(crate) fn shell(machine: &SystemdMachine, line: &str) -> (bool, String) {
+    let output = machine.run(&["sh", "-c", &format!("PATH=$PATH:/usr/local/bin; {{ {line}; }} 2>&1")]);
+    (output.status.success(), String::from_utf8_lossy(&output.stdout).into_owned())
+}
+
+#[track_caller]
+pub(crate) fn succeed(machine: &SystemdMachine, line: &str) -> String {
+    let (has_succeeded, shown) = shell(machine, line);
+    assert!(has_succeeded, "{line}: {shown}\n{}", machine.journal());
+    shown
+}
+
+/// Sends a form as a browser would, and returns the page.
+pub(crate) fn submit(machine: &SystemdMachine, path: &str, fields: &str) -> String {
+    let curl = "curl -sSL --retry 20 --retry-delay 1 --retry-connrefused -b /root/cookies -c /root/cookies";
+    let page = succeed(machine, &format!("{curl} http://127.0.0.1:9153/"));
+    let token = page.split("name=\"form_token\" value=\"").nth(1).and_then(|rest| rest.split('"').next());
+    succeed(
+        machine,
+        &format!("{curl} -d 'form_token={}&{fields}' http://127.0.0.1:9153/{path}", token.expect(&page)),
+    )
+}
