@@ -221,7 +221,6 @@ fn dispatch(command: &CliCommand, context: &CommandContext<'_>) -> Exit {
         CliCommand::History(arguments) => context.run(SecretsToRead::None, async |settings, output| {
             history::run(arguments, invocation.verbosity, settings, output).await
         }),
-        #[cfg_attr(not(unix), expect(unused_variables, reason = "only Unix has `--user`"))]
         CliCommand::Run(arguments) => {
             // The new program would not know of a signal that a handler has received.
             #[cfg(unix)]

@@ -67,6 +67,7 @@ impl ConfigReloader {
     }
 
     /// The daemon continues with its settings, except for the password of the page, which may have leaked.
+    #[cfg_attr(not(feature = "setup"), expect(clippy::unused_self, reason = "this build has no password"))]
     fn reject(&self, errors: &[Diagnostic]) -> ConfigLoadError {
         #[cfg(feature = "setup")]
         self.tasks.replace_password(config::page_password(&self.environment, &self.arguments));

@@ -178,7 +178,17 @@ async fn the_daemon_is_confined_follows_replaced_files_and_says_when_it_needs_a_
         let new = settings.file("new", &lab.config(more));
         fs::rename(new, settings.path().join("dynflare.toml")).expect("the test owns the folder");
     };
-    replace(RECORD);
+    // The directory of this file does not exist yet.
+    let later = Folder::new();
+    let file = later.path().join("vpn/address");
+    let with_source = |path: &Path| {
+        format!(
+            "{}\nsources.mine.spec = \"file:{}\"",
+            RECORD.replace("home", "nas?source=mine"),
+            path.display()
+        )
+    };
+    replace(&with_source(&file));
 
     let dynflare = |variables: &[String], words: &[&str]| {
         let mut command = home.command(variables, words);
@@ -188,7 +198,8 @@ async fn the_daemon_is_confined_follows_replaced_files_and_says_when_it_needs_a_
     let log = lab.folder.path().join("log");
     let variables = [format!("LD_PRELOAD={}", probe.display()), "PROBE_SOCKET=/nowhere".to_owned()];
     let mut daemon = tokio::process::Command::from(dynflare(&variables, &["run"]));
-    daemon.stdout(Stdio::null()).stderr(fs::File::create(&log).expect("a new file")).kill_on_drop(true);
+    let output = fs::File::create(&log).expect("a new file");
+    daemon.stdout(output.try_clone().expect("a file can be shared")).stderr(output).kill_on_drop(true);
     let _daemon = daemon.spawn().expect("the program starts");
     let wait_for = async |text: &str| {
         let read = || fs::read_to_string(&log).expect("a file");
@@ -205,15 +216,13 @@ async fn the_daemon_is_confined_follows_replaced_files_and_says_when_it_needs_a_
     }
 
     wait_for("started, managing").await;
-    replace(&RECORD.replace("home", "nas"));
-    wait_for("the configuration was reloaded").await;
+    fs::create_dir(later.path().join("vpn"))
+        .and_then(|()| fs::write(&file, "203.0.113.8"))
+        .expect("new files");
+    replace(&with_source(&file).replace("nas", "git"));
+    wait_for("git.example.org A at cloudflare: created 203.0.113.8").await;
 
-    let address = lab.folder.file("address", "203.0.113.9");
-    replace(&format!(
-        "{}\nsources.mine.spec = \"file:{}\"",
-        RECORD.replace("home", "nas?source=mine"),
-        address.display()
-    ));
+    replace(&with_source(&lab.folder.file("address", "203.0.113.9")));
     let reason = "source mine needs more access than the sandbox of the running daemon allows";
     wait_for(&format!("{reason}; restart the daemon")).await;
     wait_for("permission denied (possibly by Dynflare's sandbox").await;

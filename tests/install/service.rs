@@ -631,6 +631,11 @@ fn a_service_of_openrc_that_ends_at_once_is_no_success() {
     let ran = system.run(&[&token], &["/opt/dynflare", "service", "install", "home.example.org"]);
     assert_eq!(ran.status.code(), Some(1), "{ran:?}");
     assert!(text(&ran.stderr).contains("it was started, but does not answer"), "{ran:?}");
+
+    // The init system counts it as running.
+    system.write("run/broken", "");
+    let ran = system.run(&[], &["/opt/dynflare", "service", "install"]);
+    assert!(text(&ran.stderr).contains("no file was changed, but the service was stopped"), "{ran:?}");
 }
 
 #[test]

@@ -15,10 +15,11 @@ use linux as kernel;
 use unsupported as kernel;
 
 use dynflare_config::{
-    self as config, ConfigNotice, Environment, Origin, PlatformSettings, SERVICE_CONFIG, SERVICE_CONFIG_DIR,
-    SERVICE_STATE_DIR, Settings,
+    self as config, ConfigNotice, Environment, Origin, PlatformSettings, SERVICE_CONFIG, SERVICE_STATE_DIR,
+    Settings,
 };
 use dynflare_net::atomic_file;
+use dynflare_net::resolv_conf::RESOLV_CONF;
 use dynflare_net::resource::Resource;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -86,9 +87,16 @@ pub(crate) fn confine_like_service(environment: &Environment) -> Result<(), Stri
         asks_daemon: true,
         ..SandboxPolicy::default()
     };
-    for path in
-        [SERVICE_CONFIG_DIR, SERVICE_CONFIG, "/mnt", "/opt", "/run", "/srv", "/var/lib", SERVICE_STATE_DIR]
-    {
+    for path in [
+        config::SERVICE_CONFIG_DIR,
+        SERVICE_CONFIG,
+        "/mnt",
+        "/opt",
+        "/run",
+        "/srv",
+        "/var/lib",
+        SERVICE_STATE_DIR,
+    ] {
         policy.allow(PathAccess::Write, Path::new(path), "service");
         policy.allow(PathAccess::Connect, Path::new(path), "service");
     }
@@ -212,16 +220,19 @@ impl SandboxPolicy {
             self.allow(PathAccess::Write, path, "saving changes in the browser");
         }
 
-        // A rule for a file ends when the file is replaced.
+        self.allow(PathAccess::Read, Path::new(RESOLV_CONF), "name lookups");
+
+        // A rule for a file ends when the file is replaced. Other services also create their directories in /run again.
         for rule in self.rules.clone() {
             for path in [std::path::absolute(&rule.path), rule.path.canonicalize()].into_iter().flatten() {
-                self.allow(
-                    rule.access,
-                    path.parent().filter(|_| !path.is_dir()).unwrap_or(&path),
-                    &rule.purpose,
-                );
+                let directory = path.ancestors().find(|path| path.is_dir());
+                self.allow(rule.access, directory.unwrap_or(&path), &rule.purpose);
+            }
+            if rule.access == PathAccess::Connect {
+                self.allow(PathAccess::Connect, Path::new("/run"), &rule.purpose);
             }
         }
+        self.allow(PathAccess::Read, Path::new("/run"), "system");
 
         if let Some(directory) = &settings.state_dir.value {
             self.allow(PathAccess::Connect, directory, "state");

@@ -259,7 +259,9 @@ impl SecretReference {
         // The daemon watches both.
         let existing: Vec<PathBuf> =
             beside.iter().chain(&passed).filter(|path| path.try_exists().unwrap_or(true)).cloned().collect();
-        existing.iter().for_each(|path| environment.opened_files.lock().note(path));
+        for path in &existing {
+            environment.opened_files.lock().note(path);
+        }
 
         let modified = |path: &&PathBuf| File::open(path).and_then(|file| file.metadata()?.modified()).ok();
         let newest = existing.iter().rev().max_by_key(modified).cloned();

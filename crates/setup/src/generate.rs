@@ -83,7 +83,9 @@ pub fn run(arguments: &Args, invocation: &Invocation, environment: &Environment,
     let config = selected_config.clone().or_else(existing).unwrap_or_else(|| PathBuf::from("dynflare.toml"));
     let mut files = kind.files_for(&program);
     if let Some(config) = &selected_config {
-        files.iter_mut().for_each(|(_, text)| *text = kind.with_config(text, config));
+        for (_, text) in &mut files {
+            *text = kind.with_config(text, config);
+        }
     }
     let folder = arguments.output.as_deref().unwrap_or(Path::new(""));
     let content = DeploymentContent::Examples { program: &program };

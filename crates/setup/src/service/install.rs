@@ -198,6 +198,9 @@ impl InstallPlan {
             && self.start().is_ok();
         let end = if is_restored {
             "the previous version of the service was restored, and is running again".to_owned()
+        } else if was_running && done.is_empty() && self.init_system.daemon_status().is_none() {
+            "no file was changed, but the service was stopped, and updates no records until it starts again"
+                .to_owned()
         } else {
             undo_instructions(&done)
         };

@@ -162,6 +162,7 @@ impl ConfigDraft {
     }
 
     /// Lets the service read the existing secrets. If that fails, it rejects the configuration with the reason.
+    #[cfg_attr(not(unix), expect(clippy::unused_self, reason = "only Unix has such a service"))]
     pub(crate) fn share_secrets(&self) {
         #[cfg(unix)]
         if let Some(user) = self.service_user() {
