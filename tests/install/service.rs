@@ -600,7 +600,7 @@ fn the_service_may_save_changes_from_the_browser_in_the_target_of_a_linked_confi
     symlink("/srv/my files/dynflare.toml", system.root.join("etc/dynflare/dynflare.toml"))
         .expect("a new link");
     system.service(&[], &["install"]);
-    let drop_in = system.read("etc/systemd/system/dynflare.service.d/service-install-files.conf");
+    let drop_in = system.read("etc/systemd/system/dynflare.service.d/service-install-link.conf");
     assert!(drop_in.ends_with("\nReadWritePaths=\"-/srv/my files\"\n"), "{drop_in}");
 }
 

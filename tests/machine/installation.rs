@@ -1,7 +1,7 @@
 //! `dynflare service install` on a running machine, and what is left after a restart and after `service uninstall`.
 
 use crate::machine::servers::World;
-use crate::machine::shell::{shell, succeed};
+use crate::machine::shell::{shell, submit, succeed};
 use dynflare_testkit::cloudflare::FakePermissions;
 use dynflare_testkit::machine::{MachineBuilder, PROGRAM};
 
@@ -128,6 +128,48 @@ async fn the_service_can_read_secret_files_of_an_existing_configuration() {
             "{reference}"
         );
     }
+
+    // A passed secret that is no longer used can be deleted.
+    machine
+        .write("etc/dynflare/dynflare.toml", &config.replace("file:cloudflare-token-2", "file:/root/token"));
+    succeed(&machine, "dynflare service install");
+    machine.write("etc/dynflare/dynflare.toml", &config);
+    succeed(&machine, "rm /root/token; systemctl restart dynflare");
+
+    // A link to a file that the service cannot see is reported before the next start.
+    succeed(&machine, "cd /etc/dynflare; cp -p ntfy-topic /root; ln -sf /root/ntfy-topic .");
+    machine.wait_until("the status names it", |machine| {
+        shell(machine, "dynflare status").1.contains("ntfy-topic")
+    });
+    succeed(&machine, "cd /etc/dynflare; mv /root/ntfy-topic .; systemctl restart dynflare");
+
+    // Commands that would break the service are refused, and it continues.
+    let link = "mv /etc/dynflare/dynflare.toml /root; ln -s /root/dynflare.toml /etc/dynflare";
+    for (line, cause) in [
+        (
+            "printf 'protocol=unknown\\nhome.example.org\\n' > /root/old; dynflare import --from ddclient /root/old --force --output /etc/dynflare/dynflare.toml",
+            "was not replaced",
+        ),
+        (
+            "rm /etc/systemd/system/dynflare.service.d/own.conf; echo correct-horse | dynflare page --password-file - --listen 127.0.0.1:80",
+            "port below 1024",
+        ),
+        (&format!("{link}; dynflare add more.example.org"), "cannot read home directories"),
+        ("dynflare service install", "cannot read home and temporary directories"),
+    ] {
+        let (has_succeeded, shown) = shell(&machine, line);
+        assert!(!has_succeeded && shown.contains(cause), "{line}: {shown}");
+    }
+    world.follow_new_address(&machine, &["home.example.org"]);
+
+    // The page needs access to the target of a link.
+    succeed(&machine, "mv /root/dynflare.toml /opt; ln -sf /opt/dynflare.toml /etc/dynflare");
+    let (has_succeeded, shown) = shell(&machine, "echo correct-horse | dynflare page --password-file -");
+    assert!(!has_succeeded && shown.contains("dynflare service install"), "{shown}");
+    succeed(&machine, "dynflare service install");
+    submit(&machine, "login", "password=correct-horse");
+    let page = submit(&machine, "name", "name=home.example.org&task=pause");
+    assert!(page.contains("Paused home.example.org"), "{page}");
 
     machine.run_checked(&[INSTALLED, "service", "uninstall", "--purge"]);
     assert!(machine.run_checked(&["cat", "/etc/dynflare/dynflare.toml"]).contains("ntfy-topic"));

@@ -65,6 +65,8 @@ impl DaemonConfig {
             config.path.as_ref().is_some_and(|own| own.canonicalize().ok() == path.canonicalize().ok());
         match mistake {
             _ if !has_version && !has_path => Self::OtherFile(config.path),
+            // The file is hidden from the daemon.
+            Some(reason) if config.version.is_none() && !is_outdated => Self::Rejected { reason, hint },
             _ if !has_version || is_outdated => Self::Outdated,
             Some(reason) => Self::Rejected { reason, hint },
             None => Self::Active(config),

@@ -17,8 +17,10 @@ use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::Command;
 
-/// Only root can listen on lower ports.
-const FIRST_UNPRIVILEGED_PORT: u16 = 1024;
+/// Whether only root can listen on this port.
+pub fn is_privileged_port(port: u16) -> bool {
+    (1..1024).contains(&port)
+}
 
 /// Continues as this user, with the same arguments. Returns `None` if the daemon must start as it is, after a note with
 /// the reason.
@@ -75,7 +77,7 @@ pub fn need_for_root(settings: &Settings) -> Option<&'static str> {
     } else if bindings.any(|binding| binding.mark.is_some() || (binding.device.is_some() && is_old_kernel()))
     {
         "only root can use the `mark` of an uplink, or its `interface` before Linux 5.7"
-    } else if ports.any(|port| (1..FIRST_UNPRIVILEGED_PORT).contains(&port)) {
+    } else if ports.any(is_privileged_port) {
         "only root can listen on a port below 1024"
     } else {
         return None;

@@ -50,8 +50,9 @@ pub fn share<'p>(user: ServiceUser, paths: impl IntoIterator<Item = &'p PathBuf>
 /// Whether root can give the service's group access to a file, without taking it from another group.
 pub fn can_share(path: &Path, user: Option<ServiceUser>) -> bool {
     let own_group = user.map_or(0, |user| user.group);
-    let is_of_root = |metadata: Metadata| metadata.uid() == 0 && [0, own_group].contains(&metadata.gid());
-    is_in_config_dir(path) && path.metadata().is_ok_and(is_of_root)
+    let has_free_group =
+        |metadata: Metadata| [0, own_group].contains(&metadata.gid()) || metadata.mode() & 0o070 == 0;
+    is_in_config_dir(path) && path.metadata().is_ok_and(has_free_group)
 }
 
 /// Lets the service change its configuration, and these secrets if they are next to it. From then on, root no longer

@@ -82,6 +82,9 @@ pub(super) fn read_config(ConfigFilePath { path, location }: &ConfigFilePath, la
             let error = Diagnostic::without_location(message).at(location.as_ref());
             let hint = match std::fs::File::open(path).map_err(|error| error.kind()) {
                 Err(ErrorKind::NotFound) => Some("correct the path, or create the file with `dynflare init`"),
+                Err(ErrorKind::PermissionDenied) if path.is_symlink() => Some(
+                    "move the target of this link to where Dynflare can read it; the service cannot read home directories",
+                ),
                 Err(ErrorKind::PermissionDenied) => {
                     Some("run this command with `sudo`, or as the owner of the file")
                 }

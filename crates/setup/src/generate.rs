@@ -15,9 +15,9 @@ use std::path::{Path, PathBuf};
 mod kind;
 pub(crate) mod steps;
 
-#[cfg(unix)]
-pub(crate) use kind::quote_for_unit;
 pub(crate) use kind::{DeploymentKind, EXAMPLE_SECRET, absolute_path, current_program};
+#[cfg(unix)]
+pub(crate) use kind::{is_hidden_from_service, quote_for_unit};
 use steps::DeploymentContent;
 
 /// The arguments of `dynflare generate`.

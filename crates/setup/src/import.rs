@@ -193,6 +193,13 @@ fn save(
     if let Some(existing) = files.iter().find(|file| !arguments.force && file.path.exists()) {
         return Err(exists_error(&existing.path, "; nothing was written").into());
     }
+    if imported.records == 0 && path.exists() {
+        let message = format!("found no records, so `{}` was not replaced", path.display());
+        return Err(Diagnostic::without_location(message)
+            .with_hint("run this without `--output` to see why")
+            .into());
+    }
+
     // The directory is also needed for secrets that the user must fill in.
     if !arguments.include_secrets && !imported.secrets.is_empty() {
         create_private_directory(&secrets_folder(path))?;
@@ -201,7 +208,12 @@ fn save(
         create_private_directory(&service::folder(path))?;
     }
     // The configuration is written last, so that its secrets always exist.
-    files.iter().skip(1).chain(files.first()).try_for_each(|file| write(file, arguments.force))
+    for file in files.iter().skip(1).chain(files.first()) {
+        write(file, arguments.force)?;
+        #[cfg(unix)]
+        crate::service::share_files(std::slice::from_ref(&file.path));
+    }
+    Ok(())
 }
 
 /// Creates a directory that only the owner can access, unless it exists.

@@ -109,13 +109,15 @@ pub(crate) fn write(files: &[FileToWrite]) -> Result<WrittenFiles, FileError> {
     staged.commit().inspect_err(|_| drop(staged.restore()))
 }
 
-/// Writes one file without a backup. If it contains secrets, it becomes private first.
+/// Writes one file. If it contains secrets, it becomes private first, and the previous one is kept as a backup.
 pub(crate) fn replace(file: &FileToWrite) -> io::Result<()> {
     #[cfg(unix)]
     if file.mode == FileMode::Secret && file.path.is_file() {
         fs::set_permissions(&file.path, std::os::unix::fs::PermissionsExt::from_mode(0o600))?;
     }
-    write(&[FileToWrite { needs_backup: false, ..file.clone() }]).map(drop).map_err(|failure| failure.error)
+    write(&[FileToWrite { needs_backup: file.mode == FileMode::Secret, ..file.clone() }])
+        .map(drop)
+        .map_err(|failure| failure.error)
 }
 
 #[cfg(test)]

@@ -98,6 +98,8 @@ pub(crate) enum ServiceInstallation {
 }
 
 #[cfg(unix)]
+pub(crate) use from_setup::share_files;
+#[cfg(unix)]
 pub(crate) use from_setup::{
     add_names, apply_saved_config, check_page_is_possible, install_new_config, install_without_password,
     let_page_save,

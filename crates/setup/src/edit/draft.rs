@@ -281,7 +281,7 @@ impl ConfigDraft {
 
     fn read_only_error(&self, cause: &str) -> EditError {
         let hint = if self.is_for_browser && self.is_of_service() {
-            "let the service save changes with `sudo dynflare page`, or make this change where the configuration comes from:"
+            "let the service save changes with `sudo dynflare service install`, or make this change where the configuration comes from:"
         } else {
             "make this change where the configuration comes from:"
         };

@@ -115,10 +115,14 @@ impl DeploymentKind {
 
     /// The command that installs the program where the service can run it, if it cannot run it at this path.
     pub(super) fn install_command(self, program: &str) -> Option<String> {
-        let is_hidden = HIDDEN_DIRECTORIES.iter().any(|directory| Path::new(program).starts_with(directory));
-        (self == Self::Systemd && is_hidden)
+        (self == Self::Systemd && is_hidden_from_service(Path::new(program)))
             .then(|| format!("install -m 755 {} {INSTALLED_PROGRAM}", shell::quote(program)))
     }
+}
+
+/// Whether systemd hides this path from the service.
+pub(crate) fn is_hidden_from_service(path: &Path) -> bool {
+    HIDDEN_DIRECTORIES.iter().any(|directory| path.starts_with(directory))
 }
 
 /// The path of the running program.

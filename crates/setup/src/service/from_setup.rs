@@ -8,12 +8,14 @@ use crate::edit::EditError;
 use crate::edit::draft::ConfigDraft;
 use crate::generate::{DeploymentKind, absolute_path};
 use crate::output_file::{WrittenFiles, is_root};
-use dynflare_command::daemon_user::need_for_root;
+use dynflare_command::daemon_user::{is_privileged_port, need_for_root};
 use dynflare_command::exit::Exit;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
-use dynflare_command::service_access::hand_over;
-use dynflare_config::{SERVICE_CONFIG, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR, SecretsToRead};
+use dynflare_command::service_access::{hand_over, share};
+use dynflare_config::{
+    SERVICE_CONFIG, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR, SecretsToRead, ServiceUser,
+};
 use dynflare_daemon::status_server::control;
 use dynflare_report::shell;
 use itertools::Itertools as _;
@@ -167,27 +169,59 @@ pub(crate) fn apply_saved_config(
     None
 }
 
-/// Fails if the service would keep root with this configuration, and would therefore not open the page.
+/// Fails if the service could not open the page with this configuration.
 pub(crate) fn check_page_is_possible(draft: &ConfigDraft) -> Result<(), EditError> {
-    let chooses_user = InitSystem::find().is_some_and(|init_system| {
-        matches!(init_system.kind, DeploymentKind::Openrc | DeploymentKind::Procd)
-    });
-    if !chooses_user || draft.service_user().is_none() {
-        return Ok(());
+    let Some(init_system) = InitSystem::find().filter(|_| draft.is_of_service()) else { return Ok(()) };
+    let refuse = |cause: &str, hint| {
+        Err(EditError::failed("cannot turn on changes in the browser", cause, Some(hint)))
+    };
+    let settings = draft.settings(SecretsToRead::None)?;
+
+    // The user's additions to the unit can allow this.
+    let has_low_port = settings.page_addresses().iter().any(|address| is_privileged_port(address.port()));
+    if has_low_port && init_system.kind != DeploymentKind::Launchd && !systemd::has_additions() {
+        return refuse(
+            "the service cannot listen on a port below 1024",
+            "choose another one with `--listen`",
+        );
     }
 
-    let settings = draft.settings(SecretsToRead::Run).or_else(|_| draft.settings(SecretsToRead::None))?;
-    let Some(reason) = need_for_root(&settings) else { return Ok(()) };
-    let cause = format!("the service would run as root: {reason}");
-    Err(EditError::failed("cannot turn on changes in the browser", &cause, Some("remove this setting first")))
+    let chooses_user = matches!(init_system.kind, DeploymentKind::Openrc | DeploymentKind::Procd);
+    if chooses_user
+        && draft.service_user().is_some()
+        && let Some(reason) = need_for_root(&draft.settings(SecretsToRead::Run).unwrap_or(settings))
+    {
+        return refuse(&format!("the service would run as root: {reason}"), "remove this setting first");
+    }
+    Ok(())
 }
 
 /// Lets the installed service change its configuration, after the page was turned on.
 pub(crate) fn let_page_save(draft: &ConfigDraft) -> Result<(), EditError> {
-    let Some(user) = draft.service_user().filter(|user| user.owns(Path::new(SERVICE_STATE_DIR))) else {
-        return Ok(());
-    };
-    hand_over(user, draft.referenced_secrets()).map_err(|reason| {
+    let incomplete = |reason: &str| {
         EditError::Incomplete(format!("error: {reason}\nthe page is on, but cannot save changes"))
-    })
+    };
+    if let Some(user) = draft.service_user().filter(|user| user.owns(Path::new(SERVICE_STATE_DIR))) {
+        hand_over(user, draft.referenced_secrets()).map_err(|reason| incomplete(&reason))?;
+    }
+
+    let is_installed = draft.is_of_service() && Path::new(SERVICE_STATE_DIR).exists();
+    if is_installed
+        && InitSystem::find().is_some_and(InitSystem::is_systemd)
+        && systemd::link_drop_in()
+            .map_err(|reason| incomplete(&reason))?
+            .is_some_and(|file| !file.is_up_to_date())
+    {
+        return Err(incomplete(&format!(
+            "{SERVICE_CONFIG} is a new link\n  hint: run `sudo dynflare service install`"
+        )));
+    }
+    Ok(())
+}
+
+/// Lets the service read those of these new files that are in its directory.
+pub(crate) fn share_files(paths: &[PathBuf]) {
+    if let Some(user) = ServiceUser::find(ServiceUser::NAME).filter(|_| is_root()) {
+        share(user, paths);
+    }
 }

@@ -142,8 +142,9 @@ impl InstallPlan {
         } else {
             files.push(InstalledFile::new(path, definition(init_system, program), mode));
         }
-        if let Some(secrets) = secrets.as_ref().filter(|_| init_system.is_systemd()) {
-            files.extend(systemd::files_drop_in(secrets).map_err(error)?);
+        if init_system.is_systemd() {
+            files.extend(systemd::link_drop_in().map_err(error)?);
+            files.extend(secrets.as_ref().map_or(Ok(None), systemd::files_drop_in).map_err(error)?);
         }
 
         files.retain(|file| !file.is_up_to_date());
@@ -261,6 +262,7 @@ impl InstallPlan {
 
         if upgrade::obsolete_units().next().is_some() {
             succeeds(&["systemctl", "disable", "--now", "dynflare-secrets.path"]);
+            succeeds(&["systemctl", "reset-failed", "dynflare-upgrade.service"]);
             let deleted = upgrade::obsolete_units().filter(|path| fs::remove_file(path).is_ok());
             done.extend(deleted.map(|path| format!("deleted {path}")));
             self.init_system.reload.iter().for_each(|command| drop(command.run()));

@@ -2,7 +2,7 @@
 
 use super::files::InstalledFile;
 use super::install::NOTE;
-use crate::generate::{quote_for_unit, steps::SYSTEMD_USER};
+use crate::generate::{is_hidden_from_service, quote_for_unit, steps::SYSTEMD_USER};
 use crate::output_file::paths_in;
 use dynflare_command::service_access::can_share;
 use dynflare_config::{
@@ -16,7 +16,10 @@ use std::process::{Command, Stdio};
 /// The additions by `service install`, if the unit itself belongs to a package or to the user.
 const UNIT_DROP_IN: &str = "/etc/systemd/system/dynflare.service.d/service-install.conf";
 
-/// The access to files outside of `/etc/dynflare`.
+/// The access to the target of a configuration that is a link.
+const LINK_DROP_IN: &str = "/etc/systemd/system/dynflare.service.d/service-install-link.conf";
+
+/// The secrets that systemd passes to the service.
 const FILES_DROP_IN: &str = "/etc/systemd/system/dynflare.service.d/service-install-files.conf";
 
 /// Where packages install the unit.
@@ -55,7 +58,8 @@ pub(super) fn create_user() -> Result<(), String> {
 
 /// Whether the user has added settings to the unit, such as with `systemctl edit`.
 pub(super) fn has_additions() -> bool {
-    let is_own = |path: &PathBuf| [UNIT_DROP_IN, FILES_DROP_IN].iter().any(|own| path == Path::new(own));
+    let is_own =
+        |path: &PathBuf| [UNIT_DROP_IN, LINK_DROP_IN, FILES_DROP_IN].iter().any(|own| path == Path::new(own));
     paths_in("/etc/systemd/system/dynflare.service.d").any(|path| !is_own(&path))
 }
 
@@ -83,8 +87,7 @@ pub(super) fn needs_credential(path: &Path) -> bool {
     path.is_file() && path != Path::new(SERVICE_CONFIG) && !is_own && !can_share(path, user)
 }
 
-/// The lines for the secrets that need a credential, and for a configuration that is a link. `None` if there are none,
-/// and never were.
+/// The lines for the secrets that need a credential.
 pub(super) fn files_drop_in(secrets: &BTreeSet<PathBuf>) -> Result<Option<InstalledFile>, String> {
     let passed = secrets.iter().filter(|path| needs_credential(path)).collect_vec();
     if let Some(path) = passed.iter().duplicates_by(|path| path.file_name()).next() {
@@ -94,18 +97,34 @@ pub(super) fn files_drop_in(secrets: &BTreeSet<PathBuf>) -> Result<Option<Instal
         ));
     }
 
-    // `%` starts a specifier (systemd.unit(5)).
+    // The second line keeps a deleted file from preventing the start. `%` starts a specifier (systemd.unit(5)).
     let credential = |path: &PathBuf| {
         let name = path.file_name().unwrap_or_default().display();
-        format!("LoadCredential={name}:{}\n", path.display()).replace('%', "%%")
+        format!("LoadCredential={name}:{}\nSetCredential={name}:\\n\n", path.display()).replace('%', "%%")
     };
-    let mut lines = passed.into_iter().map(credential).collect_vec();
+    Ok(optional_drop_in(FILES_DROP_IN, &passed.into_iter().map(credential).collect_vec()))
+}
 
+/// The line that lets the page save a configuration that is a link. Only root can change the link itself.
+pub(super) fn link_drop_in() -> Result<Option<InstalledFile>, String> {
     let config = Path::new(SERVICE_CONFIG).canonicalize().unwrap_or_default();
-    if let Some(directory) = config.parent().filter(|directory| !directory.starts_with(SERVICE_CONFIG_DIR)) {
-        lines.push(format!("ReadWritePaths={}\n", quote_for_unit(&format!("-{}", directory.display()))));
+    if is_hidden_from_service(&config) {
+        return Err(format!(
+            "{SERVICE_CONFIG} is a link to {}, but the service cannot read home and temporary directories; move the file",
+            config.display()
+        ));
     }
-    Ok((!lines.is_empty() || Path::new(FILES_DROP_IN).exists()).then(|| drop_in(FILES_DROP_IN, &lines)))
+
+    let directory = config.parent().filter(|directory| !directory.starts_with(SERVICE_CONFIG_DIR));
+    let line = directory.map(|directory| {
+        format!("ReadWritePaths={}\n", quote_for_unit(&format!("-{}", directory.display())))
+    });
+    Ok(optional_drop_in(LINK_DROP_IN, line.as_slice()))
+}
+
+/// `None` if there are no lines, and never were.
+fn optional_drop_in(path: &str, lines: &[String]) -> Option<InstalledFile> {
+    (!lines.is_empty() || Path::new(path).exists()).then(|| drop_in(path, lines))
 }
 
 fn drop_in(path: &str, lines: &[String]) -> InstalledFile {

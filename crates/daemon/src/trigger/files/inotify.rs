@@ -42,12 +42,14 @@ pub(super) async fn watch_files(mut changes: FileChanges, files: &[PathBuf]) -> 
         descriptor.read(drain).await?;
         // Symbolic links may have changed. Watch the new folders first, so that the comparison misses no
         // change.
-        watch_folders(&handle, files, &mut watched)?;
+        let watching = watch_folders(&handle, files, &mut watched);
         let current = fingerprints(files);
         if current != last {
             last = current;
             changes.report(files).await;
         }
+        // A new link to a folder that cannot be watched is a change, too.
+        watching?;
     }
 }
 
