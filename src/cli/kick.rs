@@ -4,6 +4,7 @@ use dynflare_command::exit::Exit;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_command::state_dirs::StateDirs;
+use dynflare_command::status::STOPPED_SERVICE_HINT;
 use dynflare_report::human::error_text;
 use serde_json::json;
 use std::path::Path;
@@ -23,9 +24,12 @@ pub(super) async fn run(folders: &StateDirs, output: &Output) -> Exit {
         return Exit::Success;
     }
     let reason = reason.unwrap_or_else(|| "no state directory is set".to_owned());
-    let hint = folders.service_hint("kick").unwrap_or_else(|| {
-        "start the daemon with `dynflare run`, or check once with `dynflare update`".to_owned()
-    });
+    let usual_hint = if folders.have_installed_service() {
+        STOPPED_SERVICE_HINT
+    } else {
+        "start the daemon with `dynflare run`, or check once with `dynflare update`"
+    };
+    let hint = folders.service_hint("kick").unwrap_or_else(|| usual_hint.to_owned());
     output.fail(&error_text("cannot reach the daemon", &reason, Some(&hint), ""), Exit::Failed)
 }
 

@@ -657,3 +657,12 @@ async fn a_single_run_takes_a_configured_name_with_one_of_its_types() {
     let shown = home.run(&["check", "--json", "--record", "nas.example.org:AAAA"]).await.exits(0).stdout;
     assert!(shown.replace(' ', "").contains("\"records\":1"), "{shown}");
 }
+
+#[tokio::test]
+async fn a_script_that_adds_a_name_with_a_revoked_token_is_not_asked_for_a_provider() {
+    let home = Home::new().await;
+    std::fs::write(home.path("revoked"), "cfut_revoked").expect("the test owns the folder");
+    home.edit("file:token", "file:revoked");
+    let ran = home.run(&["add", "nas.example.org"]).await.exits(1);
+    assert!(!ran.stderr.contains("--provider"), "{ran:?}");
+}

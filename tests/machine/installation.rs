@@ -47,6 +47,8 @@ async fn one_command_installs_a_service_that_survives_a_restart_and_another_remo
     let shown = machine.run_checked(&["sh", "-c", &format!("{INSTALLED} doctor 2>&1 || true")]);
     assert!(shown.contains("error: service: the service is not running\n"), "{shown}");
 
+    assert!(shell(&machine, "dynflare kick").1.contains("dynflare service install` starts it again"));
+
     // A crontab and a second daemon would update the same records.
     machine.run_checked(&["systemctl", "start", "dynflare.service"]);
     machine.write("var/spool/cron/crontabs/ada", "0 * * * * dynflare home.example.org\n");

@@ -38,7 +38,13 @@ pub(crate) async fn add(
                 continue;
             }
             terminal.say(&missing.explanation().join("\n"));
-            let info = choose_provider(&draft, &missing, terminal).await?;
+            let info = match choose_provider(&draft, &missing, terminal).await {
+                // A script has to replace the rejected credentials, and not to name a provider.
+                Err(_) if !terminal.is_interactive && missing.has_rejected_credentials() => {
+                    return Err(missing.error());
+                }
+                chosen => chosen?,
+            };
             options.account = Some(NewAccount { info, values: credentials.read(info, terminal).await? });
             continue;
         };

@@ -43,6 +43,13 @@ impl MissingAccount {
             .collect()
     }
 
+    /// Whether the last account that was tried does not work at all.
+    pub(crate) fn has_rejected_credentials(&self) -> bool {
+        self.refusals
+            .last()
+            .is_some_and(|last| !last.lacks_zone && matches!(last.error, EditError::Denied(_)))
+    }
+
     /// The error of the last account that was tried.
     pub(crate) fn error(&self) -> EditError {
         let Self { name, refusals, .. } = self;
