@@ -151,7 +151,12 @@ async fn with_the_page_no_command_starts_a_program_reveals_a_file_or_deletes_one
     write(&valid.replace("file:cloudflare-token", "cmd:/opt/program"));
     succeed(&machine, "dynflare page --off && chown root:root /etc/dynflare/dynflare.toml");
     let (has_succeeded, shown) = shell(&machine, "dynflare check");
-    assert!(!has_succeeded && shown.contains("only the service starts its programs"), "{shown}");
+    assert!(
+        !has_succeeded
+            && shown.contains("only the service starts its programs")
+            && shown.contains("no fault of the service"),
+        "{shown}"
+    );
 
     link_state(&machine, "/root");
     as_service(&machine, "ln -s /root /etc/dynflare/managed/directory");

@@ -63,6 +63,7 @@ async fn service_install_keeps_the_page_and_a_failure_keeps_the_previous_service
         machine.property("dynflare-upgrade", "ActiveState") == "failed"
     });
     assert_eq!(machine.property(UNIT, "DynamicUser"), "yes");
+    assert!(shell(&machine, "dynflare doctor").1.contains("still has the units of an earlier version"));
     world.follow_new_address(&machine, &HOME);
 
     succeed(&machine, "rm /etc/systemd/system/dynflare.service.d/refusal.conf; dynflare service install");

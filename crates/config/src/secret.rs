@@ -352,10 +352,17 @@ impl SecretReference {
         let mut words = command_line.split_whitespace();
         let program = words.next().unwrap_or_default();
         let to_error = |reason: String| self.error(&format!("the command `{program}` {reason}"));
-        let mut command = Command::new(program);
-        command.args(words).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::inherit());
-        let mut child = check_may_start_program()
-            .and_then(|()| command.spawn())
+        check_may_start_program().map_err(|error| {
+            let hint = "this is no fault of the service; `sudo dynflare status` shows whether it works";
+            to_error(format!("cannot be started: {error}")).with_hint(hint)
+        })?;
+
+        let mut child = Command::new(program)
+            .args(words)
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::inherit())
+            .spawn()
             .map_err(|error| to_error(format!("cannot be started: {}", os_error_text(&error))))?;
         let output = child.stdout.take().expect("invariant: standard output is a pipe");
         let (sender, receiver) = mpsc::channel();

@@ -112,6 +112,11 @@ pub async fn run(
         let message = "the program was replaced, but the service still runs the previous one";
         findings.push(Finding::warning(Service, message).hint("run `sudo dynflare service install`"));
     }
+    #[cfg(unix)]
+    if crate::service::obsolete_units().next().is_some() {
+        let message = "the service still has the units of an earlier version";
+        findings.push(Finding::warning(Service, message).hint("run `sudo dynflare service install`"));
+    }
     if folders.have_installed_service() {
         for other in &machine.other_instances {
             // This contradicts that there is no sign of another client.

@@ -112,6 +112,8 @@ pub(crate) use unsupported::{
     let_page_save,
 };
 #[cfg(unix)]
+pub(crate) use upgrade::obsolete_units;
+#[cfg(unix)]
 pub use upgrade::upgrade_before_task;
 
 /// The same functions for systems without a supported init system, where the setup never offers a service.

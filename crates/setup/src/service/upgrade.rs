@@ -25,7 +25,7 @@ const OBSOLETE_UNITS: [&str; 3] = [
 ];
 
 /// The units of earlier versions that exist.
-pub(super) fn obsolete_units() -> impl Iterator<Item = &'static str> {
+pub(crate) fn obsolete_units() -> impl Iterator<Item = &'static str> {
     OBSOLETE_UNITS.into_iter().filter(|path| Path::new(path).exists())
 }
 
