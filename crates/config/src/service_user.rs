@@ -29,7 +29,7 @@ impl ServiceUser {
         Some(Self { id: numbers.next()?.ok()?, group: numbers.next()?.ok()? })
     }
 
-    /// The user as whom root must load this configuration, if this process is root and the service can change it.
+    /// The user that this process must become first, if it is root and the service can change this configuration.
     pub fn required_for(config: &Path) -> Option<Self> {
         if !rustix::process::geteuid().is_root() {
             return None;
