@@ -300,7 +300,8 @@ async fn a_name_that_the_saved_credentials_may_not_write_gets_a_further_account(
 #[tokio::test]
 async fn a_password_ends_at_once_although_the_rest_of_the_configuration_is_invalid() {
     let mistakes = ["token = \"file:missing\"", "unknown_setting = 1", "this is no TOML ["];
-    for mistake in mistakes {
+    let at_start = [("records = [\"a\"\n", ""), ("owner = \"\"\"\n", "")];
+    for (first_line, mistake) in mistakes.map(|mistake| ("", mistake)).into_iter().chain(at_start) {
         let home = Home::new().await;
         let page = async |arguments: &[&str]| {
             program(home.words(&[&["page"], arguments].concat()), Vec::new()).await
@@ -317,7 +318,10 @@ async fn a_password_ends_at_once_although_the_rest_of_the_configuration_is_inval
         };
         log_in(&mut visitor).await;
 
-        let invalid = format!("{}\n[notify.ntfy]\ntopic = \"home\"\n{mistake}\n", home.read("dynflare.toml"));
+        let invalid = format!(
+            "{first_line}{}\n[notify.ntfy]\ntopic = \"home\"\n{mistake}\n",
+            home.read("dynflare.toml")
+        );
         std::fs::write(home.path("dynflare.toml"), &invalid).expect("the test owns the folder");
         let ran = set_password("battery-staple").await;
         assert!(ran.stderr.contains("the daemon rejects the rest of the configuration"), "{ran:?}");

@@ -37,6 +37,12 @@ fn released(world: &World, version: &str, settings: &str) -> Option<SystemdMachi
     Some(machine)
 }
 
+fn wait_for_failed_upgrade(machine: &SystemdMachine) {
+    machine.wait_until("the upgrade has failed", |machine| {
+        succeed(machine, "systemctl --failed").contains("dynflare-upgrade")
+    });
+}
+
 #[track_caller]
 fn assert_upgraded(world: &World, machine: &SystemdMachine) {
     assert_eq!(
@@ -59,9 +65,7 @@ async fn service_install_keeps_the_page_and_a_failure_keeps_the_previous_service
     let (has_succeeded, shown) = shell(&machine, "dynflare service install");
     assert!(!has_succeeded && shown.contains("was restored, and is running again"), "{shown}");
     // The units of the earlier version try it once more, because the secrets have a new group.
-    machine.wait_until("that has failed", |machine| {
-        machine.property("dynflare-upgrade", "ActiveState") == "failed"
-    });
+    wait_for_failed_upgrade(&machine);
     assert_eq!(machine.property(UNIT, "DynamicUser"), "yes");
     assert!(shell(&machine, "dynflare doctor").1.contains("still has the units of an earlier version"));
     world.follow_new_address(&machine, &HOME);
@@ -88,4 +92,20 @@ async fn the_first_change_after_the_program_was_replaced_upgrades_the_service() 
         });
         assert_upgraded(&world, &machine);
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_failed_upgrade_is_repeated_once_the_configuration_is_corrected() {
+    let Some(world) = World::new() else { return };
+    let Some(machine) = released(&world, "7aeecf7a", "") else { return };
+    succeed(&machine, "echo 'mistake =' >> /etc/dynflare/dynflare.toml");
+    wait_for_failed_upgrade(&machine);
+    world.follow_new_address(&machine, &HOME);
+
+    succeed(&machine, "sleep 1; sed -i /^mistake/d /etc/dynflare/dynflare.toml");
+    machine.wait_until("the upgrade has ended", |machine| {
+        machine.property("dynflare-secrets.path", "LoadState") == "not-found"
+    });
+    assert_upgraded(&world, &machine);
+    assert!(!succeed(&machine, "systemctl --failed").contains("dynflare"));
 }

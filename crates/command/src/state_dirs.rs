@@ -60,9 +60,7 @@ impl StateDirs {
     /// Whether the system service is running, and its state hidden from this user. What this user did before the service
     /// existed is then out of date.
     pub(crate) fn hide_running_service(&self) -> bool {
-        // systemd creates this link for every user while the service is running.
-        let running = Path::new("/run/systemd/units/invocation:dynflare.service");
-        self.is_service_hidden && running.symlink_metadata().is_ok()
+        self.is_service_hidden && config::is_service_running()
     }
 
     /// Prints how to run a command for the system service, if this user cannot.

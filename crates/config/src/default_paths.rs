@@ -85,18 +85,27 @@ pub(super) fn state_dir(system: Platform, environment: &Environment) -> Option<(
     }
 }
 
-/// The directory, if this user can save the state there. Otherwise, the user has a separate state.
+/// Whether systemd runs the service. It creates this link, which every user can see.
+pub fn is_service_running() -> bool {
+    Path::new("/run/systemd/units/invocation:dynflare.service").symlink_metadata().is_ok()
+}
+
+/// Whether this user can share the state of the service. Otherwise, the user has a separate state.
 #[cfg(unix)]
-pub(super) fn writable_directory(path: &Path) -> Option<PathBuf> {
+pub(super) fn can_use_service_state() -> bool {
     use rustix::fs::{Access, access};
-    let is_accessible = access(path, Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK).is_ok();
-    (is_accessible && path.is_dir()).then(|| path.to_owned())
+    match access(SERVICE_STATE_DIR, Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK) {
+        Ok(()) => Path::new(SERVICE_STATE_DIR).is_dir(),
+        // The directory was deleted, but the daemon still answers under its name.
+        Err(rustix::io::Errno::NOENT) => rustix::process::geteuid().is_root() && is_service_running(),
+        Err(_) => false,
+    }
 }
 
 /// Only Unix systems have such a service.
 #[cfg(not(unix))]
-pub(super) fn writable_directory(_: &Path) -> Option<PathBuf> {
-    None
+pub(super) fn can_use_service_state() -> bool {
+    false
 }
 
 /// The directory for all users on Windows. Unix-like shells write the name of its variable in capitals.

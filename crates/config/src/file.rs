@@ -66,8 +66,12 @@ pub fn default_config_paths(environment: &Environment) -> Vec<PathBuf> {
     default_paths::config_files(default_paths::CURRENT_PLATFORM, environment)
 }
 
-/// Adds the values of the file to the layers.
-pub(super) fn read_config(ConfigFilePath { path, location }: &ConfigFilePath, layers: &mut Layers) {
+/// Adds the values in a part of the file to the layers.
+pub(super) fn read_part(
+    ConfigFilePath { path, location }: &ConfigFilePath,
+    layers: &mut Layers,
+    part: fn(&str) -> &str,
+) {
     // The commands become the service's user before. This stops a process that was already running as root.
     #[cfg(unix)]
     if super::ServiceUser::required_for(path).is_some() {
@@ -94,7 +98,7 @@ pub(super) fn read_config(ConfigFilePath { path, location }: &ConfigFilePath, la
         }
     };
     let name = path.to_string_lossy();
-    let holds_secret = parse_file(&name, &text, layers);
+    let holds_secret = parse_file(&name, part(&text), layers);
     if let (true, Some(location)) = (is_public, holds_secret) {
         let message = format!("every user on this machine can read the secret in `{name}`");
         let note = ConfigNotice::new_note(message, Some(&location)).with_exposed_secret();

@@ -75,6 +75,7 @@ pub use arguments::ConfigArguments;
 pub use cluster::{ClusterSettings, SERVICE_ACCOUNT, cluster};
 pub use default_paths::{
     MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR,
+    is_service_running,
 };
 pub use diagnostic::{ColourMode, ConfigNotice, Diagnostic, Severity};
 pub use discovery::{DISCOVERY_KEYS, DiscoverySettings, PlatformSettings};
@@ -89,8 +90,8 @@ pub use general::{AddressDisclosure, GeneralSettings, KEYS};
 pub use inherited::{InheritedSocket, inherited};
 pub use key::ConfigKey;
 pub use load::{
-    MIN_PASSWORD_LENGTH, SecretsToRead, config_path, load, load_text, page_password, service_notice,
-    state_dir,
+    MIN_PASSWORD_LENGTH, SecretsToRead, config_path, file_errors, load, load_text, page_password,
+    service_notice, state_dir,
 };
 pub use options::{AUTOMATIC_TTL, OPTIONS, RecordOption};
 pub use origin::{Origin, Setting};

@@ -142,9 +142,22 @@ pub fn state_dir(
     (directory, reader.diagnostics.into_iter().filter(Diagnostic::is_error).collect())
 }
 
+/// The errors in the file that no variable or secret can correct.
+pub fn file_errors(environment: &Environment, arguments: &ConfigArguments) -> Vec<Diagnostic> {
+    read_file(environment, arguments).diagnostics.into_iter().filter(Diagnostic::is_error).collect()
+}
+
 /// Reads only the password of the page, so that it can be replaced while the rest of the configuration is invalid.
 pub fn page_password(environment: &Environment, arguments: &ConfigArguments) -> Option<Secret> {
     let mut layers = read_file(environment, arguments);
+    if layers.location("page_password").is_none()
+        && let Some(file) = file::find(arguments.file(), environment)
+    {
+        // A syntax error can hide the lines after it.
+        file::read_part(&file, &mut layers, |text| {
+            text.lines().find(|line| line.trim_start().starts_with("page_password")).unwrap_or_default()
+        });
+    }
     add_upper_layers(&mut layers, environment, arguments);
 
     let mut reader =
@@ -158,7 +171,7 @@ fn read_file(environment: &Environment, arguments: &ConfigArguments) -> Layers {
     let mut layers = Layers::default();
     if let Some(file) = file::find(arguments.file(), environment) {
         environment.opened_files.lock().note(&file.path);
-        file::read_config(&file, &mut layers);
+        file::read_part(&file, &mut layers, |text| text);
         layers.file = Some(file.path);
     }
     layers
@@ -393,10 +406,10 @@ impl<'a> ConfigReader<'a> {
         let is_service = matches!(default_dir, Some(("STATE_DIRECTORY", _)));
         if self.layers.file.as_deref() == Some(Path::new(default_paths::SERVICE_CONFIG))
             && !is_service
-            && let Some(path) = default_paths::writable_directory(Path::new(default_paths::SERVICE_STATE_DIR))
+            && default_paths::can_use_service_state()
         {
             // Commands next to the service continue with its state, instead of one of their own.
-            return Setting::from_default(Some(path));
+            return Setting::from_default(Some(default_paths::SERVICE_STATE_DIR.into()));
         }
         default_dir.map_or(Setting::from_default(None), |(name, path)| Setting {
             value: Some(path),

@@ -27,6 +27,10 @@ use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// How long a running service needs to notice and load a file that has just been changed.
+const RELOAD_TIME: Duration = Duration::from_millis(1_500);
 
 /// The configuration of the service.
 #[derive(Debug, Default)]
@@ -333,7 +337,6 @@ pub(super) fn prepare(
     draft: Option<&ConfigDraft>,
 ) -> Result<ServiceConfig, Vec<Diagnostic>> {
     let path = Path::new(SERVICE_CONFIG);
-    let status = init_system.daemon_status().unwrap_or_default();
 
     let check = |environment: &Environment| {
         let loaded = match draft {
@@ -355,11 +358,8 @@ pub(super) fn prepare(
             }
             // Only the service may have some variables and credentials, or start the programs.
             Err(_) if has_additions() || environment.is_for_service() => {
-                if let Some(reason) = status["config_mistake"].as_str().filter(|_| draft.is_none()) {
-                    let error = Diagnostic::without_location(format!(
-                        "the service rejects its configuration: {reason}"
-                    ));
-                    return Err(vec![error.with_optional_hint(status["config_hint"].as_str())]);
+                if draft.is_none() {
+                    check_service_accepts(init_system, environment)?;
                 }
             }
             Err(errors) => return Err(errors),
@@ -373,4 +373,18 @@ pub(super) fn prepare(
         })
     };
     with_service_rights(check).map_err(|text| vec![Diagnostic::without_location(text)])?
+}
+
+/// Fails if the service would not start with a configuration that this command cannot load.
+fn check_service_accepts(init_system: &InitSystem, environment: &Environment) -> Result<(), Vec<Diagnostic>> {
+    let errors = config::file_errors(environment, &service_arguments());
+    if !errors.is_empty() {
+        return Err(errors);
+    }
+
+    std::thread::sleep(RELOAD_TIME);
+    let status = init_system.daemon_status().unwrap_or_default();
+    let Some(reason) = status["config_mistake"].as_str() else { return Ok(()) };
+    let error = Diagnostic::without_location(format!("the service rejects its configuration: {reason}"));
+    Err(vec![error.with_optional_hint(status["config_hint"].as_str())])
 }

@@ -262,7 +262,7 @@ impl InstallPlan {
 
         if upgrade::obsolete_units().next().is_some() {
             succeeds(&["systemctl", "disable", "--now", "dynflare-secrets.path"]);
-            succeeds(&["systemctl", "reset-failed", "dynflare-upgrade.service"]);
+            succeeds(&["systemctl", "reset-failed", "dynflare-upgrade*"]);
             let deleted = upgrade::obsolete_units().filter(|path| fs::remove_file(path).is_ok());
             done.extend(deleted.map(|path| format!("deleted {path}")));
             self.init_system.reload.iter().for_each(|command| drop(command.run()));

@@ -29,16 +29,27 @@ pub(crate) fn obsolete_units() -> impl Iterator<Item = &'static str> {
     OBSOLETE_UNITS.into_iter().filter(|path| Path::new(path).exists())
 }
 
-/// The units of earlier versions may not create a user. If the upgrade fails, its unit stays, which prevents another try.
+/// The units of earlier versions may not create a user. If the upgrade fails, its unit stays, which prevents another try
+/// until the user changes the configuration or a secret.
 pub(super) fn start_in_own_unit() -> Exit {
     // The change may have come from an upgrade.
     drop(files::lock());
     if obsolete_units().next().is_some() {
         let program = std::env::current_exe().unwrap_or_default().display().to_string();
         let log = "--property=LogExtraFields=OBJECT_SYSTEMD_UNIT=dynflare.service";
-        succeeds(&["systemd-run", "--quiet", "--unit=dynflare-upgrade", log, &program, "service", "upgrade"]);
+        let unit = format!("--unit=dynflare-upgrade-{}", last_config_change());
+        succeeds(&["systemd-run", "--quiet", &unit, log, &program, "service", "upgrade"]);
     }
     Exit::Success
+}
+
+/// When the content of the configuration or of a secret was last changed, in seconds since 1970.
+fn last_config_change() -> i64 {
+    let path = Path::new(SERVICE_CONFIG);
+    let secrets = config::secret_files(path, &config::read_config_text(path).unwrap_or_default());
+
+    let files = secrets.into_iter().chain([path.to_owned()]);
+    files.filter_map(|file| Some(file.metadata().ok()?.mtime())).max().unwrap_or_default()
 }
 
 /// Upgrades the service before root changes its configuration, because an earlier one would not get new secrets.
