@@ -4,8 +4,9 @@ use dynflare_config::Settings;
 use dynflare_core::pacing::Backoff;
 use dynflare_daemon::status_server::status_pages::{self as pages, StatusPageData};
 use dynflare_daemon::trigger;
+use dynflare_net::error::os_error_text;
 use dynflare_net::http_server::listen::HttpServer;
-use dynflare_report::status::DaemonStatus;
+use dynflare_report::status::{DaemonProblem, DaemonStatus};
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
@@ -81,9 +82,15 @@ pub(super) type NoticeSink = Arc<dyn Fn(String) + Send + Sync>;
 pub(super) struct StatusPageListeners {
     data: StatusPageData,
     log: NoticeSink,
-    /// By address, the task that serves the pages or keeps trying to listen.
-    open: BTreeMap<SocketAddr, JoinSet<()>>,
+    open: BTreeMap<SocketAddr, ListenerTask>,
     history_loaded: bool,
+}
+
+/// Serves the pages at one address, or keeps trying to listen there.
+struct ListenerTask {
+    /// Why it does not listen.
+    error: watch::Receiver<Option<String>>,
+    _task: JoinSet<()>,
 }
 
 impl StatusPageListeners {
@@ -127,23 +134,18 @@ impl StatusPageListeners {
             }
             let listener =
                 PageListener { address: *address, data: self.data.clone(), log: Arc::clone(&self.log) };
-            let mut task = JoinSet::new();
-            match listener.open() {
-                Ok(server) => drop(task.spawn(keep_open(server))),
-                Err(error) => {
-                    (self.log)(format!("cannot listen on {address}: {error}; Dynflare keeps trying"));
-                    task.spawn(listener.open_with_retries());
-                }
-            }
-            self.open.insert(*address, task);
+            self.open.insert(*address, listener.start());
         }
     }
-}
 
-/// Keeps a server open until the task is cancelled.
-async fn keep_open(server: HttpServer) {
-    std::future::pending::<()>().await;
-    drop(server);
+    /// A problem for each address that could not be opened yet.
+    pub(super) fn problems(&self) -> impl Iterator<Item = DaemonProblem> {
+        self.open.iter().filter_map(|(address, task)| {
+            let hint = "end the program that has this port, or change `listen`; Dynflare keeps trying";
+            let cause = task.error.borrow().clone()?;
+            Some(DaemonProblem::new(format!("the page cannot listen on {address}"), cause, Some(hint)))
+        })
+    }
 }
 
 /// An address for the status pages.
@@ -163,13 +165,24 @@ impl PageListener {
         Ok(server)
     }
 
-    /// Tries until it can listen, then keeps the server open.
-    async fn open_with_retries(self) {
-        for attempt in 1.. {
-            sleep(RETRY_BACKOFF.after(attempt, dynflare_engine::seed())).await;
-            if let Ok(server) = self.open() {
-                return keep_open(server).await;
-            }
+    /// Tries until it can listen, and keeps the server open until the task is dropped.
+    fn start(self) -> ListenerTask {
+        let mut server = self.open();
+        if let Err(error) = &server {
+            (self.log)(format!("cannot listen on {}: {error}; Dynflare keeps trying", self.address));
         }
+
+        let (sender, error) = watch::channel(server.as_ref().err().map(os_error_text));
+        let task = async move {
+            let mut attempt = 0;
+            while server.is_err() {
+                attempt += 1;
+                sleep(RETRY_BACKOFF.after(attempt, dynflare_engine::seed())).await;
+                server = self.open();
+                sender.send_replace(server.as_ref().err().map(os_error_text));
+            }
+            std::future::pending::<()>().await;
+        };
+        ListenerTask { error, _task: JoinSet::from_iter([task]) }
     }
 }

@@ -3,6 +3,9 @@
 use dynflare_command::sandbox::SandboxPolicy;
 use dynflare_config::{self as config, ConfigArguments, Diagnostic, Environment, SecretsToRead, Settings};
 use dynflare_daemon::{ConfigLoadError, ConfigLoadResult};
+use std::fs::File;
+use std::io;
+use std::path::Path;
 
 /// What a daemon cannot change while it runs.
 pub(super) struct DaemonLimits {
@@ -56,14 +59,25 @@ impl ConfigReloader {
         notices.extend(self.limits.close_page(&mut settings));
 
         let sandbox = self.limits.sandbox.as_ref();
-        if let Some(purpose) =
-            sandbox.and_then(|sandbox| sandbox.missing_access(&settings, &self.environment))
-        {
+        let missing_access = sandbox.and_then(|sandbox| sandbox.missing_access(&settings, &self.environment));
+        let for_page = self.has_lost_config_dir(&settings).then(|| "saving changes on the page".to_owned());
+        if let Some(purpose) = missing_access.or(for_page) {
             let reason = format!("{purpose} needs more access than the sandbox of the running daemon allows");
             notices.push(format!("{reason}; restart the daemon"));
             settings.restart_reason = Some(reason);
         }
         Ok((settings, notices))
+    }
+
+    /// Whether the directory of the service was replaced. systemd has only made the previous one writable.
+    fn has_lost_config_dir(&self, settings: &Settings) -> bool {
+        let directory = Path::new(config::SERVICE_CONFIG_DIR);
+        let is_read_only = |error: io::Error| error.kind() == io::ErrorKind::ReadOnlyFilesystem;
+
+        settings.page_password.is_some()
+            && settings.config_file().is_some_and(|path| path.starts_with(directory))
+            && config::is_service_running()
+            && File::options().write(true).open(config::SERVICE_CONFIG).is_err_and(is_read_only)
     }
 
     /// The daemon continues with its settings, except for the password of the page, which may have leaked.

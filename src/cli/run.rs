@@ -86,7 +86,7 @@ pub(super) async fn run(
     }
     let services = Rc::new(RefCell::new(services));
     let handle = || Rc::clone(&services);
-    let (logger, publisher, reconfigurer, round_notifier, counter) =
+    let (logger, publisher, reconfigurer, round_notifier, completer) =
         (handle(), handle(), handle(), handle(), handle());
     #[cfg(feature = "setup")]
     let tasks = Arc::new(BrowserTasks::new(settings, (environment, &invocation.arguments), sender.clone()));
@@ -106,7 +106,7 @@ pub(super) async fn run(
         }),
         reconfigure: Box::new(move |settings| reconfigurer.borrow_mut().reconfigure(settings)),
         notify_round: Box::new(move |round_event| round_notifier.borrow_mut().notify_round(round_event)),
-        delivery_counts: Box::new(move || counter.borrow().notifications.delivery_counts()),
+        complete_status: Box::new(move |status| completer.borrow().complete_status(status)),
         triggers,
         watcher_states: watch_states,
         confirmation_settings: confirm::ConfirmationSettings::default(),

@@ -13,6 +13,7 @@ use dynflare_report::clean::Cleaner;
 use dynflare_report::event::LogEvent;
 use dynflare_report::history::{self, History};
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::status::DaemonStatus;
 use std::cell::RefCell;
 use std::future::poll_fn;
 
@@ -71,6 +72,12 @@ impl RunServices {
             RoundEvent::Began => self.notifications.round_began(),
             RoundEvent::Ended(status) => self.notifications.round_ended(status),
         }
+    }
+
+    /// Adds the numbers of notifications, and the problems of the pages.
+    pub(super) fn complete_status(&self, status: &mut DaemonStatus) {
+        status.counters.notifications = self.notifications.delivery_counts();
+        status.problems.extend(self.pages.iter().flat_map(StatusPageListeners::problems));
     }
 
     /// Stops all services gracefully.

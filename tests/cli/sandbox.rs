@@ -227,7 +227,7 @@ async fn the_daemon_is_confined_follows_replaced_files_and_says_when_it_needs_a_
     wait_for(&format!("{reason}; restart the daemon")).await;
     wait_for("permission denied (possibly by Dynflare's sandbox").await;
     let status = dynflare(&[], &["status"]).output().expect("the program starts");
-    assert!(String::from_utf8_lossy(&status.stderr).contains(reason), "{status:?}");
+    assert!(String::from_utf8_lossy(&status.stdout).contains(reason), "{status:?}");
 }
 
 #[tokio::test]

@@ -128,3 +128,48 @@ fn do_all_tasks(drop_in: &str) {
     );
     assert!(world.cloudflare.records("example.org").is_empty());
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_status_shows_what_keeps_the_service_from_a_part_of_its_work() {
+    let Some(world) = World::new() else { return };
+    let Some(machine) = MachineBuilder::new() else { return };
+    machine.write("etc/dynflare/dynflare.toml", &World::config(&["home"], "max_changes_per_hour = 100"));
+    machine.write("etc/dynflare/cloudflare-token", World::TOKEN);
+    machine.write("etc/systemd/system/other.socket", "[Socket]\nListenStream=0.0.0.0:9153\n");
+    machine.write("etc/systemd/system/other.service", "[Service]\nExecStart=true\n");
+    let Some(machine) = world.start(machine) else { return };
+    let wait_for_status = |text: &str, is_shown: bool| {
+        machine.wait_until(&format!("{text}: {is_shown}"), |machine| {
+            let shown = succeed(machine, "dynflare kick; dynflare status");
+            shown.contains("last checked") && shown.contains(text) == is_shown
+        });
+    };
+
+    // The service can read a token that root has copied from another user.
+    succeed(
+        &machine,
+        "chown 1234:1234 /etc/dynflare/cloudflare-token; chmod 600 /etc/dynflare/cloudflare-token",
+    );
+    succeed(&machine, &format!("{PROGRAM} service install"));
+    world.follow_new_address(&machine, &["home.example.org"]);
+
+    let set_password = "echo correct-horse | dynflare page --password-file -";
+    succeed(&machine, &format!("systemctl start other.socket; {set_password}"));
+    let taken = "the page cannot listen on 0.0.0.0:9153";
+    wait_for_status(taken, true);
+    assert!(shell(&machine, "dynflare doctor").1.contains(taken));
+    succeed(&machine, "systemctl stop other.socket");
+    wait_for_status(taken, false);
+
+    succeed(&machine, "mv /etc/dynflare /root/old; cp -a /root/old /etc/dynflare");
+    let read_only = "saving changes on the page needs more access";
+    assert!(succeed(&machine, set_password).contains(read_only));
+    wait_for_status(read_only, true);
+    succeed(&machine, "systemctl restart dynflare");
+    wait_for_status(read_only, false);
+
+    succeed(&machine, "rm -r /var/lib/dynflare");
+    world.follow_new_address(&machine, &["home.example.org"]);
+    machine.wait_until("the daemon is found", |machine| shell(machine, "dynflare kick").0);
+    wait_for_status("the state is not saved", true);
+}

@@ -295,7 +295,7 @@ fn parts(
                 assert!(unseen.is_none(), "a record without a state: {unseen:?}");
             }
         }),
-        delivery_counts: Box::new(|| [0, 0]),
+        complete_status: Box::new(|_| ()),
         triggers,
         watcher_states,
         // No server listens at this address.

@@ -120,7 +120,7 @@ async fn month_with_daemon(seed: u64) {
         publish_events: Box::new(move |events, _| for_events.lock().referee.note_events(events)),
         reconfigure: Box::new(|_| {}),
         notify_round: Box::new(|_| {}),
-        delivery_counts: Box::new(|| [0, 0]),
+        complete_status: Box::new(|_| ()),
         triggers,
         watcher_states: watch::channel(BTreeMap::new()).1,
         confirmation_settings: ConfirmationSettings::default(),

@@ -110,6 +110,11 @@ impl DaemonConfig {
         Some((cleaner.clean(&message), cleaner.clean(hint)))
     }
 
+    /// Whether the daemon can only use all of the file after a restart.
+    pub fn needs_restart(&self) -> bool {
+        matches!(self, Self::Active(ConfigStatus { restart_reason: Some(_), .. }))
+    }
+
     /// Prints the problem, if there is one.
     pub fn warn(&self, output: &Output) {
         if let Some((message, hint)) = self.problem() {

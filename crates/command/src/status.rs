@@ -101,10 +101,7 @@ fn records_of(settings: &Settings) -> ConfiguredRecords {
 
 /// The status of the first daemon that answers, or what the last run has saved in `last_run`.
 pub async fn current(folders: &StateDirs, last_run: &Path, settings: &Settings) -> DaemonStatus {
-    match find_daemon(folders).await {
-        Ok((status, _)) => status,
-        Err(_) => of_last_run(last_run, settings),
-    }
+    of_daemon(folders).await.unwrap_or_else(|| of_last_run(last_run, settings))
 }
 
 /// What the last run has saved in a state directory.
@@ -244,8 +241,8 @@ fn show(
             // This user may not be able to read the history.
             status.add_earlier_changes(&history::read(folder).unwrap_or_default().events);
             output.blocks(&text::status_blocks(&status, now, output.detail));
-            // The status itself contains the errors of a rejected configuration.
-            if !matches!(config, DaemonConfig::Rejected { .. }) {
+            // The status itself contains these problems.
+            if !matches!(config, DaemonConfig::Rejected { .. }) && !config.needs_restart() {
                 config.warn(output);
             }
         }
@@ -263,9 +260,9 @@ fn show(
     exit
 }
 
-/// Whether a daemon answers in one of these directories.
-pub async fn is_daemon_running(folders: &StateDirs) -> bool {
-    find_daemon(folders).await.is_ok()
+/// The status of the first daemon that answers in one of these directories.
+pub async fn of_daemon(folders: &StateDirs) -> Option<DaemonStatus> {
+    find_daemon(folders).await.ok().map(|(status, _)| status)
 }
 
 /// The status and the directory of the first daemon that answers. The error has a reason for each directory.

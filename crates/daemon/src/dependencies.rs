@@ -43,8 +43,8 @@ pub struct DaemonDependencies {
     pub reconfigure: Box<dyn FnMut(&Settings)>,
     /// Receives the start and end of each round.
     pub notify_round: Box<dyn FnMut(&RoundEvent)>,
-    /// Returns the numbers of sent and failed notifications.
-    pub delivery_counts: Box<dyn Fn() -> [u64; 2]>,
+    /// Adds what only the other parts of the process know to a status.
+    pub complete_status: Box<dyn Fn(&mut DaemonStatus)>,
     /// Receives the triggers that start a round.
     pub triggers: mpsc::Receiver<Trigger>,
     /// The status of the triggers.

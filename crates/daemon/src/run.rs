@@ -3,6 +3,7 @@
 //! The loop makes no decisions. Rounds, confirmations, questions of the sentinel and loading the
 //! configuration run in separate tasks, so that they never block it.
 
+mod problems;
 mod reload;
 mod replica;
 mod services;
@@ -495,7 +496,8 @@ impl Daemon {
 
     /// Publishes the current status.
     fn publish_status(&mut self) {
-        self.recorder.daemon.counters.notifications = (self.dependencies.delivery_counts)();
+        self.recorder.daemon.problems = self.problems();
+        (self.dependencies.complete_status)(&mut self.recorder.daemon);
         self.recorder.daemon.counters.requests = self.budgets.request_counts();
         if let Some(warning) = self.lease.as_ref().and_then(LeaseStateWriter::take_warning) {
             self.log_notice(warning);

@@ -148,9 +148,8 @@ pub fn status_line(status: &DaemonStatus) -> String {
         let names = pluralize(status.name_conditions().len(), "name");
         parts.push(format!("{up_to_date} of {names} up to date"));
     }
-    if let Some(error) = &status.config_mistake {
-        parts.push(format!("the new configuration is invalid: {error}"));
-    }
+    let general = status.all_problems(status.at).into_iter();
+    parts.extend(general.map(|problem| format!("{}: {}", problem.title, problem.cause)));
     let problems = status.records.iter().filter_map(|record| Some((record, record.problems().next()?.0)));
     if let Some((record, cause)) = problems.min_by_key(|(record, _)| record.condition()) {
         parts.push(format!("{}: {cause}", record.record.name_and_type()));

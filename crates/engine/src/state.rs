@@ -171,6 +171,11 @@ impl StateHandle {
         self.shared.warning.lock().take()
     }
 
+    /// Why the file is not up to date. Does not wait for a write that is in progress.
+    pub fn failure(&self) -> Option<String> {
+        self.shared.file.try_lock()?.as_ref()?.failure.clone()
+    }
+
     fn write_file(&self, write: impl FnOnce(&mut StateFile, &SavedState) -> Option<StateFileWarning>) {
         if let Some(file) = self.shared.file.lock().as_mut() {
             // The state is copied while the file is locked, so that an older state never replaces a newer one.

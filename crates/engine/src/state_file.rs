@@ -148,8 +148,8 @@ pub struct StateFile {
     base: Option<SavedState>,
     /// The hash of a file that contains exactly `base`. Such a file is not parsed again, which needs much memory.
     base_hash: Option<u64>,
-    /// Whether the last attempt to read or write it failed, so that only the first error is reported.
-    has_failed: bool,
+    /// Why reading or writing has failed, until writing works again.
+    pub(crate) failure: Option<String>,
 }
 
 /// The state of earlier runs.
@@ -174,8 +174,9 @@ impl StateFile {
             Err(warning) => (None, Some(warning)),
         };
         let state = base.clone().unwrap_or_default();
-        let (has_failed, base_hash) = (base.is_none(), hash.filter(|_| warning.is_none()));
-        LoadedState { file: Some(Self { path, base, base_hash, has_failed }), saved_state: state, warning }
+        let failure = warning.as_ref().filter(|_| base.is_none()).map(ToString::to_string);
+        let base_hash = hash.filter(|_| warning.is_none());
+        LoadedState { file: Some(Self { path, base, base_hash, failure }), saved_state: state, warning }
     }
 
     /// Writes `saved_state` if it has changed since it was read. Changed entries are merged into the current
@@ -215,7 +216,7 @@ impl StateFile {
             let (current, warning) = match load_or_move_aside(&self.path) {
                 Ok((current, warning)) => (current.unwrap_or_else(|| base.clone()), warning),
                 // The file may contain changes of other processes, so it is not overwritten.
-                Err(warning) => return first_warning(&mut self.has_failed, warning),
+                Err(warning) => return first_warning(&mut self.failure, warning),
             };
             // Two cron jobs may run at the same time, so only the changes since the file was read are applied.
             let merged = merge::merge(current, base, saved_state);
@@ -232,7 +233,7 @@ impl StateFile {
                 // The entries of other processes are not included, because this run does not know them.
                 self.base = Some(saved_state.clone());
                 self.base_hash = is_unmerged.then(|| hash(&bytes));
-                self.has_failed = false;
+                self.failure = None;
                 warning
             }
             // Lost results of sources need no warning. A failing record does, because otherwise the user
@@ -240,7 +241,7 @@ impl StateFile {
             Err(_) if base.is_equivalent_to(saved_state) && base.troubles == saved_state.troubles => None,
             Err(error) => {
                 let warning = StateFileWarning::Unwritable { path: self.path.clone(), error };
-                first_warning(&mut self.has_failed, warning)
+                first_warning(&mut self.failure, warning)
             }
         }
     }
@@ -273,8 +274,8 @@ impl StateFile {
 }
 
 /// Returns the warning if it is the first one since reading and writing worked.
-fn first_warning(has_failed: &mut bool, warning: StateFileWarning) -> Option<StateFileWarning> {
-    let is_first = !std::mem::replace(has_failed, true);
+fn first_warning(failure: &mut Option<String>, warning: StateFileWarning) -> Option<StateFileWarning> {
+    let is_first = failure.replace(warning.to_string()).is_none();
     is_first.then_some(warning)
 }
 

@@ -17,12 +17,14 @@ use std::path::PathBuf;
 
 mod condition;
 pub mod last_run;
+mod problem;
 #[cfg(test)]
 mod tests;
 pub mod text;
 
 pub use condition::RecordCondition;
 pub use dynflare_engine::confirm::Confirmation;
+pub use problem::DaemonProblem;
 
 /// The state of a record with `paused=true`.
 pub const PAUSED: &str = "paused";
@@ -70,6 +72,9 @@ pub struct DaemonStatus {
     /// Which of several replicas writes the records. `None` if the daemon is the only one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lease: Option<LeaseStatus>,
+    /// Further problems that do not concern a single record.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub problems: Vec<DaemonProblem>,
 }
 
 /// The configuration that a daemon has read last, whether it has accepted it or not.

@@ -18,6 +18,7 @@ use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::status;
 use dynflare_config::{self as config, Environment, SecretsToRead, Settings};
 use dynflare_report::clean::Cleaner;
+use dynflare_report::status::DaemonProblem;
 
 /// The options of `dynflare doctor`.
 #[derive(clap::Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -94,12 +95,17 @@ pub async fn run(
         findings.push(Finding::note(subject, message).hint("see `configuration`"));
     }
     let folders = StateDirs::find(environment, &invocation.arguments);
-    if folders.have_installed_service() && !status::is_daemon_running(&folders).await {
+    let daemon = status::of_daemon(&folders).await;
+    if folders.have_installed_service() && daemon.is_none() {
         findings
             .push(Finding::error(Service, "the service is not running").hint(status::STOPPED_SERVICE_HINT));
     }
+    for DaemonProblem { title, cause, hint } in daemon.into_iter().flat_map(|status| status.problems) {
+        findings.push(Finding { hint, ..Finding::warning(Service, format!("{title}: {cause}")) });
+    }
+
     let daemon_config = DaemonConfig::find(environment, &invocation.arguments).await;
-    if let Some((message, hint)) = daemon_config.problem() {
+    if let Some((message, hint)) = daemon_config.problem().filter(|_| !daemon_config.needs_restart()) {
         let level = match daemon_config {
             DaemonConfig::Rejected { .. } => FindingLevel::Error,
             DaemonConfig::Outdated => FindingLevel::Warning,

@@ -143,7 +143,7 @@ fn summarize(
     let not_up_to_date = |number| names(number, "is not up to date", "are not up to date");
     match (problems.first(), waiting, total) {
         _ if failing > 0 => (StatusIcon::Bad, not_up_to_date(failing)),
-        (Some(problem), ..) => (StatusIcon::Bad, problem.title.to_owned()),
+        (Some(problem), ..) => (StatusIcon::Bad, problem.title.clone()),
         (None, 0, 0) => (StatusIcon::Waiting, "No names to update".to_owned()),
         (None, 0, 1) => (StatusIcon::Good, "The name is up to date".to_owned()),
         (None, 0, _) => (StatusIcon::Good, format!("All {total} names are up to date")),

@@ -4,7 +4,7 @@ use super::icon::StatusIcon;
 use super::{PageContent, ago, capitalize, detection, prose, records, text};
 use dynflare_core::quantity::pluralize;
 use dynflare_report::status::text::next_attempt;
-use dynflare_report::status::{LeaseStatus, RecordStatus};
+use dynflare_report::status::{DaemonProblem, RecordStatus};
 use dynflare_report::words::group;
 use maud::{Markup, html};
 
@@ -12,7 +12,7 @@ use maud::{Markup, html};
 #[derive(Debug)]
 pub(super) struct PageProblem<'a> {
     /// The headline of the page, unless a record is not up to date.
-    pub(super) title: &'static str,
+    pub(super) title: String,
     /// The affected records.
     records: Vec<&'a RecordStatus>,
     cause: String,
@@ -23,17 +23,15 @@ pub(super) struct PageProblem<'a> {
 /// All problems, with the most general first.
 pub(super) fn find_problems(page: PageContent<'_>) -> Vec<PageProblem<'_>> {
     let status = page.status;
-    let general = |title, cause: &str, solution: Option<&str>| PageProblem {
-        title,
+    let general = |title: &str, cause: &str, solution: Option<&str>| PageProblem {
+        title: capitalize(&text(title)),
         records: Vec::new(),
         cause: cause.to_owned(),
         solution: solution.map(str::to_owned),
     };
-    let mut problems = Vec::new();
-    if let Some(LeaseStatus { name, cause: Some(cause), .. }) = &status.lease {
-        let cause = format!("it cannot use the lease {name}: {cause}");
-        problems.push(general("This replica cannot update the records", &cause, None));
-    }
+    let of_daemon = |DaemonProblem { title, cause, hint }| general(&title, &cause, hint.as_deref());
+    let mut problems: Vec<_> = status.all_problems(page.now).into_iter().map(of_daemon).collect();
+
     let is_missing = |address| detection::is_missing(status, address);
     if !status.addresses.is_empty() && status.addresses.iter().all(is_missing) {
         let cause = "this machine has no public address, or cannot reach the Internet";
@@ -49,11 +47,6 @@ pub(super) fn find_problems(page: PageContent<'_>) -> Vec<PageProblem<'_>> {
     if let (true, Err(reason)) = (problems.is_empty(), status.health(page.now)) {
         let solution = "run `dynflare doctor` to find the cause";
         problems.push(general("The records have not been checked recently", &reason, Some(solution)));
-    }
-    if let Some(reason) = &status.config_mistake {
-        let hint = status.config_hint.as_deref().unwrap_or("correct the file");
-        let solution = format!("{hint}; until then, the previous configuration stays active");
-        problems.insert(0, general("The new configuration is invalid", reason, Some(&solution)));
     }
     problems
 }

@@ -44,8 +44,8 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 /// How long the response to `reload` waits for the result. The client asks again if that takes longer.
 const RELOAD_WAIT: Duration = Duration::from_secs(3);
 
-/// The minimum interval between checks that the socket file still exists.
-const CHECK_INTERVAL: Duration = Duration::from_secs(30);
+/// The minimum interval between failing attempts to create the socket.
+const RETRY_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Why the control socket cannot be opened.
 #[derive(Debug, Error)]
@@ -139,15 +139,13 @@ impl ControlSocket {
         start: impl Fn() -> Result<Self, ControlSocketError>,
         warn: impl Fn(String),
     ) {
-        let (mut has_rival, mut last_check) = (false, Instant::now());
+        let (mut has_rival, mut last_attempt) = (false, Instant::now());
         while status_changes.changed().await.is_ok() {
-            if last_check.elapsed() < CHECK_INTERVAL {
+            if control.as_ref().map_or(last_attempt.elapsed() < RETRY_INTERVAL, Self::exists) {
                 continue;
             }
-            last_check = Instant::now();
-            if control.as_ref().is_some_and(Self::exists) {
-                continue;
-            }
+
+            last_attempt = Instant::now();
             let started = start();
             if let Err(error @ ControlSocketError::Running { .. }) = &started
                 && !std::mem::replace(&mut has_rival, true)

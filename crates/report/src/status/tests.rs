@@ -310,7 +310,7 @@ fn an_invalid_configuration_is_an_error_although_the_records_are_up_to_date() {
     let error =
         "error: the new configuration is invalid\n  cause: dynflare.toml:3: unknown setting `pannel`\n";
     assert!(shown.contains(error) && !shown.contains("healthy"), "{shown}");
-    assert!(shown.contains("  hint: correct the file; `dynflare check` shows all errors\n"), "{shown}");
+    assert!(shown.contains("  hint: correct the file; `dynflare check` shows all errors; until"), "{shown}");
     // `dynflare check` cannot know which files only the service cannot read.
     status.config_hint = Some("run `sudo dynflare service install`".into());
     let shown = text(&status, DetailLevel::All);
@@ -362,6 +362,7 @@ fn a_replica_names_the_one_that_writes_its_pending_records() {
     let cause = Some("no answer".into());
     status.lease = Some(LeaseStatus { role: "unknown".into(), writer: None, cause, ..lease });
     let shown = text(&status, DetailLevel::All);
-    let error = "error: cannot use the lease dynflare\n  cause: no answer\nthis replica changes no records";
+    let error =
+        "error: this replica cannot update the records\n  cause: it cannot use the lease dynflare: no answer";
     assert!(shown.contains(error), "{shown}");
 }

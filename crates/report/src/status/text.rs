@@ -1,7 +1,7 @@
 //! The output of `dynflare status`.
 
 use super::{
-    AddressStatus, DaemonStatus, LeaseStatus, RecordCondition, RecordStatus, ServiceStatus, TriggerStatus,
+    AddressStatus, DaemonProblem, DaemonStatus, RecordCondition, RecordStatus, ServiceStatus, TriggerStatus,
 };
 use crate::block::Block;
 use crate::clean::Cleaner;
@@ -20,8 +20,9 @@ use itertools::Itertools;
 /// addresses. With [`DetailLevel::Verbose`], complete tables. `now` is in seconds since 1970-01-01 UTC.
 pub fn status_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Vec<Block> {
     let mut blocks = vec![Block::Text(headline(status, now))];
-    blocks.extend(daemon_problems(status, now).map(Block::Text));
-    blocks.extend(status.lease.as_ref().map(|lease| Block::Text(lease_text(lease))));
+    blocks.extend(status.all_problems(now).iter().map(problem_text).map(Block::Text));
+    let lease = status.lease.as_ref().filter(|lease| lease.cause.is_none());
+    blocks.extend(lease.map(|lease| Block::Text(clean(lease.description()))));
     blocks.extend(record_problems(status, now, detail).into_iter().map(Block::Text));
     if detail >= DetailLevel::Verbose {
         blocks.extend(record_table(status, now));
@@ -126,26 +127,8 @@ fn summary(status: &DaemonStatus, now: u64) -> String {
     }
 }
 
-/// Problems that do not concern a single record.
-fn daemon_problems(status: &DaemonStatus, now: u64) -> impl Iterator<Item = String> {
-    let is_stuck = status.is_stuck(now).then(|| {
-        let cause = format!("its last activity was {}", format_ago(status.at, now));
-        error_text("the daemon does not respond", &cause, Some("restart the daemon"), "")
-    });
-    let config_error = status.config_mistake.as_ref().map(|reason| {
-        let hint = status.config_hint.as_deref().map(clean);
-        let hint = hint.as_deref().unwrap_or("correct the file; `dynflare check` shows all errors");
-        let end = "the previous configuration stays active";
-        error_text("the new configuration is invalid", &clean(reason), Some(hint), end)
-    });
-    is_stuck.into_iter().chain(config_error)
-}
-
-/// Which replica writes the records.
-fn lease_text(lease: &LeaseStatus) -> String {
-    let Some(cause) = &lease.cause else { return clean(lease.description()) };
-    let head = format!("cannot use the lease {}", clean(&lease.name));
-    error_text(&head, &clean(cause), None, "this replica changes no records")
+fn problem_text(DaemonProblem { title, cause, hint }: &DaemonProblem) -> String {
+    error_text(&clean(title), &clean(cause), hint.as_ref().map(clean).as_deref(), "")
 }
 
 /// Errors and warnings about records. Records with the same problem share one message.

@@ -83,7 +83,7 @@ fn dependencies(
         publish_events: Box::new(|_, _| {}),
         reconfigure: Box::new(|_| {}),
         notify_round: Box::new(|_| {}),
-        delivery_counts: Box::new(|| [0, 0]),
+        complete_status: Box::new(|_| ()),
         triggers,
         watcher_states: watch::channel(BTreeMap::new()).1,
         confirmation_settings: ConfirmationSettings::default(),

@@ -1,0 +1,53 @@
+//! Problems of the daemon that do not concern a single record. All reports show this list.
+
+use super::{DaemonStatus, LeaseStatus};
+use crate::time_format::format_ago;
+use serde::{Deserialize, Serialize};
+
+/// Such a problem.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DaemonProblem {
+    /// What does not work, as a clause.
+    pub title: String,
+    /// Why.
+    pub cause: String,
+    /// What the user can do.
+    pub hint: Option<String>,
+}
+
+impl DaemonProblem {
+    /// Creates a problem.
+    pub fn new(title: impl Into<String>, cause: impl Into<String>, hint: Option<&str>) -> Self {
+        Self { title: title.into(), cause: cause.into(), hint: hint.map(str::to_owned) }
+    }
+}
+
+impl DaemonStatus {
+    /// The reported [problems](Self::problems) and those that follow from other fields, the most general first.
+    pub fn all_problems(&self, now: u64) -> Vec<DaemonProblem> {
+        let mut problems = Vec::new();
+        if self.is_stuck(now) {
+            let cause = format!("its last activity was {}", format_ago(self.at, now));
+            problems.push(DaemonProblem::new(
+                "the daemon does not respond",
+                cause,
+                Some("restart the daemon"),
+            ));
+        }
+
+        if let Some(reason) = &self.config_mistake {
+            let hint =
+                self.config_hint.as_deref().unwrap_or("correct the file; `dynflare check` shows all errors");
+            let hint = format!("{hint}; until then, the previous configuration stays active");
+            problems.push(DaemonProblem::new("the new configuration is invalid", reason, Some(&hint)));
+        }
+
+        if let Some(LeaseStatus { name, cause: Some(cause), .. }) = &self.lease {
+            let cause = format!("it cannot use the lease {name}: {cause}");
+            problems.push(DaemonProblem::new("this replica cannot update the records", cause, None));
+        }
+
+        problems.extend(self.problems.iter().cloned());
+        problems
+    }
+}
