@@ -141,7 +141,8 @@ impl StatusPageListeners {
     /// A problem for each address that could not be opened yet.
     pub(super) fn problems(&self) -> impl Iterator<Item = DaemonProblem> {
         self.open.iter().filter_map(|(address, task)| {
-            let hint = "end the program that has this port, or change `listen`; Dynflare keeps trying";
+            let hint =
+                "choose another address with `listen`, or make this one available; Dynflare keeps trying";
             let cause = task.error.borrow().clone()?;
             Some(DaemonProblem::new(format!("the page cannot listen on {address}"), cause, Some(hint)))
         })

@@ -131,6 +131,19 @@ async fn the_service_can_read_secret_files_of_an_existing_configuration() {
         );
     }
 
+    // The copy of a passed secret does not stand in for another file with the same name.
+    for (path, is_rejected) in [("/root/token", false), ("/root/other/token", true)] {
+        machine.write("root/other/token", new_token);
+        machine.write("etc/dynflare/dynflare.toml", &config.replace("cloudflare-token-2", path));
+        if is_rejected {
+            machine.wait_until("the service rejects it", |machine| {
+                shell(machine, "dynflare status").1.contains(path)
+            });
+        } else {
+            succeed(&machine, "dynflare service install");
+        }
+    }
+
     // A passed secret that is no longer used can be deleted.
     machine
         .write("etc/dynflare/dynflare.toml", &config.replace("file:cloudflare-token-2", "file:/root/token"));

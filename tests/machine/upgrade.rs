@@ -95,17 +95,44 @@ async fn the_first_change_after_the_program_was_replaced_upgrades_the_service() 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_failed_upgrade_is_repeated_once_the_configuration_is_corrected() {
+async fn an_upgrade_does_not_stop_the_service_and_is_repeated_once_the_configuration_is_corrected() {
     let Some(world) = World::new() else { return };
     let Some(machine) = released(&world, "7aeecf7a", "") else { return };
-    succeed(&machine, "echo 'mistake =' >> /etc/dynflare/dynflare.toml");
-    wait_for_failed_upgrade(&machine);
-    world.follow_new_address(&machine, &HOME);
+    succeed(&machine, "cp -a /etc/dynflare /root/good");
+    for mistake in [
+        "echo 'mistake =' >> dynflare.toml",
+        "cp /root/good/dynflare.toml .; sed -i 's#credential:#cmd:cat /root/good/#' dynflare.toml",
+        "mv cloudflare-token /root; cp /root/good/dynflare.toml .",
+    ] {
+        let failed = |machine: &SystemdMachine| {
+            succeed(machine, "systemctl --failed").matches("dynflare-upgrade").count()
+        };
+        let before = failed(&machine);
+        succeed(&machine, &format!("sleep 1; cd /etc/dynflare; {mistake}"));
+        machine.wait_until(mistake, |machine| failed(machine) > before);
+        world.follow_new_address(&machine, &HOME);
+    }
 
-    succeed(&machine, "sleep 1; sed -i /^mistake/d /etc/dynflare/dynflare.toml");
+    succeed(&machine, "sleep 1; mv /root/cloudflare-token /etc/dynflare");
     machine.wait_until("the upgrade has ended", |machine| {
         machine.property("dynflare-secrets.path", "LoadState") == "not-found"
     });
     assert_upgraded(&world, &machine);
     assert!(!succeed(&machine, "systemctl --failed").contains("dynflare"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_waiting_change_of_the_earlier_page_is_refused_before_the_restart() {
+    let Some(world) = World::new() else { return };
+    let Some(machine) = released(&world, "7aeecf7a", "") else { return };
+    let process = machine.property(UNIT, "MainPID");
+
+    succeed(
+        &machine,
+        "cd /var/lib/dynflare; echo [] > new; mv new edit.json; until [ -e edit-rejected.json ]; do sleep 0.1; done",
+    );
+    assert_eq!(machine.property(UNIT, "MainPID"), process);
+    machine.wait_until("the upgrade has ended", |machine| {
+        machine.property("dynflare-secrets.path", "LoadState") == "not-found"
+    });
 }

@@ -159,7 +159,7 @@ pub async fn run(
             let now = dynflare_engine::now();
             // The last run may have succeeded before the service has stopped.
             if folders.have_installed_service() {
-                output.error(&format!("error: the service is not running\n  hint: {STOPPED_SERVICE_HINT}"));
+                output.error(&format!("error: {}\n  hint: {STOPPED_SERVICE_HINT}", silent_service()));
             }
             // The service may be in order although a run of this user has failed.
             show_hint();
@@ -258,6 +258,15 @@ fn show(
         }
     }
     exit
+}
+
+/// What it means that the installed service does not answer.
+pub fn silent_service() -> &'static str {
+    if dynflare_config::is_service_running() {
+        "the service is running, but does not answer in its state directory"
+    } else {
+        "the service is not running"
+    }
 }
 
 /// The status of the first daemon that answers in one of these directories.

@@ -2,7 +2,7 @@
 
 use super::environment::Environment;
 use super::origin::Origin;
-use super::secret::SecretReference;
+use super::secret::{SecretReference, passed_credential};
 use std::path::Path;
 
 impl SecretReference {
@@ -15,6 +15,9 @@ impl SecretReference {
                 let passed = environment.get("CREDENTIALS_DIRECTORY").map(Path::new);
                 match (path.file_name(), passed.is_some_and(|directory| path.starts_with(directory))) {
                     (Some(name), true) => self.credential_file(&name.to_string_lossy()),
+                    _ if passed_credential(&path, environment).is_some() => {
+                        format!("`{}` when the service starts, so restart it after a change", path.display())
+                    }
                     (_, _) => format!("`{}`", path.display()),
                 }
             }

@@ -89,6 +89,9 @@ pub(super) fn read_part(
                 Err(ErrorKind::PermissionDenied) if path.is_symlink() => Some(
                     "move the target of this link to where Dynflare can read it; the service cannot read home directories",
                 ),
+                Err(ErrorKind::PermissionDenied) if path == Path::new(default_paths::SERVICE_CONFIG) => Some(
+                    "run this command with `sudo`; if the service itself cannot read the file, run `sudo dynflare service install`",
+                ),
                 Err(ErrorKind::PermissionDenied) => {
                     Some("run this command with `sudo`, or as the owner of the file")
                 }

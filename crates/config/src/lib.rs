@@ -99,7 +99,7 @@ pub use provider_support::supports_option;
 pub use proxies::ProxySettings;
 pub use record::RecordSettings;
 pub use secret::{
-    is_readable_by_all, protect_command, secret_from_argument, secret_from_prompt_answer,
+    credential_name, is_readable_by_all, protect_command, secret_from_argument, secret_from_prompt_answer,
     secret_from_variables,
 };
 pub use secret_files::secret_files;

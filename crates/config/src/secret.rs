@@ -234,7 +234,8 @@ impl SecretReference {
                     let message = format!("`{target}` is not a valid name of a systemd credential");
                     return Err(self.error(&message));
                 }
-                self.file(&self.newest_credential(target, environment)?, environment, notes)
+                let path = self.newest_credential(target, environment)?;
+                self.file(&passed_credential(&path, environment).unwrap_or(path), environment, notes)
             }
             _ => {
                 let path = self.resolve(target, environment);
@@ -435,12 +436,23 @@ impl SecretReference {
     }
 }
 
-/// The systemd credential with the name of this file, if the service itself cannot read the file. So a configuration
-/// with `file:PATH` also works for a service with its own user.
-fn passed_credential(path: &Path, environment: &Environment) -> Option<PathBuf> {
-    let credential = Path::new(environment.get("CREDENTIALS_DIRECTORY")?).join(path.file_name()?);
-    let is_denied = File::open(path).is_err_and(|error| error.kind() == ErrorKind::PermissionDenied);
-    (is_denied && credential.exists()).then_some(credential)
+/// The name under which `service install` lets systemd pass a file. It depends on the whole path (FNV-1a), because
+/// other secrets can have the same file name.
+pub fn credential_name(path: &Path) -> String {
+    let normal: PathBuf = path.components().collect();
+    let step = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3);
+    format!("file-{:016x}", normal.as_os_str().as_encoded_bytes().iter().fold(0xcbf2_9ce4_8422_2325, step))
+}
+
+/// The systemd credential for this file, if the service itself cannot read the file. So a configuration with `file:PATH`
+/// also works for a service with its own user. Users and earlier versions name it like the file.
+pub(super) fn passed_credential(path: &Path, environment: &Environment) -> Option<PathBuf> {
+    let directory = Path::new(environment.get("CREDENTIALS_DIRECTORY")?);
+    File::open(path).err().filter(|error| error.kind() == ErrorKind::PermissionDenied)?;
+
+    [directory.join(credential_name(path)), directory.join(path.file_name()?)]
+        .into_iter()
+        .find(|copy| copy.exists())
 }
 
 /// The command that hides a file from other users, but not from the service, in backquotes.

@@ -10,6 +10,7 @@ use crate::edit::transaction::daemon::{confirm_change, reload_daemon};
 use crate::output_file::{self, FileToWrite};
 use crate::terminal::TerminalSession;
 use crate::web::password::KEY;
+use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::options::StepMode;
 use dynflare_config::{self as config, ConfigEditor, SecretsToRead};
 use std::path::PathBuf;
@@ -63,6 +64,12 @@ impl InvalidConfig {
 
         let (state_dir, _) = config::state_dir(environment, general_arguments);
         let daemon = reload_daemon(state_dir.value.as_deref(), &self.path).await;
+        if let DaemonConfig::Unknown(_) = daemon {
+            let text = "error: the change is saved, but the running daemon may still accept the previous password\n  \
+                        hint: correct the errors that `dynflare check` shows, and then restart the daemon";
+            return Err(EditError::Incomplete(text.to_owned()));
+        }
+
         let note =
             confirm_change(&daemon, &edit.draft).map_err(|error| EditError::Incomplete(error.text()))?;
         let note = note.unwrap_or_else(|| {

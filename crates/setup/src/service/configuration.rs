@@ -4,7 +4,7 @@
 use super::extension::{add_secrets, extend};
 use super::files::{InstalledFile, SECRET};
 use super::init_system::InitSystem;
-use super::systemd::has_additions;
+use super::systemd::{has_additions, is_lost_at_restart};
 use crate::argument_settings::{arguments_for, set_arguments};
 use crate::edit::EditError;
 use crate::edit::draft::ConfigDraft;
@@ -355,6 +355,10 @@ pub(super) fn prepare(
             Ok((settings, notices)) => {
                 notes.extend(notices.iter().map(ConfigNotice::sentence));
                 secrets.extend(settings.loaded_files.paths().cloned());
+                // A program can work for root, and fail in the service.
+                if draft.is_none() && !settings.secret_programs.is_empty() {
+                    check_service_accepts(init_system, environment)?;
+                }
             }
             // Only the service may have some variables and credentials, or start the programs.
             Err(_) if has_additions() || environment.is_for_service() => {
@@ -363,6 +367,14 @@ pub(super) fn prepare(
                 }
             }
             Err(errors) => return Err(errors),
+        }
+
+        let is_new =
+            |path: &PathBuf| draft.is_some_and(|draft| draft.files().iter().any(|file| file.path == *path));
+        if let Some(lost) = secrets.iter().find(|path| is_lost_at_restart(path) && !is_new(path)) {
+            let message =
+                format!("the secret {} is missing, so the service would not start again", lost.display());
+            return Err(vec![Diagnostic::without_location(message).with_hint("restore this file")]);
         }
 
         Ok(ServiceConfig {
@@ -375,7 +387,7 @@ pub(super) fn prepare(
     with_service_rights(check).map_err(|text| vec![Diagnostic::without_location(text)])?
 }
 
-/// Fails if the service would not start with a configuration that this command cannot load.
+/// Fails if the service would not start with a configuration that this command cannot judge.
 fn check_service_accepts(init_system: &InitSystem, environment: &Environment) -> Result<(), Vec<Diagnostic>> {
     let errors = config::file_errors(environment, &service_arguments());
     if !errors.is_empty() {

@@ -14,7 +14,8 @@ use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_command::service_access::{hand_over, share};
 use dynflare_config::{
-    SERVICE_CONFIG, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR, SecretsToRead, ServiceUser,
+    SERVICE_CONFIG, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR, SecretsToRead, ServiceUser, credential_name,
+    is_service_running,
 };
 use dynflare_daemon::status_server::control;
 use dynflare_report::shell;
@@ -149,7 +150,8 @@ pub(crate) fn apply_saved_config(
 
     // As the service's user, a command can neither change the list of files nor ask the init system.
     if !is_root() {
-        let is_running = UnixStream::connect(init_system.state_dir().join(control::NAME)).is_ok();
+        let is_running =
+            is_service_running() || UnixStream::connect(init_system.state_dir().join(control::NAME)).is_ok();
         return (!is_running).then(|| NOT_RUNNING.to_owned());
     }
     adopt(written, output);
@@ -158,8 +160,9 @@ pub(crate) fn apply_saved_config(
     }
 
     let is_passed = |path: PathBuf| {
-        let credential = Path::new(SERVICE_CREDENTIALS_DIR).join(path.file_name().unwrap_or_default());
-        credential.exists() && systemd::needs_credential(&path)
+        let names = [credential_name(&path).into(), path.file_name().unwrap_or_default().to_owned()];
+        let has_copy = names.iter().any(|name| Path::new(SERVICE_CREDENTIALS_DIR).join(name).exists());
+        has_copy && systemd::needs_credential(&path)
     };
     if draft.secrets.iter().any(|(name, _)| is_passed(draft.path.with_file_name(name))) {
         let restarted =

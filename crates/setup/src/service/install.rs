@@ -144,7 +144,7 @@ impl InstallPlan {
         }
         if init_system.is_systemd() {
             files.extend(systemd::link_drop_in().map_err(error)?);
-            files.extend(secrets.as_ref().map_or(Ok(None), systemd::files_drop_in).map_err(error)?);
+            files.extend(secrets.as_ref().and_then(systemd::files_drop_in));
         }
 
         files.retain(|file| !file.is_up_to_date());
@@ -195,10 +195,12 @@ impl InstallPlan {
         let is_restored = was_running
             && !done.is_empty()
             && previous.iter().all(|file| file.write().is_ok())
-            && new.iter().all(|path| fs::remove_file(path).is_ok() || !path.exists())
-            && self.start().is_ok();
-        let end = if is_restored {
+            && new.iter().all(|path| fs::remove_file(path).is_ok() || !path.exists());
+        let end = if is_restored && self.start().is_ok() {
             "the previous version of the service was restored, and is running again".to_owned()
+        } else if is_restored {
+            "the previous files were restored, but the service does not start with them either, and updates no records"
+                .to_owned()
         } else if was_running && done.is_empty() && self.init_system.daemon_status().is_none() {
             "no file was changed, but the service was stopped, and updates no records until it starts again"
                 .to_owned()

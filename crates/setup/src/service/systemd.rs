@@ -7,11 +7,14 @@ use crate::output_file::paths_in;
 use dynflare_command::service_access::can_share;
 use dynflare_config::{
     SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR, ServiceUser,
+    credential_name,
 };
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+
+const UNIT: &str = "/etc/systemd/system/dynflare.service";
 
 /// The additions by `service install`, if the unit itself belongs to a package or to the user.
 const UNIT_DROP_IN: &str = "/etc/systemd/system/dynflare.service.d/service-install.conf";
@@ -56,11 +59,31 @@ pub(super) fn create_user() -> Result<(), String> {
     ServiceUser::find(ServiceUser::NAME).map(drop).ok_or_else(|| errors.join("; "))
 }
 
-/// Whether the user has added settings to the unit, such as with `systemctl edit`.
-pub(super) fn has_additions() -> bool {
+/// The files in which the user has added settings to the unit, such as with `systemctl edit`.
+fn additions() -> impl Iterator<Item = PathBuf> {
     let is_own =
         |path: &PathBuf| [UNIT_DROP_IN, LINK_DROP_IN, FILES_DROP_IN].iter().any(|own| path == Path::new(own));
-    paths_in("/etc/systemd/system/dynflare.service.d").any(|path| !is_own(&path))
+    paths_in("/etc/systemd/system/dynflare.service.d").filter(move |path| !is_own(path))
+}
+
+/// Whether there are any.
+pub(super) fn has_additions() -> bool {
+    additions().next().is_some()
+}
+
+/// Whether a secret only still exists in the running service, so that the next start would lack it.
+pub(super) fn is_lost_at_restart(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default();
+    let is_passed_by = |file: PathBuf| {
+        std::fs::read_to_string(file).is_ok_and(|text| text.contains(&format!("={}", name.display())))
+    };
+
+    // A unit of the user can get it from anywhere.
+    let is_own_unit = std::fs::read_to_string(UNIT).map_or(true, |unit| unit.contains(NOTE));
+    is_own_unit
+        && !path.exists()
+        && Path::new(SERVICE_CREDENTIALS_DIR).join(name).exists()
+        && !additions().any(is_passed_by)
 }
 
 /// The lines that the unit of a package or of the user lacks.
@@ -88,21 +111,15 @@ pub(super) fn needs_credential(path: &Path) -> bool {
 }
 
 /// The lines for the secrets that need a credential.
-pub(super) fn files_drop_in(secrets: &BTreeSet<PathBuf>) -> Result<Option<InstalledFile>, String> {
-    let passed = secrets.iter().filter(|path| needs_credential(path)).collect_vec();
-    if let Some(path) = passed.iter().duplicates_by(|path| path.file_name()).next() {
-        return Err(format!(
-            "the secret {} has the same file name as another one; rename it",
-            path.display()
-        ));
-    }
-
+pub(super) fn files_drop_in(secrets: &BTreeSet<PathBuf>) -> Option<InstalledFile> {
     // The second line keeps a deleted file from preventing the start. `%` starts a specifier (systemd.unit(5)).
     let credential = |path: &PathBuf| {
-        let name = path.file_name().unwrap_or_default().display();
+        let name = credential_name(path);
         format!("LoadCredential={name}:{}\nSetCredential={name}:\\n\n", path.display()).replace('%', "%%")
     };
-    Ok(optional_drop_in(FILES_DROP_IN, &passed.into_iter().map(credential).collect_vec()))
+
+    let passed = secrets.iter().filter(|path| needs_credential(path));
+    optional_drop_in(FILES_DROP_IN, &passed.map(credential).collect_vec())
 }
 
 /// The line that lets the page save a configuration that is a link. Only root can change the link itself.

@@ -34,6 +34,14 @@ pub(crate) fn obsolete_units() -> impl Iterator<Item = &'static str> {
 pub(super) fn start_in_own_unit() -> Exit {
     // The change may have come from an upgrade.
     drop(files::lock());
+
+    // The page of a running earlier version waits for root to save a change, which a restart would interrupt. So it gets a
+    // refusal, and the earlier units call this again two seconds later.
+    let state = Path::new(SERVICE_STATE_DIR);
+    if fs::rename(state.join("edit.json"), state.join("edit-rejected.json")).is_ok() {
+        return Exit::Success;
+    }
+
     if obsolete_units().next().is_some() {
         let program = std::env::current_exe().unwrap_or_default().display().to_string();
         let log = "--property=LogExtraFields=OBJECT_SYSTEMD_UNIT=dynflare.service";
@@ -43,13 +51,14 @@ pub(super) fn start_in_own_unit() -> Exit {
     Exit::Success
 }
 
-/// When the content of the configuration or of a secret was last changed, in seconds since 1970.
-fn last_config_change() -> i64 {
+/// A text that changes with the content of the configuration and of its secrets.
+fn last_config_change() -> String {
     let path = Path::new(SERVICE_CONFIG);
     let secrets = config::secret_files(path, &config::read_config_text(path).unwrap_or_default());
 
     let files = secrets.into_iter().chain([path.to_owned()]);
-    files.filter_map(|file| Some(file.metadata().ok()?.mtime())).max().unwrap_or_default()
+    let times: Vec<i64> = files.filter_map(|file| Some(file.metadata().ok()?.mtime())).collect();
+    format!("{}-{}", times.iter().max().unwrap_or(&0), times.len())
 }
 
 /// Upgrades the service before root changes its configuration, because an earlier one would not get new secrets.
@@ -99,6 +108,8 @@ pub(super) fn run(
         return Err(output.fail(&text, Exit::Failed));
     }
 
-    let policy = if is_running { StartPolicy::Restart } else { StartPolicy::KeepStopped };
+    // The user has not stopped a service that has failed.
+    let has_failed = init_system.is_systemd() && succeeds(&["systemctl", "is-failed", "dynflare.service"]);
+    let policy = if is_running || has_failed { StartPolicy::Restart } else { StartPolicy::KeepStopped };
     install::run(init_system, None, policy, invocation, output)
 }
