@@ -174,3 +174,30 @@ fn an_unavailable_listen_address_leaves_the_old_configuration_in_use() {
     assert_eq!(asked(&socket, (90, "example.com")), (0, 1));
     assert!(get(&more, "/", "").contains("127.0.0.1"));
 }
+
+#[test]
+fn a_reload_repeats_a_failed_order_of_the_certificate() {
+    let folder = Folder::new("order-again");
+    let authority = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+    authority.set_nonblocking(true).expect("a socket can be set up");
+    let config = format!(
+        "version = 1\n[serve]\nlisten = [\"127.0.0.1:0\"]\nname = \"one.example.org\"\n\
+         [serve.tls]\nacme = true\ndirectory = \"https://{}/directory\"\n",
+        authority.local_addr().expect("an address")
+    );
+    let serving = Serving::start(&folder, &config, &["web"]);
+
+    // Each connection ends at once. Without a reload, the next attempt is two minutes later.
+    let count_attempts = || {
+        let accepted = (0..150).filter(|_| {
+            std::thread::sleep(Duration::from_millis(20));
+            authority.accept().is_ok()
+        });
+        accepted.count()
+    };
+    assert!((0..20).any(|_| count_attempts() > 0));
+    while count_attempts() > 0 {}
+
+    serving.signal("-HUP");
+    assert!((0..10).any(|_| count_attempts() > 0));
+}

@@ -160,7 +160,13 @@ impl Server {
                 *other = NameServerService::open(options, &mut self.inherited).map_err(|error| error.text)?;
             }
         }
-        Ok(self.apply(options, parts, configure_writer))
+        let errors = self.apply(options, parts, configure_writer);
+
+        // The user may have corrected the delegation or the zone, too.
+        if let Some(certificate) = self.identity.as_ref().and_then(|identity| identity.acme.as_ref()) {
+            certificate.retry_now();
+        }
+        Ok(errors)
     }
 
     /// Creates the parts for these options without changing a running service. Existing sockets are duplicated.

@@ -32,7 +32,8 @@ declare_keys! {
     names: Vec<NamePattern> {
         parse: |value| value.non_empty_list(|item| parse_pattern(item, DevicePolicy::Allowed)),
         description: "names that the account can update; `*.lab.dyn.example.org` includes all names below \
-            `lab.dyn.example.org`, at most 10,000, except the names of this server and of its zones' name servers, \
+            `lab.dyn.example.org`, at most 10,000 in a zone of the built-in name server without a database, \
+            except the names of this server and of its zones' name servers, \
             which must be listed explicitly; `nas.dyn.example.org?host_id=::1234` is a device behind the router",
     }
     password: Secret {

@@ -2,7 +2,7 @@
 
 use dynflare_core::fault::{Fault, FaultClass, RetryCondition};
 use dynflare_core::safety;
-use dynflare_report::cause::guard_cause;
+use dynflare_report::cause::{guard_cause, undeleted_values};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
 use dynflare_report::words;
@@ -77,7 +77,12 @@ const AFTER_HUMAN: Duration = Duration::from_secs(6 * 60 * 60);
 pub(super) fn to_write_outcome(event: &RecordEvent) -> WriteOutcome {
     match &event.outcome {
         RecordOutcome::Changed(..) => WriteOutcome::Done(UpdateOutcome::Changed),
-        RecordOutcome::Unchanged(_) => WriteOutcome::Done(UpdateOutcome::Unchanged),
+        RecordOutcome::Unchanged(_) => {
+            match undeleted_values(event, &Cleaner::default()).into_iter().next() {
+                Some(reason) => WriteOutcome::Refused(UpdateRefusal::Foreign(reason)),
+                None => WriteOutcome::Done(UpdateOutcome::Unchanged),
+            }
+        }
         RecordOutcome::Refused(refusal) => {
             let text = words::refusal_cause(refusal, &Cleaner::default());
             WriteOutcome::Refused(UpdateRefusal::Foreign(text))

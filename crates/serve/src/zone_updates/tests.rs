@@ -237,7 +237,8 @@ async fn offline_keeps_an_address_that_existed_before_and_logs_the_reason() {
     let key = RrSetKey { name: name("home.example.org"), rtype: RecordType::A };
     stage.provider.sets.lock().expect("no panic").insert(key, vec!["203.0.113.99".to_owned()]);
     assert_eq!(stage.set("home.example.org", address(7)).await, UpdateOutcome::Changed);
-    assert_eq!(stage.set("home.example.org", DesiredAddress::Offline).await, UpdateOutcome::Unchanged);
+    let outcome = stage.set("home.example.org", DesiredAddress::Offline).await;
+    assert!(matches!(outcome, UpdateOutcome::Refused(_)), "{outcome:?}");
     assert_eq!(stage.values("home.example.org"), ["203.0.113.7"]);
     let mut notices = Vec::new();
     while let Ok(event) = stage.log_events.try_recv() {
