@@ -21,7 +21,7 @@ type Refusal = (&'static str, &'static str);
 #[derive(Clone, Debug, Default)]
 pub(super) struct RecordSources {
     tables: BTreeMap<String, Result<Source, Refusal>>,
-    /// The sources that records or labels may name.
+    /// The sources that records or labels may name, and those that test ports.
     pub(super) used: Vec<Source>,
 }
 

@@ -34,9 +34,12 @@ pub(super) fn configured_sources(
 ) -> (Setting<Vec<Source>>, RecordSources) {
     let layers = reader.layers;
     let named: BTreeSet<&str> = records.iter().filter_map(RecordSettings::source_name).collect();
+
     // The label of a service can name any of the user's own sources.
-    let is_for_records =
-        |name: &str| named.contains(name) || (layers.discovery.is_some() && !is_built_in(name));
+    let is_for_labels = |name: &str| layers.discovery.is_some() && !is_built_in(name);
+    // A server with a key also tests ports for `dynflare reach`.
+    let is_for_ports = |name: &str| layers.sources[name].has("key") && !is_in_pool(name, layers);
+    let is_for_records = |name: &str| named.contains(name) || is_for_labels(name) || is_for_ports(name);
     let tables = read_tables(|name| is_for_records(name) || is_in_pool(name, layers), reader);
     let mut pool = Setting::from_default(None);
     for value in layers.values("pool") {

@@ -254,7 +254,7 @@ impl Survey<'_> {
             return Err("a UDP service cannot be confirmed without its own client".to_owned());
         }
         let family = Family::of(address);
-        let mut servers = self.settings.pool.value.iter();
+        let mut servers = self.settings.all_sources();
         let (id, server) = servers
             .find_map(|source| Some((&source.id, source.connect_back_server(family)?)))
             .ok_or_else(|| {
