@@ -66,7 +66,8 @@ impl Notifications {
         let describe = |(cause, records): &(String, Vec<_>)| {
             format!("{}: {cause}", list_records(records, ListLength::Short))
         };
-        self.notifier.round_ended(causes.first().map(describe).as_deref());
+        let failure = causes.first().map(describe).or_else(|| Some(status.failure()?.sentence()));
+        self.notifier.round_ended(failure.as_deref());
         let records = status.records.iter().map(|record| RecordHealth {
             record: record.record.clone(),
             values: record.values.clone().filter(|values| !values.is_empty()),

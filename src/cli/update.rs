@@ -18,11 +18,13 @@ use dynflare_report::history::History;
 use dynflare_report::history_event::{HistoryEventDetails, RecordIdentity};
 use dynflare_report::human::DetailLevel;
 use dynflare_report::round_text::{self, RoundResults};
+use dynflare_report::status::DaemonStatus;
 use dynflare_report::{breakers, json};
 use serde_json::{Value, json};
 use std::borrow::Cow;
 use std::fmt::Display;
 use std::io::{self, IsTerminal};
+use std::sync::Arc;
 
 /// The options of `dynflare update`.
 #[derive(clap::Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -90,11 +92,16 @@ pub(super) async fn run(
     notes.extend(warning.iter().map(|warning| note(warning)));
     let mode = command.mode();
     let (network, mut settings) = (round_setup::network(settings), Cow::Borrowed(settings));
+    let mut failures = Vec::new();
     if settings.discovery.is_some() {
         let problems =
             discovery::find_services(settings.to_mut(), &network, &mut saved_state, dynflare_engine::now());
         let problems = progress::show_while("asking for services", output, problems).await;
-        notes.extend(problems.iter().map(|problem| note(&output.cleaner.clean(problem))));
+        notes.extend(problems.notes.iter().map(|problem| note(&output.cleaner.clean(problem))));
+        failures = problems.failures;
+    }
+    for failure in &failures {
+        output.error(&failure.text(&output.cleaner));
     }
     let settings = &*settings;
     let setup = RoundSetup::with_network(network, settings, &RequestBudgets::new());
@@ -128,7 +135,8 @@ pub(super) async fn run(
         notes.extend(warning.iter().map(|warning| note(warning)));
         notes.extend(history_warning.iter().map(|warning| note(warning)));
         notifications.notify(&events);
-        notifications.round_ended(&status);
+        notifications
+            .round_ended(&DaemonStatus { problems: failures.clone(), ..Arc::unwrap_or_clone(status) });
         recovered.extend(
             events.into_iter().filter(|event| matches!(event.details, HistoryEventDetails::Recovered { .. })),
         );
@@ -137,6 +145,9 @@ pub(super) async fn run(
         RoundCommand::Update | RoundCommand::DryRun => Exit::for_round(&outcome.records),
         RoundCommand::Plan => Exit::for_plan(&outcome.records),
     };
+    let is_incomplete = !failures.is_empty() && matches!(exit, Exit::Success | Exit::Pending);
+    let exit = if is_incomplete { Exit::TemporaryFailure } else { exit };
+
     if output.detail >= DetailLevel::All {
         for breaker in &outcome.open_breakers {
             notes.push(note(&breakers::describe_open_breaker(breaker, &output.cleaner)));

@@ -82,6 +82,7 @@ mod sandbox;
 mod secrets;
 pub(crate) mod sessions;
 #[cfg(unix)]
+mod silent_parts;
 mod silent_provider;
 #[cfg(unix)]
 mod state_files;

@@ -30,14 +30,14 @@ async fn updates_a_record_at_every_server_and_leaves_a_current_one_unchanged() {
         let name = format!("cli.{ZONE}");
         let plan = run(&lab, &server, &["-r", &record, "plan"]).await.exits(4).warns("");
         assert!(
-            plan.stdout.contains("\ncli.example.org A: create 203.0.113.7 with TTL 300 s\n"),
+            plan.stdout.contains("\ncli.example.org A: create 203.0.113.7 with TTL 60 s\n"),
             "{}",
             plan.stdout
         );
         assert!(server.read(&name, "A").is_empty());
         run(&lab, &server, &["-r", &record]).await.exits(0).warns("");
         assert_eq!(server.read(&name, "A"), ["203.0.113.7"]);
-        assert_eq!(server.ttl(&name, "A"), Some(300));
+        assert_eq!(server.ttl(&name, "A"), Some(60));
         run(&lab, &server, &["-r", &record]).await.exits(0).says("").warns("");
         (0..5).for_each(|source| lab.say(source, "203.0.113.8"));
         let changed = run(&lab, &server, &["-r", &record]).await.exits(0).warns("");

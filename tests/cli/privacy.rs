@@ -47,7 +47,7 @@ async fn provider_only_uses_the_router_and_the_interface_if_the_provider_has_no_
         assert!(ran.stdout.contains(row), "{}", ran.stdout);
     }
     let ran = run_with_preset(DYNAMIC, &["check"]).await.exits(0);
-    assert!(ran.stdout.contains("each check asks 1 of 2 services, and 1 must agree"), "{}", ran.stdout);
+    assert!(ran.stdout.contains("one source decides about the address"), "{}", ran.stdout);
     assert!(
         ran.stderr.contains("a single operator determines the address: router, otherwise this machine"),
         "{}",

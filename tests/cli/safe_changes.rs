@@ -459,7 +459,7 @@ async fn a_name_moves_to_another_account_and_the_emptied_one_can_be_removed() {
         "{}",
         home.read("dynflare.toml")
     );
-    assert_eq!((knot.read(HOME, "A"), knot.ttl(HOME, "A")), (vec![ADDRESS.to_owned()], Some(300)));
+    assert_eq!((knot.read(HOME, "A"), knot.ttl(HOME, "A")), (vec![ADDRESS.to_owned()], Some(60)));
 
     assert_eq!(home.addresses(HOME), [ADDRESS]);
     let ran = home.type_in("remove cloudflare:home.example.org --delete-records").await.exits(0);

@@ -2,7 +2,7 @@
 //! limit allows is completed by the next run.
 
 use crate::cli::lab::Lab;
-use dynflare_testkit::cloudflare::FakeZone;
+use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 
 /// The number of lookups of zones since the log was cleared.
 fn lookups(lab: &Lab) -> usize {
@@ -16,6 +16,7 @@ async fn two_runs_update_one_thousand_zones() {
     let zones: Vec<String> = (0..1_000).map(|number| format!("zone-{number}.example")).collect();
     for zone in &zones {
         lab.cloudflare.add_zone(FakeZone::new(zone));
+        lab.cloudflare.add_record(zone, FakeRecord::new("A", &format!("home.{zone}"), "203.0.113.6"));
     }
     let records: Vec<String> = zones.iter().map(|zone| format!("cloudflare:{zone}:A:home")).collect();
     let records: Vec<&str> = records.iter().map(String::as_str).collect();

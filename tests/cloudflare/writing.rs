@@ -132,7 +132,7 @@ async fn a_new_record_has_the_requested_attributes() {
     setting.apply(create("plain.example.org", "192.0.2.1")).await.expect("the record is created");
     let records = setting.fake.records("example.org");
     assert_eq!((records[0].ttl, records[0].comment.as_deref()), (300, Some("dynflare")));
-    assert_eq!((records[1].ttl, records[1].proxied, &records[1].comment), (1, false, &None));
+    assert_eq!((records[1].ttl, records[1].proxied, &records[1].comment), (60, false, &None));
 }
 
 #[tokio::test]

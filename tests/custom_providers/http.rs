@@ -101,7 +101,7 @@ async fn remembers_the_written_value_if_it_cannot_be_read() {
         assert_eq!(exit, 0, "{text}");
     }
     let asked = &state.lock().expect("the mutex is not poisoned").asked;
-    let expected = EXPECTED.replace(":120,", ":300,");
+    let expected = EXPECTED.replace(":120,", ":60,");
     assert!(*asked == [EXPECTED] || *asked == [expected], "{asked:?}");
 }
 

@@ -3,6 +3,7 @@
 //! Each kind of source has its own file. The tests need root, `ip` and `nft`, and are reported as skipped without
 //! them.
 
+mod address_choice;
 mod all_sources;
 mod change_during_detection;
 mod forged_responses;

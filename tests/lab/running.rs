@@ -3,6 +3,7 @@
 mod broken_ipv6;
 mod broken_resolver;
 mod confirmation;
+mod regular_checks;
 mod slow_network;
 mod start_without_network;
 

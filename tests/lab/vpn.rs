@@ -82,11 +82,11 @@ async fn the_daemon_keeps_the_address_until_the_vpn_ends() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_tunnel_with_an_unusual_name_is_recognized_by_its_driver() {
     let Some(world) = World::new("vpn-driver") else { return };
-    // No program reads from the tunnel, so the servers are reached without it.
+    // No program reads from the tunnel, so only the source address of the connections is in it.
     world.lab.ip(
         LabHost::HOME,
-        "tuntap add office mode tun\naddr add 10.8.0.2/24 dev office\nlink set office up
-         route add 198.51.100.0/24 via 192.168.77.1\nroute replace default dev office",
+        "tuntap add office mode tun\naddr add 192.168.77.51/32 dev office\nlink set office up
+         route add 198.51.100.0/24 via 192.168.77.1 src 192.168.77.51",
     );
     let config = world.usual_config();
     world.command(&["update"], &config, 0);
@@ -96,6 +96,22 @@ async fn a_tunnel_with_an_unusual_name_is_recognized_by_its_driver() {
         output.contains("warning: the IPv4 address is probably") && output.contains("`office`"),
         "{output}"
     );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_the_connections_to_the_services_decide_whether_a_vpn_is_in_the_way() {
+    let Some(world) = with_vpn("vpn-split") else { return };
+    let config = world.usual_config();
+    world.command(&["update"], &config, 0);
+
+    world.lab.ip(LabHost::HOME, "route add 198.51.100.0/24 via 192.0.2.1");
+    assert!(world.command(&["update"], &config, 3).contains(CAUSE));
+    assert_eq!(world.contents(), [OWN]);
+
+    world.lab.ip(LabHost::HOME, &format!("{START}\nroute replace 198.51.100.0/24 via 192.168.77.1"));
+    world.lab.set_wan("203.0.113.6".parse().expect("an address"));
+    assert!(!world.command(&["update"], &config, 0).contains("VPN"));
+    assert_eq!(world.contents(), ["203.0.113.6"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

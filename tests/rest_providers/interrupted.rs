@@ -307,6 +307,7 @@ fn round(update: Update, adapter: Adapter, network: Network, state: StateHandle)
         mode: RoundMode::Apply,
         interrupt: Interrupt::default(),
         name_servers: None,
+        regular_check: None,
     }
 }
 

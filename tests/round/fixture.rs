@@ -280,7 +280,10 @@ impl Engine for Scripted {
                     Ok(Opinion::Address(text.parse().expect("an address")))
                 }
                 Says::FromServer(text, server) => {
-                    question.network.note_server(server.parse().expect("an address"));
+                    question.network.note_connection(
+                        std::net::SocketAddr::new(server.parse().expect("an address"), 443),
+                        None,
+                    );
                     Ok(Opinion::Address(text.parse().expect("an address")))
                 }
                 Says::NoAddress => Ok(Opinion::NoAddress),
@@ -432,6 +435,7 @@ impl Play {
             mode: self.mode,
             interrupt: self.interrupt,
             name_servers: self.name_servers,
+            regular_check: None,
         };
         let outcome = match self.late {
             Some(sender) => run_with_late_results(round, sender).await,

@@ -4,6 +4,7 @@ mod absence;
 mod detours;
 mod faulty_adapters;
 mod fixture;
+mod ipv6_choice;
 mod new_names;
 mod push;
 mod record_policies;

@@ -105,7 +105,8 @@ fn heard(agreed: IpAddr) -> Arc<DetectionReport> {
         dropped: Vec::new(),
     };
     let duration = Duration::from_millis(1);
-    let detection = Detection { family: Family::V4, verdict, answers: Vec::new(), duration };
+    let detection =
+        Detection { family: Family::V4, verdict, answers: Vec::new(), duration, is_overruled: false };
     let sources: Vec<Source> = Vec::new();
     Arc::new(DetectionReport::new(detection, sources.into(), None))
 }

@@ -27,6 +27,9 @@ pub(super) const VPN_ADDRESS: IpAddr = IpAddr::V4(Ipv4Addr::new(198, 51, 100, 20
 /// The address of the router's second line.
 const BACKUP_ADDRESS: IpAddr = IpAddr::V4(Ipv4Addr::new(198, 51, 100, 1));
 
+/// The address of the line that the router uses in addition.
+const SECOND_LINE: IpAddr = IpAddr::V4(Ipv4Addr::new(198, 51, 100, 2));
+
 /// What follows an edit of the configuration.
 pub(super) const RELOAD: Trigger = Trigger::Reload(ReloadCause::File);
 
@@ -60,10 +63,16 @@ pub(super) enum HomeEvent {
     ConfigEdit,
     OptionEditInDashboard,
     AddressEditInDashboard,
+    DeletionInDashboard,
+    LaggingNameServer,
+    /// The provider lists the names in a form that its adapter does not recognize.
+    OtherNamesInList,
+    /// The router spreads the connections over two lines.
+    TwoLines,
 }
 
 /// Each event, the average minutes between two of them, and how many minutes it lasts at most.
-pub(super) const EVENTS: [(HomeEvent, u64, u64); 11] = [
+pub(super) const EVENTS: [(HomeEvent, u64, u64); 15] = [
     (HomeEvent::Reconnect, 1_440, 0),
     (HomeEvent::Failover, 2_000, 30),
     (HomeEvent::UnstableLine, 5_000, 120),
@@ -74,7 +83,11 @@ pub(super) const EVENTS: [(HomeEvent, u64, u64); 11] = [
     (HomeEvent::ProviderOutage, 2_500, 120),
     (HomeEvent::ConfigEdit, 2_500, 0),
     (HomeEvent::OptionEditInDashboard, 3_500, 0),
-    (HomeEvent::AddressEditInDashboard, 5_000, 0),
+    (HomeEvent::AddressEditInDashboard, 2_500, 0),
+    (HomeEvent::DeletionInDashboard, 2_500, 0),
+    (HomeEvent::LaggingNameServer, 4_000, 300),
+    (HomeEvent::OtherNamesInList, 5_000, 200),
+    (HomeEvent::TwoLines, 5_000, 900),
 ];
 
 /// For this many minutes after an event, others are more likely. Most defects need two of them at once.
@@ -110,6 +123,14 @@ impl HomeState {
         self.is_on(HomeEvent::ProviderOutage)
     }
 
+    pub(super) fn lists_other_names(&self) -> bool {
+        self.is_on(HomeEvent::OtherNamesInList)
+    }
+
+    pub(super) fn has_lagging_server(&self) -> bool {
+        self.is_on(HomeEvent::LaggingNameServer)
+    }
+
     /// The records in the configuration.
     pub(super) fn records(&self) -> [String; 2] {
         let ([records, sets], [proxied, has_long_ttl]) = (ACCOUNTS, self.options);
@@ -130,9 +151,11 @@ impl HomeState {
     }
 
     /// The address that sources see. The VPN only carries IPv4.
-    pub(super) fn seen_from_outside(&self, family: Family) -> Option<IpAddr> {
+    pub(super) fn seen_from_outside(&mut self, family: Family) -> Option<IpAddr> {
         if family == Family::V4 && self.is_on(HomeEvent::Vpn) {
             Some(VPN_ADDRESS)
+        } else if family == Family::V4 && self.is_on(HomeEvent::TwoLines) && self.random.chance(1, 2) {
+            Some(SECOND_LINE)
         } else {
             self.address(family)
         }
@@ -143,7 +166,8 @@ impl HomeState {
             addresses: Family::BOTH.map(|family| self.address(family)),
             options: self.options,
             has_vpn: self.is_on(HomeEvent::Vpn),
-            is_provider_down: self.is_provider_down(),
+            is_provider_down: self.is_provider_down() || self.lists_other_names(),
+            second_line: self.is_on(HomeEvent::TwoLines).then_some(SECOND_LINE),
         }
     }
 
@@ -165,6 +189,9 @@ impl HomeState {
                 let other = if record.address.contains(':') { "2001:db8:ffff::1" } else { "198.51.100.99" };
                 other.clone_into(&mut record.address);
             }),
+            HomeEvent::DeletionInDashboard => {
+                self.referee.edit(&mut self.random, |record| record.address.clear())
+            }
             _ => {}
         }
     }
@@ -228,7 +255,11 @@ impl Home {
         let network = LocalNetwork { vpn_interfaces: vpn.into_iter().collect(), ..LocalNetwork::default() };
         round.detection.review.local_network = Some(Arc::new(move || Box::pin(ready(network.clone()))));
         round.detection.sources =
-            ["one", "two", "three"].map(|id| Source::new(id.to_owned(), self.clone())).into();
+            ["akamai", "amazon", "ipify"].map(|id| Source::new(id.to_owned(), self.clone())).into();
+        round.name_servers = None;
+        if let Some(check) = &mut round.regular_check {
+            check.name_servers = Arc::new(self.clone());
+        }
         round.detection.seed = self.lock().minute;
         (round.accounts, round.now) = (Arc::new(provider::adapters(&self)), now());
         let duties = self.lock().referee.duties(&round.records, &situation);

@@ -1,5 +1,5 @@
 //! A month of life at home, with cron and with the daemon. The configuration, the rounds, the scheduler, the saved state
-//! and the status are the real ones. The clock, the sources and the providers are simulated.
+//! and the status are the real ones. The clock, the sources, the providers and their name servers are simulated.
 //!
 //! [`home`] creates the events, and [`referee`] checks two things after every check and every minute: each name has what
 //! the user asked for as soon as that is possible, and the status is never green while a check could have known better.
@@ -10,7 +10,7 @@ mod referee;
 
 use dynflare::config::round_setup::RoundSetup;
 use dynflare::config::{self, ConfigArguments, Environment, SecretsToRead, Settings};
-use dynflare::confirm::ConfirmationSettings;
+use dynflare::confirm::{ConfirmationSettings, Resolvers};
 use dynflare::daemon::service::ServiceManager;
 use dynflare::daemon::trigger::Sentinel;
 use dynflare::daemon::{
@@ -45,7 +45,7 @@ fn settings(home: &Home) -> Settings {
     let account =
         |name: &str| format!("[providers.{name}]\ntype = \"cloudflare\"\ntoken = \"{}\"\n", "0".repeat(40));
     let text = format!(
-        "version = 1\nrecords = {:?}\nconfirm = false\nsentinel = \"2m\"\npanel = 3\n\
+        "version = 1\nrecords = {:?}\nsentinel = \"2m\"\npanel = 3\n\
          pool = [\"akamai\", \"amazon\", \"ipify\"]\nallow = [\"203.0.113.0/24\", \"198.51.100.0/24\", \"2001:db8::/32\"]\n{}",
         home.lock().records(),
         provider::ACCOUNTS.map(account).concat(),
@@ -123,7 +123,11 @@ async fn month_with_daemon(seed: u64) {
         complete_status: Box::new(|_| ()),
         triggers,
         watcher_states: watch::channel(BTreeMap::new()).1,
-        confirmation_settings: ConfirmationSettings::default(),
+        // No resolver, so that no query leaves the simulation.
+        confirmation_settings: ConfirmationSettings {
+            resolvers: Resolvers::Addresses(Vec::new()),
+            ..Default::default()
+        },
         service: ServiceManager::default(),
         replica: None,
         state: StateHandle::default(),

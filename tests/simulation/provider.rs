@@ -2,6 +2,7 @@
 
 use super::home::Home;
 use async_trait::async_trait;
+use dynflare::round::NameServers;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{RecordChange, RrSetReplacement};
@@ -11,6 +12,7 @@ use dynflare_provider::{Adapter, ProviderZone, RecordAdapter, RecordFilter, RrSe
 use std::collections::BTreeMap;
 use std::future::ready;
 use std::sync::Arc;
+use tokio::time::Instant;
 
 /// The accounts. Each has the name `ACCOUNT.example.org`.
 pub(super) const ACCOUNTS: [&str; 2] = ["records", "sets"];
@@ -18,6 +20,7 @@ pub(super) const ACCOUNTS: [&str; 2] = ["records", "sets"];
 /// A record at a provider.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct StoredRecord {
+    /// Empty if the record was deleted.
     pub(super) address: String,
     /// `proxied=true` at the first provider, and the longer of two TTLs at the second.
     pub(super) option: bool,
@@ -47,6 +50,11 @@ impl Home {
         }))
     }
 
+    fn read(&self, key: &RrSetKey) -> Option<StoredRecord> {
+        let mut home = self.lock();
+        if home.lists_other_names() { None } else { home.referee.read(key) }
+    }
+
     fn zone(&self) -> BoxFuture<'_, Result<ProviderZone, Fault>> {
         self.answer(|| ProviderZone {
             name: DomainName::parse("example.org").expect("a name"),
@@ -66,7 +74,7 @@ impl RecordAdapter for Home {
     async fn list_records(&self, _: &ProviderZone, filter: RecordFilter<'_>) -> Result<Vec<Record>, Fault> {
         let RecordFilter::Keys(keys) = filter else { unreachable!("a round asks for keys") };
         let record = |key: &RrSetKey| {
-            let StoredRecord { address, option } = self.lock().referee.read(key)?;
+            let StoredRecord { address, option } = self.read(key)?;
             let comment = Some("dynflare".to_owned());
             let attributes =
                 RecordAttributes { proxied: Some(option), comment, ..RecordAttributes::default() };
@@ -86,9 +94,8 @@ impl RecordAdapter for Home {
                 ),
                 RecordChange::Delete { record } => panic!("{} was deleted", record.key),
             };
-            self.lock()
-                .referee
-                .write(key, StoredRecord { address: address.clone(), option: option == Some(true) });
+            let stored = StoredRecord { address: address.clone(), option: option == Some(true) };
+            self.lock().referee.write(key, stored, matches!(change, RecordChange::Create { .. }));
         }
         vec![Ok(()); changes.len()]
     }
@@ -102,7 +109,7 @@ impl RrSetAdapter for Home {
 
     async fn get(&self, _: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
         self.answer(|| {
-            let stored = self.lock().referee.read(key);
+            let stored = self.read(key);
             let ttl = stored.as_ref().map(|stored| ttl(stored.option));
             RrSet { key: key.clone(), ttl, values: stored.into_iter().map(|stored| stored.address).collect() }
         })
@@ -112,6 +119,33 @@ impl RrSetAdapter for Home {
     async fn replace(&self, _: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
         let [address] = step.values.as_slice() else { panic!("not exactly one address: {step:?}") };
         let stored = StoredRecord { address: address.clone(), option: step.ttl == ttl(true) };
-        self.answer(|| self.lock().referee.write(&step.expect.key, stored)).await
+        self.answer(|| self.lock().referee.write(&step.expect.key, stored, step.expect.values.is_empty()))
+            .await
     }
+}
+
+impl NameServers for Home {
+    fn answers<'a>(
+        &'a self,
+        _: Option<&'a DomainName>,
+        key: &'a RrSetKey,
+        _: Instant,
+    ) -> BoxFuture<'a, Vec<RrSet>> {
+        let home = self.lock();
+        let StoredRecord { address, option } = home.referee.in_dns(key);
+        let answer = |address: &str| {
+            let values = Some(address.to_owned()).filter(|address| !address.is_empty());
+            RrSet { key: key.clone(), ttl: Some(ttl(option)), values: values.into_iter().collect() }
+        };
+
+        let is_proxied = option && has_proxy(key) && !address.is_empty();
+        let current = answer(if is_proxied { "192.0.2.80" } else { &address });
+        let second = if home.has_lagging_server() { answer("192.0.2.98") } else { current.clone() };
+        Box::pin(ready(vec![current, second]))
+    }
+}
+
+/// Whether the option of this record is the proxy.
+pub(super) fn has_proxy(key: &RrSetKey) -> bool {
+    key.name.as_str().starts_with(ACCOUNTS[0])
 }

@@ -2,7 +2,7 @@
 //! by the rules in the manual, without Dynflare's own decisions.
 
 use super::home::{EVENTS, HomeEvent, VPN_ADDRESS, now};
-use super::provider::{ACCOUNTS, StoredRecord, option_of};
+use super::provider::{ACCOUNTS, StoredRecord, has_proxy, option_of};
 use dynflare::report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare::report::status::{DaemonStatus, RecordCondition};
 use dynflare::round::ManagedRecord;
@@ -18,7 +18,7 @@ const CHANGES_PER_HOUR: usize = 10;
 /// How many minutes may pass without a check: the interval with its jitter.
 const CHECK_MINUTES: u64 = 6;
 
-/// How many more may pass until the daemon reads a record whose address has not changed.
+/// How many more may pass until the daemon reads a record whose change DNS does not show.
 const AUDIT_MINUTES: u64 = 60;
 
 /// What is true at one time.
@@ -29,12 +29,24 @@ pub(super) struct Situation {
     /// The configured option of each account's name.
     pub(super) options: [bool; 2],
     pub(super) has_vpn: bool,
+    /// Whether the provider fails, or lists no records.
     pub(super) is_provider_down: bool,
+    /// The address of a further IPv4 line, which is as good as the first one.
+    pub(super) second_line: Option<IpAddr>,
 }
 
 impl Situation {
     fn address(&self, key: &RrSetKey) -> Option<String> {
         self.addresses[usize::from(key.rtype == RecordType::Aaaa)].map(|address| address.to_string())
+    }
+
+    fn second_address(&self, key: &RrSetKey) -> Option<String> {
+        self.second_line.filter(|_| key.rtype == RecordType::A).map(|address| address.to_string())
+    }
+
+    /// Whether visitors reach the home at this address.
+    fn accepts(&self, key: &RrSetKey, address: &str) -> bool {
+        [self.address(key), self.second_address(key)].iter().flatten().any(|own| own == address)
     }
 
     fn option(&self, key: &RrSetKey) -> bool {
@@ -73,13 +85,26 @@ struct RecordFacts {
     is_up_to_date: Option<bool>,
     /// For how many minutes an update has been possible and necessary.
     overdue: u64,
+    /// Whether the record was created, and has not been listed since.
+    is_unread: bool,
 }
 
 impl RecordFacts {
+    /// Whether the update to an address of the home may wait.
+    fn may_wait_in(&self, situation: &Situation, key: &RrSetKey) -> bool {
+        [situation.address(key), situation.second_address(key)]
+            .iter()
+            .flatten()
+            .any(|address| self.may_wait(address))
+    }
+
     /// Whether the address alternates or changes too often, so that its update may wait.
     fn may_wait(&self, address: &str) -> bool {
-        let replacements: Vec<&Write> =
-            self.writes.iter().filter(|write| write.before != write.after).collect();
+        let replacements: Vec<&Write> = self
+            .writes
+            .iter()
+            .filter(|write| write.before != write.after && !write.before.is_empty())
+            .collect();
         let was_replaced = |address: &str, at: u64, writes: &[&Write]| {
             writes.iter().any(|write| write.before == address && at - write.at < FLAP_WINDOW)
         };
@@ -106,16 +131,23 @@ pub(super) struct Referee {
     records: BTreeMap<RrSetKey, RecordFacts>,
     home_events: BTreeSet<HomeEvent>,
     history: Vec<HistoryEventDetails>,
+    /// For how many minutes the router has used two lines, and how often a record has switched between them.
+    two_lines: (u64, u64),
 }
 
 impl Referee {
     pub(super) fn read(&mut self, key: &RrSetKey) -> Option<StoredRecord> {
         let facts = self.records.get_mut(key)?;
         facts.seen = facts.in_dns.clone();
-        Some(facts.in_dns.clone())
+        facts.is_unread &= facts.in_dns.address.is_empty();
+        Some(facts.in_dns.clone()).filter(|record| !record.address.is_empty())
     }
 
-    pub(super) fn write(&mut self, key: &RrSetKey, record: StoredRecord) {
+    pub(super) fn in_dns(&self, key: &RrSetKey) -> StoredRecord {
+        self.records[key].in_dns.clone()
+    }
+
+    pub(super) fn write(&mut self, key: &RrSetKey, record: StoredRecord, is_creation: bool) {
         assert_ne!(record.address, VPN_ADDRESS.to_string(), "{key} has the address of the VPN");
         let facts = self.records.entry(key.clone()).or_insert_with(|| RecordFacts {
             in_dns: record.clone(),
@@ -125,7 +157,13 @@ impl Referee {
             writes: Vec::new(),
             is_up_to_date: None,
             overdue: 0,
+            is_unread: false,
         });
+        if is_creation {
+            assert!(!std::mem::replace(&mut facts.is_unread, true), "{key} is created again at {}", now());
+            (facts.expected, facts.in_dns.address) = (record.option, String::new());
+        }
+
         facts.writes.retain(|write| now() - write.at < 2 * 3600);
         facts.writes.push(Write {
             at: now(),
@@ -139,6 +177,11 @@ impl Referee {
     pub(super) fn edit(&mut self, random: &mut Random, edit: impl FnOnce(&mut StoredRecord)) {
         let position = usize::try_from(random.below(4)).expect("a small number");
         let facts = self.records.values_mut().nth(position).expect("all records exist");
+        // Only the user can say that a record which was never listed is really missing.
+        if facts.is_unread || facts.in_dns.address.is_empty() {
+            return;
+        }
+
         edit(&mut facts.in_dns);
         facts.expected = facts.in_dns.option;
     }
@@ -157,9 +200,8 @@ impl Referee {
             let key = managed.template.key().clone();
             let option =
                 option_of(&managed.template.empty_rrset().attributes).expect("each name has an option");
-            let may_wait =
-                |address: &String| self.records.get(&key).is_some_and(|facts| facts.may_wait(address));
-            let address = situation.possible_address(&key).filter(|address| !may_wait(address));
+            let may_wait = self.records.get(&key).is_some_and(|facts| facts.may_wait_in(situation, &key));
+            let address = situation.possible_address(&key).filter(|_| !may_wait);
             Duty { key, option, address }
         };
         records.iter().map(duty).collect()
@@ -169,7 +211,12 @@ impl Referee {
     pub(super) fn judge_check(&mut self, duties: Vec<Duty>, situation: &Situation) {
         for Duty { key, option, address } in duties {
             let facts = self.records.get_mut(&key).expect("the first check creates all records");
-            let has_address = Some(&facts.seen.address) == situation.address(&key).as_ref();
+            let has_address = situation.accepts(&key, &facts.seen.address);
+            let is_switch = |write: &Write| {
+                write.at == now() && write.before != write.after && situation.accepts(&key, &write.before)
+            };
+            self.two_lines.1 += u64::from(facts.writes.last().is_some_and(is_switch));
+
             // At the limit of changes, a record that needs none is still checked.
             let is_settled =
                 has_address && facts.seen.option == option && situation.possible_address(&key).is_some();
@@ -199,12 +246,18 @@ impl Referee {
 
     /// Judges whether checks take place in time, and whether the status shows what they have seen.
     pub(super) fn judge_minute(&mut self, situation: &Situation, status: &DaemonStatus) {
+        self.two_lines.0 += u64::from(situation.second_line.is_some());
         for (key, facts) in &mut self.records {
-            let address = situation.possible_address(key).filter(|address| !facts.may_wait(address));
+            let address = situation.possible_address(key).filter(|_| !facts.may_wait_in(situation, key));
             let has_new_option = facts.configured != situation.option(key);
-            let is_due = address.is_some_and(|address| address != facts.in_dns.address || has_new_option);
+            let is_due =
+                address.is_some() && (!situation.accepts(key, &facts.in_dns.address) || has_new_option);
             facts.overdue = if is_due { facts.overdue + 1 } else { 0 };
-            let limit = CHECK_MINUTES + if facts.seen == facts.in_dns { 0 } else { AUDIT_MINUTES };
+            let is_hidden = has_proxy(key)
+                && facts.seen.option
+                && facts.seen != facts.in_dns
+                && !facts.in_dns.address.is_empty();
+            let limit = CHECK_MINUTES + if is_hidden { AUDIT_MINUTES } else { 0 };
             assert!(facts.overdue <= limit, "{key} is not updated at {}: {situation:?} {facts:#?}", now());
         }
         for (account, condition) in ACCOUNTS.into_iter().zip(status.name_conditions()) {
@@ -227,7 +280,13 @@ impl Referee {
     /// Checks that the month contained every event, and that the user has learned of the consequences.
     pub(super) fn judge_month(&self) {
         assert_eq!(self.home_events.len(), EVENTS.len(), "{:?}", self.home_events);
+        // Without the preference for the published address, each of both names would switch several times an hour.
+        let (minutes, switches) = self.two_lines;
+        assert!(switches * 100 < minutes, "{switches} switches in {minutes} minutes with two lines");
+
         for text in [
+            "does not list it",
+            "a router with two lines",
             "the address alternates",
             "your VPN",
             "but the configuration has",

@@ -83,13 +83,27 @@ fn summary(settings: &Settings) -> String {
         format!(" and the names of services in {}", discovery.domain_names().join(", "))
     });
     format!(
-        ": {}{names}{discovery} at {}; each check asks {} of {}, and {} must agree{serve}",
+        ": {}{names}{discovery} at {}; {}{serve}",
         pluralize(records, "record"),
         pluralize(settings.accounts.len(), "account"),
-        settings.rules.panel_size().min(settings.pool.value.len()),
-        pluralize(settings.pool.value.len(), "service"),
-        settings.rules.quorum(),
+        vote_summary(settings),
     )
+}
+
+/// Who decides about the addresses, as a clause.
+fn vote_summary(settings: &Settings) -> String {
+    let (services, quorum) = (settings.pool.value.len(), settings.rules.quorum());
+    let vote = if quorum == 1 {
+        "one source decides about the address, so a wrong answer can be published".to_owned()
+    } else {
+        let asked = settings.rules.panel_size().min(services);
+        format!("each check asks {asked} of {}, and {quorum} must agree", pluralize(services, "service"))
+    };
+
+    match settings.all_records().filter(|record| record.source.is_some()).count() {
+        0 => vote,
+        named => format!("{vote}; one source decides about {} with `source`", pluralize(named, "record")),
+    }
 }
 
 /// Shows all settings with their values and origins. Secrets are masked.

@@ -19,7 +19,7 @@ use dynflare_engine::state_file::{self, LoadedState, StateFile};
 use dynflare_engine::{now, seed};
 use dynflare_net::{Network, NetworkSettings};
 use dynflare_provider::push::PushFamilyScope;
-use dynflare_provider::{Adapter, RequestBudgets};
+use dynflare_provider::{AccountSettings, Adapter, RequestBudgets, rest};
 use dynflare_source::interface::local_network::LocalNetwork;
 use dynflare_source::{AddressFilters, Source};
 use itertools::Itertools;
@@ -117,7 +117,12 @@ pub fn managed_record(settings: &Settings, record: &RecordSettings) -> ManagedRe
         account: record.account.clone(),
         zone: record.zone.clone(),
         zone_id: record.zone_id.clone(),
-        template: record.template.clone(),
+        template: match settings.accounts.get(&record.account) {
+            Some(AccountSettings::Fields(account)) => {
+                record.template.clone().map_ttl(|ttl| rest::nearest_ttl(account.provider.id, ttl))
+            }
+            _ => record.template.clone(),
+        },
         text: Some(record.text.as_str().into()),
         family_requirement: record.family_requirement,
     }
@@ -165,6 +170,11 @@ impl RoundSetup {
         }
     }
 
+    /// Whether the provider of a record returns its records, and so has confirmed the zone.
+    pub fn lists_records(&self, record: &ManagedRecord) -> bool {
+        !matches!(self.accounts.get(&record.adapter_key()), Some(Adapter::Push(_)))
+    }
+
     /// The network of the rounds.
     pub fn network(&self) -> &Network {
         &self.network
@@ -199,6 +209,7 @@ impl RoundSetup {
                 .confirm
                 .value
                 .then(|| Confirmer::new(self.network.clone(), ConfirmationSettings::default())),
+            regular_check: None,
         }
     }
 }

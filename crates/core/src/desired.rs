@@ -226,6 +226,14 @@ impl RecordTemplate {
         Ok(self)
     }
 
+    /// Replaces the TTL, if there is one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn map_ttl(mut self, replace: impl FnOnce(u32) -> u32) -> Self {
+        self.attributes.ttl = self.attributes.ttl.map(replace);
+        self
+    }
+
     /// Sets whether an existing record may be taken over.
     #[must_use]
     pub fn with_takeover(self, takeover: TakeoverPolicy) -> Self {

@@ -17,7 +17,11 @@ use core::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 mod tests;
 
 /// How long a detour must be in use before it may be interrupted, and how long it may then be interrupted, in seconds.
-const DAY: u64 = 24 * 60 * 60;
+const DAY: u64 = 24 * HOUR;
+const HOUR: u64 = 60 * 60;
+
+/// For how many hours two lines are assumed after the last sign of them. Many votes only reach one by chance.
+const TWO_LINES_HOURS: u64 = 3;
 
 /// The blocks from which transparent proxies invent an address for each host name ("fake IP"). No server on the Internet
 /// has such an address. The IPv6 blocks are the usual ones of sing-box and mihomo.
@@ -117,6 +121,9 @@ struct UsualRoute {
     /// Since when the direct way has been used instead.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     interrupted_since: Option<u64>,
+    /// In which hour since 1970 services last saw a second address next to the published one.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    second_address_hour: Option<u64>,
 }
 
 impl UsualRoute {
@@ -153,8 +160,24 @@ impl RouteHistory {
         let usual = self.0.entry(PathKey::of(path)).or_default();
         let is_established = usual.detour.is_some() && usual.new_since.is_none();
         if !is_established || usual.interrupted_since.get_or_insert(now).abs_diff(now) >= DAY {
-            *usual = UsualRoute::default();
+            *usual = UsualRoute { second_address_hour: usual.second_address_hour, ..UsualRoute::default() };
         }
+    }
+
+    /// Whether services have recently seen two addresses at the same time, as behind a router that balances two lines.
+    #[doc(hidden)]
+    pub fn has_two_lines(&self, path: &DetectionPath) -> bool {
+        self.0.get(&PathKey::of(path)).is_some_and(|usual| usual.second_address_hour.is_some())
+    }
+
+    /// Notes whether that is still assumed after a direct vote, and whether this vote has shown it.
+    #[doc(hidden)]
+    pub fn note_two_lines(&mut self, path: &DetectionPath, (is_assumed, was_seen): (bool, bool), now: u64) {
+        let Some(usual) = self.0.get_mut(&PathKey::of(path)) else { return };
+        let hour = now / HOUR;
+
+        let last = if was_seen { Some(hour) } else { usual.second_address_hour };
+        usual.second_address_hour = last.filter(|last| is_assumed && last.abs_diff(hour) <= TWO_LINES_HOURS);
     }
 
     /// Notes that an address was detected through a detour, and the decision about it.
@@ -175,12 +198,12 @@ impl RouteHistory {
             (DetourDecision::Warn, Some(usual)) if usual.detour.is_none() => return,
             (DetourDecision::Warn, Some(usual)) => {
                 let new_since = usual.new_since.filter(|since| since.abs_diff(now) < DAY);
-                UsualRoute { detour: name, new_since, interrupted_since: None }
+                UsualRoute { detour: name, new_since, ..UsualRoute::default() }
             }
             // If the address is published already, a version without this history has used the detour.
             (DetourDecision::Warn, None) => {
                 let new_since = (published != PublishedMatch::Same).then_some(now);
-                UsualRoute { detour: name, new_since, interrupted_since: None }
+                UsualRoute { detour: name, new_since, ..UsualRoute::default() }
             }
         };
         self.0.insert(key, usual);

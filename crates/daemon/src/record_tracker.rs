@@ -7,11 +7,12 @@ use super::translate;
 use dynflare_config::RecordSettings;
 use dynflare_core::desired::DesiredRrSet;
 use dynflare_core::fault::FaultClass;
+use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::saved_state::{RecordDetails, RecordWarning, SavedState};
 use dynflare_core::scheduler::AttemptOutcome;
 use dynflare_core::service_names::ServiceNeed;
-use dynflare_engine::round::ManagedRecord;
+use dynflare_engine::round::{DnsSighting, ManagedRecord};
 use dynflare_report::cause::explain;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::{KnowledgeOrigin, OutcomeSeverity, RecordEvent, RecordOutcome};
@@ -25,11 +26,26 @@ pub(super) const NEW: &str = "new";
 /// How many seconds must be between two notifications that a change waits. An address can alternate for hours.
 const DELAY_NOTIFICATION_INTERVAL: u64 = 60 * 60;
 
+/// What the saved state has about the last write of a record. It changes if another process writes the record.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct SavedWrite {
+    at: Option<u64>,
+    values: Vec<String>,
+}
+
+impl SavedWrite {
+    pub(super) fn of(state: &SavedState, key: &AccountRrSetKey) -> Self {
+        Self { at: state.last_written(key), values: state.managed_values(key) }
+    }
+}
+
 /// The status of one record.
 #[derive(Debug, Default)]
 pub(super) struct RecordTracker {
     pub(super) status: RecordStatus,
     pub(super) details: RecordDetails,
+    /// As of the last result.
+    pub(super) saved: SavedWrite,
     /// The values with which the record was last found to be up to date.
     pub(super) up_to_date_values: Option<DesiredRrSet>,
     /// The managed values that it still has, if it had no address in its last attempt.
@@ -178,6 +194,12 @@ impl RecordTracker {
             // The saved values count until the provider has been read.
             self.status.values = state.published(&record_key).map(<[String]>::to_vec);
         }
+        self.saved = SavedWrite::of(state, &record_key);
+        self.status.read = match event.knowledge_origin {
+            KnowledgeOrigin::Provider if event.desired.is_some() => Some(now),
+            KnowledgeOrigin::Provider | KnowledgeOrigin::EarlierRound => self.status.read.or(self.saved.at),
+        };
+
         let details = state.details_mut(&record_key);
         details.proxied = event.is_proxied().unwrap_or(details.proxied);
         details.source.clone_from(&event.named_source);
@@ -206,6 +228,16 @@ impl RecordTracker {
         news.into_iter()
             .map(|news| HistoryEvent::new(now, self.status.record.clone(), warning(news)))
             .collect()
+    }
+
+    /// The status with its details, and with what the name servers have returned.
+    pub(super) fn complete_status(&self, sighting: Option<&DnsSighting>) -> RecordStatus {
+        let mut status = self.status.clone().with_details(&self.details);
+        if let Some(DnsSighting { confirmed, other_values, .. }) = sighting {
+            status.read = status.read.max(*confirmed);
+            status.in_dns.clone_from(other_values);
+        }
+        status
     }
 
     /// The event for the start of an incident. `details` receives its cause.

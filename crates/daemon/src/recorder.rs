@@ -9,12 +9,13 @@ use dynflare_config::calendar::Schedule;
 use dynflare_config::round_setup::RoundSetup;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::incident::Incidents;
+use dynflare_core::quorum::Opinion;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{
     CurrentTime, DetectionPath, IncidentNotification, Scheduler, SchedulerAction,
 };
-use dynflare_engine::round::ManagedRecord;
+use dynflare_engine::round::{DnsSightings, ManagedRecord};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::detection::{DetectionReport, SourceOutcome};
 use dynflare_report::event::{RecordEvent, RecordOutcome};
@@ -24,6 +25,7 @@ use dynflare_report::status::{
     AddressStatus, Confirmation, DaemonStatus, NextRound, RecordStatus, TriggerStatus,
 };
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 use std::sync::Arc;
 
 /// What a result adds to the earlier ones.
@@ -47,6 +49,9 @@ pub(super) struct Recorder {
     pub(super) positions: BTreeMap<AccountRrSetKey, usize>,
     paused: Vec<RecordStatus>,
     addresses: BTreeMap<DetectionPath, AddressStatus>,
+    /// The addresses on which the last votes have agreed, as the sources see them.
+    pub(super) agreed: BTreeMap<DetectionPath, IpAddr>,
+    pub(super) sightings: DnsSightings,
     pub(super) triggers: BTreeMap<TriggerKind, TriggerStatus>,
     /// The parts of the status that do not follow from the other fields.
     pub(super) daemon: DaemonStatus,
@@ -70,6 +75,8 @@ impl Recorder {
             positions: BTreeMap::new(),
             paused: Vec::new(),
             addresses: BTreeMap::new(),
+            agreed: BTreeMap::new(),
+            sightings: DnsSightings::default(),
             triggers: BTreeMap::new(),
             daemon: DaemonStatus { version, pid, started: now.wall, ..DaemonStatus::default() },
         };
@@ -99,6 +106,8 @@ impl Recorder {
         self.positions = settings.records.iter().map(RecordSettings::account_rrset_key).zip(0..).collect();
         let paths: BTreeSet<_> = setup.records.iter().flat_map(ManagedRecord::pool_paths).collect();
         self.addresses.retain(|path, _| paths.contains(path));
+        self.agreed.clear();
+        self.sightings.lock().retain(|key, _| self.positions.contains_key(key));
     }
 
     /// Whether every record has been processed at least once. Otherwise, a provider has not responded yet,
@@ -121,6 +130,10 @@ impl Recorder {
         if let Some(fault) = event.outcome.fault() {
             *counters.failures.entry(fault.class.as_str().to_owned()).or_default() += 1;
         }
+        if matches!(event.outcome, RecordOutcome::Changed(..)) {
+            self.sightings.lock().remove(&event.account_rrset_key());
+        }
+
         let is_new = self.records[index].note_outcome(event, now, cleaner);
         let changes = history::unreported_changes(event, state, now, cleaner);
         let warnings = self.records[index].note_details(event, state, now, cleaner);
@@ -206,6 +219,11 @@ impl Recorder {
         // The records show the addresses of named sources, which need not be public.
         if report.named_source.is_none() {
             self.addresses.entry(report.path()).or_default().note_detection(report, now, cleaner);
+            // A record can switch to another uplink at any time, which needs a complete vote.
+            match translate::agreed_opinion(report).filter(|_| report.uplink.is_none()) {
+                Some((path, Opinion::Address(address))) => self.agreed.insert(path, address),
+                _ => self.agreed.remove(&report.path()),
+            };
         }
     }
 
@@ -213,11 +231,13 @@ impl Recorder {
     pub(super) fn status(&self, now: CurrentTime) -> Arc<DaemonStatus> {
         let scheduler = &self.scheduler;
         let to_wall_clock = |moment| DaemonClock::wall_of(now, moment);
+        let sightings = self.sightings.lock();
+        let sighting = |index: usize| sightings.get(&scheduler.settings().records.get(index)?.place);
         let record = |(index, record): (usize, &RecordTracker)| RecordStatus {
             failures: scheduler.failures(index),
             next_try: scheduler.next_try(index).map(to_wall_clock),
             unanswered: record.status.unanswered.filter(|_| scheduler.is_awaiting_answer(index)),
-            ..record.status.clone().with_details(&record.details)
+            ..record.complete_status(sighting(index))
         };
         let next = scheduler.next_round();
         Arc::new(DaemonStatus {

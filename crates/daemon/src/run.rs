@@ -4,6 +4,7 @@
 //! configuration run in separate tasks, so that they never block it.
 
 mod problems;
+mod regular_check;
 mod reload;
 mod replica;
 mod services;
@@ -16,6 +17,7 @@ use super::confirmation::{ConfirmationResults, Confirmations};
 use super::dependencies::{DaemonDependencies, RoundEvent};
 use super::late_results::LateResultSender;
 use super::lease::{LeaseStateWriter, Replica};
+use super::record_tracker::SavedWrite;
 use super::recorder::{RecordNews, Recorder};
 use super::translate;
 use super::trigger::{self, Sentinel};
@@ -28,7 +30,7 @@ use dynflare_core::scheduler::{
 };
 use dynflare_engine::config_lock::ConfigGuard;
 use dynflare_engine::confirm::Confirmer;
-use dynflare_engine::round::{Interrupt, ManagedRecord, RoundOutcome};
+use dynflare_engine::round::{Interrupt, ManagedRecord, NameServers, RoundOutcome};
 use dynflare_engine::state::StateHandle;
 use dynflare_net::file_versions::FileVersions;
 use dynflare_provider::RequestBudgets;
@@ -65,6 +67,10 @@ enum BackgroundOutcome {
     Loaded(Box<ConfigLoadResult>),
     SentinelAnswered(DetectionPath, Option<IpAddr>),
     Withdrawn(Vec<RecordEvent>),
+    /// A platform may still not answer.
+    OutageHasLasted {
+        since: u64,
+    },
     /// The loop does not have to react.
     None,
 }
@@ -102,6 +108,7 @@ pub(super) struct Daemon {
     service_problems: BTreeSet<String>,
     /// The problems with their options that have been reported.
     option_problems: BTreeSet<String>,
+    platform_outage: Option<problems::PlatformOutage>,
     running: Option<RoundTask>,
     /// Whether a new status must be sent to the receiver of round events.
     round_report_due: bool,
@@ -116,6 +123,8 @@ pub(super) struct Daemon {
     unconfirmed: Vec<ManagedRecord>,
     background: JoinSet<BackgroundOutcome>,
     confirmations: Confirmations,
+    /// For regular checks.
+    name_servers: Arc<dyn NameServers>,
     snapshot: watch::Sender<Arc<DaemonStatus>>,
 }
 
@@ -134,7 +143,10 @@ impl Daemon {
         let recorder = Recorder::new(&settings, &setup, &state.lock(), clock.now(), dependencies.seed);
         let (late_sender, late_results) = mpsc::unbounded_channel();
         let (snapshot, receiver) = watch::channel(recorder.status(clock.now()));
-        let confirmer = Confirmer::new(setup.network().clone(), dependencies.confirmation_settings.clone());
+        let confirmer =
+            || Confirmer::new(setup.network().clone(), dependencies.confirmation_settings.clone());
+        let confirmations = Confirmations::new(confirmer());
+        let name_servers = Arc::new(confirmer().with_reuse_time(regular_check::SERVER_REUSE_TIME));
         let mut daemon = Self {
             dependencies,
             guard: settings.guard(),
@@ -152,6 +164,7 @@ impl Daemon {
             service_reports: ServiceReports::default(),
             service_problems: BTreeSet::new(),
             option_problems: BTreeSet::new(),
+            platform_outage: None,
             running: None,
             round_report_due: false,
             unreported: Vec::new(),
@@ -160,7 +173,8 @@ impl Daemon {
             withdrawing: Vec::new(),
             unconfirmed: Vec::new(),
             background: JoinSet::new(),
-            confirmations: Confirmations::new(confirmer),
+            confirmations,
+            name_servers,
             snapshot,
         };
         daemon.note_config_status();
@@ -181,10 +195,17 @@ impl Daemon {
                 self.refresh_state();
             }
             let now = self.clock.now();
+            // Without records, no round starts. But monitoring services wait for their ping.
+            let is_due = || self.recorder.scheduler.next_round().is_some_and(|(due, _)| due <= now.at);
+            let is_empty_check = self.setup.records.is_empty() && is_due();
+            self.round_report_due |= is_empty_check;
+
             let mut actions = self.recorder.scheduler.handle_event(now, event);
             // Not every change of a file causes an event, and no round can write until it is loaded. The secrets of
             // a rejected configuration are not watched at all.
-            if reported && (self.guard.is_outdated() || self.recorder.daemon.config_mistake.is_some()) {
+            if (reported || is_empty_check)
+                && (self.guard.is_outdated() || self.recorder.daemon.config_mistake.is_some())
+            {
                 self.reload.is_config_changed = true;
                 actions.extend(self.recorder.scheduler.handle_event(now, DaemonEvent::ConfigChanged));
             }
@@ -263,6 +284,10 @@ impl Daemon {
                 self.finish_withdrawal(events);
                 Some(DaemonEvent::Withdrawn)
             }
+            BackgroundOutcome::OutageHasLasted { since } => {
+                self.report_platform_outage(since);
+                None
+            }
             BackgroundOutcome::None => None,
         }
     }
@@ -291,23 +316,27 @@ impl Daemon {
         self.refresh_state();
         let managed = records.iter().map(|(record, policy)| {
             let mut managed = self.setup.records[*record].clone();
-            // Another process may have found in the meantime that the record is not up to date.
-            let is_known =
-                *policy == ReadPolicy::IfChanged && self.recorder.scheduler.incident(*record).is_none();
-            managed.up_to_date_rrset =
-                self.recorder.records[*record].known_values(&managed).filter(|_| is_known);
+            let tracker = &self.recorder.records[*record];
+            // Another process may have written the record in the meantime, or found that it is not up to date.
+            let is_known = *policy == ReadPolicy::IfChanged
+                && self.recorder.scheduler.incident(*record).is_none()
+                && tracker.saved == SavedWrite::of(&self.state.lock(), &managed.account_rrset_key());
+            managed.up_to_date_rrset = tracker.known_values(&managed).filter(|_| is_known);
             managed
         });
         let managed = managed.collect();
+        let records: Vec<usize> = records.into_iter().map(|(record, _)| record).collect();
+
         if std::mem::take(&mut self.lift_suspensions) {
             self.state.lock().lift_suspensions();
         }
         self.adopt_writer_state();
-        let round = self.setup.round(&self.settings, managed, self.guarded_state(), self.round_mode());
+        let mut round = self.setup.round(&self.settings, managed, self.guarded_state(), self.round_mode());
+        round.regular_check = (cause == RoundCause::Schedule).then(|| self.regular_check(&records));
+
         self.notify_round(&RoundEvent::Began);
         let interrupt = round.interrupt.clone();
         let task = tokio::spawn(self.dependencies.actions.round(round, cause, self.late_sender.clone()));
-        let records = records.into_iter().map(|(record, _)| record).collect();
         self.running = Some(RoundTask { task, interrupt, records, cause, started: Instant::now() });
     }
 
@@ -496,6 +525,7 @@ impl Daemon {
 
     /// Publishes the current status.
     fn publish_status(&mut self) {
+        self.note_platform_outage();
         self.recorder.daemon.problems = self.problems();
         (self.dependencies.complete_status)(&mut self.recorder.daemon);
         self.recorder.daemon.counters.requests = self.budgets.request_counts();

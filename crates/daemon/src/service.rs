@@ -5,7 +5,7 @@
 //! the loop itself must call [`ServiceManager::alive`], because the watchdog checks that it is running.
 
 use dynflare_config::Environment;
-use dynflare_report::status::{DaemonStatus, RecordCondition};
+use dynflare_report::status::{DaemonProblem, DaemonStatus, RecordCondition};
 use dynflare_report::words::pluralize;
 use itertools::Itertools;
 use std::future::pending;
@@ -148,8 +148,7 @@ pub fn status_line(status: &DaemonStatus) -> String {
         let names = pluralize(status.name_conditions().len(), "name");
         parts.push(format!("{up_to_date} of {names} up to date"));
     }
-    let general = status.all_problems(status.at).into_iter();
-    parts.extend(general.map(|problem| format!("{}: {}", problem.title, problem.cause)));
+    parts.extend(status.all_problems(status.at).iter().map(DaemonProblem::sentence));
     let problems = status.records.iter().filter_map(|record| Some((record, record.problems().next()?.0)));
     if let Some((record, cause)) = problems.min_by_key(|(record, _)| record.condition()) {
         parts.push(format!("{}: {cause}", record.record.name_and_type()));

@@ -34,6 +34,16 @@ pub struct DetectionReport {
     pub detour: Option<DetourFinding>,
     /// Whether the sources have agreed on a temporary address of this machine.
     pub temporary: Option<TemporaryAddress>,
+    /// Whether a single source has only confirmed the result of an earlier vote.
+    pub is_confirmation: bool,
+    /// Whether the result is the published address, and services have recently also seen another one.
+    pub has_two_lines: bool,
+    /// Other permanent IPv6 addresses of this machine that are as good as the result.
+    pub equivalent_addresses: Vec<IpAddr>,
+    /// The public IPv6 addresses of this machine's other interfaces, with the names of these.
+    pub other_interfaces: Vec<(String, IpAddr)>,
+    /// Only for a record with `host_id`: an interface with another prefix, in which the devices may be as well.
+    pub other_network: Option<String>,
 }
 
 /// A detour, and what follows from it.
@@ -83,7 +93,19 @@ pub struct SourceReport<'a> {
 impl DetectionReport {
     /// A result that has not been reviewed.
     pub fn new(detection: Detection, sources: Arc<[Source]>, uplink: Option<Arc<str>>) -> Self {
-        Self { detection, sources, uplink, named_source: None, detour: None, temporary: None }
+        Self {
+            detection,
+            sources,
+            uplink,
+            named_source: None,
+            detour: None,
+            temporary: None,
+            is_confirmation: false,
+            has_two_lines: false,
+            equivalent_addresses: Vec::new(),
+            other_interfaces: Vec::new(),
+            other_network: None,
+        }
     }
 
     /// The family and the uplink.
@@ -111,6 +133,12 @@ impl DetectionReport {
     /// Whether the result must not be used, because a detour has affected it.
     pub fn is_held(&self) -> bool {
         self.detour.as_ref().is_some_and(|finding| finding.decision == DetourDecision::Hold)
+    }
+
+    /// Whether several operators have reported the same address instead of the agreed one. A single one may be wrong.
+    pub fn has_second_address(&self) -> bool {
+        let addresses = self.verdict().dissenting().filter(|ballot| ballot.opinion != Opinion::NoAddress);
+        self.detection.is_overruled || !addresses.map(|ballot| ballot.opinion).all_unique()
     }
 
     /// A label for the detection: `IPv4`, `IPv4 over fibre`, `IPv4 from interface:eth0`.

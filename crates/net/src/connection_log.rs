@@ -26,6 +26,7 @@ struct LogEntries {
     /// The name that is being resolved, and since when.
     lookup: Option<(String, Instant)>,
     server: Option<IpAddr>,
+    local_address: Option<IpAddr>,
 }
 
 impl ConnectionLog {
@@ -50,6 +51,11 @@ impl ConnectionLog {
     pub fn server(&self) -> Option<IpAddr> {
         self.entries.lock().server
     }
+
+    /// The address of this machine in that connection.
+    pub fn local_address(&self) -> Option<IpAddr> {
+        self.entries.lock().local_address
+    }
 }
 
 impl Network {
@@ -72,10 +78,11 @@ impl Network {
         }
     }
 
-    /// Notes the address of the server. Code that uses UDP must call this.
-    pub fn note_server(&self, server: IpAddr) {
+    /// Notes both ends of a connection. Code that uses UDP must call this.
+    pub fn note_connection(&self, server: SocketAddr, local: Option<SocketAddr>) {
         if let Some(log) = &self.connection_log {
-            log.entries.lock().server = Some(server);
+            let mut entries = log.entries.lock();
+            (entries.server, entries.local_address) = (Some(server.ip()), local.map(|local| local.ip()));
         }
     }
 

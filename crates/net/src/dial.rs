@@ -46,7 +46,7 @@ impl Network {
         begin(RequestPhase::Connect);
         let stream = connect_first(interleave(addresses), route).await.map_err(to_error)?;
         if let Ok(server) = stream.peer_addr() {
-            self.note_server(server.ip());
+            self.note_connection(server, stream.local_addr().ok());
         }
         Ok(stream)
     }

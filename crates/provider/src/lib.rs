@@ -118,6 +118,10 @@ pub trait RecordAdapter: Send + Sync {
     async fn apply(&self, zone: &ProviderZone, changes: &[RecordChange]) -> Vec<Result<(), Fault>>;
 }
 
+/// The TTL of a new record in seconds, unless the user sets one or the provider requires more. Visitors keep an old
+/// address for this long.
+pub const NEW_RECORD_TTL: u32 = 60;
+
 /// A record in a listing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListedRecord {

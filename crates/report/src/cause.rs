@@ -158,6 +158,9 @@ fn not_agreed_reason(record: &RecordEvent, family: Family, cleaner: &Cleaner) ->
     if let Some(held) = of_family().find(|detection| detection.is_held()) {
         return Explanation { cause: disagreement(held, cleaner), hint: detection_hint(held) };
     }
+    if let Some(reason) = of_family().find_map(|detection| several_networks(detection)) {
+        return reason;
+    }
     let causes: Vec<String> = of_family().map(|detection| disagreement(detection, cleaner)).collect();
     let cause = if causes.is_empty() {
         "an internal error interrupted the address detection".to_owned()
@@ -198,12 +201,35 @@ pub fn address_warning(report: &DetectionReport) -> Option<Explanation> {
         let hint = format!("if you want to publish it, set `allow_vpn = true`; otherwise, {remedy}");
         return Some(Explanation::new(detour_cause(&subject, &finding.detour), hint));
     }
+    if let Some(reason) = several_networks(report) {
+        return Some(reason);
+    }
+    if report.has_two_lines {
+        let cause = format!(
+            "the services disagree about {subject}, as behind a router with two lines; the published one stays while it works"
+        );
+        return Some(Explanation::new(cause, "let the router use only one line for this machine"));
+    }
+
     let cause =
         format!("{subject} is temporary, because the interface has no permanent one in the same prefix");
     let hint = "let the system create a permanent address, too (RFC 7217); to keep publishing temporary ones, set \
                 `temporary_ipv6 = true`";
     (report.temporary == Some(TemporaryAddress::WithoutPermanent) && !report.is_held())
         .then(|| Explanation::new(cause, hint))
+}
+
+/// Why a record with `host_id` cannot follow a new prefix.
+fn several_networks(report: &DetectionReport) -> Option<Explanation> {
+    let interface = report.other_network.as_ref()?;
+    Some(Explanation::new(
+        format!(
+            "`host_id` cannot follow a new prefix, because `{interface}` has another one than the connection to the Internet"
+        ),
+        format!(
+            "name the interface of the devices' network: add `&source=interface:{interface}` or another one to the record"
+        ),
+    ))
 }
 
 fn detour_cause(subject: &str, detour: &Detour) -> String {

@@ -154,6 +154,9 @@ impl DaemonStatus {
             let last = time_format::format_ago(self.at, now);
             return Err(format!("the daemon does not respond, its last activity was {last}"));
         }
+        if let Some(problem) = self.failure() {
+            return Err(problem.sentence());
+        }
         if now <= self.healthy_until {
             return Ok(());
         }
@@ -290,7 +293,7 @@ pub struct AddressStatus {
     /// How many of them must agree.
     #[serde(default)]
     pub quorum: u32,
-    /// The answers in the last detection.
+    /// The answers in the last complete vote.
     pub ballots: Vec<StoredBallot>,
     /// The last detections, the oldest first. [`AddressStatus::note_detection`] limits their number.
     #[serde(default)]
@@ -314,9 +317,11 @@ impl AddressStatus {
             Some(_) | None => verdict.outcome.as_str(),
         };
         name.clone_into(&mut self.verdict);
-        self.ballots = StoredBallot::from_detection(report, cleaner);
-        self.panel = to_u32(verdict.panel);
-        self.quorum = to_u32(verdict.quorum);
+        if !report.is_confirmation {
+            self.ballots = StoredBallot::from_detection(report, cleaner);
+            (self.panel, self.quorum) = (to_u32(verdict.panel), to_u32(verdict.quorum));
+        }
+
         let took_ms = u64::try_from(report.detection.duration.as_millis()).unwrap_or(u64::MAX);
         self.recent.push(DetectionSummary { at: now, took_ms, agreed });
         self.recent.drain(..self.recent.len().saturating_sub(Self::RECENT));
@@ -376,6 +381,12 @@ pub struct RecordStatus {
     pub unanswered: Option<u64>,
     /// The last change by this process or, according to the history, by an earlier one.
     pub changed: Option<u64>,
+    /// When the provider or the name servers last showed the values, or accepted them. Only the daemon knows this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub read: Option<u64>,
+    /// What a name server has returned instead of the values in the last check.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub in_dns: Option<Vec<String>>,
     /// The result of querying the authoritative name servers, if they were queried.
     pub confirmation: Option<Confirmation>,
     /// The service that requests the name. `None` for a configured record.

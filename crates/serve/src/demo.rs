@@ -185,6 +185,7 @@ impl DemoEnvironment {
             mode,
             interrupt: Interrupt::default(),
             name_servers: None,
+            regular_check: None,
         };
         Ok(round.run().await)
     }

@@ -18,7 +18,6 @@ use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::status;
 use dynflare_config::{self as config, Environment, SecretsToRead, Settings};
 use dynflare_report::clean::Cleaner;
-use dynflare_report::status::DaemonProblem;
 
 /// The options of `dynflare doctor`.
 #[derive(clap::Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -97,11 +96,15 @@ pub async fn run(
     let folders = StateDirs::find(environment, &invocation.arguments);
     let daemon = status::of_daemon(&folders).await;
     if folders.have_installed_service() && daemon.is_none() {
-        findings
-            .push(Finding::error(Service, "the service is not running").hint(status::STOPPED_SERVICE_HINT));
+        findings.push(Finding::error(Service, status::silent_service()).hint(status::STOPPED_SERVICE_HINT));
     }
-    for DaemonProblem { title, cause, hint } in daemon.into_iter().flat_map(|status| status.problems) {
-        findings.push(Finding { hint, ..Finding::warning(Service, format!("{title}: {cause}")) });
+    for problem in daemon.into_iter().flat_map(|status| status.problems) {
+        let level = if problem.is_failure { FindingLevel::Error } else { FindingLevel::Warning };
+        let finding =
+            Finding { hint: problem.hint.clone(), ..Finding::new(level, Service, problem.sentence()) };
+        if findings.iter().all(|known| known.message != finding.message) {
+            findings.push(finding);
+        }
     }
 
     let daemon_config = DaemonConfig::find(environment, &invocation.arguments).await;

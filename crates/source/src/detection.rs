@@ -4,6 +4,8 @@
 //! that source only. [`QuorumVote`] decides which source to ask next, and [`check_address`] which addresses
 //! are accepted.
 
+mod two_lines;
+
 use super::refusal::refusal_fault;
 use super::{AnswerDetails, SharedRiskGroup, Source, SourceError, SourceQuestion, time_limits};
 use crate::failure::{unavailable, unexpected};
@@ -64,6 +66,8 @@ pub struct Detection {
     pub answers: Vec<SourceAnswer>,
     /// How long the detection took.
     pub duration: Duration,
+    /// Whether another address has won the vote, but the published one had a quorum in further questions.
+    pub is_overruled: bool,
 }
 
 /// The answer of one source.
@@ -302,7 +306,7 @@ impl<'a> DetectionRun<'a> {
                     // Tasks of dropped candidates end here too. Their results are ignored.
                     if let Some(index) = self.running.iter().position(|running| running.task.id() == id) {
                         let PendingQuestion { candidate, since, log, .. } = self.running.swap_remove(index);
-                        let details = AnswerDetails { server: log.server(), ..details };
+                        let details = AnswerDetails { server: log.server(), local_address: log.local_address(), ..details };
                         return self.note_answer((candidate, since), result, details);
                     }
                 }
@@ -411,7 +415,13 @@ impl<'a> DetectionRun<'a> {
         {
             *candidate = self.source_indexes[*candidate];
         }
-        Detection { family: self.family, verdict, answers: self.answers, duration: self.start.elapsed() }
+        Detection {
+            family: self.family,
+            verdict,
+            answers: self.answers,
+            duration: self.start.elapsed(),
+            is_overruled: false,
+        }
     }
 }
 

@@ -95,6 +95,10 @@ pub struct AnswerDetails {
     pub notes: Vec<String>,
     /// The address at which the service was reached.
     pub server: Option<IpAddr>,
+    /// The address of this machine in that connection.
+    pub local_address: Option<IpAddr>,
+    /// Other permanent IPv6 addresses that the source could have chosen as well.
+    pub equivalent_addresses: Vec<IpAddr>,
     /// The interface whose addresses were read, if it belongs to a VPN and the user has not named it.
     pub vpn_interface: Option<String>,
     /// Whether the source has answered with an address that is not accepted.

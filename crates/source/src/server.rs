@@ -145,9 +145,9 @@ async fn over_udp<R: AddressRequest>(
         let remaining = u32::try_from(addresses.len() - done).unwrap_or(u32::MAX);
         let share = end.saturating_duration_since(Instant::now()) / remaining;
         let timing = RetransmitTiming { first: R::FIRST_WAIT, end: Instant::now() + share.min(R::MAX_WAIT) };
-        network.note_server(address.ip());
         let attempt = async {
             let socket = connect_udp(*address, route).await?;
+            network.note_connection(*address, socket.local_addr().ok());
             let response = udp::exchange(&socket, request.octets(), timing, read_response).await;
             response.map_err(|error| udp_error(*address, route, &error))
         };

@@ -16,6 +16,7 @@ mod echo_source;
 mod miniupnpd;
 mod namespace;
 mod process;
+mod public_services;
 mod server;
 mod topology;
 mod tunnel;
@@ -26,6 +27,7 @@ pub use dns_hierarchy::DnsHierarchy;
 pub use echo_source::{echo, echo_tls};
 pub use miniupnpd::Miniupnpd;
 pub use process::LabProcess;
+pub use public_services::{LabUnbound, PublicServices};
 pub use server::{LabServer, PemFiles};
 pub use tunnel::{LabLocaltunnelServer, LabSshServer};
 

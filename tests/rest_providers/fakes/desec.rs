@@ -168,7 +168,7 @@ async fn accepts_shorter_ttls_below_dedyn_io() {
     for ttl in [300, 60] {
         let expect = world.adapter.get(&zone, &at).await.expect("the RRset can be read");
         // A new RRset has Dynflare's default TTL, which deSEC would refuse in other domains.
-        assert_eq!(expect.ttl, Some(300));
+        assert_eq!(expect.ttl, Some(60));
         let step = RrSetReplacement { expect, values: vec!["192.0.2.1".to_owned()], ttl };
         world.adapter.replace(&zone, &step).await.expect("the TTL is accepted");
         assert_eq!(world.adapter.get(&zone, &at).await.expect("the RRset can be read").ttl, Some(ttl));

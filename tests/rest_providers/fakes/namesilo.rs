@@ -17,6 +17,11 @@ fn xml(code: u16, detail: &str, inner: &str) -> Reply {
     reply(200, body)
 }
 
+/// The API lists relative names (<https://github.com/acmesh-official/acme.sh/issues/6907>). The recording has full ones.
+fn relative<'n>(name: &'n str, zone: &str) -> &'n str {
+    name.strip_suffix(zone).and_then(|name| name.strip_suffix('.')).unwrap_or("@")
+}
+
 impl Fake for NameSilo {
     fn id(&self) -> &'static str {
         "namesilo"
@@ -75,7 +80,7 @@ impl Fake for NameSilo {
                         format!(
                             "<resource_record><record_id>{}</record_id><type>{}</type><host>{}</host><value>{}</value>\
                              <ttl>{}</ttl><distance>0</distance></resource_record>",
-                            record.id, record.rtype, record.name, record.value, record.ttl
+                            record.id, record.rtype, relative(&record.name, zone), record.value, record.ttl
                         )
                     })
                     .collect::<Vec<_>>().concat();

@@ -3,7 +3,7 @@
 //! Before a write, the managed values that exist are saved as published, and those after it as intended. The write is
 //! finished when its result replaces both. Until then, each of its requests may or may not have had an effect.
 
-use super::SavedState;
+use super::{MAX_REPEATS, SavedState};
 use crate::desired::DesiredRrSet;
 use crate::plan::{KnownValues, PlannedChange};
 use crate::record::{AccountRrSetKey, RrSet};
@@ -75,6 +75,19 @@ impl SavedState {
         // A deletion has no intended values.
         let is_any_deleted = entry.published.iter().any(|value| !existing.contains(value));
         (is_any_deleted || !entry.intended.is_empty()).then_some(&entry.published)
+    }
+
+    /// Whether the provider has accepted the creation of a set, but has never listed it.
+    #[doc(hidden)]
+    pub fn is_unlisted(&self, key: &AccountRrSetKey) -> bool {
+        self.places.get(key).is_some_and(|entry| entry.repeats.without_effect > MAX_REPEATS)
+    }
+
+    /// Notes whether that is the case. It is saved like too many updates without effect, and ends in the same way.
+    #[doc(hidden)]
+    pub fn note_unlisted(&mut self, key: &AccountRrSetKey, is_unlisted: bool) {
+        self.places.entry(key.clone()).or_default().repeats.without_effect =
+            if is_unlisted { u32::MAX } else { 0 };
     }
 
     /// Notes which values Dynflare has created with a write that is confirmed, but not published. It stays unfinished.

@@ -14,6 +14,7 @@ mod caddy;
 mod docker;
 mod kubernetes;
 pub mod labels;
+mod silent_platform;
 mod single_run;
 mod traefik;
 
@@ -29,7 +30,8 @@ use dynflare_core::service_names::{
 };
 use dynflare_net::Network;
 use dynflare_report::clean::Cleaner;
-pub use single_run::{find_services, forget_deleted_names};
+pub(crate) use silent_platform::silent_platform;
+pub use single_run::{ServiceProblems, find_services, forget_deleted_names};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 

@@ -1,32 +1,40 @@
 //! Services in a single run, such as `dynflare plan`.
 
-use super::{ServiceListing, note_listings, open};
+use super::{ServiceListing, note_listings, open, silent_platform};
 use dynflare_config::{DiscoverySettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::SavedState;
 use dynflare_net::Network;
+use dynflare_report::status::DaemonProblem;
 use std::collections::BTreeSet;
 
+/// What has gone wrong in the search for services.
+#[derive(Debug, Default)]
+pub struct ServiceProblems {
+    /// The platforms that did not answer.
+    pub failures: Vec<DaemonProblem>,
+    /// A message for each problem of a service.
+    pub notes: Vec<String>,
+}
+
 /// Asks all platforms at the same time, notes their services in the saved state, and adds the records to the settings.
-/// Returns a message for each problem.
 pub async fn find_services(
     settings: &mut Settings,
     network: &Network,
     state: &mut SavedState,
     now: u64,
-) -> Vec<String> {
-    let Some(discovery) = settings.discovery.clone() else { return Vec::new() };
+) -> ServiceProblems {
+    let Some(discovery) = settings.discovery.clone() else { return ServiceProblems::default() };
     let answers = discovery.platforms.iter().map(|platform| {
         let connection = open(platform, network);
         (platform, tokio::spawn(async move { connection?.list().await }))
     });
-    let (mut listings, mut problems) = (Vec::new(), Vec::new());
+    let (mut listings, mut problems) = (Vec::new(), ServiceProblems::default());
     for (platform, answer) in answers.collect::<Vec<_>>() {
         let id = platform.id();
         let answer = answer.await.unwrap_or_else(|_| Err("an internal error interrupted it".to_owned()));
         let mut listing = answer.unwrap_or_else(|reason| {
-            let platform = id.split(' ').next().unwrap_or_default();
-            problems.push(format!("cannot ask {platform} for services, so their records are kept: {reason}"));
+            problems.failures.push(silent_platform(platform, &reason));
             ServiceListing { is_outdated: true, ..ServiceListing::default() }
         });
         // Every run has a new connection, so only an empty answer points to a restart.
@@ -34,8 +42,8 @@ pub async fn find_services(
         listings.push((id, listing));
     }
     let listings: Vec<_> = listings.iter().map(|(id, listing)| (id.as_str(), listing, now)).collect();
-    problems.extend(note_listings(settings, state, &listings));
-    problems.extend(settings.set_services(&state.services.requests(discovery.grace)));
+    problems.notes.extend(note_listings(settings, state, &listings));
+    problems.notes.extend(settings.set_services(&state.services.requests(discovery.grace)));
     problems
 }
 

@@ -113,6 +113,7 @@ fn render_address(status: &AddressStatus, has_label: bool) -> Markup {
                     None => span.quiet { "Unknown" },
                 }
                 @if status.verdict != "agreed" { " " span.quiet.note { "not confirmed by the last check" } }
+                @else if status.quorum == 1 { " " span.quiet.note { "one source decides" } }
             }
         }
     }

@@ -29,7 +29,7 @@ pub(super) fn find_problems(page: PageContent<'_>) -> Vec<PageProblem<'_>> {
         cause: cause.to_owned(),
         solution: solution.map(str::to_owned),
     };
-    let of_daemon = |DaemonProblem { title, cause, hint }| general(&title, &cause, hint.as_deref());
+    let of_daemon = |DaemonProblem { title, cause, hint, .. }| general(&title, &cause, hint.as_deref());
     let mut problems: Vec<_> = status.all_problems(page.now).into_iter().map(of_daemon).collect();
 
     let is_missing = |address| detection::is_missing(status, address);

@@ -3,6 +3,7 @@
 use super::icon::StatusIcon;
 use super::{PageContent, ago, capitalize, table, text, value};
 use dynflare_net::encoding::percent;
+use dynflare_report::status::text::evidence_text;
 use dynflare_report::status::{RecordCondition, RecordStatus, confirmation_text};
 use dynflare_report::words;
 use maud::{Markup, html};
@@ -61,6 +62,7 @@ fn render_row(page: PageContent<'_>, record: &RecordStatus, with_account: bool, 
                 @if let Some(confirmation) = &record.confirmation && confirmation.is_incomplete() {
                     " " span.quiet { (capitalize(&text(&confirmation_text(confirmation)))) }
                 }
+                @if let Some(evidence) = evidence_text(page.status, record, page.now) { " " span.quiet { (capitalize(&evidence)) } }
             }
             td.changed role="cell" { @match record.changed { Some(at) => (ago(page, at)), None => span.quiet { "not changed yet" } } }
         }

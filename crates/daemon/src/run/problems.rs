@@ -1,7 +1,22 @@
-//! Finds the problems of the daemon that do not concern a single record.
+//! Finds the problems of the daemon that do not concern a single record, and notifies the user of failures.
 
-use super::Daemon;
+use super::{BackgroundOutcome, Daemon};
+use crate::discovery::silent_platform;
+use crate::trigger::TriggerKind;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::status::DaemonProblem;
+use std::time::Duration;
+
+/// How long a platform may be silent before the user is notified. A restart takes less time.
+const NOTIFICATION_DELAY: Duration = Duration::from_secs(30);
+
+/// The time in which a platform does not answer.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct PlatformOutage {
+    /// In seconds since 1970-01-01 UTC.
+    since: u64,
+    is_reported: bool,
+}
 
 impl Daemon {
     /// The current problems.
@@ -18,6 +33,73 @@ impl Daemon {
             DaemonProblem::new("the state is not saved", cause, Some(hint))
         });
 
-        restart.into_iter().chain(state).collect()
+        self.silent_platforms().into_iter().chain(restart).chain(state).collect()
+    }
+
+    /// A problem for each platform that does not answer.
+    fn silent_platforms(&self) -> Vec<DaemonProblem> {
+        let states = self.dependencies.watcher_states.borrow();
+        let platforms = self.settings.discovery.iter().flat_map(|discovery| &discovery.platforms);
+        let problem = |platform| {
+            let reason = states.get(&TriggerKind::of_platform(platform))?.as_ref().err()?;
+            Some(silent_platform(platform, &self.cleaner.clean(reason)))
+        };
+        platforms.filter_map(problem).collect()
+    }
+
+    /// Logs the platforms that the last status did not have as silent, and notes that an outage has begun or ended.
+    pub(super) fn note_platform_outage(&mut self) {
+        let (silent, known) = (self.silent_platforms(), &self.recorder.daemon.problems);
+        for problem in silent.iter().filter(|problem| known.iter().all(|other| other.title != problem.title))
+        {
+            self.log_notice(format!(
+                "{}; {}",
+                problem.sentence(),
+                problem.hint.as_deref().unwrap_or_default()
+            ));
+        }
+
+        let now = self.clock.now().wall;
+        match (silent.is_empty(), self.platform_outage) {
+            (false, None) => {
+                self.platform_outage = Some(PlatformOutage { since: now, is_reported: false });
+                self.background.spawn(async move {
+                    tokio::time::sleep(NOTIFICATION_DELAY).await;
+                    BackgroundOutcome::OutageHasLasted { since: now }
+                });
+            }
+            (true, Some(PlatformOutage { since, is_reported })) => {
+                self.platform_outage = None;
+                if is_reported {
+                    self.publish_events(&[HistoryEvent::new(
+                        now,
+                        None,
+                        HistoryEventDetails::Recovered { since },
+                    )]);
+                }
+            }
+            (false, Some(_)) | (true, None) => {}
+        }
+    }
+
+    /// Notifies the user if the outage that began at this time has not ended.
+    pub(super) fn report_platform_outage(&mut self, since: u64) {
+        let outage =
+            self.platform_outage.as_mut().filter(|outage| outage.since == since && !outage.is_reported);
+        let Some(outage) = outage else { return };
+        outage.is_reported = true;
+
+        let now = self.clock.now().wall;
+        let event = |problem: DaemonProblem| {
+            let details = HistoryEventDetails::Failing {
+                times: 1,
+                since,
+                cause: problem.sentence(),
+                hint: problem.hint,
+            };
+            HistoryEvent::new(now, None, details)
+        };
+        let events: Vec<HistoryEvent> = self.silent_platforms().into_iter().map(event).collect();
+        self.publish_events(&events);
     }
 }

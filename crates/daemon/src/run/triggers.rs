@@ -51,7 +51,7 @@ impl Daemon {
         self.recorder.triggers.entry(kind).or_insert_with(new)
     }
 
-    /// Updates the status of the triggers. Reports that a platform does not answer, once, and that it answers again.
+    /// Updates the status of the triggers. Reports that a platform answers again.
     pub(super) fn note_watcher_states(&mut self) {
         let states = self.dependencies.watcher_states.borrow_and_update().clone();
         for (kind, state) in states {
@@ -59,18 +59,11 @@ impl Daemon {
             let was_inactive = status.why.is_some();
             status.watching = state.is_ok();
             status.why = state.clone().err();
-            match state {
-                Err(reason) if kind.is_platform() && !was_inactive => {
-                    self.log_notice(format!(
-                        "cannot ask {kind} for services, so their records are kept: {reason}"
-                    ));
-                }
-                Ok(()) if kind.is_platform() && was_inactive => {
-                    self.log_notice(format!("{kind} answers again"));
-                }
-                Ok(()) | Err(_) => {}
+            if kind.is_platform() && was_inactive && state.is_ok() {
+                self.log_notice(format!("{kind} answers again"));
             }
         }
+
         self.publish_status();
     }
 }

@@ -1,18 +1,18 @@
 //! The sentinel: a cheap question to one source between rounds. Its answer is only compared with the agreed
 //! address.
 //!
-//! Each question goes to another operator, to its cheapest source, over UDP if possible. A built-in operator
-//! is asked at most once in five minutes for each detection path. If all were asked too recently, no question
+//! Each question goes to another operator, over UDP if possible. A built-in operator is asked at most once a minute over
+//! UDP for each detection path, and otherwise once in five minutes. If all were asked too recently, no question
 //! is sent. Each question uses a new socket, because an existing entry in the router's translation table may
 //! keep an outdated address. Sources that read this machine or its router are not asked, because they have
 //! triggers of their own. Tunnels are too expensive.
 //!
 //! Some networks block UDP. If a question over UDP has no answer after a second, another operator is asked over TCP, and
-//! so are all operators for the next hour.
+//! the silent source is avoided for an hour.
 
 use dynflare_config::{AddressDisclosure, Origin, Setting};
 use dynflare_core::address::Family;
-use dynflare_core::quorum::{Opinion, check_address};
+use dynflare_core::quorum::{Opinion, VotingRight, check_address};
 use dynflare_engine::round::{DetectionPath, DetectionSetup};
 use dynflare_net::Network;
 use dynflare_report::words::group;
@@ -29,10 +29,16 @@ use tokio::time::Instant;
 /// interval of rounds.
 const MIN_INTERVAL: Duration = Duration::from_secs(5 * 60);
 
+/// The same for a question over UDP, which is one small packet to a large public service.
+const MIN_UDP_INTERVAL: Duration = Duration::from_secs(60);
+
+/// The built-in source that is meant for the users of another program.
+const NOT_FOR_GENERAL_USE: &str = "stun-nextcloud";
+
 /// How long to wait for an answer over UDP before a source is asked over TCP as well.
 const UDP_WAIT: Duration = Duration::from_secs(1);
 
-/// How long UDP is avoided after it has failed.
+/// How long a source is avoided after it has not answered over UDP.
 const UDP_PAUSE: Duration = Duration::from_secs(60 * 60);
 
 /// Selects and asks the sources.
@@ -41,15 +47,8 @@ pub struct Sentinel {
     setup: DetectionSetup,
     /// When each operator was last asked for each detection path.
     last_asked: Mutex<BTreeMap<(DetectionPath, usize), Instant>>,
-    /// When a question over UDP last had no answer, for each detection path.
-    udp_failures: Mutex<BTreeMap<DetectionPath, Instant>>,
-}
-
-/// Which sources may be selected.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Transports {
-    All,
-    WithoutUdp,
+    /// When each source last did not answer over UDP, for each detection path.
+    udp_failures: Mutex<BTreeMap<(DetectionPath, String), Instant>>,
 }
 
 /// An operator with its sources, the cheapest first.
@@ -96,30 +95,61 @@ impl Sentinel {
         }
     }
 
-    /// Selects the next source, and avoids UDP if it has failed recently.
-    fn choose(&self, path: &DetectionPath) -> Option<&Source> {
-        let failed_at = self.udp_failures.lock().get(path).copied();
-        let is_paused = failed_at.is_some_and(|failed_at| failed_at.elapsed() < UDP_PAUSE);
-        let without_udp = is_paused.then(|| self.choose_among(path, Transports::WithoutUdp)).flatten();
-        without_udp.or_else(|| self.choose_among(path, Transports::All))
+    /// The source that confirms the address in a regular check. It has a vote, so that forged answers over UDP cannot hide
+    /// a change.
+    pub fn next_voter(&self, path: &DetectionPath) -> Option<String> {
+        let source = self.choose_among(path, |_, source, _| source.vote == VotingRight::Full)?;
+        Some(source.id.clone())
     }
 
-    /// Selects the operator that was asked least recently, with its cheapest source, and marks it as asked.
-    fn choose_among(&self, path: &DetectionPath, transports: Transports) -> Option<&Source> {
-        let mut last_asked = self.last_asked.lock();
-        let now = Instant::now();
-        let last = |index: usize| last_asked.get(&(path.clone(), index)).copied();
-        let is_available = |index: usize, operator: &OperatorSources| {
-            !operator.built_in || last(index).is_none_or(|last| now.duration_since(last) >= MIN_INTERVAL)
+    /// Selects the next source. UDP needs a thirtieth of the traffic of TLS, so it comes first.
+    fn choose(&self, path: &DetectionPath) -> Option<&Source> {
+        let failures = self.udp_failures.lock().clone();
+        let has_failed = |source: &Source| {
+            failures.get(&(path.clone(), source.id.clone())).is_some_and(|at| at.elapsed() < UDP_PAUSE)
         };
-        let candidates = self.operators.iter().enumerate();
-        let candidates = candidates.filter_map(|(index, operator)| {
-            Some((index, operator, operator.source(path.family, transports)?))
+
+        // Otherwise, a wrong answer could be followed by another one of the same operator.
+        let over_udp = self.choose_among(path, |operator, source, pause| {
+            let is_rested = pause.is_none_or(|pause| pause >= MIN_UDP_INTERVAL);
+            uses_udp(source) && !has_failed(source) && is_rested && !self.was_last(path, operator)
         });
-        let (index, _, source) = candidates
-            .filter(|(index, operator, _)| is_available(*index, operator))
-            .min_by_key(|(index, _, source)| (last(*index), cost(source)))?;
-        last_asked.insert((path.clone(), index), now);
+        over_udp
+            .or_else(|| self.choose_rested(path, |source| !has_failed(source)))
+            .or_else(|| self.choose_rested(path, |_| true))
+    }
+
+    /// Whether this operator got the last question.
+    fn was_last(&self, path: &DetectionPath, operator: usize) -> bool {
+        let last_asked = self.last_asked.lock();
+        let of_path = last_asked.iter().filter(|((other, _), _)| other == path);
+        of_path.max_by_key(|(_, at)| **at).is_some_and(|((_, last), _)| *last == operator)
+    }
+
+    /// Like [`Self::choose_among`], without the built-in operators that were asked recently.
+    fn choose_rested(&self, path: &DetectionPath, is_allowed: impl Fn(&Source) -> bool) -> Option<&Source> {
+        self.choose_among(path, |operator, source, pause| {
+            is_allowed(source)
+                && (!self.operators[operator].built_in || pause.is_none_or(|pause| pause >= MIN_INTERVAL))
+        })
+    }
+
+    /// Selects the operator that was asked least recently, with its cheapest allowed source, and marks it as asked.
+    /// `is_allowed` receives the index of the operator, the source, and the time since the operator's last question.
+    fn choose_among(
+        &self,
+        path: &DetectionPath,
+        is_allowed: impl Fn(usize, &Source, Option<Duration>) -> bool,
+    ) -> Option<&Source> {
+        let candidates = self.operators.iter().enumerate().filter_map(|(index, operator)| {
+            let last = self.last_asked.lock().get(&(path.clone(), index)).copied();
+            let mut sources = operator.sources.iter().filter(|source| source.supports_family(path.family));
+            let source = sources.find(|source| is_allowed(index, source, last.map(|last| last.elapsed())))?;
+            Some((index, last, source))
+        });
+
+        let (index, _, source) = candidates.min_by_key(|(_, last, source)| (*last, cost(source)))?;
+        self.last_asked.lock().insert((path.clone(), index), Instant::now());
         Some(source)
     }
 
@@ -131,9 +161,9 @@ impl Sentinel {
             Ok(None) => false,
             Err(_) => true,
         };
-        self.udp_failures.lock().insert(path.clone(), Instant::now());
+        self.udp_failures.lock().insert((path.clone(), source.id.clone()), Instant::now());
         let over_tcp = async {
-            self.ask_source(self.choose_among(path, Transports::WithoutUdp)?, path.family, network).await
+            self.ask_source(self.choose_rested(path, |other| !uses_udp(other))?, path.family, network).await
         };
         tokio::select! {
             Some(address) = over_udp, if is_pending => Some(address),
@@ -163,14 +193,6 @@ impl Sentinel {
     }
 }
 
-impl OperatorSources {
-    /// The cheapest source for the family.
-    fn source(&self, family: Family, transports: Transports) -> Option<&Source> {
-        let is_allowed = |source: &Source| transports == Transports::All || !uses_udp(source);
-        self.sources.iter().find(|source| source.supports_family(family) && is_allowed(source))
-    }
-}
-
 fn uses_udp(source: &Source) -> bool {
     cost(source) == 0
 }
@@ -191,7 +213,10 @@ fn cost(source: &Source) -> u8 {
 pub fn sources(pool: &Setting<Vec<Source>>, privacy: AddressDisclosure) -> Vec<Source> {
     let mut found = pool.value.clone();
     if (&pool.origin, privacy) == (&Origin::Default, AddressDisclosure::Open) {
-        let additional = SOURCES.iter().filter(|row| !row.in_default_pool).map(BuiltInSource::source);
+        let additional = SOURCES
+            .iter()
+            .filter(|row| !row.in_default_pool && row.id != NOT_FOR_GENERAL_USE)
+            .map(BuiltInSource::source);
         found.extend(additional.filter(uses_udp));
     }
     found
@@ -233,7 +258,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_built_in_operator_is_asked_at_most_once_in_five_minutes() {
+    async fn questions_between_checks_take_turns_among_the_general_services_with_udp() {
         let sentinel = sentinel(usual());
         for family in Family::BOTH {
             let mut last: HashMap<String, Instant> = HashMap::new();
@@ -242,10 +267,11 @@ mod tests {
             for _ in 0..2880 {
                 if let Some(source) = sentinel.choose(&line(family)) {
                     count += 1;
-                    assert!(source.supports_family(family));
+                    assert!(source.supports_family(family) && uses_udp(source), "{}", source.id);
+                    assert_ne!(source.operator, "nextcloud");
                     let before = last.insert(source.operator.clone(), Instant::now());
                     assert!(
-                        before.is_none_or(|before| before.elapsed() >= MIN_INTERVAL),
+                        before.is_none_or(|before| before.elapsed() >= Duration::from_secs(90)),
                         "{}",
                         source.operator
                     );
@@ -343,7 +369,7 @@ mod tests {
             delayed.extend(Some(start.elapsed()).filter(|delay| !delay.is_zero()));
             tokio::time::sleep_until(start + Duration::from_secs(30)).await;
         }
-        assert_eq!(delayed, [UDP_WAIT; 3], "UDP is tried once an hour");
+        assert_eq!(delayed, [UDP_WAIT; 3 * 6], "each source with UDP is tried once an hour");
     }
 
     #[tokio::test(start_paused = true)]

@@ -41,12 +41,15 @@ pub(super) type ReportQueue = RwLock<Mutex<Vec<ServiceReport>>>;
 const SHORTEST_INTERVAL: Duration = Duration::from_millis(500);
 const LONGEST_INTERVAL: Duration = Duration::from_secs(30);
 
-fn kind(settings: &PlatformSettings) -> TriggerKind {
-    match settings {
-        PlatformSettings::Caddy(_) => TriggerKind::Caddy,
-        PlatformSettings::Docker(_) => TriggerKind::Docker,
-        PlatformSettings::Kubernetes(_) => TriggerKind::Kubernetes,
-        PlatformSettings::Traefik(_) => TriggerKind::Traefik,
+impl TriggerKind {
+    /// The trigger that watches a platform.
+    pub(crate) fn of_platform(settings: &PlatformSettings) -> Self {
+        match settings {
+            PlatformSettings::Caddy(_) => Self::Caddy,
+            PlatformSettings::Docker(_) => Self::Docker,
+            PlatformSettings::Kubernetes(_) => Self::Kubernetes,
+            PlatformSettings::Traefik(_) => Self::Traefik,
+        }
     }
 }
 
@@ -57,7 +60,11 @@ impl TriggerWatchers {
         if let Some(DiscoverySettings { grace, platforms, .. }) = discovery {
             // The end of a grace period needs at least three reports.
             let interval = (Duration::from_secs(*grace) / 4).clamp(SHORTEST_INTERVAL, LONGEST_INTERVAL);
-            targets.extend(platforms.iter().map(|platform| (kind(platform), (platform.clone(), interval))));
+            targets.extend(
+                platforms
+                    .iter()
+                    .map(|platform| (TriggerKind::of_platform(platform), (platform.clone(), interval))),
+            );
         }
         let previous = std::mem::replace(&mut self.platforms, targets.clone());
         for kind in previous.keys().filter(|kind| !targets.contains_key(kind)) {
@@ -132,7 +139,11 @@ impl PlatformWatcher {
     }
 
     fn report(&self, listing: ServiceListing) -> ServiceReport {
-        ServiceReport { kind: kind(&self.settings), platform: self.settings.id(), listing }
+        ServiceReport {
+            kind: TriggerKind::of_platform(&self.settings),
+            platform: self.settings.id(),
+            listing,
+        }
     }
 
     /// Waits until no platform is being asked, and sends the answers of all.

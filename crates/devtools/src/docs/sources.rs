@@ -7,7 +7,7 @@ use dynflare_core::quorum::VotingRight;
 use dynflare_source::{BuiltInSource, SOURCES};
 
 const INTRODUCTION: &str = "\
-A source reports your public address. For each check, Dynflare chooses sources at random and accepts the address on which \
+A source reports your public address. For each vote, Dynflare chooses sources at random and accepts the address on which \
 most of them agree. Sources of the same operator share one vote. `dynflare sources` shows their past results.
 
 Dynflare has no agreement with these operators.
@@ -18,7 +18,8 @@ const OTHERS: &str = "
 ## Other built-in sources
 
 To use one of these, add its ID to `pool`, or use `--source ID`. If an answer could be forged on its way, it is shown, but \
-not counted.
+not counted. Unless you set `pool` or `privacy`, the daemon also [asks](../guide/configuration.md#what-the-daemon-asks-and-how-often) \
+those with UDP between its checks, except `stun-nextcloud`.
 ";
 
 const CUSTOM: &str = r#"

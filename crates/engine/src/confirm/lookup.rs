@@ -5,16 +5,22 @@ use super::ask::query_server;
 use super::servers::{ServerSearchOutcome, addresses};
 use domain::base::Message;
 use domain::base::iana::Rcode;
+use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RrSet, RrSetKey};
 use dynflare_net::NetError;
 use dynflare_net::dns::{answer_values, delegated_zone, encode_name};
+use dynflare_net::local_address::is_available;
+use itertools::Itertools;
 use std::net::{IpAddr, SocketAddr};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
 
+/// How many servers [`Confirmer::sample`] asks.
+const SAMPLE_SIZE: usize = 3;
+
 impl Confirmer {
-    /// Asks all name servers for the records of a name. Some of them receive changes late, so an answer with `values`
+    /// Asks name servers for the records of a name. Some of them receive changes late, so an answer with `values`
     /// takes precedence. `None` if no server returns a record before the deadline.
     pub async fn look_up(&self, key: &RrSetKey, values: &[String], deadline: Instant) -> Option<RrSet> {
         let (_, servers) = timeout_at(deadline, self.find_zone(key.name.clone())).await.ok()??;
@@ -22,13 +28,42 @@ impl Confirmer {
         let mut other = None;
         while let Ok(Some(answer)) = timeout_at(deadline, answers.join_next()).await {
             let Ok(Ok(message)) = answer else { continue };
-            let Some(rrset) = read_rrset(&message, key.clone()) else { continue };
+            let Some(rrset) = read_rrset(&message, key).filter(|rrset| !rrset.values.is_empty()) else {
+                continue;
+            };
             if rrset.contains_all(values) {
                 return Some(rrset);
             }
             other.get_or_insert(rrset);
         }
         other
+    }
+
+    /// The records of a name at a few name servers of its zone, as far as they answer before the deadline.
+    pub async fn sample(&self, zone: Option<&DomainName>, key: &RrSetKey, deadline: Instant) -> Vec<RrSet> {
+        let search = async {
+            match zone {
+                Some(zone) => self.search(zone).await.into_servers(),
+                None => self.find_zone(key.name.clone()).await.map(|(_, servers)| servers),
+            }
+        };
+        let servers = timeout_at(deadline, search).await.ok().flatten().unwrap_or_default();
+
+        // Most servers have several addresses, and this machine may lack a family.
+        let binding = self.network.socket_binding();
+        let families = Family::BOTH.map(|family| is_available(family, binding).then_some(family));
+        let servers = servers
+            .into_iter()
+            .sorted_by_key(|(server, _)| !families.contains(&Some(Family::of(server.ip()))));
+        let servers = servers.unique_by(|(_, name)| name.clone()).take(SAMPLE_SIZE);
+
+        let mut answers = self.query_all(servers.collect(), key);
+        let mut found = Vec::new();
+        while let Ok(Some(answer)) = timeout_at(deadline, answers.join_next()).await {
+            let Ok(Ok(message)) = answer else { continue };
+            found.extend(read_rrset(&message, key));
+        }
+        found
     }
 
     /// The addresses of a name at each name server that answers before the deadline. A server may return none.
@@ -38,7 +73,7 @@ impl Confirmer {
         let mut found = Vec::new();
         while let Ok(Some(answer)) = timeout_at(deadline, answers.join_next()).await {
             let Ok(Ok(message)) = answer else { continue };
-            if message.header().aa() && matches!(message.header().rcode(), Rcode::NOERROR | Rcode::NXDOMAIN) {
+            if is_authoritative(&message) {
                 found.push(addresses(&message));
             }
         }
@@ -69,9 +104,7 @@ impl Confirmer {
         key: &RrSetKey,
         deadline: Instant,
     ) -> Option<DomainName> {
-        let ServerSearchOutcome::Found(servers) = timeout_at(deadline, self.search(zone)).await.ok()? else {
-            return None;
-        };
+        let servers = timeout_at(deadline, self.search(zone)).await.ok()?.into_servers()?;
         let mut answers = self.query_all(servers, key);
         while let Ok(Some(answer)) = timeout_at(deadline, answers.join_next()).await {
             let Ok(Ok(message)) = answer else { continue };
@@ -97,14 +130,19 @@ impl Confirmer {
     }
 }
 
-/// The records in an authoritative answer. `None` if there are none.
-fn read_rrset(message: &Message<Vec<u8>>, key: RrSetKey) -> Option<RrSet> {
-    if !message.header().aa() || message.header().rcode() != Rcode::NOERROR {
+/// The records in an answer, which can be empty. `None` if the answer has no authority.
+fn read_rrset(message: &Message<Vec<u8>>, key: &RrSetKey) -> Option<RrSet> {
+    if !is_authoritative(message) {
         return None;
     }
+
     let (ttls, mut values): (Vec<u32>, Vec<String>) =
         answer_values(message, &encode_name(&key.name), key.rtype).ok()?.into_iter().unzip();
     values.sort();
     values.dedup();
-    Some(RrSet { key, ttl: Some(ttls.into_iter().max()?), values })
+    Some(RrSet { key: key.clone(), ttl: ttls.into_iter().max(), values })
+}
+
+fn is_authoritative(message: &Message<Vec<u8>>) -> bool {
+    message.header().aa() && matches!(message.header().rcode(), Rcode::NOERROR | Rcode::NXDOMAIN)
 }

@@ -47,6 +47,10 @@ const MAX_PARALLEL: usize = 16;
 /// How long servers are asked at least if a change had to wait for others.
 const MIN_TIME: Duration = Duration::from_secs(5);
 
+/// How long the servers of a zone are used again. Many names of a zone change together, and resolvers limit the number of
+/// queries.
+const REUSE_TIME: Duration = Duration::from_secs(10);
+
 /// How changes are confirmed.
 #[derive(Clone, Debug)]
 pub struct ConfirmationSettings {
@@ -91,6 +95,7 @@ pub struct Confirmer {
     options: ConfirmationSettings,
     permits: Arc<Semaphore>,
     searches: RecentSearches,
+    reuse_time: Duration,
 }
 
 /// A message from a task of a confirmation.
@@ -102,7 +107,14 @@ enum TaskMessage {
 impl Confirmer {
     /// Creates a confirmer. Opens no connection.
     pub fn new(network: Network, options: ConfirmationSettings) -> Self {
-        Self { network, options, permits: Arc::new(Semaphore::new(MAX_PARALLEL)), searches: Arc::default() }
+        let permits = Arc::new(Semaphore::new(MAX_PARALLEL));
+        Self { network, options, permits, searches: Arc::default(), reuse_time: REUSE_TIME }
+    }
+
+    /// Uses the servers of a zone for this long before it searches them again.
+    #[must_use]
+    pub fn with_reuse_time(self, reuse_time: Duration) -> Self {
+        Self { reuse_time, ..self }
     }
 
     /// A clone with another network and deadline.

@@ -26,10 +26,6 @@ const TIMEOUTS: DnsTimeouts =
 /// causing many queries.
 const MAX_SERVERS: usize = 32;
 
-/// How long the result of a search is used again. Many names of a zone change together, and resolvers limit the number of
-/// queries.
-const REUSE_TIME: Duration = Duration::from_secs(10);
-
 /// The results of searches by zone, with their times.
 pub(super) type RecentSearches = Arc<Mutex<BTreeMap<DomainName, (Instant, ServerSearchOutcome)>>>;
 
@@ -44,10 +40,16 @@ pub(super) enum ServerSearchOutcome {
     Failed(String),
 }
 
+impl ServerSearchOutcome {
+    pub(super) fn into_servers(self) -> Option<Vec<(SocketAddr, String)>> {
+        if let Self::Found(servers) = self { Some(servers) } else { None }
+    }
+}
+
 impl Confirmer {
     /// Searches once for the servers of a zone, unless there is a recent result.
     pub(super) async fn search(&self, zone: &DomainName) -> ServerSearchOutcome {
-        let is_recent = |time: &Instant| time.elapsed() < REUSE_TIME;
+        let is_recent = |time: &Instant| time.elapsed() < self.reuse_time;
         if let Some((_, outcome)) = self.searches.lock().get(zone).filter(|(time, _)| is_recent(time)) {
             return outcome.clone();
         }

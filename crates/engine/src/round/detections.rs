@@ -15,9 +15,13 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
+use tokio::time::timeout;
 
 /// How long to wait for the second address family after the first one, so that both can be written together.
 const GROUPING_DELAY: Duration = Duration::from_millis(250);
+
+/// How long a single source has to confirm the address, before all vote.
+const CONFIRMATION_LIMIT: Duration = Duration::from_secs(2);
 
 /// The settings for address detection.
 #[derive(Clone)]
@@ -108,6 +112,47 @@ impl DetectionSetup {
         running.wait_for_all().await.into_iter().map(Arc::unwrap_or_clone).collect()
     }
 
+    /// Runs one of the detections of a round.
+    async fn detect_one(
+        &self,
+        key: &DetectionKey,
+        parts: &[AddressPart],
+        history: &DetectionHistory,
+    ) -> Option<DetectionReport> {
+        if key.named_source.is_some() {
+            let detection = self.ask_named_source(key.path.family, parts);
+            return self.run_and_review(detection, (key, parts), history).await;
+        }
+        if let Some(report) = self.confirm(key, parts, history).await {
+            return Some(report);
+        }
+
+        let vote = async {
+            let detection = self.vote(key.path.family, parts).await?;
+            let (published, has_two_lines) = (history.addresses(key), history.has_two_lines(key));
+            Some(self.detection_context().prefer_published(detection, &published, has_two_lines).await)
+        };
+        self.run_and_review(vote, (key, parts), history).await
+    }
+
+    /// Asks one source whether the address of the last vote is still the current one. `None` unless it agrees in time.
+    async fn confirm(
+        &self,
+        key: &DetectionKey,
+        parts: &[AddressPart],
+        history: &DetectionHistory,
+    ) -> Option<DetectionReport> {
+        let (address, id) = history.confirmations.get(&key.path).filter(|_| !history.has_two_lines(key))?;
+        let setup = self.for_single_source(self.sources.iter().find(|source| source.id == *id)?);
+
+        let answer = async {
+            let detection = timeout(CONFIRMATION_LIMIT, setup.vote(key.path.family, parts)).await.ok()??;
+            (detection.verdict.outcome.agreed() == Some(Opinion::Address(*address))).then_some(detection)
+        };
+        let report = setup.run_and_review(answer, (key, parts), history).await?;
+        Some(DetectionReport { is_confirmation: true, ..report })
+    }
+
     /// Runs a detection and reviews its result.
     async fn run_and_review(
         &self,
@@ -120,7 +165,10 @@ impl DetectionSetup {
         report.named_source.clone_from(&key.named_source);
         let after = self.review.read_network().await;
         self.review.replace_temporary_address(&mut report, parts, (&after, &self.filters), history);
+        self.review.note_other_addresses(&mut report, (&after, &self.filters));
         report.detour = self.review.find_detour(&report, [&before, &after], history);
+        report.has_two_lines =
+            history.keeps_address(&report) && (history.has_two_lines(key) || report.has_second_address());
         Some(report)
     }
 
@@ -148,19 +196,13 @@ impl DetectionSetup {
         for (key, (source, parts)) in needs {
             let (sender, receiver) = watch::channel(None);
             running.insert(key.clone(), receiver);
-            let named = source.map(|source| self.for_named_source(source));
+            let named = source.map(|source| self.for_single_source(source));
             // The configuration check rejects records with unknown uplinks.
             let Some(setup) = named.as_ref().unwrap_or(self).for_key(&key, &history) else { continue };
             let (history, interrupt) = (Arc::clone(&history), interrupt.clone());
             tasks.push(Box::pin(async move {
-                let detection = async {
-                    match key.named_source {
-                        Some(_) => setup.ask_named_source(key.path.family, &parts).await,
-                        None => setup.vote(key.path.family, &parts).await,
-                    }
-                };
                 let report = tokio::select! {
-                    report = setup.run_and_review(detection, (&key, &parts), &history) => report,
+                    report = setup.detect_one(&key, &parts, &history) => report,
                     () = interrupt.wait() => None,
                 };
                 if let Some(report) = report {
@@ -194,7 +236,7 @@ impl RunningDetections {
         let mut results: FuturesUnordered<_> = keys.iter().map(|key| self.wait_for(key)).collect();
         if results.next().await.is_some() {
             // Slower detections are written later, separately.
-            let _in_time = tokio::time::timeout(GROUPING_DELAY, results.count()).await;
+            let _in_time = timeout(GROUPING_DELAY, results.count()).await;
         }
     }
 

@@ -8,6 +8,7 @@ use dynflare_core::desired::AgreedAddresses;
 use dynflare_core::quorum::{Opinion, QuorumOutcome};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::{UplinkCandidate, UplinkChoice, UplinkSelection, UplinkState, choose};
+use std::net::IpAddr;
 use std::sync::Arc;
 
 /// The known addresses for a record, and their origin.
@@ -23,6 +24,8 @@ pub(super) struct KnownAddresses {
 pub(super) struct UplinkSelector<'a> {
     pub(super) context: &'a RoundContext,
     pub(super) managed: &'a ManagedRecord,
+    /// The addresses in the record, as far as they are known.
+    pub(super) published: &'a [IpAddr],
 }
 
 impl UplinkSelector<'_> {
@@ -123,7 +126,13 @@ impl UplinkSelector<'_> {
     }
 
     fn progress(&self, family: Family, uplink: Option<&Arc<str>>) -> DetectionProgress {
-        self.context.detections.progress(&self.managed.detection_key(family, uplink))
+        match self.context.detections.progress(&self.managed.detection_key(family, uplink)) {
+            DetectionProgress::Finished(report) => {
+                let own = report.for_record(&self.managed.template, self.published);
+                DetectionProgress::Finished(own.map_or(report, Arc::new))
+            }
+            progress => progress,
+        }
     }
 
     /// The state of an uplink: whether all parts of the address that the record needs were agreed on.

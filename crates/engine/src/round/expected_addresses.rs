@@ -30,7 +30,13 @@ impl DetectionSetup {
         let Some(managed) = managed.or_else(|| with_public_address(key)) else {
             return ExpectedAddresses::default();
         };
-        let reports = self.detect(vec![&managed], history).await;
+        let published: Vec<IpAddr> =
+            managed.detection_keys().iter().flat_map(|key| history.addresses(key)).collect();
+        let for_record =
+            |report: DetectionReport| report.for_record(&managed.template, &published).unwrap_or(report);
+        let reports: Vec<_> =
+            self.detect(vec![&managed], history).await.into_iter().map(for_record).collect();
+
         let mut known: Vec<AgreedAddresses> = reports.iter().flat_map(agreed_addresses).collect();
         if known.is_empty() {
             // A record with a fixed address needs no detection.

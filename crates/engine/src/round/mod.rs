@@ -19,7 +19,10 @@ mod named_source;
 mod new_names;
 mod publication;
 mod push;
+mod read_back;
 mod reconcile;
+mod record_address;
+mod regular_check;
 mod results;
 mod review;
 mod service_checks;
@@ -49,9 +52,10 @@ pub use interrupt::Interrupt;
 use isolation::isolate;
 pub use managed_record::{AddressInput, ManagedRecord};
 use parking_lot::MutexGuard;
+pub use regular_check::{DnsSighting, DnsSightings, DnsTarget, NameServers, RegularCheck};
 pub use results::RecordResults;
 pub use review::{DetectionHistory, LocalNetworkReader, ReviewSetup};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
@@ -96,6 +100,8 @@ pub struct Round {
     /// Asks the name servers whether the last updates at write-only providers are still in effect, and whether a zone
     /// delegates a new name. Without it, the former is assumed, and the latter is not.
     pub name_servers: Option<Confirmer>,
+    /// Only for a regular check of the daemon.
+    pub regular_check: Option<RegularCheck>,
 }
 
 /// The result of a round.
@@ -115,6 +121,8 @@ type IndexedRecordEvents = BTreeMap<usize, RecordEvent>;
 struct RoundContext {
     round: Round,
     detections: RunningDetections,
+    /// The records that are read because of what the name servers return.
+    doubted: BTreeSet<usize>,
     /// The results of earlier rounds for each uplink.
     uplink_history: UplinkHistory,
     /// The index of the first record with each account and name.
@@ -138,13 +146,6 @@ impl RoundContext {
         }
     }
 
-    /// Whether the provider need not be asked about a record unless its desired values change.
-    fn is_settled(&self, index: usize) -> bool {
-        let managed = &self.round.records[index];
-        managed.up_to_date_rrset.is_some()
-            && self.refresh_state(managed, &self.state()) == RefreshState::NotDue
-    }
-
     /// The adapter for requests to an account.
     fn adapter(&self, key: &str) -> &Adapter {
         self.round.accounts.get(key).expect("invariant: every record has an adapter")
@@ -156,7 +157,7 @@ impl RoundContext {
         let mut opened = Vec::new();
         let mut state = self.state();
         for managed in &self.round.records {
-            UplinkSelector { context: self, managed }.remember(&mut state);
+            UplinkSelector { context: self, managed, published: &[] }.remember(&mut state);
         }
         for report in detections {
             opened.extend(breakers::note(&mut state.tracks, report, self.round.now));
@@ -254,13 +255,25 @@ impl Round {
         self.detection.uplinks.values_mut().for_each(|uplink| uplink.hold_down = std::time::Duration::ZERO);
     }
 
+    /// Whether the provider need not be asked about a record unless its desired values change.
+    fn is_settled(&self, index: usize) -> bool {
+        let managed = &self.records[index];
+        managed.up_to_date_rrset.is_some()
+            && self.refresh_state(managed, &self.state.lock()) == RefreshState::NotDue
+    }
+
     /// Starts the detections, and a task for each group of records.
-    fn spawn_tasks(self) -> (Arc<RoundContext>, JoinSet<IndexedRecordEvents>) {
+    fn spawn_tasks(mut self, doubted: BTreeSet<usize>) -> (Arc<RoundContext>, JoinSet<IndexedRecordEvents>) {
         let mut first_records = BTreeMap::new();
         for (index, managed) in self.records.iter().enumerate() {
             first_records.entry(managed.account_and_name()).or_insert(index);
         }
-        let history = DetectionHistory::new(&self.records, &self.state.lock());
+        let mut history = DetectionHistory::new(&self.records, &self.state.lock());
+        let reads_nothing = doubted.is_empty() && (0..self.records.len()).all(|index| self.is_settled(index));
+        if let Some(check) = self.regular_check.take().filter(|_| reads_nothing) {
+            history.confirmations = check.confirmations;
+        }
+
         let uplink_history = self.state.lock().uplinks.clone();
         let (detections, detection_tasks) =
             self.detection.prepare(self.records.iter(), history, &self.interrupt);
@@ -268,6 +281,7 @@ impl Round {
             zone_permits: zone_lookup::zone_permits(&self.accounts),
             round: self,
             detections,
+            doubted,
             uplink_history,
             first_records,
             failed_zone_searches: tokio::sync::Mutex::default(),
@@ -293,7 +307,15 @@ impl Round {
     /// Runs the round until its detections have finished. Returns their outcome, which has no records yet, and the
     /// stream of the records' outcomes.
     pub async fn start(self) -> (RoundOutcome, RecordResults) {
-        let (context, tasks) = self.spawn_tasks();
+        let doubted = match &self.regular_check {
+            Some(check) => tokio::select! {
+                doubted = self.compare_with_dns(check) => doubted,
+                () = self.interrupt.wait() => BTreeSet::new(),
+            },
+            None => BTreeSet::new(),
+        };
+
+        let (context, tasks) = self.spawn_tasks(doubted);
         let detections = context.detections.wait_for_all().await;
         let open_breakers =
             if context.round.mode.writes() { context.note_detections(&detections) } else { Vec::new() };

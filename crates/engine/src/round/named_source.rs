@@ -22,14 +22,14 @@ pub(super) fn accepted_blocks(source: &Source) -> impl Iterator<Item = Prefix> +
 
 impl DetectionSetup {
     /// The setup in which only this source is asked.
-    pub(super) fn for_named_source(&self, source: &Source) -> Self {
+    pub(super) fn for_single_source(&self, source: &Source) -> Self {
         let rules = QuorumRules::new(Some(1), Some(1), VotingRule::Majority)
             .and_then(|rules| rules.with_timeouts(self.rules.times()))
             .expect("invariant: one source is a majority, and the times are from valid rules");
         Self { sources: [source.clone()].into(), rules, ..self.clone() }
     }
 
-    /// Asks the only source of a setup from [`Self::for_named_source`].
+    /// Asks the only source of a setup from [`Self::for_single_source`].
     pub(super) async fn ask_named_source(&self, family: Family, parts: &[AddressPart]) -> Option<Detection> {
         let source = self.sources.first()?;
         // An interface can have private addresses next to a public one, which is then the better choice.

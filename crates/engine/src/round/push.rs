@@ -289,17 +289,17 @@ fn other_family(key: &RrSetKey) -> Option<(Family, RrSetKey)> {
     Some((other, RrSetKey { name: key.name.clone(), rtype: RecordType::from(other) }))
 }
 
-impl super::RoundContext {
+impl super::Round {
     /// The limits of an account, if its provider does not return records.
     pub(super) fn push_limits(&self, key: &str) -> Option<PushLimits> {
-        if let Adapter::Push(adapter) = self.adapter(key) { Some(adapter.limits()) } else { None }
+        if let Some(Adapter::Push(adapter)) = self.accounts.get(key) { Some(adapter.limits()) } else { None }
     }
 
     /// Whether unchanged values must be written again, as configured by the user or required by the provider.
     pub(super) fn refresh_state(&self, managed: &super::ManagedRecord, state: &SavedState) -> RefreshState {
         let has_values = managed.up_to_date_rrset.as_ref().is_none_or(|rrset| !rrset.values.is_empty());
         let after = self.policy(managed).refresh_after.filter(|_| has_values);
-        RefreshState::of(after, state.last_written(&managed.account_rrset_key()), self.round.now)
+        RefreshState::of(after, state.last_written(&managed.account_rrset_key()), self.now)
     }
 
     /// The policy of a record, with the refresh interval that the provider requires.

@@ -6,6 +6,7 @@
 
 use super::existing_records::ExistingRecords;
 use super::isolation::{isolate, read_all, run_all};
+use super::read_back::unlisted_fault;
 use super::write_permit::while_permitted;
 use super::{AddressInput, IndexedRecordEvents, Round, RoundContext, named_source};
 use crate::config_lock::ConfigLock;
@@ -20,7 +21,7 @@ use dynflare_core::record_policy::{CleanupPolicy, GraceState, RecordPolicy};
 use dynflare_core::safety::{self, SafetyLimits};
 use dynflare_core::saved_state::{PastChange, SavedState};
 use dynflare_core::uplink::UplinkSelection;
-use dynflare_provider::{Adapter, ProviderZone, RecordFilter, RrSetAdapter};
+use dynflare_provider::{Adapter, NEW_RECORD_TTL, ProviderZone, RecordFilter, RrSetAdapter};
 use futures_util::future::OptionFuture;
 use itertools::Itertools;
 use parking_lot::MutexGuard;
@@ -181,7 +182,7 @@ impl ZoneReconciler<'_> {
         let todo = targets.into_iter().map(|target| PendingRecord { target, failed_attempt: None }).collect();
         let mut events = IndexedRecordEvents::new();
         let results = self.try_once(listing, todo).await;
-        let mut open = self.finish(results, &mut events).await;
+        let mut open = self.finish(listing, results, &mut events).await;
         let unclear: BTreeSet<usize> = open.iter().map(|pending| pending.target.index).collect();
         for remaining in (0..MAX_ATTEMPTS).rev() {
             if open.is_empty() {
@@ -194,7 +195,7 @@ impl ZoneReconciler<'_> {
             } else {
                 self.check_result(&listing, open)
             };
-            open = self.finish(results, &mut events).await;
+            open = self.finish(&listing, results, &mut events).await;
         }
         for (index, event) in &mut events {
             event.had_unclear_write = unclear.contains(index);
@@ -208,6 +209,8 @@ impl ZoneReconciler<'_> {
         let mut planned: Vec<PlannedRecord> = Vec::new();
         let decide = |pending: PendingRecord| {
             let decision = self.decide(listing, &pending.target, pending.last_change());
+            let decision =
+                decision.and_then(|one| self.refuse_second_creation(listing, &pending.target, one));
             (pending, decision)
         };
         let mut decided: Vec<_> = todo.into_iter().map(decide).collect();
@@ -280,14 +283,26 @@ impl ZoneReconciler<'_> {
     }
 
     /// Publishes and saves the changes of an attempt, and adds its events. Returns the records with unclear results.
-    async fn finish(&self, results: AttemptResults, events: &mut IndexedRecordEvents) -> Vec<PendingRecord> {
+    async fn finish(
+        &self,
+        listing: &ExistingRecords,
+        results: AttemptResults,
+        events: &mut IndexedRecordEvents,
+    ) -> Vec<PendingRecord> {
         events.extend(results.events);
         if results.written.is_empty() {
             return results.open;
         }
         let publication = self.publish().await;
+        let unlisted = self.find_unlisted(listing, &results.written).await;
         for (target, change) in results.written {
             let event = match &publication {
+                Ok(()) if unlisted.contains(&target.index) => {
+                    let key = self.account_rrset_key(&target.desired.key);
+                    self.state().note_unpublished(&key, &change.after);
+                    self.state().note_unlisted(&key, true);
+                    self.event(target.index, RecordOutcome::Unconfirmed(unlisted_fault()))
+                }
                 Ok(()) => self.changed_event(&target, change),
                 Err(fault) => {
                     self.state()
@@ -427,7 +442,7 @@ impl ZoneReconciler<'_> {
     }
 
     fn policy(&self, index: usize) -> RecordPolicy {
-        self.context.policy(&self.context.round.records[index])
+        self.context.round.policy(&self.context.round.records[index])
     }
 
     /// Decides what happens to a record. Fails if it could not be read.
@@ -475,11 +490,18 @@ impl ZoneReconciler<'_> {
             last_attempt,
             now: self.context.round.now,
         };
-        Ok(if self.is_requested(*index) {
+        let mut decision = if self.is_requested(*index) {
             decision::decide(&input)
         } else {
             decision::decide_with_changed_options(&input)
-        })
+        };
+
+        if let UpdateDecision::Change(PlannedChange { steps: Steps::RrSet(step), .. }) = &mut decision
+            && step.expect.ttl.or(desired.attributes.ttl).is_none()
+        {
+            step.ttl = NEW_RECORD_TTL;
+        }
+        Ok(decision)
     }
 
     /// Whether the values of a record are requested, for example by a client of `dynflare serve`, and not detected.

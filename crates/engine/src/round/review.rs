@@ -1,16 +1,16 @@
 //! Reviews the result of a vote with what only this machine knows. All services can agree on an address that should not
 //! be published: that of a VPN or a transparent proxy, or a temporary IPv6 address.
 
-use super::ManagedRecord;
+use super::{DetectionPath, ManagedRecord};
 use crate::detection::{DetectionKey, DetectionReport, DetourFinding, TemporaryAddress};
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::detour::{Detour, DetourDecision, PublishedMatch, RouteHistory};
-use dynflare_core::quorum::AddressPart;
+use dynflare_core::quorum::{AddressPart, Opinion};
 use dynflare_core::saved_state::SavedState;
 use dynflare_net::BoxFuture;
 use dynflare_net::local_address::is_in_local_network;
-use dynflare_source::AddressFilters;
 use dynflare_source::interface::local_network::LocalNetwork;
+use dynflare_source::{AddressFilters, AnswerDetails};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -37,6 +37,8 @@ pub struct DetectionHistory {
     published: BTreeMap<DetectionKey, Vec<Vec<IpAddr>>>,
     /// The detections of records that have no other uplink.
     sole_detections: BTreeSet<DetectionKey>,
+    /// As in [`RegularCheck`](super::RegularCheck).
+    pub(super) confirmations: BTreeMap<DetectionPath, (IpAddr, String)>,
 }
 
 impl DetectionHistory {
@@ -61,6 +63,16 @@ impl DetectionHistory {
     /// The published addresses of the records of a detection.
     pub(super) fn addresses(&self, key: &DetectionKey) -> Vec<IpAddr> {
         self.published.get(key).map(|records| records.concat()).unwrap_or_default()
+    }
+
+    /// Whether services have recently seen two addresses at the same time.
+    pub(super) fn has_two_lines(&self, key: &DetectionKey) -> bool {
+        key.named_source.is_none() && self.routes.has_two_lines(&key.path)
+    }
+
+    /// Whether the agreed address is published already.
+    pub(super) fn keeps_address(&self, report: &DetectionReport) -> bool {
+        report.address().is_some_and(|address| self.addresses(&report.key()).contains(&address))
     }
 
     /// Compares the result of a detection with the published addresses. For IPv6, the network is sufficient.
@@ -113,7 +125,14 @@ impl ReviewSetup {
                 vpns.find(|vpn| !self.allow_vpn && history.routes.may_block_family(vpn, published))?;
             return Some(DetourFinding { detour, decision: DetourDecision::Hold, published, is_stable });
         }
-        let detour = detour_of_result(report, after.or(before))?;
+
+        let vpn_of = |details: &AnswerDetails| match details.local_address {
+            _ if report.uplink.is_some() => None,
+            Some(address) => networks.iter().rev().find_map(|network| network.vpn_with_address(address)),
+            // Programs and tunnels do not show their connections.
+            None => after.or(before).cloned(),
+        };
+        let detour = detour_of_result(report, vpn_of)?;
         let decision = if self.allow_vpn {
             DetourDecision::Allow
         } else {
@@ -146,11 +165,44 @@ impl ReviewSetup {
             report.temporary = Some(TemporaryAddress::WithoutPermanent);
         }
     }
+
+    /// Notes the other IPv6 addresses of this machine, among which each record chooses.
+    pub(super) fn note_other_addresses(
+        &self,
+        report: &mut DetectionReport,
+        (network, filters): (&LocalNetwork, &AddressFilters),
+    ) {
+        let local = report
+            .verdict()
+            .agreeing()
+            .map(|ballot| report.source(ballot.source))
+            .find(|source| !source.is_remote());
+        report.equivalent_addresses =
+            match (local.and_then(|local| report.answer_details(local)), report.address()) {
+                (Some(details), _) => details.equivalent_addresses.clone(),
+                (None, Some(address @ IpAddr::V6(_))) if !self.temporary_ipv6 => {
+                    network.permanent_addresses(address, filters)
+                }
+                (None, _) => Vec::new(),
+            };
+
+        // With a source or an uplink, the user has chosen the interface.
+        if report.named_source.is_none() && report.uplink.is_none() {
+            let seen = report.verdict().ballots.iter().filter_map(|ballot| match ballot.opinion {
+                Opinion::Address(address @ IpAddr::V6(_)) => Some(address),
+                Opinion::Address(IpAddr::V4(_)) | Opinion::NoAddress => None,
+            });
+            report.other_interfaces = network.other_interfaces(&seen.collect::<Vec<_>>(), filters);
+        }
+    }
 }
 
-/// The detour through which the agreed address or network was detected. `vpn` is the interface that leads to the
-/// Internet. There is none if a source confirms the result that the user has chosen, or that is in the local network.
-fn detour_of_result(report: &DetectionReport, vpn: Option<&String>) -> Option<Detour> {
+/// The detour through which the agreed address or network was detected. `vpn_of` returns the VPN that has
+/// carried an answer. There is none if a source confirms the result that the user has chosen, or that is in the local network.
+fn detour_of_result(
+    report: &DetectionReport,
+    vpn_of: impl Fn(&AnswerDetails) -> Option<String>,
+) -> Option<Detour> {
     let verdict = report.verdict();
     let networks = verdict.networks.iter().map(|(length, _)| AddressPart::Network(*length));
     let ballots = networks.chain([AddressPart::Whole]).flat_map(|part| verdict.agreeing_on_part(part));
@@ -164,7 +216,7 @@ fn detour_of_result(report: &DetectionReport, vpn: Option<&String>) -> Option<De
             }
             None if details.server.is_some_and(is_in_local_network) => return None,
             // A transparent proxy also forwards connections to services that have no name.
-            None => vpn.cloned().map(Detour::Vpn),
+            None => vpn_of(details).map(Detour::Vpn),
         };
         // If there are both, the choice must not depend on the order of the answers.
         if !matches!(detour, Some(Detour::TransparentProxy(_))) {
@@ -179,7 +231,10 @@ pub(super) fn note_route(routes: &mut RouteHistory, report: &DetectionReport, no
     match &report.detour {
         // A named source need not use the route to the Internet.
         _ if report.named_source.is_some() => {}
-        None if report.has_result() => routes.note_direct(&report.path(), now),
+        None if report.has_result() => {
+            routes.note_direct(&report.path(), now);
+            routes.note_two_lines(&report.path(), (report.has_two_lines, report.has_second_address()), now);
+        }
         Some(DetourFinding { detour, decision, published, is_stable: true }) => {
             routes.note_detour(&report.path(), (detour, *published), *decision, now);
         }

@@ -8,7 +8,7 @@ use super::existing_records::ExistingRecords;
 use super::isolation::run_all;
 use super::reconcile::{RecordTarget, ZoneReconciler};
 use super::zone_lookup::{LocatedZone, ZoneOrigin};
-use super::{IndexedRecordEvents, RecordGroup, RoundContext};
+use super::{IndexedRecordEvents, ManagedRecord, RecordGroup, RoundContext};
 use crate::detection::DetectionKey;
 use crate::event::{ApplyProgress, KnowledgeOrigin, RecordEvent, RecordOutcome};
 use dynflare_core::desired::DesiredRrSetOutcome;
@@ -16,13 +16,14 @@ use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_provider::ProviderZone;
 use dynflare_provider::push::PushFamilyScope;
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 
 impl RoundContext {
     /// Processes a group of records. Errors are reported as events of the affected records.
     pub(super) async fn update_group(&self, group: &RecordGroup, indices: &[usize]) -> IndexedRecordEvents {
         // Without listing there is no request to save, and both families must be sent in one call.
-        let is_settled =
-            self.push_limits(&group.account).is_none() && indices.iter().all(|index| self.is_settled(*index));
+        let is_settled = self.round.push_limits(&group.account).is_none()
+            && indices.iter().all(|index| self.round.is_settled(*index));
         let mut events = if is_settled {
             self.update_if_changed(group, indices).await
         } else {
@@ -37,7 +38,7 @@ impl RoundContext {
     /// has changed.
     async fn update_if_changed(&self, group: &RecordGroup, indices: &[usize]) -> IndexedRecordEvents {
         let mut events = IndexedRecordEvents::new();
-        let mut waiting = WaitingRecords::new(self, indices);
+        let mut waiting = WaitingRecords::new(self, indices, &ExistingRecords::Unavailable);
         while let Some(ready) = waiting.next().await {
             let mut changed = Vec::new();
             for (index, known) in ready {
@@ -59,7 +60,7 @@ impl RoundContext {
     /// `None` if it needs other values.
     fn note_unread(&self, index: usize, known: KnownAddresses) -> Option<RecordEvent> {
         let managed = &self.round.records[index];
-        let settled = managed.up_to_date_rrset.as_ref()?;
+        let settled = managed.up_to_date_rrset.as_ref().filter(|_| !self.doubted.contains(&index))?;
         let deletes = managed.policy.on_no_address == CleanupPolicy::Delete;
         match managed.template.derive_for_uplinks(&known.addresses) {
             DesiredRrSetOutcome::Desired(desired) if desired == *settled => self.note_present(index),
@@ -85,7 +86,7 @@ impl RoundContext {
             let zone = ProviderZone { name: name.clone(), id: id.clone() };
             return self.update_zone(Some((zone, ZoneOrigin::Current)), indices).await.unwrap_or_default();
         }
-        if self.push_limits(&group.account).is_some() {
+        if self.round.push_limits(&group.account).is_some() {
             return self.update_zone(None, indices).await.unwrap_or_default();
         }
         let (mut events, outdated) = self.locate_and_update(group, indices, ZoneOrigin::Earlier).await;
@@ -148,9 +149,11 @@ impl RoundContext {
             return None;
         }
         // Both addresses of a name must be sent in one call, because a second one would come too soon after the first.
-        let needs_all =
-            self.push_limits(&adapter).is_some_and(|limits| limits.per_call != PushFamilyScope::OneFamily);
-        let mut waiting = WaitingRecords::new(self, indices);
+        let needs_all = self
+            .round
+            .push_limits(&adapter)
+            .is_some_and(|limits| limits.per_call != PushFamilyScope::OneFamily);
+        let mut waiting = WaitingRecords::new(self, indices, &listing);
         let mut events = IndexedRecordEvents::new();
         while let Some(mut ready) = waiting.next().await {
             if needs_all {
@@ -167,15 +170,16 @@ impl RoundContext {
 /// Records that are waiting for their detections.
 struct WaitingRecords<'a> {
     context: &'a RoundContext,
+    listing: &'a ExistingRecords,
     /// Their detections that were still running at the last call.
     pending: BTreeSet<DetectionKey>,
     records: Vec<usize>,
 }
 
 impl<'a> WaitingRecords<'a> {
-    fn new(context: &'a RoundContext, records: &[usize]) -> Self {
+    fn new(context: &'a RoundContext, records: &[usize], listing: &'a ExistingRecords) -> Self {
         let keys = records.iter().flat_map(|index| context.round.records[*index].detection_keys());
-        Self { context, pending: keys.collect(), records: records.to_vec() }
+        Self { context, listing, pending: keys.collect(), records: records.to_vec() }
     }
 
     /// The next records whose addresses are known. `None` after the last one.
@@ -188,13 +192,26 @@ impl<'a> WaitingRecords<'a> {
         self.pending.retain(|key| matches!(context.detections.progress(key), DetectionProgress::Pending));
         let mut ready = Vec::new();
         for index in std::mem::take(&mut self.records) {
-            let selector = UplinkSelector { context, managed: &context.round.records[index] };
+            let managed = &context.round.records[index];
+            let selector = UplinkSelector { context, managed, published: &self.published_addresses(managed) };
             match selector.known_addresses() {
                 Some(known) => ready.push((index, known)),
                 None => self.records.push(index),
             }
         }
         Some(ready)
+    }
+
+    /// The addresses in a record, and then those that Dynflare has last saved for it.
+    fn published_addresses(&self, managed: &ManagedRecord) -> Vec<IpAddr> {
+        let read = self.listing.values(&managed.template).map(|existing| existing.values);
+        let known = read.or_else(|| Some(managed.up_to_date_rrset.as_ref()?.values.clone()));
+        let saved = self.context.state().managed_values(&managed.account_rrset_key());
+
+        // Next to its own value, the record can have those of other machines.
+        let (own, others): (Vec<_>, Vec<_>) =
+            known.into_iter().flatten().partition(|value| saved.contains(value));
+        [own, others, saved].concat().iter().filter_map(|value| value.parse().ok()).collect()
     }
 }
 

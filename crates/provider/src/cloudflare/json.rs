@@ -129,8 +129,9 @@ pub(super) fn update_body(
 
 /// The body of a POST, which contains the whole record.
 pub(super) fn create_body(key: &RrSetKey, text: &str, attributes: &RecordAttributes) -> Value {
-    // The schema requires a TTL. 1 means automatic, which is the API's default and is accepted for every record.
-    let body = json!({ "type": key.rtype.as_str(), "name": key.name.as_str(), "ttl": 1 });
+    // The schema requires a TTL. 1 means automatic, which proxied records always have.
+    let ttl = if attributes.proxied == Some(true) { 1 } else { crate::NEW_RECORD_TTL };
+    let body = json!({ "type": key.rtype.as_str(), "name": key.name.as_str(), "ttl": ttl });
     with_attributes(content::with_data(body, key.rtype, text), attributes)
 }
 

@@ -34,7 +34,7 @@ const MAX_PARALLEL: usize = 4;
 /// Headers that contain no credentials.
 const HARMLESS: [HeaderName; 2] = [ACCEPT, CONTENT_TYPE];
 /// The value of `{ttl}` in push updates, because a `PushUpdate` contains no TTL.
-const TTL: u32 = dynflare_core::plan::DEFAULT_TTL;
+const TTL: u32 = crate::NEW_RECORD_TTL;
 
 /// Adapter for an API that the user defined.
 pub(super) struct CustomApiAdapter {

@@ -16,7 +16,7 @@
 use super::records::{ApiRecord, RecordQuery, RecordWritability};
 use super::row::RestProvider;
 use crate::info::AttributeKind;
-use crate::{ListedRecord, concurrent_change_fault};
+use crate::{ListedRecord, NEW_RECORD_TTL, concurrent_change_fault};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{DEFAULT_TTL, RrSetReplacement};
 use dynflare_core::record::{RrSet, RrSetKey, comparison_form};
@@ -127,8 +127,9 @@ impl CurrentRecords {
         }
         let mut values = visible.iter().map(|one| one.value.clone()).sorted().collect_vec();
         values.dedup_by_key(|value| self.form(value));
+        let for_new = || (self.provider.api.nearest_ttl)(NEW_RECORD_TTL.max(min_ttl));
         let ttl_of_empty = || self.first(RecordWritability::EmptyRrSet)?.record.ttl;
-        let ttl = self.visible_ttl().or_else(ttl_of_empty).unwrap_or(DEFAULT_TTL.max(min_ttl));
+        let ttl = self.visible_ttl().or_else(ttl_of_empty).unwrap_or_else(for_new);
         Ok(RrSet { key: self.key.clone(), ttl: Some(ttl), values })
     }
 

@@ -47,6 +47,11 @@ pub(crate) use text::parse_name;
 /// All providers of this kind, sorted by ID.
 pub const ROWS: &[&RestProvider] = api::ROWS;
 
+/// The TTL that a record gets instead of this one at the provider with this ID. Some APIs only have certain values.
+pub fn nearest_ttl(id: &str, ttl: u32) -> u32 {
+    find(id).map_or(ttl, |row| (row.api.nearest_ttl)(ttl))
+}
+
 /// The provider with this ID.
 pub fn find(id: &str) -> Option<&'static RestProvider> {
     ROWS.iter().copied().find(|row| row.info.id == id)

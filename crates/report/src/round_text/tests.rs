@@ -82,6 +82,7 @@ fn detection() -> Arc<DetectionReport> {
         verdict,
         answers: (0..4).map(answer).collect(),
         duration: Duration::ZERO,
+        is_overruled: false,
     };
     Arc::new(DetectionReport::new(detection, sources.into(), None))
 }

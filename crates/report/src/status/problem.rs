@@ -1,6 +1,8 @@
 //! Problems of the daemon that do not concern a single record. All reports show this list.
 
 use super::{DaemonStatus, LeaseStatus};
+use crate::clean::Cleaner;
+use crate::human::error_text;
 use crate::time_format::format_ago;
 use serde::{Deserialize, Serialize};
 
@@ -13,16 +15,34 @@ pub struct DaemonProblem {
     pub cause: String,
     /// What the user can do.
     pub hint: Option<String>,
+    /// Whether names may be missing or outdated because of it. The daemon is then not healthy.
+    pub is_failure: bool,
 }
 
 impl DaemonProblem {
     /// Creates a problem.
     pub fn new(title: impl Into<String>, cause: impl Into<String>, hint: Option<&str>) -> Self {
-        Self { title: title.into(), cause: cause.into(), hint: hint.map(str::to_owned) }
+        Self { title: title.into(), cause: cause.into(), hint: hint.map(str::to_owned), is_failure: false }
+    }
+
+    /// The title and the cause in one line.
+    pub fn sentence(&self) -> String {
+        format!("{}: {}", self.title, self.cause)
+    }
+
+    /// The problem as an error message.
+    pub fn text(&self, cleaner: &Cleaner) -> String {
+        let hint = self.hint.as_ref().map(|hint| cleaner.clean(hint));
+        error_text(&cleaner.clean(&self.title), &cleaner.clean(&self.cause), hint.as_deref(), "")
     }
 }
 
 impl DaemonStatus {
+    /// The first problem that is a failure.
+    pub fn failure(&self) -> Option<&DaemonProblem> {
+        self.problems.iter().find(|problem| problem.is_failure)
+    }
+
     /// The reported [problems](Self::problems) and those that follow from other fields, the most general first.
     pub fn all_problems(&self, now: u64) -> Vec<DaemonProblem> {
         let mut problems = Vec::new();

@@ -314,7 +314,7 @@ fn an_invalid_configuration_is_an_error_although_the_records_are_up_to_date() {
     // `dynflare check` cannot know which files only the service cannot read.
     status.config_hint = Some("run `sudo dynflare service install`".into());
     let shown = text(&status, DetailLevel::All);
-    assert!(shown.contains("`pannel`\n  hint: run `sudo dynflare service install`\n"), "{shown}");
+    assert!(shown.contains("`pannel`\n  hint: run `sudo dynflare service install`; until"), "{shown}");
 }
 
 #[test]

@@ -1,8 +1,6 @@
 //! The output of `dynflare status`.
 
-use super::{
-    AddressStatus, DaemonProblem, DaemonStatus, RecordCondition, RecordStatus, ServiceStatus, TriggerStatus,
-};
+use super::{AddressStatus, DaemonStatus, RecordCondition, RecordStatus, ServiceStatus, TriggerStatus};
 use crate::block::Block;
 use crate::clean::Cleaner;
 use crate::history_event::RecordIdentity;
@@ -20,7 +18,9 @@ use itertools::Itertools;
 /// addresses. With [`DetailLevel::Verbose`], complete tables. `now` is in seconds since 1970-01-01 UTC.
 pub fn status_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Vec<Block> {
     let mut blocks = vec![Block::Text(headline(status, now))];
-    blocks.extend(status.all_problems(now).iter().map(problem_text).map(Block::Text));
+    blocks.extend(
+        status.all_problems(now).iter().map(|problem| Block::Text(problem.text(&Cleaner::default()))),
+    );
     let lease = status.lease.as_ref().filter(|lease| lease.cause.is_none());
     blocks.extend(lease.map(|lease| Block::Text(clean(lease.description()))));
     blocks.extend(record_problems(status, now, detail).into_iter().map(Block::Text));
@@ -78,6 +78,9 @@ fn summary(status: &DaemonStatus, now: u64) -> String {
     let conditions = status.name_conditions();
     let count = |counted: &[RecordCondition]| conditions.iter().filter(|one| counted.contains(one)).count();
     let total = conditions.len();
+    if status.failure().is_some() {
+        return Style::Bad.paint("names may be missing");
+    }
     if total == 0 {
         return "there are no names to update".to_owned();
     }
@@ -127,10 +130,6 @@ fn summary(status: &DaemonStatus, now: u64) -> String {
     }
 }
 
-fn problem_text(DaemonProblem { title, cause, hint }: &DaemonProblem) -> String {
-    error_text(&clean(title), &clean(cause), hint.as_ref().map(clean).as_deref(), "")
-}
-
 /// Errors and warnings about records. Records with the same problem share one message.
 pub fn record_problems(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Vec<String> {
     let length = if detail >= DetailLevel::Verbose { ListLength::Complete } else { ListLength::Short };
@@ -172,7 +171,9 @@ fn record_list(status: &DaemonStatus, now: u64) -> Option<Block> {
         let state = state_text(record, now)
             .or_else(|| unconfirmed.map(|confirmation| clean(confirmation_text(confirmation))))
             .or_else(|| record.changed.map(|at| format!("changed {}", format_ago(at, now))))
-            .unwrap_or_default();
+            .into_iter()
+            .chain(evidence_text(status, record, now))
+            .join(" · ");
         let state = with_service(state, record);
         let mut cells = vec![format!("  {}", clean(&record.record.name)), clean(&record.record.rtype)];
         cells.extend(has_several_accounts.then(|| clean(&record.record.account)));
@@ -220,6 +221,20 @@ pub fn state_text(record: &RecordStatus, now: u64) -> Option<String> {
     Some(text.to_owned())
 }
 
+/// How old the knowledge is that a record is up to date, as a clause. `None` if the last check has seen the record.
+pub fn evidence_text(status: &DaemonStatus, record: &RecordStatus, now: u64) -> Option<String> {
+    let read = record.read.filter(|_| record.condition() == RecordCondition::UpToDate)?;
+    let last_read = format!("last read {}", format_ago(read, now));
+    if let Some(values) = &record.in_dns {
+        let values = if values.is_empty() { "no record".to_owned() } else { clean(values.join(" ")) };
+        return Some(format!("{last_read}, but a name server returns {values}"));
+    }
+
+    let round = status.round.as_ref().filter(|round| round.cause != "retry")?;
+    let round_start = round.at.saturating_sub(round.took_ms.div_ceil(1000) + 1);
+    (read < round_start).then_some(last_read)
+}
+
 /// All records with their details.
 fn record_table(status: &DaemonStatus, now: u64) -> Option<Block> {
     let headings =
@@ -229,12 +244,13 @@ fn record_table(status: &DaemonStatus, now: u64) -> Option<Block> {
             let clause = confirmation_text(confirmation);
             clause.strip_prefix("confirmed by ").map(str::to_owned).unwrap_or(clause)
         });
+        let state = state_text(record, now).or_else(|| Some("up to date".to_owned()));
         let cells = [
             record.record.name.clone(),
             record.record.rtype.clone(),
             record.record.account.clone(),
             values_text(record),
-            with_service(state_text(record, now).unwrap_or_else(|| "up to date".to_owned()), record),
+            with_service(state.into_iter().chain(evidence_text(status, record, now)).join(" · "), record),
             record.changed.map(|at| format_ago(at, now)).unwrap_or_default(),
             confirmation.unwrap_or_default(),
             record.next_try.map(|at| format_until(at, now).unwrap_or("now".to_owned())).unwrap_or_default(),
@@ -289,7 +305,8 @@ fn address_text(status: &DaemonStatus, address_status: &AddressStatus) -> String
     let label = address_status.label();
     let last = match address_status.address {
         Some(address) if address_status.verdict == "agreed" => {
-            return format!("{label} {}", Style::Strong.paint(address));
+            let warning = if address_status.quorum == 1 { " (one source decides)" } else { "" };
+            return format!("{label} {}{warning}", Style::Strong.paint(address));
         }
         Some(address) => format!(" (last {address})"),
         None => String::new(),

@@ -96,6 +96,7 @@ impl ZoneRound<'_> {
             mode,
             interrupt: Interrupt::default(),
             name_servers: None,
+            regular_check: None,
         }
     }
 

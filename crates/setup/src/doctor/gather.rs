@@ -90,7 +90,12 @@ async fn check_with_accounts(
         spawn_check(Credential, providers::query_permissions(settings, network)),
     );
     findings.extend(plan_error.into_iter().chain(permissions_error));
-    findings.extend(problems.iter().map(|problem| Finding::warning(Configuration, cleaner.clean(problem))));
+    findings
+        .extend(problems.notes.iter().map(|problem| Finding::warning(Configuration, cleaner.clean(problem))));
+    findings.extend(problems.failures.iter().map(|failure| Finding {
+        hint: failure.hint.clone(),
+        ..Finding::error(Configuration, cleaner.clean(&failure.sentence()))
+    }));
     findings.extend(providers::check_credentials(settings, &events, &permissions, cleaner));
     findings.extend(last_run::judge(&events, &incidents, now, cleaner));
     findings.extend(record::judge(&events, cleaner));

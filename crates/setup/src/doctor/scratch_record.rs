@@ -144,6 +144,7 @@ impl<'a> ScratchRecord<'a> {
         let round = Round {
             limits: SafetyLimits { allow, deletions: ADDRESSES.len(), ..SafetyLimits::default() },
             name_servers: None,
+            regular_check: None,
             ..self.setup.round(self.settings, records, self.state.clone(), mode)
         };
         Box::pin(round.run()).await.records.pop().expect("invariant: each record has an outcome")

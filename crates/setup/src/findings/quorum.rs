@@ -169,7 +169,8 @@ pub(super) mod tests {
             late: Vec::new(),
             dropped: Vec::new(),
         };
-        let detection = Detection { family: Family::V4, verdict, answers, duration: Duration::ZERO };
+        let detection =
+            Detection { family: Family::V4, verdict, answers, duration: Duration::ZERO, is_overruled: false };
         DetectionReport::new(detection, Arc::from(sources), None)
     }
 

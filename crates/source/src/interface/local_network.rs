@@ -1,10 +1,10 @@
 //! What this machine's own network shows about a detected address: whether the way to the Internet leads through a VPN,
 //! and which permanent address belongs to a temporary one.
 
-use super::selection::{AddressCriteria, UnselectedReason};
+use super::selection::{AddressCriteria, AddressSelection, UnselectedReason};
 use crate::AddressFilters;
 use dynflare_core::address::{Family, Prefix};
-use dynflare_net::interfaces::NetworkSnapshot;
+use dynflare_net::interfaces::{NetworkLink, NetworkSnapshot};
 use dynflare_net::{BoxFuture, local_address};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -25,13 +25,17 @@ impl LocalNetwork {
         let sources = local_address::for_both_families();
         Box::pin(async move {
             let snapshot = super::snapshot().await.unwrap_or_default();
-            let vpn_interface = |source: IpAddr| {
-                let (link, _) = snapshot.find_address(source)?;
-                link.is_vpn().then(|| (Family::of(source), link.name.clone()))
-            };
-            let vpn_interfaces = sources.into_iter().flatten().filter_map(vpn_interface).collect();
-            Self { vpn_interfaces, snapshot }
+            let mut network = Self { snapshot, ..Self::default() };
+            let vpn = |source: IpAddr| Some((Family::of(source), network.vpn_with_address(source)?));
+            network.vpn_interfaces = sources.into_iter().flatten().filter_map(vpn).collect();
+            network
         })
+    }
+
+    /// The interface with this address, if it belongs to a VPN.
+    pub fn vpn_with_address(&self, address: IpAddr) -> Option<String> {
+        let (link, _) = self.snapshot.find_address(address)?;
+        link.is_vpn().then(|| link.name.clone())
     }
 
     /// Whether this is a temporary address of this machine (RFC 8981).
@@ -47,15 +51,7 @@ impl LocalNetwork {
         published: &[IpAddr],
         filters: &AddressFilters,
     ) -> Option<IpAddr> {
-        let (link, entry) = self.snapshot.find_address(temporary)?;
-        let criteria = AddressCriteria {
-            name: Some(link.name.clone()),
-            // Windows reports the length 128 for temporary addresses.
-            prefixes: vec![Prefix::covering(temporary, entry.length.min(64)).ok()?],
-            published: published.to_vec(),
-            ..AddressCriteria::default()
-        };
-        let selection = criteria.judge(&self.snapshot, Family::V6, filters).ok()?;
+        let selection = self.judge_prefix(temporary, published, filters)?;
         // The services have just seen that the prefix works, even if the router has deprecated it.
         let deprecated = selection.unselected.iter().filter_map(|(candidate, reason)| {
             (*reason == UnselectedReason::Deprecated && !candidate.flags.is_temporary())
@@ -63,6 +59,45 @@ impl LocalNetwork {
         });
         let deprecated = deprecated.min_by_key(|address| !published.contains(address));
         selection.chosen.map(|chosen| chosen.address).or(deprecated)
+    }
+
+    /// All usable permanent addresses with the same interface and prefix as this one.
+    pub fn permanent_addresses(&self, address: IpAddr, filters: &AddressFilters) -> Vec<IpAddr> {
+        self.judge_prefix(address, &[], filters).map(|selection| selection.equivalents()).unwrap_or_default()
+    }
+
+    fn judge_prefix(
+        &self,
+        address: IpAddr,
+        published: &[IpAddr],
+        filters: &AddressFilters,
+    ) -> Option<AddressSelection> {
+        let (link, entry) = self.snapshot.find_address(address)?;
+        let criteria = AddressCriteria {
+            name: Some(link.name.clone()),
+            // Windows reports the length 128 for temporary addresses.
+            prefixes: vec![Prefix::covering(address, entry.length.min(64)).ok()?],
+            published: published.to_vec(),
+            ..AddressCriteria::default()
+        };
+        criteria.judge(&self.snapshot, Family::V6, filters).ok()
+    }
+
+    /// The usable public IPv6 addresses of the interfaces that have none of the `seen` ones, except those of VPNs.
+    pub fn other_interfaces(&self, seen: &[IpAddr], filters: &AddressFilters) -> Vec<(String, IpAddr)> {
+        let used = seen.iter().filter_map(|address| self.snapshot.find_address(*address));
+        let used: Vec<u32> = used.map(|(link, _)| link.index).collect();
+        let is_other =
+            |link: &&NetworkLink| !used.is_empty() && !used.contains(&link.index) && !link.is_vpn();
+
+        let chosen = |link: &NetworkLink| {
+            let criteria = AddressCriteria { name: Some(link.name.clone()), ..AddressCriteria::default() };
+            let chosen = criteria.judge(&self.snapshot, Family::V6, filters).ok()?.chosen?;
+            // A single address is no network, and `allow` can contain private blocks.
+            (chosen.length < 128 && !local_address::is_in_local_network(chosen.address))
+                .then(|| (link.name.clone(), chosen.address))
+        };
+        self.snapshot.links.iter().filter(is_other).filter_map(chosen).collect()
     }
 }
 

@@ -118,6 +118,7 @@ impl Engine for InterfaceEngine {
                     Some(network.expect("invariant: prefix lengths are checked when they are read"));
                 details.additional_addresses =
                     selection.additional.iter().map(|candidate| candidate.address).collect();
+                details.equivalent_addresses = selection.equivalents();
                 return Ok(Opinion::Address(chosen.address));
             }
             if selection.is_certainly_none() {

@@ -2,7 +2,7 @@
 //!
 //! An address is skipped if it is for special use (RFC 6890), deprecated (RFC 4862 §5.5.4), temporary (RFC
 //! 8981), or tentative or duplicate (RFC 4862 §5.4), and if the router now advertises another prefix. Among the
-//! others, stable addresses come before temporary ones. Then a published address stays selected. Without one, the
+//! others, stable addresses come before temporary ones. Then a published address stays selected, or its ending. Without one, the
 //! longest preferred lifetime wins, then the lowest address. Lifetimes alone would not be enough: each renewal can
 //! change which one is the longest.
 
@@ -55,8 +55,8 @@ pub enum UnselectedReason {
     /// This stable or non-secondary address comes first.
     #[display("{_0} comes first because it is stable")]
     AfterStable(IpAddr),
-    /// This address is published already.
-    #[display("{_0} is already published and still valid")]
+    /// This address is published already, or has the ending of the published one.
+    #[display("{_0} comes first because it matches the published address")]
     AfterPublished(IpAddr),
     /// Another address has a longer preferred lifetime.
     #[display("preferred for {_0}, but {_1} for {_2}")]
@@ -90,7 +90,29 @@ pub enum NoInterface {
     Down(String),
 }
 
+/// How well an address matches the published ones: the same address is best, and then the same ending with another
+/// prefix. `None` if it matches neither.
+pub fn published_match(address: IpAddr, published: &[IpAddr]) -> Option<usize> {
+    let has_same_ending = |other: &IpAddr| match (address, other) {
+        (IpAddr::V6(one), IpAddr::V6(other)) => one.segments()[4..] == other.segments()[4..],
+        _ => false,
+    };
+
+    let same = published.iter().position(|other| *other == address);
+    same.or_else(|| published.iter().position(has_same_ending).map(|position| published.len() + position))
+}
+
 impl AddressSelection {
+    /// The chosen address, and the permanent ones that have only lost the comparison with it.
+    pub(super) fn equivalents(&self) -> Vec<IpAddr> {
+        use UnselectedReason::{AfterPublished, HigherAddress, ShorterLifetime};
+        let lost = self.unselected.iter().filter(|(_, reason)| {
+            matches!(reason, AfterPublished(_) | HigherAddress(_) | ShorterLifetime(..))
+        });
+        let all = self.chosen.iter().chain(lost.map(|(candidate, _)| candidate));
+        all.filter(|one| one.address.is_ipv6() && !one.flags.is_temporary()).map(|one| one.address).collect()
+    }
+
     /// Whether there is certainly no address to publish: no existing address can ever qualify. A private IPv4
     /// address does not prove that, because there may be a public address behind address translation.
     pub(super) fn is_certainly_none(&self) -> bool {
@@ -212,10 +234,9 @@ impl AddressCriteria {
         if current.is_empty() { (stale, current) } else { (current, stale) }
     }
 
-    /// The position among the published addresses. Others come last.
+    /// Addresses that match no published one come last.
     fn published_rank(&self, candidate: &InterfaceAddress) -> usize {
-        let position = self.published.iter().position(|published| *published == candidate.address);
-        position.unwrap_or(usize::MAX)
+        published_match(candidate.address, &self.published).unwrap_or(usize::MAX)
     }
 
     /// Why the chosen address comes before this one.

@@ -206,8 +206,8 @@ pub const SOURCES: &[BuiltInSource] = &[
         v6: None,
         kind: SourceKind::Web(&AnswerFormat::Json(std::borrow::Cow::Borrowed("/data/ip"))),
         privacy: Some("https://www.ripe.net/about-us/legal/ripe-ncc-privacy-statement/"),
-        note: "used for IPv4 only",
-        in_default_pool: true,
+        note: "used for IPv4 only; asks programs with more than 1000 requests per day to register",
+        in_default_pool: false,
     },
     BuiltInSource {
         id: "stun-cloudflare",

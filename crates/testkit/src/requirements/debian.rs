@@ -110,6 +110,7 @@ pub const PROGRAMS: &[(&str, &str)] = &[
     ("/usr/sbin/radvd", "radvd"),
     ("/usr/sbin/squid", "squid"),
     ("/usr/sbin/sshd", "openssh-server"),
+    ("/usr/sbin/unbound", "unbound"),
     ("/usr/sbin/useradd", "passwd"),
 ];
 

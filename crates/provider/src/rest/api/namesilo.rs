@@ -93,7 +93,10 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     let root = response.xml()?;
     let mut items = Vec::new();
     for record in root.require("reply")?.all("resource_record") {
-        if query.has_type(record.text_at("type")?) && query.has_name(record.text_at("host")?) {
+        // The API has returned full names, and relative ones since the end of 2025.
+        let host = record.text_at("host")?;
+        if query.has_type(record.text_at("type")?) && (query.has_name(host) || query.has_relative_name(host))
+        {
             let (id, value) = (record.text_at("record_id")?.to_owned(), record.text_at("value")?.to_owned());
             let ttl = record.text_at("ttl")?.parse().ok();
             items.push(ApiRecord { id, value, ttl, ..ApiRecord::default() });

@@ -14,12 +14,10 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey};
 use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
+use dynflare_provider::{NEW_RECORD_TTL, rest};
 use dynflare_report::words::join_and;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
-
-/// The TTL of new records, in seconds. Visitors keep an old address for this long.
-const SHORT_TTL: u32 = 60;
 
 /// What the automatic TTL of Cloudflare means, in seconds.
 const AUTOMATIC_SECONDS: u32 = 300;
@@ -313,7 +311,7 @@ impl AccountTrial<'_> {
             return None;
         }
 
-        let recommended = SHORT_TTL.max(self.info.min_ttl);
+        let recommended = rest::nearest_ttl(self.info.id, NEW_RECORD_TTL.max(self.info.min_ttl));
         let direct = existing
             .iter()
             .filter(|record| record.attributes.proxied != Some(true) && record.key.rtype.family().is_some());

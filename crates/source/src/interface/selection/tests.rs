@@ -104,7 +104,7 @@ fn a_published_address_stays_selected_until_it_no_longer_qualifies() {
             let both = [(dhcp, 0, lifetimes.0), (slaac, 0, lifetimes.1)];
             let selection = judged(&published(address), Family::V6, &both);
             assert_eq!(chosen(&published(address), &both).as_deref(), Some(address), "{lifetimes:?}");
-            let reason = format!("{address} is already published and still valid");
+            let reason = format!("{address} comes first because it matches the published address");
             assert_eq!(losses(&selection), [pair(other, &reason)]);
         }
     }

@@ -1,0 +1,45 @@
+//! Describes a platform that does not answer. Its services may request any names, so this is a failure.
+
+use dynflare_config::PlatformSettings;
+use dynflare_net::resource::Resource;
+use dynflare_report::status::DaemonProblem;
+use std::path::Path;
+
+/// The problem of a platform that has failed for this reason.
+pub(crate) fn silent_platform(platform: &PlatformSettings, reason: &str) -> DaemonProblem {
+    let id = platform.id();
+    let name = id.split(' ').next().unwrap_or_default();
+    let title = format!("cannot ask {name} for services, so their records are kept");
+
+    let hint = match platform.resources().first() {
+        Some(Resource::Socket(path)) => socket_hint(path),
+        _ => format!("check that {name} is running, and its address in `[discovery]`"),
+    };
+    DaemonProblem { is_failure: true, ..DaemonProblem::new(title, reason, Some(&hint)) }
+}
+
+fn socket_hint(path: &Path) -> String {
+    match refusing_group(path) {
+        Some(group) => format!(
+            "add Dynflare's user to the group {group}, which the socket belongs to; for a container, use `--group-add {group}`"
+        ),
+        None => {
+            "check that the socket exists and its server is running; if it is mounted, restart this container"
+                .to_owned()
+        }
+    }
+}
+
+/// The group of a socket that this process may not use.
+#[cfg(unix)]
+fn refusing_group(path: &Path) -> Option<u32> {
+    use std::os::unix::fs::MetadataExt as _;
+    let is_refused = rustix::fs::access(path, rustix::fs::Access::WRITE_OK) == Err(rustix::io::Errno::ACCESS);
+    path.metadata().ok().filter(|_| is_refused).map(|metadata| metadata.gid())
+}
+
+/// This system has no such sockets.
+#[cfg(not(unix))]
+fn refusing_group(_: &Path) -> Option<u32> {
+    None
+}

@@ -1,0 +1,182 @@
+//! What makes a regular check of the daemon cheap: name servers instead of the provider, and one source instead of a vote.
+//!
+//! Both can only show that nothing has changed. If a name server returns something else, the provider is read, and only
+//! its answer leads to a write. As soon as any record is read, the address gets a complete vote.
+
+use super::dns_check::run_lookups;
+use super::{DetectionPath, Round};
+use crate::confirm::Confirmer;
+use dynflare_core::decision;
+use dynflare_core::desired::DesiredRrSet;
+use dynflare_core::name::DomainName;
+use dynflare_core::record::{AccountRrSetKey, RrSet, RrSetKey};
+use dynflare_net::BoxFuture;
+use dynflare_provider::Adapter;
+use parking_lot::Mutex;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, timeout_at};
+
+/// How many records one check looks up. Further ones take turns.
+const MAX_RECORDS: usize = 50;
+
+/// The time limit for all answers.
+const TIME_LIMIT: Duration = Duration::from_secs(2);
+
+/// How often in an hour name servers can make the daemon read a record that then needs no change.
+const MAX_READS: usize = 3;
+const HOUR: u64 = 60 * 60;
+
+/// The additional input of such a check.
+pub struct RegularCheck {
+    /// The records that DNS can show, by their index in the round.
+    pub targets: BTreeMap<usize, DnsTarget>,
+    /// Asks the name servers.
+    pub name_servers: Arc<dyn NameServers>,
+    /// What they have returned in earlier checks. The round updates it.
+    pub sightings: DnsSightings,
+    /// For each path, the address of the last vote, and the source whose turn it is to confirm it.
+    pub confirmations: BTreeMap<DetectionPath, (IpAddr, String)>,
+}
+
+/// Where a record is looked up.
+#[derive(Clone, Debug)]
+pub enum DnsTarget {
+    /// At the public name servers of its zone, which may be unknown.
+    Zone(Option<DomainName>),
+    /// In this zone of its account, which is a name server itself.
+    Account(DomainName),
+}
+
+/// The public name servers.
+pub trait NameServers: Send + Sync {
+    /// The answer of each server that has answered in time with authority.
+    fn answers<'a>(
+        &'a self,
+        zone: Option<&'a DomainName>,
+        key: &'a RrSetKey,
+        deadline: Instant,
+    ) -> BoxFuture<'a, Vec<RrSet>>;
+}
+
+impl NameServers for Confirmer {
+    fn answers<'a>(
+        &'a self,
+        zone: Option<&'a DomainName>,
+        key: &'a RrSetKey,
+        deadline: Instant,
+    ) -> BoxFuture<'a, Vec<RrSet>> {
+        Box::pin(self.sample(zone, key, deadline))
+    }
+}
+
+/// What the name servers have returned for each record since it was last written.
+pub type DnsSightings = Arc<Mutex<BTreeMap<AccountRrSetKey, DnsSighting>>>;
+
+/// The same for one record. Times are in seconds since 1970-01-01 UTC.
+#[derive(Clone, Debug, Default)]
+pub struct DnsSighting {
+    /// When all servers that answered last had the expected values.
+    pub confirmed: Option<u64>,
+    /// The values of a server that had others in the last check.
+    pub other_values: Option<Vec<String>>,
+    asked: u64,
+    /// The unexpected answers of the last check.
+    unexpected: Vec<RrSet>,
+    /// When such answers have caused a read.
+    reads: Vec<u64>,
+}
+
+impl DnsSighting {
+    /// Notes the answers of a check. Returns whether the provider should be read. That happens once for each new answer,
+    /// because a server may lag for hours, or the network may have its own version of the zone.
+    fn note(&mut self, answers: Vec<RrSet>, expected: &DesiredRrSet, is_proxied: bool, now: u64) -> bool {
+        // Only a missing record shows through the proxy.
+        let has_values = |answer: &RrSet| {
+            if is_proxied { !answer.values.is_empty() } else { answer.contains_all(&expected.values) }
+        };
+        // A TTL of 1 stands for the provider's choice.
+        let ttl = expected.attributes.ttl.filter(|ttl| *ttl > 1 && !is_proxied);
+        let is_expected = |answer: &RrSet| has_values(answer) && (ttl.is_none() || ttl == answer.ttl);
+
+        self.asked = now;
+        self.other_values =
+            answers.iter().find(|answer| !has_values(answer)).map(|other| other.values.clone());
+        if answers.is_empty() {
+            return false;
+        }
+        if self.other_values.is_none() && !is_proxied {
+            self.confirmed = Some(now);
+        }
+
+        let unexpected: Vec<RrSet> = answers.into_iter().filter(|answer| !is_expected(answer)).collect();
+        let is_new = unexpected.iter().any(|answer| !self.unexpected.contains(answer));
+        self.unexpected = unexpected;
+
+        self.reads.retain(|at| at.abs_diff(now) < HOUR);
+        let needs_read = is_new && self.reads.len() < MAX_READS;
+        self.reads.extend(needs_read.then_some(now));
+        needs_read
+    }
+}
+
+impl Round {
+    /// Looks up the records that would not be read otherwise. Returns those that must be read after all.
+    pub(super) async fn compare_with_dns(&self, check: &RegularCheck) -> BTreeSet<usize> {
+        let deadline = Instant::now() + TIME_LIMIT;
+        let lookup = |index: usize| async move { Some(self.look_up(index, check, deadline).await) };
+        let lookups = self.longest_unseen(check).into_iter().map(|index| (index, lookup(index)));
+        let all_answers = run_lookups(lookups.collect(), deadline).await;
+
+        let (state, mut sightings) = (self.state.lock(), check.sightings.lock());
+        let mut doubted = BTreeSet::new();
+        for (index, answers) in all_answers {
+            let managed = &self.records[index];
+            let (key, Some(expected)) = (managed.account_rrset_key(), &managed.up_to_date_rrset) else {
+                continue;
+            };
+            let is_proxied = state.details(&key).is_some_and(|details| details.proxied);
+            let may_be_overwritten = decision::is_published(state.last_written(&key), 0, self.now);
+
+            let sighting = sightings.entry(key).or_default();
+            let needs_read = sighting.note(answers, expected, is_proxied, self.now);
+            let is_doubted = match self.accounts.get(&managed.adapter_key()) {
+                // There is nothing to read, and updates that are sent again have limits of their own.
+                Some(Adapter::Push(_)) => may_be_overwritten && sighting.other_values.is_some(),
+                _ => needs_read,
+            };
+            doubted.extend(is_doubted.then_some(index));
+        }
+        doubted
+    }
+
+    /// The records whose turn it is.
+    fn longest_unseen(&self, check: &RegularCheck) -> Vec<usize> {
+        let has_values = |index: &usize| {
+            self.records[*index].up_to_date_rrset.as_ref().is_some_and(|known| !known.values.is_empty())
+        };
+        let mut indices: Vec<usize> = check.targets.keys().copied().filter(has_values).collect();
+
+        let sightings = check.sightings.lock();
+        let asked =
+            |index: &usize| sightings.get(&self.records[*index].account_rrset_key()).map(|one| one.asked);
+        indices.sort_by_cached_key(asked);
+        indices.truncate(MAX_RECORDS);
+        indices
+    }
+
+    async fn look_up(&self, index: usize, check: &RegularCheck, deadline: Instant) -> Vec<RrSet> {
+        let managed = &self.records[index];
+        let key = managed.template.key();
+        match (&check.targets[&index], self.accounts.get(&managed.adapter_key())) {
+            (DnsTarget::Zone(zone), _) => check.name_servers.answers(zone.as_ref(), key, deadline).await,
+            (DnsTarget::Account(zone), Some(Adapter::RrSets(adapter))) => {
+                let read = async { adapter.get(&adapter.find_zone(Some(zone), &key.name).await?, key).await };
+                timeout_at(deadline, read).await.into_iter().flatten().collect()
+            }
+            (DnsTarget::Account(_), _) => Vec::new(),
+        }
+    }
+}

@@ -1,0 +1,169 @@
+//! Stands in for the built-in address services, so that Dynflare can run with its default sources.
+
+use super::{Lab, LabBind, LabHost, LabProcess};
+use crate::http_server::{TestHttpServer, handler, reply, serve_http};
+use crate::nameserver::ZONE;
+use crate::process::TemporaryDirectory;
+use crate::requirements::installed;
+use crate::tls::TestCertificate;
+use hyper::Request;
+use hyper::body::Bytes;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::task::JoinSet;
+use tokio_rustls::TlsAcceptor;
+
+/// The address of every service that has a name.
+const NAMED: &str = "198.51.100.80";
+
+/// The name servers that the built-in sources reach by their addresses. The last one also has DNS over TLS.
+const NAME_SERVERS: [&str; 3] = ["1.1.1.1", "216.239.32.10", "208.67.222.222"];
+
+/// The services over IPv4. They end when the value is dropped.
+pub struct PublicServices {
+    _web: [TestHttpServer; 2],
+    _udp: JoinSet<()>,
+}
+
+impl PublicServices {
+    /// Starts them with a certificate for all of their names. Must be called inside a tokio runtime.
+    pub fn start(lab: &Lab, identity: &TestCertificate) -> Self {
+        for address in NAME_SERVERS {
+            lab.ip(LabHost::INTERNET, &format!("addr add {address}/32 dev lo"));
+        }
+
+        let mut udp = JoinSet::new();
+        for address in NAME_SERVERS.into_iter().chain([NAMED]) {
+            udp.spawn(answer_datagrams(lab.udp(LabHost::INTERNET, &format!("{address}:53")), dns_response));
+        }
+        for port in [3478, 19302] {
+            udp.spawn(answer_datagrams(
+                lab.udp(LabHost::INTERNET, &format!("{NAMED}:{port}")),
+                stun_response,
+            ));
+        }
+        Self { _web: [web_server(lab, identity), dns_over_tls(lab, identity)], _udp: udp }
+    }
+}
+
+/// Unbound with its default caching, at [`LabBind::RESOLVER`]. It asks [`LabBind`] for its zone, and leads all other
+/// names to the [`PublicServices`].
+pub struct LabUnbound {
+    _process: LabProcess,
+    _directory: TemporaryDirectory,
+}
+
+impl LabUnbound {
+    /// Starts it with an empty cache. Returns `None` if it is not installed.
+    pub fn start(lab: &Lab) -> Option<Self> {
+        if !installed(&["unbound"]) {
+            return None;
+        }
+
+        let directory = TemporaryDirectory::new().expect("the directory for temporary files can be written");
+        let settings = format!(
+            "server:\n interface: {}\n access-control: 0.0.0.0/0 allow\n username: \"\"\n chroot: \"\"\n\
+             pidfile: \"\"\n use-syslog: no\n do-ip6: no\n module-config: \"iterator\"\n\
+             local-zone: \".\" redirect\n local-data: \". 300 A {NAMED}\"\n local-zone: \"{ZONE}\" transparent\n\
+             stub-zone:\n name: \"{ZONE}\"\n stub-addr: {}\n",
+            LabBind::RESOLVER,
+            LabBind::V4
+        );
+        let file = directory.file("unbound.conf", &settings);
+        let process = lab.spawn_in(LabHost::INTERNET, &["unbound", "-d", "-c", &file]);
+        process.wait_for("start of service");
+        Some(Self { _process: process, _directory: directory })
+    }
+}
+
+fn ipv4(peer: SocketAddr) -> Ipv4Addr {
+    match peer.ip().to_canonical() {
+        IpAddr::V4(address) => address,
+        IpAddr::V6(_) => unreachable!("the services only listen for IPv4"),
+    }
+}
+
+/// Answers in the format of the service that the request names.
+fn web_server(lab: &Lab, identity: &TestCertificate) -> TestHttpServer {
+    let acceptor = TlsAcceptor::from(identity.server_config());
+    let listener = lab.listen(LabHost::INTERNET, &format!("{NAMED}:443"));
+    TestHttpServer::with_connection_handler("https", listener, move |tcp| {
+        let acceptor = acceptor.clone();
+        async move {
+            let (Ok(peer), Ok(stream)) = (tcp.peer_addr().map(ipv4), acceptor.accept(tcp).await) else {
+                return;
+            };
+            let respond = move |request: Request<Bytes>| {
+                let target = format!("{} {:?}", request.uri(), request.headers().get("host"));
+                let text = if target.contains("/cdn-cgi/trace") {
+                    format!("ip={peer}\nwarp=off\n")
+                } else if target.contains("dynu.com") {
+                    format!("Current IP Address: {peer}")
+                } else if target.contains("mullvad.net") || target.contains("api.myip.com") {
+                    format!("{{\"ip\":\"{peer}\",\"mullvad_exit_ip\":false}}")
+                } else {
+                    format!("{peer}\n")
+                };
+                async move { reply(200, text) }
+            };
+            serve_http(stream, handler(respond)).await;
+        }
+    })
+}
+
+fn dns_over_tls(lab: &Lab, identity: &TestCertificate) -> TestHttpServer {
+    let acceptor = TlsAcceptor::from(identity.clone().without_alpn().server_config());
+    let listener = lab.listen(LabHost::INTERNET, &format!("{}:853", NAME_SERVERS[2]));
+    TestHttpServer::with_connection_handler("tls", listener, move |tcp| {
+        let acceptor = acceptor.clone();
+        async move {
+            let exchange = async {
+                let (peer, mut stream) = (tcp.peer_addr()?, acceptor.accept(tcp).await?);
+                let mut query = vec![0; stream.read_u16().await?.into()];
+                stream.read_exact(&mut query).await?;
+
+                let response = dns_response(&query, peer).unwrap_or_default();
+                let length = u16::try_from(response.len()).unwrap_or_default();
+                stream.write_all(&[&length.to_be_bytes(), &response[..]].concat()).await?;
+                stream.shutdown().await
+            };
+            exchange.await.ok();
+        }
+    })
+}
+
+async fn answer_datagrams(socket: std::net::UdpSocket, respond: fn(&[u8], SocketAddr) -> Option<Vec<u8>>) {
+    socket.set_nonblocking(true).expect("a socket can be set up");
+    let socket = tokio::net::UdpSocket::from_std(socket).expect("a runtime");
+    let mut request = [0; 1500];
+    while let Ok((length, peer)) = socket.recv_from(&mut request).await {
+        if let Some(response) = respond(&request[..length], peer) {
+            socket.send_to(&response, peer).await.ok();
+        }
+    }
+}
+
+/// The sender's address as an A or TXT record for any name (RFC 1035 §4.1).
+fn dns_response(query: &[u8], peer: SocketAddr) -> Option<Vec<u8>> {
+    const TXT: u8 = 16;
+    let name_end = 12 + query.get(12..)?.iter().position(|byte| *byte == 0)? + 1;
+    let type_and_class = query.get(name_end..name_end + 4)?;
+
+    let text = ipv4(peer).to_string();
+    let data = match type_and_class[1] {
+        TXT => [&[u8::try_from(text.len()).ok()?], text.as_bytes()].concat(),
+        _ => ipv4(peer).octets().to_vec(),
+    };
+
+    let header = [query[0], query[1], 0x84 | query[2] & 1, 0x80, 0, 1, 0, 1, 0, 0, 0, 0];
+    let ttl_and_length = [0, 0, 0, 0, 0, u8::try_from(data.len()).ok()?];
+    Some([&header, &query[12..name_end + 4], &[0xc0, 12], type_and_class, &ttl_and_length, &data].concat())
+}
+
+/// A binding response with XOR-MAPPED-ADDRESS (RFC 8489 §14.2).
+fn stun_response(request: &[u8], peer: SocketAddr) -> Option<Vec<u8>> {
+    const COOKIE: u32 = 0x2112_a442;
+    let (port, address) = (peer.port() ^ 0x2112, ipv4(peer).to_bits() ^ COOKIE);
+    let attribute = [&[0, 0x20, 0, 8, 0, 1][..], &port.to_be_bytes(), &address.to_be_bytes()].concat();
+    Some([&[1, 1, 0, 12], request.get(4..20)?, &attribute].concat())
+}
