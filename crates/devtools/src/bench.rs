@@ -5,6 +5,7 @@ mod child;
 mod cluster;
 mod daemon;
 mod dns;
+mod home;
 mod page;
 mod probe;
 mod reaction;
@@ -114,7 +115,13 @@ pub(crate) fn run() -> Result<(), String> {
     let size = std::fs::metadata(&program).map_err(|error| format!("{}: {error}", program.display()))?.len();
     let (probe, remote, local) = measured(&program)?;
     println!("{}", page::section(&probe, &remote, &local, Some(size)));
-    page::update(&root.join("docs/performance.md"), &page::rows(&remote, &local, size))
+    page::update(&root.join("docs/performance.md"), &page::rows(&remote, &local, size))?;
+    home(&program)
+}
+
+/// Measures with an existing program what visitors see and how much traffic it causes, and updates the page.
+pub(crate) fn home(program: &Path) -> Result<(), String> {
+    page::update(&root()?.join("docs/performance.md"), &home::measure(program)?)
 }
 
 /// Measures an existing program and prints the figures.

@@ -16,6 +16,7 @@ fn main() -> ExitCode {
         ["dns"] => bench::dns(),
         ["docs"] => docs::run(docs::DocsMode::Write),
         ["docs", "--check"] => docs::run(docs::DocsMode::Check),
+        ["home", program] => bench::home(std::path::Path::new(program)),
         // `scale` starts this process for each of its runs.
         ["measure", until, program, arguments @ ..] => {
             bench::measure_for_parent(until, program, arguments).map(|figures| println!("{figures}"))

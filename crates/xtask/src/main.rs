@@ -35,6 +35,8 @@ const USAGE: &str = "usage: cargo xtask COMMAND
                   test the program for another processor with QEMU
   fuzz [SECONDS]  run every fuzz target for a minute, or for this many seconds
   fuzz save       save the inputs that fuzzing found, so that `cargo test` repeats them
+  home PROGRAM    measure for an hour what visitors see and how much traffic the daemon causes, and update
+                  docs/performance.md
   install         install what the tests need, so that `cargo test` skips none of them
   package KIND PROGRAM DIRECTORY
                   package an existing program: deb, rpm, ipk (OpenWrt), image, or image-files (only the files of the
@@ -64,7 +66,7 @@ fn main() -> ExitCode {
             run_program(&["--package", "dynflare-nameserver", "--example", "compare"], &arguments)
         }
         ["docs", ..] => run_program(&["--package", "devtools"], &arguments),
-        ["bench" | "cluster" | "dns" | "reaction" | "scale" | "soak", ..] => {
+        ["bench" | "cluster" | "dns" | "home" | "reaction" | "scale" | "soak", ..] => {
             run_program(&["--profile", "measure", "--package", "devtools"], &arguments)
         }
         ["build", platform] => cross::run(platform, cross::Size::Full),

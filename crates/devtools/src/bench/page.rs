@@ -155,7 +155,7 @@ fn with_result(page: &str, row: &PageRow) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{REMOTE_CASES, dns, reaction, root, scale};
+    use super::super::{REMOTE_CASES, dns, home, reaction, root, scale};
     use super::{CPU_ROW, PageRow, SIZE_ROW, run_row, with_result};
 
     #[test]
@@ -163,7 +163,8 @@ mod tests {
         let path = root().expect("the repository has a root").join("docs/performance.md");
         let page = std::fs::read_to_string(path).expect("the page exists");
         let runs = REMOTE_CASES.iter().map(|case| run_row(case.title));
-        let others = [CPU_ROW, SIZE_ROW].into_iter().chain(dns::ROWS).chain(reaction::titles());
+        let others =
+            [CPU_ROW, SIZE_ROW].into_iter().chain(dns::ROWS).chain(home::ROWS).chain(reaction::titles());
         for title in runs.chain(others.map(str::to_owned)) {
             let updated = with_result(&page, &PageRow::new(title.as_str(), "new".to_owned()));
             assert!(updated.is_some_and(|page| page.contains(&format!("\n| {title} | new | "))), "{title}");
