@@ -60,24 +60,13 @@ impl ConfigReloader {
 
         let sandbox = self.limits.sandbox.as_ref();
         let missing_access = sandbox.and_then(|sandbox| sandbox.missing_access(&settings, &self.environment));
-        let for_page = self.has_lost_config_dir(&settings).then(|| "saving changes on the page".to_owned());
+        let for_page = has_lost_config_dir(&settings).then(|| "saving changes on the page".to_owned());
         if let Some(purpose) = missing_access.or(for_page) {
             let reason = format!("{purpose} needs more access than the sandbox of the running daemon allows");
             notices.push(format!("{reason}; restart the daemon"));
             settings.restart_reason = Some(reason);
         }
         Ok((settings, notices))
-    }
-
-    /// Whether the directory of the service was replaced. systemd has only made the previous one writable.
-    fn has_lost_config_dir(&self, settings: &Settings) -> bool {
-        let directory = Path::new(config::SERVICE_CONFIG_DIR);
-        let is_read_only = |error: io::Error| error.kind() == io::ErrorKind::ReadOnlyFilesystem;
-
-        settings.page_password.is_some()
-            && settings.config_file().is_some_and(|path| path.starts_with(directory))
-            && config::is_service_running()
-            && File::options().write(true).open(config::SERVICE_CONFIG).is_err_and(is_read_only)
     }
 
     /// The daemon continues with its settings, except for the password of the page, which may have leaked.
@@ -92,4 +81,15 @@ impl ConfigReloader {
             hint,
         }
     }
+}
+
+/// Whether the directory of the service was replaced. systemd has only made the previous one writable.
+fn has_lost_config_dir(settings: &Settings) -> bool {
+    let directory = Path::new(config::SERVICE_CONFIG_DIR);
+    let is_read_only = |error: io::Error| error.kind() == io::ErrorKind::ReadOnlyFilesystem;
+
+    settings.page_password.is_some()
+        && settings.config_file().is_some_and(|path| path.starts_with(directory))
+        && config::is_service_running()
+        && File::options().write(true).open(config::SERVICE_CONFIG).is_err_and(is_read_only)
 }

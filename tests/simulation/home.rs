@@ -190,7 +190,7 @@ impl HomeState {
                 other.clone_into(&mut record.address);
             }),
             HomeEvent::DeletionInDashboard => {
-                self.referee.edit(&mut self.random, |record| record.address.clear())
+                self.referee.edit(&mut self.random, |record| record.address.clear());
             }
             _ => {}
         }

@@ -90,7 +90,7 @@ fn summary(settings: &Settings) -> String {
     )
 }
 
-/// Who decides about the addresses, as a clause.
+/// Which sources decide about the addresses, as a clause.
 fn vote_summary(settings: &Settings) -> String {
     let (services, quorum) = (settings.pool.value.len(), settings.rules.quorum());
     let vote = if quorum == 1 {

@@ -106,7 +106,16 @@ impl<'a> ScratchRecord<'a> {
         let values = ADDRESSES.map(|address| address.to_string()).to_vec();
         let created = KnownValues::new(values.clone(), values);
         self.state.lock().note_known(&self.record.account_rrset_key(), &created, dynflare_engine::now());
-        self.write(None).await.map(drop)
+        match self.write(None).await?.outcome {
+            RecordOutcome::Unchanged(_) if self.is_unlisted() => {
+                Err(Fault::new(FaultClass::Invalid, "the provider has never listed it"))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn is_unlisted(&self) -> bool {
+        self.state.lock().is_unlisted(&self.record.account_rrset_key())
     }
 
     /// Gives the record this address or none, and waits until the provider returns the result.
@@ -120,6 +129,7 @@ impl<'a> ScratchRecord<'a> {
         match &event.outcome {
             RecordOutcome::Unchanged(_) => return Ok(event),
             RecordOutcome::Changed(..) => {}
+            RecordOutcome::Unconfirmed(_) if self.is_unlisted() => {}
             outcome => return Err(fault_of(outcome)),
         }
         let end = Instant::now() + MAX_WAIT;
