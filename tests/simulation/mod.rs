@@ -161,7 +161,7 @@ async fn month_with_daemon(seed: u64) {
 
 #[tokio::test(start_paused = true)]
 async fn cron_keeps_names_and_status_correct_for_a_month() {
-    month_with_cron(1).await;
+    month_with_cron(7).await;
 }
 
 #[tokio::test(start_paused = true)]

@@ -33,18 +33,20 @@ impl ZoneReconciler<'_> {
         target: &RecordTarget,
         decision: UpdateDecision,
     ) -> Result<UpdateDecision, Fault> {
-        let key = self.account_rrset_key(&target.desired.key);
-        if !self.state().is_unlisted(&key) {
-            return Ok(decision);
-        }
-        if self.is_missing(listing, target) {
-            return Err(unlisted_fault());
-        }
+        let is_unlisted = self.state().is_unlisted(&self.account_rrset_key(&target.desired.key));
+        if is_unlisted && self.is_missing(listing, target) { Err(unlisted_fault()) } else { Ok(decision) }
+    }
 
-        if !target.desired.values.is_empty() {
-            self.context.note(|state| state.note_unlisted(&key, false));
+    /// Notes the records that the provider lists after all.
+    pub(super) fn note_listed(&self, listing: &ExistingRecords, indices: &[usize]) {
+        for managed in indices.iter().map(|index| &self.context.round.records[*index]) {
+            let key = managed.account_rrset_key();
+            let is_listed =
+                || listing.values(&managed.template).is_some_and(|existing| !existing.values.is_empty());
+            if self.state().is_unlisted(&key) && is_listed() {
+                self.context.note(|state| state.note_unlisted(&key, false));
+            }
         }
-        Ok(decision)
     }
 
     /// The written records that were missing `before`, and still are. If reading fails, the response to the write counts.

@@ -121,7 +121,10 @@ impl ZoneReconciler<'_> {
             let others = others.filter(|_| template.takeover() == TakeoverPolicy::Forbidden);
             others.chain([rtype]).map(|rtype| RrSetKey { name: name.clone(), rtype }).collect::<Vec<_>>()
         };
-        self.list_keys(indices.iter().flat_map(keys).collect()).await
+
+        let listing = self.list_keys(indices.iter().flat_map(keys).collect()).await;
+        self.note_listed(&listing, indices);
+        listing
     }
 
     async fn list_keys(&self, mut keys: Vec<RrSetKey>) -> ExistingRecords {
