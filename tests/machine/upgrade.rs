@@ -75,6 +75,12 @@ async fn service_install_keeps_the_page_and_a_failure_keeps_the_previous_service
     submit(&machine, "login", "password=correct-horse");
     let page = submit(&machine, "name", "name=home.example.org&task=pause");
     assert!(page.contains("Paused home.example.org"), "{page}");
+
+    // The token is still a `credential:`, although systemd passes none, and hides their folder.
+    succeed(&machine, "echo 'mistake =' >> /etc/dynflare/dynflare.toml");
+    machine.wait_until("the daemon has noticed the edit", |machine| {
+        succeed(machine, "journalctl --unit dynflare").contains("the new configuration is invalid")
+    });
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -6,8 +6,8 @@
 //! changed if it was replaced, or if its size, time, owner or mode is different.
 //!
 //! Some changes are not noticed: those by another machine on a network file system, those of a single file
-//! mounted into a container, and moving a whole folder. On other systems, the files are compared every few
-//! seconds.
+//! mounted into a container, those in a folder that the daemon may not list, and moving a whole folder. On other
+//! systems, the files are compared every few seconds.
 
 #[cfg(target_os = "linux")]
 mod folders;

@@ -78,8 +78,9 @@ fn watch_folders(handle: &OwnedFd, files: &[PathBuf], watched: &mut BTreeSet<i32
             // A folder that is watched already keeps its number.
             match add_watch(handle, folder, EVENTS) {
                 Ok(descriptor) => drop(current.insert(descriptor)),
-                // The folder was removed in the meantime.
-                Err(Errno::NOENT | Errno::NOTDIR) => {}
+                // The folder was removed in the meantime, or is hidden, like that of systemd's credentials. The other
+                // files must still be watched.
+                Err(Errno::NOENT | Errno::NOTDIR | Errno::ACCESS) => {}
                 Err(error) => return Err(watch_error(folder, error)),
             }
         }
