@@ -67,7 +67,8 @@ main() {
 	chmod 755 "$new"
 	version=$("$new" --version) || fail "$name does not run on this machine; nothing was changed" 'build Dynflare from source'
 
-	if "$new" --json service status > /dev/null 2>&1; then
+	# The user has not stopped a service that has failed.
+	if "$new" --json service status > /dev/null 2>&1 || systemctl --quiet is-failed dynflare.service 2> /dev/null; then
 		# This copies the program, and restores the previous one if the service does not start.
 		"$new" service install || fail "cannot upgrade the service to $version" 'see the messages above'
 		echo "upgraded the service to $version"

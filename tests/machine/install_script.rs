@@ -125,6 +125,14 @@ async fn the_script_installs_the_program_and_upgrades_a_running_service() {
     assert_eq!(fixture.install(), Ok(format!("installed dynflare {version} in /usr/local/bin\n")));
     assert_eq!(fixture.ending(INSTALLED), "bad");
     assert_eq!(machine.property(UNIT, "ActiveState"), "inactive", "a stopped service is not started");
+
+    machine.write("etc/systemd/system/dynflare.service.d/test.conf", &format!("{refusal}Restart=no\n"));
+    machine.run_checked(&["systemctl", "daemon-reload"]);
+    machine.run(&["systemctl", "start", UNIT]);
+    assert_eq!(machine.property(UNIT, "ActiveState"), "failed");
+    fixture.release(&program, "new");
+    fixture.install().expect("the upgrade succeeds");
+    assert_eq!(fixture.ending_of_service(), "new", "a failed service is started");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
