@@ -33,7 +33,9 @@ fi
 
 %preun
 if [ -d /run/systemd/system ] && [ "$1" -eq 0 ]; then
-    dynflare service uninstall > /dev/null
+    # The service may belong to a copy of the program that the package has not installed.
+    if systemctl show --property=ExecStart dynflare.service | grep -q path=/usr/local/; then exit 0; fi
+    /usr/bin/dynflare service uninstall > /dev/null
     systemctl disable --now dynflare.service dynflare.socket
 fi
 

@@ -3,7 +3,7 @@
 use crate::machine::servers::World;
 use crate::machine::shell::succeed;
 use dynflare_testkit::cargo::cargo;
-use dynflare_testkit::machine::SystemdMachine;
+use dynflare_testkit::machine::{PROGRAM, SystemdMachine};
 use dynflare_testkit::requirements::installed;
 use std::path::{Path, PathBuf};
 
@@ -109,6 +109,12 @@ async fn the_debian_package_installs_a_working_service() {
         &["dpkg", "--force-depends", "--install", PACKAGE],
         &["dpkg", "--purge", "dynflare"],
     );
+
+    // A service with its own copy of the program stays.
+    succeed(&machine, &format!("{PROGRAM} service install"));
+    succeed(&machine, &format!("dpkg --force-depends --install {PACKAGE}; dpkg --purge dynflare"));
+    succeed(&machine, "ls /usr/local/bin/dynflare /etc/dynflare/service-files /var/lib/dynflare/memory.json");
+    world.follow_new_address(&machine, &["home.example.org"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
