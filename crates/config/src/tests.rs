@@ -551,7 +551,13 @@ fn sorts_errors_by_layer_and_converts_them_to_json() {
 fn a_round_expects_the_ttl_that_the_provider_can_store() {
     let text = "version = 1\nrecords = [\"linode:example.org:A:a?ttl=60\", \"linode:example.org:A:b?ttl=300\"]\n\
                 providers.linode.token = \"secret-token\"\n";
-    let (settings, _) = good(from_text(text));
+    let file = (Path::new("dynflare.toml"), text);
+    let (settings, _) = good(load_text(
+        &Environment::default(),
+        &ConfigArguments::default(),
+        file,
+        SecretsToRead::ReadRecords,
+    ));
 
     let records = crate::round_setup::managed_records(&settings);
     let ttls: Vec<_> = records.iter().map(|record| record.template.empty_rrset().attributes.ttl).collect();
