@@ -18,7 +18,7 @@ async fn host_id_does_not_guess_between_the_prefixes_of_two_interfaces() {
     let config = world.config(sources.each_ref().map(String::as_str), &v4(40));
     let config = config.replace("A:home", "AAAA:nas?host_id=::1234").replace("192.0.2.0/24", "2001:db8::/32");
     let published = || world.fake.contents("example.com", "nas.example.com", "AAAA");
-    let hint = "add `&source=interface:br-lan`";
+    let hint = "because `br-lan` has another one";
 
     assert!(world.command(&["update"], &config, 0).contains(hint));
     assert_eq!(published(), ["2001:db8:e2::1234"]);

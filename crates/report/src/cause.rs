@@ -208,7 +208,9 @@ pub fn address_warning(report: &DetectionReport) -> Option<Explanation> {
         let cause = format!(
             "the services disagree about {subject}, as behind a router with two lines; the published one stays while it works"
         );
-        return Some(Explanation::new(cause, "let the router use only one line for this machine"));
+        let hint = "let the router use only one line for this machine; if it has only one, `dynflare detect -v` shows \
+                    which services are wrong";
+        return Some(Explanation::new(cause, hint));
     }
 
     let cause =
@@ -226,9 +228,7 @@ fn several_networks(report: &DetectionReport) -> Option<Explanation> {
         format!(
             "`host_id` cannot follow a new prefix, because `{interface}` has another one than the connection to the Internet"
         ),
-        format!(
-            "name the interface of the devices' network: add `&source=interface:{interface}` or another one to the record"
-        ),
+        "add `&source=interface:NAME` to the record, with the interface of the devices' network",
     ))
 }
 
