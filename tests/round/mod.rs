@@ -8,6 +8,7 @@ mod ipv6_choice;
 mod new_names;
 mod push;
 mod record_policies;
+mod restoration;
 mod saved_state;
 mod temporary_ipv6;
 mod uplinks;

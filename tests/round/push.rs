@@ -263,9 +263,11 @@ async fn keeps_the_published_address_of_a_family_whose_change_is_blocked() {
     adapter.calls();
     // The AAAA record has reached its hourly limit of changes, and the account has a new password.
     let key = both()[1].clone();
-    let added = vec!["2001:db8::8".to_owned()];
-    let effect = PlanEffect { key: key.clone(), removed: Vec::new(), added, deletions: 0 };
-    (0..10).for_each(|at| saved_state.note_change(&Play::place(&key), &effect, NOW + at));
+    for at in 0..10 {
+        let added = vec![format!("2001:db8::8:{at}")];
+        let effect = PlanEffect { key: key.clone(), removed: Vec::new(), added, deletions: 0 };
+        saved_state.note_change(&Play::place(&key), &effect, NOW + at);
+    }
     let other = Scripted { settings: 1, ..adapter.clone() };
     let finished = round(&other, &both(), saved_state, NOW + 120).await;
     assert_eq!(

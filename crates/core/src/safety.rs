@@ -131,6 +131,13 @@ pub fn has_returned(rtype: RecordType, recent: &[PastChange], window: u64) -> bo
     })
 }
 
+/// The changes in the last hour that have written the same values as the one before them.
+#[doc(hidden)]
+pub fn corrections(recent: &[PastChange], now: u64) -> impl Iterator<Item = &PastChange> {
+    let repeats = recent.windows(2).filter(|pair| !pair[1].to.is_empty() && pair[0].to == pair[1].to);
+    repeats.map(|pair| &pair[1]).filter(move |change| change.at.abs_diff(now) < HOUR)
+}
+
 /// The first of the added values that an earlier change has removed.
 fn restored_value<'v>(rtype: RecordType, added: &'v [String], earlier: &PastChange) -> Option<&'v String> {
     let form = |value: &String| comparison_form(rtype, value);

@@ -30,6 +30,7 @@ mod tests;
 mod unfinished;
 
 #[doc(hidden)]
+use details::UnmanagedValues;
 pub use details::{RecordDetails, RecordWarning};
 pub use push::{LastPush, MAX_REPEATS, MIN_REPEAT_INTERVAL, PushCertainty, PushRepeats};
 
@@ -136,6 +137,8 @@ pub struct SavedState {
     pub services: ServiceNames,
     #[cfg_attr(feature = "serde", serde(with = "rows", default, skip_serializing_if = "is_default"))]
     details: BTreeMap<AccountRrSetKey, RecordDetails>,
+    #[cfg_attr(feature = "serde", serde(with = "rows", default, skip_serializing_if = "is_default"))]
+    unmanaged: BTreeMap<AccountRrSetKey, UnmanagedValues>,
 }
 
 impl SavedState {
@@ -398,6 +401,7 @@ impl SavedState {
             has_values || entry.changes.iter().any(is_recent) || is_used(&key.key.name)
         });
         self.details.retain(|key, _| self.places.contains_key(key) || is_used(&key.key.name));
+        self.unmanaged.retain(|key, _| self.places.contains_key(key) || is_used(&key.key.name));
     }
 
     /// Removes the state of a record set.
@@ -425,6 +429,7 @@ impl SavedState {
             && self.notices == other.notices
             && self.services == other.services
             && self.details == other.details
+            && self.unmanaged == other.unmanaged
             && self.troubles.has_same_notifications(&other.troubles)
     }
 
@@ -439,9 +444,9 @@ impl SavedState {
 
     /// Replaces that part by the state of another machine.
     pub fn adopt_shared_part(&mut self, shared: Self) {
-        let Self { places, stops, troubles, services, details, .. } = shared;
+        let Self { places, stops, troubles, services, details, unmanaged, .. } = shared;
         (self.places, self.stops, self.troubles, self.services) = (places, stops, troubles, services);
-        self.details = details;
+        (self.details, self.unmanaged) = (details, unmanaged);
     }
 
     /// All entries in order, for saving.

@@ -18,7 +18,7 @@ use dynflare_report::clean::Cleaner;
 use dynflare_report::event::{KnowledgeOrigin, OutcomeSeverity, RecordEvent, RecordOutcome};
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity, StoredBallot};
 use dynflare_report::status::{PAUSED, RecordStatus, ServiceStatus};
-use dynflare_report::warning::warnings;
+use dynflare_report::warning::{correction_warning, warnings};
 
 /// The state of a record before its first round.
 pub(super) const NEW: &str = "new";
@@ -200,6 +200,7 @@ impl RecordTracker {
             KnowledgeOrigin::Provider | KnowledgeOrigin::EarlierRound => self.status.read.or(self.saved.at),
         };
 
+        let correction = correction_warning(state.changes(&record_key), now);
         let details = state.details_mut(&record_key);
         details.proxied = event.is_proxied().unwrap_or(details.proxied);
         details.source.clone_from(&event.named_source);
@@ -211,7 +212,7 @@ impl RecordTracker {
             (_, Some(existing)) => Some(existing.values.iter().map(|value| cleaner.clean(value)).collect()),
             (_, None) => details.values.take(),
         };
-        let mut news = note_warnings(event, details, cleaner);
+        let mut news = note_warnings(event, correction, details, cleaner);
         let must_wait = matches!(&event.outcome, RecordOutcome::Guarded(refusal) if refusal.wait().is_some());
         if must_wait
             && details.delay_notified.is_none_or(|at| at.abs_diff(now) >= DELAY_NOTIFICATION_INTERVAL)
@@ -267,13 +268,19 @@ impl RecordTracker {
 }
 
 /// Replaces the warnings about which the check has learned something. Returns the new ones.
-fn note_warnings(event: &RecordEvent, details: &mut RecordDetails, cleaner: &Cleaner) -> Vec<RecordWarning> {
+fn note_warnings(
+    event: &RecordEvent,
+    correction: Option<RecordWarning>,
+    details: &mut RecordDetails,
+    cleaner: &Cleaner,
+) -> Vec<RecordWarning> {
     let knows_differences = match event.outcome {
         RecordOutcome::Unchanged(_) => event.existing.is_some(),
         RecordOutcome::Changed(..) | RecordOutcome::Absent(_) => true,
         _ => return Vec::new(),
     };
     let mut current = warnings(event, cleaner);
+    current.extend(correction);
     let is_new = |warning: &&RecordWarning| details.warnings.iter().all(|known| known.cause != warning.cause);
     let new = current.iter().filter(is_new).cloned().collect();
     if !knows_differences && !current.iter().any(|warning| warning.differs) {

@@ -130,8 +130,10 @@ impl Recorder {
         if let Some(fault) = event.outcome.fault() {
             *counters.failures.entry(fault.class.as_str().to_owned()).or_default() += 1;
         }
-        if matches!(event.outcome, RecordOutcome::Changed(..)) {
-            self.sightings.lock().remove(&event.account_rrset_key());
+        let has_proxy_changed =
+            event.is_proxied().is_some_and(|now| now != self.records[index].details.proxied);
+        if has_proxy_changed || matches!(event.outcome, RecordOutcome::Changed(..)) {
+            self.sightings.lock().entry(event.account_rrset_key()).or_default().reset();
         }
 
         let is_new = self.records[index].note_outcome(event, now, cleaner);

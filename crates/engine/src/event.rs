@@ -86,7 +86,9 @@ impl RecordEvent {
         };
         let changes =
             if let RecordOutcome::Changed(steps, _) = &self.outcome { steps.changes() } else { &[] };
-        changes.iter().filter_map(after_change).max().or(self.existing.as_ref().map(|found| found.is_proxied))
+        // A record that has disappeared is created again as it was.
+        let existing = self.existing.as_ref().filter(|found| !found.values.is_empty());
+        changes.iter().filter_map(after_change).max().or(existing.map(|found| found.is_proxied))
     }
 }
 

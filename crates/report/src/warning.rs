@@ -10,7 +10,8 @@ use super::words::{join_and, options_cause, values};
 use dynflare_core::plan::PlanNote;
 use dynflare_core::record::RecordAttributes;
 use dynflare_core::record_notation::split_options;
-use dynflare_core::saved_state::RecordWarning;
+use dynflare_core::safety;
+use dynflare_core::saved_state::{PastChange, RecordWarning};
 use itertools::Itertools;
 
 /// All warnings about a record, differences first.
@@ -32,6 +33,18 @@ pub fn warnings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<RecordWarning> {
         }));
     }
     warnings
+}
+
+/// The warning about a record that had to be corrected more than once in the last hour.
+pub fn correction_warning(recent: &[PastChange], now: u64) -> Option<RecordWarning> {
+    safety::corrections(recent, now).nth(1).map(|_| RecordWarning {
+        cause: "the record keeps losing its value, and is corrected again and again".to_owned(),
+        hint: Some(
+            "stop other clients that update it, such as the router; if there is none, the provider does not apply updates"
+                .to_owned(),
+        ),
+        differs: false,
+    })
 }
 
 /// Whether DNS differs from what the user asked for, although nothing has failed.

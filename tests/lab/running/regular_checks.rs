@@ -88,7 +88,7 @@ async fn the_provider_is_only_read_after_a_new_answer_of_a_name_server() {
     let fake = &home.world.fake;
     let record = |label: &str| FakeRecord::new("A", &format!("{label}.{ZONE}"), ADDRESS).comment("dynflare");
     let id = fake.add_record(ZONE, record("home"));
-    fake.add_record(ZONE, record("www").proxied());
+    let proxied = fake.add_record(ZONE, record("www").proxied());
     home.set_in_dns("home", Some(ADDRESS));
     home.set_in_dns("www", Some("192.0.2.80"));
     let account = format!(
@@ -116,6 +116,27 @@ async fn the_provider_is_only_read_after_a_new_answer_of_a_name_server() {
     let answers = home.wait_for_check(4);
     assert!(home.wait_for_check(5) - answers >= 3, "a write needs a complete vote");
     assert_eq!(fake.contents(ZONE, &format!("home.{ZONE}"), "A"), [ADDRESS], "{}", daemon.log());
+
+    // The proxy is turned off. That explains the answer.
+    fake.remove_record(&proxied);
+    let direct = fake.add_record(ZONE, record("www"));
+    home.set_in_dns("www", Some(ADDRESS));
+    home.wait_for_check(6);
+    assert!(!home.status(&[]).contains("(proxied)"));
+
+    // The same holds if it is turned on again.
+    fake.remove_record(&direct);
+    let proxied = fake.add_record(ZONE, record("www").proxied());
+    home.set_in_dns("www", Some("192.0.2.80"));
+    home.wait_for_check(7);
+    let status = home.status(&[]);
+    assert!(status.contains("(proxied)") && !status.contains("returns 192.0.2.80"), "{status}");
+
+    fake.remove_record(&proxied);
+    home.set_in_dns("www", None);
+    home.wait_for_check(8);
+    assert!(home.status(&[]).contains("(proxied)"));
+    assert_eq!(fake.contents(ZONE, &format!("www.{ZONE}"), "A"), [ADDRESS], "{}", daemon.log());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -139,4 +160,10 @@ async fn a_record_that_is_changed_at_the_own_name_server_is_restored_by_the_next
             daemon.log()
         );
     }
+    assert!(home.status(&[]).contains("keeps losing its value"), "{}", home.status(&[]));
+
+    home.bind.change(&home.world.lab, &format!("update add home.{ZONE} 60 A 11.22.33.2"));
+    home.wait_for_check(4);
+    let state = std::fs::read_to_string(home.world.folder.join("state/memory.json")).expect("the state");
+    assert!(state.contains("11.22.33.2"), "the value of others is remembered: {state}");
 }

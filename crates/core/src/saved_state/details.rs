@@ -49,8 +49,28 @@ pub struct RecordWarning {
     pub differs: bool,
 }
 
+/// Values of others that a record set had next to the managed ones.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub(super) struct UnmanagedValues {
+    values: Vec<String>,
+}
+
 #[doc(hidden)]
 impl SavedState {
+    /// The values of others that a record set had next to the managed ones.
+    pub fn unmanaged_values(&self, key: &AccountRrSetKey) -> &[String] {
+        self.unmanaged.get(key).map_or(&[], |unmanaged| &unmanaged.values)
+    }
+
+    /// Replaces them.
+    pub fn note_unmanaged(&mut self, key: &AccountRrSetKey, values: Vec<String>) {
+        self.unmanaged.remove(key);
+        if !values.is_empty() {
+            self.unmanaged.insert(key.clone(), UnmanagedValues { values });
+        }
+    }
+
     /// The details of a record set.
     pub fn details(&self, key: &AccountRrSetKey) -> Option<&RecordDetails> {
         self.details.get(key)
@@ -93,5 +113,11 @@ impl SavedState {
             self.details.insert(key.clone(), details.clone());
         }
         self.details.retain(|key, _| after.details.contains_key(key) || !before.details.contains_key(key));
+
+        for key in before.unmanaged.keys().chain(after.unmanaged.keys()) {
+            if before.unmanaged_values(key) != after.unmanaged_values(key) {
+                self.note_unmanaged(key, after.unmanaged_values(key).to_vec());
+            }
+        }
     }
 }

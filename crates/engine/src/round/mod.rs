@@ -23,6 +23,7 @@ mod read_back;
 mod reconcile;
 mod record_address;
 mod regular_check;
+mod restoration;
 mod results;
 mod review;
 mod service_checks;

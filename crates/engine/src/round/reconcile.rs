@@ -8,7 +8,7 @@ use super::existing_records::ExistingRecords;
 use super::isolation::{isolate, read_all, run_all};
 use super::read_back::unlisted_fault;
 use super::write_permit::while_permitted;
-use super::{AddressInput, IndexedRecordEvents, Round, RoundContext, named_source};
+use super::{AddressInput, IndexedRecordEvents, Round, RoundContext, named_source, restoration};
 use crate::config_lock::ConfigLock;
 use crate::event::{ApplyProgress, RecordEvent, RecordOutcome, changed_attributes};
 use dynflare_core::address::Family;
@@ -493,11 +493,9 @@ impl ZoneReconciler<'_> {
             last_attempt,
             now: self.context.round.now,
         };
-        let mut decision = if self.is_requested(*index) {
-            decision::decide(&input)
-        } else {
-            decision::decide_with_changed_options(&input)
-        };
+        let decide =
+            if self.is_requested(*index) { decision::decide } else { decision::decide_with_changed_options };
+        let mut decision = restoration::decide(&input, decide);
 
         if let UpdateDecision::Change(PlannedChange { steps: Steps::RrSet(step), .. }) = &mut decision
             && step.expect.ttl.or(desired.attributes.ttl).is_none()
@@ -525,6 +523,14 @@ impl ZoneReconciler<'_> {
         let accepted = records[index].named_source().into_iter().flat_map(named_source::accepted_blocks);
         let mut limits = SafetyLimits { flap_window, ..limits.clone() };
         limits.allow.extend(accepted);
+
+        // Corrections of what others have changed must not delay a new address.
+        let is_new =
+            recent.last().is_some_and(|last| last.to.iter().any(|value| !desired.contains_value(value)));
+        if is_new && limits.changes_per_hour > 0 {
+            limits.changes_per_hour += safety::corrections(recent, self.context.round.now).count();
+        }
+
         if desired.values.is_empty() {
             limits.for_record_deletion(records[index].value_count())
         } else {

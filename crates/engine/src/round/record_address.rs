@@ -4,8 +4,20 @@ use crate::detection::DetectionReport;
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::desired::RecordTemplate;
 use dynflare_core::quorum::{AddressPart, Opinion, QuorumOutcome};
+use dynflare_core::saved_state::PastChange;
 use dynflare_source::interface::selection::published_match;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv6Addr};
+
+/// After a change to a new prefix: the address that was written, and the one with the previous ending, if they differ. An
+/// address from DHCP appears later than the others.
+pub(super) fn awaited_address(change: &PastChange) -> Option<(IpAddr, IpAddr)> {
+    const ENDING: u128 = u64::MAX as u128;
+    let (from, to): (Ipv6Addr, Ipv6Addr) =
+        (change.from.first()?.parse().ok()?, change.to.first()?.parse().ok()?);
+
+    let awaited = Ipv6Addr::from_bits(to.to_bits() & !ENDING | from.to_bits() & ENDING);
+    (awaited != from && awaited != to).then_some((to.into(), awaited.into()))
+}
 
 impl DetectionReport {
     /// The result for a record with these addresses. `None` if it is the same.

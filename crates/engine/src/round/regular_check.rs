@@ -72,7 +72,7 @@ impl NameServers for Confirmer {
     }
 }
 
-/// What the name servers have returned for each record since it was last written.
+/// What the name servers have returned for each record since it was last changed.
 pub type DnsSightings = Arc<Mutex<BTreeMap<AccountRrSetKey, DnsSighting>>>;
 
 /// The same for one record. Times are in seconds since 1970-01-01 UTC.
@@ -83,42 +83,80 @@ pub struct DnsSighting {
     /// The values of a server that had others in the last check.
     pub other_values: Option<Vec<String>>,
     asked: u64,
-    /// The unexpected answers of the last check.
-    unexpected: Vec<RrSet>,
-    /// When such answers have caused a read.
+    /// The answers of the last check. `None` before the first one.
+    answers: Option<Vec<RrSet>>,
+    /// When unexpected answers have caused a read.
     reads: Vec<u64>,
 }
 
 impl DnsSighting {
+    /// Forgets what was returned before the record was changed.
+    pub fn reset(&mut self) {
+        *self = Self { asked: self.asked, ..Self::default() };
+    }
+
     /// Notes the answers of a check. Returns whether the provider should be read. That happens once for each new answer,
     /// because a server may lag for hours, or the network may have its own version of the zone.
-    fn note(&mut self, answers: Vec<RrSet>, expected: &DesiredRrSet, is_proxied: bool, now: u64) -> bool {
-        // Only a missing record shows through the proxy.
-        let has_values = |answer: &RrSet| {
-            if is_proxied { !answer.values.is_empty() } else { answer.contains_all(&expected.values) }
-        };
-        // A TTL of 1 stands for the provider's choice.
-        let ttl = expected.attributes.ttl.filter(|ttl| *ttl > 1 && !is_proxied);
-        let is_expected = |answer: &RrSet| has_values(answer) && (ttl.is_none() || ttl == answer.ttl);
-
+    fn note(&mut self, answers: Vec<RrSet>, expected: &ExpectedAnswer, now: u64) -> bool {
         self.asked = now;
         self.other_values =
-            answers.iter().find(|answer| !has_values(answer)).map(|other| other.values.clone());
+            answers.iter().find(|answer| !expected.has_values(answer)).map(|other| other.values.clone());
         if answers.is_empty() {
             return false;
         }
-        if self.other_values.is_none() && !is_proxied {
+        if self.other_values.is_none() && !expected.is_proxied {
             self.confirmed = Some(now);
         }
 
-        let unexpected: Vec<RrSet> = answers.into_iter().filter(|answer| !is_expected(answer)).collect();
-        let is_new = unexpected.iter().any(|answer| !self.unexpected.contains(answer));
-        self.unexpected = unexpected;
+        // The addresses of the proxy are unknown, but rarely change.
+        let may_have_changed = expected.is_proxied && self.answers.is_some();
+        let is_new = answers
+            .iter()
+            .filter(|answer| may_have_changed || !expected.matches(answer))
+            .any(|answer| !self.answers.iter().flatten().any(|earlier| is_same(earlier, answer)));
 
+        // An answer stays new until it may cause a read.
         self.reads.retain(|at| at.abs_diff(now) < HOUR);
-        let needs_read = is_new && self.reads.len() < MAX_READS;
-        self.reads.extend(needs_read.then_some(now));
-        needs_read
+        if is_new && self.reads.len() >= MAX_READS {
+            return false;
+        }
+
+        self.answers = Some(answers);
+        self.reads.extend(is_new.then_some(now));
+        is_new
+    }
+}
+
+fn is_same(one: &RrSet, other: &RrSet) -> bool {
+    one.ttl == other.ttl && one.values.len() == other.values.len() && one.contains_all(&other.values)
+}
+
+/// What the name servers should return for a record.
+struct ExpectedAnswer<'a> {
+    desired: &'a DesiredRrSet,
+    /// The values of others that the record is known to have.
+    unmanaged: &'a [String],
+    is_proxied: bool,
+}
+
+impl ExpectedAnswer<'_> {
+    fn has_values(&self, answer: &RrSet) -> bool {
+        if self.is_proxied { !answer.values.is_empty() } else { answer.contains_all(&self.desired.values) }
+    }
+
+    fn matches(&self, answer: &RrSet) -> bool {
+        let is_desired = |value: &String| self.desired.contains_value(value);
+        if self.is_proxied {
+            return self.has_values(answer) && !answer.values.iter().any(is_desired);
+        }
+
+        // A TTL of 1 stands for the provider's choice.
+        let ttl = self.desired.attributes.ttl.filter(|ttl| *ttl > 1);
+        let mut others =
+            answer.values.iter().filter(|value| !is_desired(value) && self.desired.could_replace(value));
+        self.has_values(answer)
+            && (ttl.is_none() || ttl == answer.ttl)
+            && others.all(|value| self.unmanaged.contains(value))
     }
 }
 
@@ -134,14 +172,15 @@ impl Round {
         let mut doubted = BTreeSet::new();
         for (index, answers) in all_answers {
             let managed = &self.records[index];
-            let (key, Some(expected)) = (managed.account_rrset_key(), &managed.up_to_date_rrset) else {
+            let (key, Some(desired)) = (managed.account_rrset_key(), &managed.up_to_date_rrset) else {
                 continue;
             };
             let is_proxied = state.details(&key).is_some_and(|details| details.proxied);
+            let expected = ExpectedAnswer { desired, unmanaged: state.unmanaged_values(&key), is_proxied };
             let may_be_overwritten = decision::is_published(state.last_written(&key), 0, self.now);
 
             let sighting = sightings.entry(key).or_default();
-            let needs_read = sighting.note(answers, expected, is_proxied, self.now);
+            let needs_read = sighting.note(answers, &expected, self.now);
             let is_doubted = match self.accounts.get(&managed.adapter_key()) {
                 // There is nothing to read, and updates that are sent again have limits of their own.
                 Some(Adapter::Push(_)) => may_be_overwritten && sighting.other_values.is_some(),
@@ -178,5 +217,28 @@ impl Round {
             }
             (DnsTarget::Account(_), _) => Vec::new(),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use dynflare_core::desired::{OwnerMark, RecordTemplate};
+    use dynflare_core::record::RecordType;
+
+    #[test]
+    fn an_answer_above_the_limit_of_reads_causes_one_later() {
+        let key = RrSetKey { name: DomainName::parse("example.org").expect("a name"), rtype: RecordType::A };
+        let template = RecordTemplate::new(key.clone(), OwnerMark::unnamed(), Vec::new());
+        let mut desired = template.expect("an address record").empty_rrset();
+        desired.values.push("192.0.2.9".to_owned());
+        let expected = ExpectedAnswer { desired: &desired, unmanaged: &[], is_proxied: false };
+
+        let mut sighting = DnsSighting::default();
+        let reads = [(1, 0), (1, 1), (2, 2), (3, 3), (4, 4), (4, HOUR), (4, 2 * HOUR)].map(|(host, now)| {
+            let answer = RrSet { key: key.clone(), values: vec![format!("192.0.2.{host}")], ttl: Some(60) };
+            sighting.note(vec![answer], &expected, now)
+        });
+        assert_eq!(reads, [true, false, true, true, false, true, false]);
     }
 }

@@ -7,6 +7,7 @@ use super::evidence::{KnownAddresses, UplinkSelector};
 use super::existing_records::ExistingRecords;
 use super::isolation::run_all;
 use super::reconcile::{RecordTarget, ZoneReconciler};
+use super::record_address::awaited_address;
 use super::zone_lookup::{LocatedZone, ZoneOrigin};
 use super::{IndexedRecordEvents, ManagedRecord, RecordGroup, RoundContext};
 use crate::detection::DetectionKey;
@@ -211,7 +212,13 @@ impl<'a> WaitingRecords<'a> {
         // Next to its own value, the record can have those of other machines.
         let (own, others): (Vec<_>, Vec<_>) =
             known.into_iter().flatten().partition(|value| saved.contains(value));
-        [own, others, saved].concat().iter().filter_map(|value| value.parse().ok()).collect()
+        let addresses: Vec<IpAddr> =
+            [own, others, saved].concat().iter().filter_map(|value| value.parse().ok()).collect();
+
+        let state = self.context.state();
+        let awaited = state.changes(&managed.account_rrset_key()).last().and_then(awaited_address);
+        let awaited = awaited.filter(|(written, _)| addresses.first() == Some(written));
+        awaited.map(|(_, address)| address).into_iter().chain(addresses).collect()
     }
 }
 
@@ -261,6 +268,11 @@ impl ZoneReconciler<'_> {
                 let is_kept = matches!(event.outcome, RecordOutcome::Grace(..) | RecordOutcome::LeftOver(..));
                 event.desired = Some(desired).filter(|_| !is_kept);
                 event.detections = reports;
+            }
+
+            let unmanaged = super::restoration::unmanaged_values(event, &context.state());
+            if let Some(values) = unmanaged {
+                context.note(|state| state.note_unmanaged(&event.account_rrset_key(), values));
             }
         }
         events
