@@ -21,6 +21,7 @@ const FAKE_MANAGER: &str = "#!/bin/sh
 echo \"${0##*/} $*\" >> /run/log
 case \" $* \" in
 *' is-active '*|*' status '*) [ -e /run/active ] ;;
+*' is-failed '*) [ -e /run/failed ] ;;
 *' is-enabled '*) [ -e /run/enabled ] ;;
 *' restart '*)
     if [ -e /run/broken ] && grep -q \"$(cat /run/broken)\" /etc/dynflare/dynflare.toml; then
@@ -367,6 +368,9 @@ fn a_package_neither_starts_a_stopped_service_nor_loads_a_configuration_of_anoth
     system.write(UNIT, "an earlier version");
     assert_eq!(system.service(&[], &["upgrade"]).0, [format!("replaced /{UNIT}")]);
     assert!(!system.root.join("run/active").exists());
+
+    system.write("run/failed", "");
+    assert_eq!(system.service(&[], &["upgrade"]).0, ["restarted the service"]);
 
     std::os::unix::fs::chown(system.root.join("etc/dynflare/dynflare.toml"), Some(1000), None)
         .expect("root can do this");

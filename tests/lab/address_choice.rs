@@ -60,7 +60,14 @@ async fn a_record_stays_on_one_of_two_lines_until_that_one_fails() {
     }
     assert!(switches <= 2, "{switches} switches");
 
-    rule("");
+    // The line of the record fails. Chance has decided which one that is.
+    let remaining = if world.contents() == ["203.0.113.5"] {
+        rule("");
+        "203.0.113.77"
+    } else {
+        world.lab.nft(LabHost::ROUTER, "delete table ip lines");
+        "203.0.113.5"
+    };
     assert!(!world.command(&["update", "--force"], &config, 0).contains("two lines"));
-    assert_eq!(world.contents(), ["203.0.113.77"]);
+    assert_eq!(world.contents(), [remaining]);
 }

@@ -165,10 +165,10 @@ async fn accepts_shorter_ttls_below_dedyn_io() {
     let world = World::filled(&Desec, |store| store.add_zone(DYNAMIC)).await;
     let (zone, at) = (name(DYNAMIC), key(DYNAMIC, RecordType::A));
     let zone = world.adapter.find_zone(Some(&zone), &at.name).await.expect("the zone is found");
-    for ttl in [300, 60] {
+    // A new RRset has Dynflare's default TTL, which deSEC would refuse in other domains.
+    for (previous, ttl) in [(60, 300), (300, 60)] {
         let expect = world.adapter.get(&zone, &at).await.expect("the RRset can be read");
-        // A new RRset has Dynflare's default TTL, which deSEC would refuse in other domains.
-        assert_eq!(expect.ttl, Some(60));
+        assert_eq!(expect.ttl, Some(previous));
         let step = RrSetReplacement { expect, values: vec!["192.0.2.1".to_owned()], ttl };
         world.adapter.replace(&zone, &step).await.expect("the TTL is accepted");
         assert_eq!(world.adapter.get(&zone, &at).await.expect("the RRset can be read").ttl, Some(ttl));
