@@ -167,3 +167,36 @@ async fn a_record_that_is_changed_at_the_own_name_server_is_restored_by_the_next
     let state = std::fs::read_to_string(home.world.folder.join("state/memory.json")).expect("the state");
     assert!(state.contains("11.22.33.2"), "the value of others is remembered: {state}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_sentinel_looks_up_no_names_for_a_family_without_a_route() {
+    let Some(home) = Home::new("regular-no-route") else { return };
+    let (lab, key) = (&home.world.lab, KEYS[0]);
+    lab.ip(LabHost::HOME, "route del ::/0\naddr flush dev lan0 to ::/0");
+    let hosts = SOURCES.iter().filter_map(|source| source.v4?.strip_prefix("https://")?.split('/').next());
+    lab.hosts(LabHost::HOME, &hosts.map(|host| (host, "198.51.100.80")).collect::<Vec<_>>());
+
+    let config = format!(
+        "version = 1\nrecords = [\"home.{ZONE}\"]\nsentinel = \"10s\"\npool = [\"ipify\", \"ipinfo\", \"dynu\"]\n\
+         panel = 3\nconfirm = false\nca_file = {:?}\nstate_dir = {:?}\n\
+         [providers.rfc2136]\nserver = \"{}\"\nkey = \"{}:{}:{}\"\n",
+        home.authority.file().display().to_string(),
+        home.world.folder.join("state").display().to_string(),
+        LabBind::V4,
+        key.algorithm,
+        key.name,
+        key.secret
+    );
+    let _daemon = home.world.run_with(LabHost::HOME, &config);
+    home.wait_for_check(1);
+
+    let rules = format!("tcp dport 443 counter; ip daddr {} counter;", LabBind::RESOLVER);
+    lab.nft(
+        LabHost::HOME,
+        &format!("table ip count {{ chain out {{ type filter hook output priority 0; {rules} }}; }}"),
+    );
+    std::thread::sleep(Duration::from_secs(13));
+    let counters = combined_output(&lab.run_in(LabHost::HOME, &["nft", "list", "table", "ip", "count"]));
+    assert!(!counters.contains("443 counter packets 0 "), "IPv4 is asked: {counters}");
+    assert!(counters.contains(&format!("{} counter packets 0 ", LabBind::RESOLVER)), "{counters}");
+}
