@@ -57,7 +57,7 @@ fn every_link_in_the_book_has_an_existing_target() {
 fn the_program_contains_every_message_explained_in_the_guide() {
     let sources = [files("src", "rs"), files("crates", "rs")].concat();
     let page = document("docs/guide/troubleshooting.md");
-    let headings = page.lines().filter(|line| line.starts_with("## "));
+    let headings = page.lines().filter(|line| line.starts_with("### "));
     let messages = headings.flat_map(|heading| heading.split('`').skip(1).step_by(2)).collect::<Vec<_>>();
     assert!(messages.len() >= 12, "{messages:?}");
     // `…` stands for a part that varies.

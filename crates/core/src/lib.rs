@@ -35,6 +35,26 @@
 //!
 //! Programs that use this crate keep compiling with later versions: names stay valid, and enums and structs get no new
 //! variants or public fields. Items that this documentation does not show are internal.
+//!
+//! # Upgrading from 0.1
+//!
+//! A program that was written before the modules `machine` and `memory` were deprecated may need a change, because
+//! these types have more variants or fields. Add the variants to each `match` without `_`. Set the fields where you
+//! create a struct, and add `..` to its patterns.
+//!
+//! | old name | name | additional variants or fields |
+//! |---|---|---|
+//! | `desired::Desired` | `desired::DesiredRrSet` | `takeover` |
+//! | `desired::WishError` | `desired::RecordTemplateError` | `OnlyOne` |
+//! | `machine::Cause` | `scheduler::RoundCause` | `WriterChanged` |
+//! | `machine::Ending` | `scheduler::AttemptOutcome` | `LeftToWriter` |
+//! | `machine::Notice` | `scheduler::RoundTrigger` | `WriterChanged` |
+//! | `memory::Entry` | `saved_state::SavedRrSetState` | `created`, `repeats`, `unreported` |
+//! | `plan::Note` | `plan::PlanNote` | `Delegated`, `NotCreated`, `Overwritten` |
+//! | `plan::Reason` | `plan::PushReason` | `Repeat` |
+//! | `plan::RecordsPlan` | the same | `current` |
+//! | `plan::Refusal` | `plan::PlanRefusal` | `NotManaged` |
+//! | `plan::RrSetPlan` | the same | `created`, `current`, `takes_over` |
 #![no_std]
 
 extern crate alloc;

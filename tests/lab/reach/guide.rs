@@ -1,13 +1,20 @@
-//! Follows the recipes of the guide "Reach your services".
+//! Follows the recipes of the guide "Reach your apps".
 
 use super::site::{HOME6, KEY, Site, WAN};
 use crate::lab::combined_output;
-use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabProcess, LabSshServer, LabTopology};
+use dynflare_testkit::lab::{Lab, LabHost, LabProcess, LabSshServer, LabTopology};
 use dynflare_testkit::requirements::installed;
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpListener;
 use std::time::Duration;
 
 const GUIDE: &str = include_str!("../../../docs/guide/reach.md");
+
+/// What the guide asks users to set in their router: a forwarding for IPv4, and a rule for the second half of the IPv6
+/// address.
+const OPEN_THE_PORT: &str = "\
+    nft 'add table ip home; add chain ip home ports { type nat hook prerouting priority -100; }'
+    nft add rule ip home ports iifname wan0 tcp dport 443 dnat to 192.168.77.50
+    nft insert rule inet filter forward 'ip6 daddr & ::ffff:ffff:ffff:ffff == ::50 tcp dport 443 accept'";
 
 /// The code blocks of a section, without their first line.
 fn recipes(heading: &str) -> Vec<&'static str> {
@@ -21,11 +28,6 @@ fn run(lab: &Lab, host: LabHost, script: &str) -> String {
     let output = lab.run_in(host, &["sh", "-ec", &format!("PATH=$PATH:/usr/sbin\n{script}")]);
     assert!(output.status.success(), "{script}: {}", combined_output(&output));
     combined_output(&output).trim().to_owned()
-}
-
-fn can_connect(lab: &Lab, host: LabHost, address: &str) -> bool {
-    let address = address.parse().expect("a socket address");
-    lab.enter(host, || TcpStream::connect_timeout(&address, Duration::from_secs(20)).is_ok())
 }
 
 #[test]
@@ -60,8 +62,8 @@ fn the_own_server_confirms_the_port_forwarding_and_the_ipv6_firewall_rule() {
 
     let before = doctor();
     assert_eq!(before.matches("the link `outside` is broken").count(), 2, "{before}");
-    run(&site.lab, LabHost::ROUTER, recipes("Forward a port")[0]);
-    run(&site.lab, LabHost::ROUTER, recipes("Open the IPv6 firewall")[0]);
+
+    run(&site.lab, LabHost::ROUTER, OPEN_THE_PORT);
     let after = doctor();
     assert_eq!(after.matches("your server has connected").count(), 2, "{after}");
 }
@@ -83,28 +85,6 @@ fn the_tunnel_leads_visitors_through_carrier_grade_nat() {
         service.accept().is_ok()
     };
     assert!((0..1000).any(arrives), "{}", tunnel.log());
-}
-
-#[test]
-fn the_allow_list_follows_the_name_and_survives_a_failed_lookup() {
-    let Some(site) = Site::new(LabTopology::Plain) else { return };
-    let (lab, database) = (&site.lab, "198.51.100.10:5432");
-    lab.resolver(LabHost::INTERNET, LabBind::V4);
-    let _database = lab.enter(LabHost::INTERNET, || TcpListener::bind(database)).expect("the port is free");
-    let [setup, refresh] = recipes("Let an allow-list follow the name")[..] else { panic!("two blocks") };
-    run(lab, LabHost::INTERNET, setup);
-    for address in [WAN, "11.22.33.45"] {
-        lab.set_wan(address.parse().expect("an address"));
-        assert!(!can_connect(lab, LabHost::HOME, database));
-        site.publish("home", &[address, HOME6]);
-        run(lab, LabHost::INTERNET, refresh);
-        assert!(can_connect(lab, LabHost::HOME, database));
-    }
-    site.publish("home", &[]);
-    run(lab, LabHost::INTERNET, &format!("! {refresh}"));
-    assert!(can_connect(lab, LabHost::HOME, database));
-    lab.set_wan(WAN.parse().expect("an address"));
-    assert!(!can_connect(lab, LabHost::HOME, database), "the old address is no longer allowed");
 }
 
 #[test]

@@ -98,7 +98,7 @@ pub(super) fn page() -> String {
     add_keys(&mut page, "setting", config::DISCOVERY_KEYS, &[]);
     page.push_str(
         "\nEach of these settings is also an environment variable: `docker` is `DYNFLARE_DISCOVERY_DOCKER`. The guide \
-         [Names for services](../guide/services.md) has examples.\n",
+         [Names for apps](../guide/services.md) has examples.\n",
     );
     page.push_str(SECRETS);
     page
