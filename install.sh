@@ -1,17 +1,20 @@
 #!/bin/sh
 # Installs or upgrades Dynflare: downloads the program for this machine, verifies its checksum, and saves it in
-# /usr/local/bin. A running service is restarted with it.
+# /usr/local/bin, and its licence notices in /usr/local/share/doc. A running service is restarted with it.
 #
 # usage: sudo sh install.sh [URL]
 # URL is the folder with the files of a release. The default is the latest release.
 
 set -eu
 directory=/usr/local/bin
+licenses=/usr/local/share/doc/dynflare/copyright
 
 fail() {
 	printf 'error: %s\n  hint: %s\n' "$1" "$2" >&2
 	exit 1
 }
+
+warn() { printf 'warning: %s\n' "$1" >&2; }
 
 has() { command -v "$1" > /dev/null; }
 
@@ -37,6 +40,13 @@ checksum() {
 	if has sha256sum; then sha256sum; else shasum -a 256; fi < "$1" | cut -d ' ' -f 1
 }
 
+download_verified() {
+	grep -q "  $1\$" "$temporary/SHA256SUMS" || fail "$url/SHA256SUMS does not list $1" 'build Dynflare from source'
+	download "$1" "$2"
+	grep -qxF "$(checksum "$2")  $1" "$temporary/SHA256SUMS" ||
+		fail "$url/$1 has a wrong checksum; nothing was changed" 'the download is damaged; try again'
+}
+
 # The shell reads a function completely before it runs it, so an interrupted download of this script has no effect.
 main() {
 	url=${1:-https://github.com/dynflare/dynflare/releases/latest/download}
@@ -47,6 +57,10 @@ main() {
 	esac
 	name=dynflare-$(platform)
 	[ "$name" != dynflare- ] || fail "there is no download for this machine ($(uname -s) $(uname -m))" 'build Dynflare from source'
+	case $name in
+		dynflare-x86_64-linux | dynflare-aarch64-linux | dynflare-armv7l-linux) ;;
+		*) warn "$name is experimental: it has only passed a short check, and a release may lack it" ;;
+	esac
 	[ ! -e /etc/openwrt_release ] || fail 'this script is not for OpenWrt' "install the package (.ipk) from $url"
 	[ ! -e /usr/bin/dynflare ] || fail '/usr/bin/dynflare exists, probably from a package' 'upgrade the package, or remove it first'
 	has curl || has wget || fail 'found neither curl nor wget' 'install one of them'
@@ -60,10 +74,8 @@ main() {
 	trap 'exit 1' HUP INT TERM
 	new=$temporary/dynflare
 	download SHA256SUMS "$temporary/SHA256SUMS"
-	grep -q "  $name\$" "$temporary/SHA256SUMS" || fail "$url/SHA256SUMS does not list $name" 'build Dynflare from source'
-	download "$name" "$new"
-	grep -qxF "$(checksum "$new")  $name" "$temporary/SHA256SUMS" ||
-		fail "$url/$name has a wrong checksum; nothing was changed" 'the download is damaged; try again'
+	download_verified "$name" "$new"
+	download_verified LICENSES.txt "$temporary/LICENSES.txt"
 	chmod 755 "$new"
 	version=$("$new" --version) || fail "$name does not run on this machine; nothing was changed" 'build Dynflare from source'
 
@@ -77,6 +89,8 @@ main() {
 		mv -f "$new" $directory/dynflare
 		echo "installed $version in $directory${next-}"
 	fi
+	{ mkdir -p ${licenses%/*} && mv -f "$temporary/LICENSES.txt" $licenses; } ||
+		warn "cannot save the licence notices; they are at $url/LICENSES.txt"
 	if has systemctl && systemctl --quiet is-active dynflare-serve.service 2> /dev/null; then
 		systemctl restart dynflare-serve.service || fail 'cannot restart the server' 'run: journalctl --unit dynflare-serve'
 		echo 'restarted dynflare-serve.service'

@@ -9,6 +9,7 @@ use std::path::Path;
 use std::process::{Command, Output};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
+const LICENSES: &str = "usr/share/doc/dynflare/copyright";
 
 /// Runs a task that finds its programs in `tools` first, and does not find the sources of the standard library.
 #[expect(clippy::disallowed_methods, reason = "`PATH` is not a setting of Dynflare")]
@@ -55,7 +56,33 @@ fn a_release_with_the_tag_of_another_version_fails_before_anything_else() {
 }
 
 #[test]
-fn packages_of_a_static_program_have_its_architecture_and_need_no_libraries() {
+fn every_step_of_publishing_refuses_another_repository_before_it_starts_a_tool() {
+    let tools = folder("wrong-repository");
+    for tool in ["buildah", "gh"] {
+        write_program(&tools.join(tool), "#!/bin/sh\ntouch \"${0%/*}/called\"\n");
+    }
+    let tag = format!("v{VERSION}");
+    for (step, argument) in [("check", &*tag), ("image", "."), ("files", ".")] {
+        let ran = xtask(&tools, &["publish", step, argument, "other/name"]);
+        let error = text(&ran.stderr);
+        assert!(!ran.status.success() && error.starts_with("cannot publish in other/name: "), "{error}");
+    }
+
+    let own = env!("CARGO_PKG_REPOSITORY").trim_start_matches("https://github.com/");
+    assert!(xtask(&tools, &["publish", "check", &tag, own]).status.success());
+    assert!(!xtask(&tools, &["publish", "check", "v0.0.0", own]).status.success());
+    for step in ["image", "files"] {
+        let error = text(&xtask(&tools, &["publish", step, &tools.to_string_lossy(), own]).stderr);
+        assert!(
+            error.ends_with("/dynflare-x86_64-linux is missing, and every release needs it\n"),
+            "{error}"
+        );
+    }
+    assert!(!tools.join("called").exists());
+}
+
+#[test]
+fn packages_of_a_static_program_have_its_architecture_and_licences_and_need_no_libraries() {
     if !installed(&[
         "busybox",
         "/usr/share/doc/busybox-static/copyright",
@@ -63,6 +90,7 @@ fn packages_of_a_static_program_have_its_architecture_and_need_no_libraries() {
         "readelf",
         "rpm",
         "rpmbuild",
+        "tar",
     ]) {
         return;
     }
@@ -89,9 +117,19 @@ fn packages_of_a_static_program_have_its_architecture_and_need_no_libraries() {
     let completions = fs::read_to_string(place.join("usr/share/bash-completion/completions/dynflare"));
     assert_eq!(completions.expect("the package has the file"), "completions for bash\n");
 
-    let query = ["--query", "--queryformat", "%{ARCH} [%{REQUIRENAME} ]", "--package", &package("rpm")];
+    let licenses = fs::read_to_string(place.join(LICENSES)).expect("the package has the file");
+    assert!(licenses.contains("\nmusl ") && licenses.contains("\nrustls-"));
+
+    let format = "%{ARCH} [%{REQUIRENAME} ][%{FILENAMES}=%{FILESIZES} ]";
+    let query = ["--query", "--queryformat", format, "--package", &package("rpm")];
     let shown = text(&output(Command::new("rpm").args(query)));
     assert!(shown.starts_with("riscv64 ") && !shown.contains("libc"), "{shown}");
+    assert!(shown.contains(&format!("/{LICENSES}={} ", licenses.len())), "{shown}");
+
+    let unpack = format!("tar -xzOf \"$0\" ./data.tar.gz | tar -xzO ./{LICENSES}");
+    assert!(output(Command::new("sh").args(["-c", &unpack, &package("ipk")])) == licenses.as_bytes());
+    let in_image = fs::read_to_string(Path::new(&package("image-files")).join(LICENSES));
+    assert!(in_image.is_ok_and(|in_image| in_image == licenses));
 }
 
 /// Runs a script of a package on a device with this processor. `grep` finds nothing in its list of features.

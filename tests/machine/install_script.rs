@@ -49,12 +49,17 @@ impl Fixture {
         self.files.lock().expect("no panic").insert(format!("/{name}"), content.into());
     }
 
+    /// Serves the checksum of a program, and the licence notices.
     fn serve_checksum(&self, program: &[u8]) {
-        let sum = digest(&SHA256, program).as_ref().iter().fold(String::new(), |mut sum, byte| {
-            let _ = write!(sum, "{byte:02x}");
-            sum
-        });
-        self.serve("SHA256SUMS", format!("{sum}  dynflare-{ARCH}-linux\n"));
+        let sum = |content: &[u8]| {
+            digest(&SHA256, content).as_ref().iter().fold(String::new(), |mut sum, byte| {
+                let _ = write!(sum, "{byte:02x}");
+                sum
+            })
+        };
+        let sums = format!("{}  dynflare-{ARCH}-linux\n{}  LICENSES.txt\n", sum(program), sum(b"notices"));
+        self.serve("SHA256SUMS", sums);
+        self.serve("LICENSES.txt", "notices");
     }
 
     /// Serves a release whose program ends with this text, which has no effect on it.
@@ -103,6 +108,7 @@ async fn the_script_installs_the_program_and_upgrades_a_running_service() {
     let expected =
         format!("installed dynflare {version} in /usr/local/bin; to set it up, run: dynflare init\n");
     assert_eq!(fixture.install(), Ok(expected));
+    assert_eq!(machine.run_checked(&["cat", "/usr/local/share/doc/dynflare/copyright"]), "notices");
     machine.write("root/home.toml", &World::config(&["home"], "").replace("\"credential:", "\"file:"));
     machine.write("root/cloudflare-token", World::TOKEN);
     machine.run_checked(&[INSTALLED, "--config", "/root/home.toml", "service", "install"]);
@@ -143,6 +149,7 @@ async fn the_script_keeps_the_installed_program_unless_it_gets_an_intact_one_for
         let error = fixture.install_after(commands).expect_err(message);
         assert!(error.contains(message), "{commands}: {error}");
         assert_eq!(fixture.ending(INSTALLED), "old");
+        error
     };
     let (name, program) = (format!("dynflare-{ARCH}-linux"), b"#!/bin/sh\necho dynflare\n");
     fails("", "/SHA256SUMS; nothing was changed");
@@ -152,6 +159,8 @@ async fn the_script_keeps_the_installed_program_unless_it_gets_an_intact_one_for
     fails("", "has a wrong checksum; nothing was changed");
     fixture.release(b"#!/bin/sh\nexit 132\n", "");
     fails("", "does not run on this machine");
+    fixture.serve("LICENSES.txt", "damaged");
+    fails("", "/LICENSES.txt has a wrong checksum; nothing was changed");
 
     fixture.serve("SHA256SUMS", "");
     fixture
@@ -170,7 +179,8 @@ async fn the_script_keeps_the_installed_program_unless_it_gets_an_intact_one_for
             "chmod +x /root/bin/uname; export PATH=/root/bin:$PATH CPU={processor}
              echo {features} > /root/cpuinfo; mount --bind /root/cpuinfo /proc/cpuinfo"
         );
-        fails(&pretend, message);
+        let is_experimental = message.ends_with("armv6l-linux") || message.ends_with("i686-linux");
+        assert_eq!(fails(&pretend, message).contains("is experimental"), is_experimental, "{message}");
     }
 
     fixture.release(program, "");

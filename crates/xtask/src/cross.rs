@@ -50,11 +50,9 @@ pub(crate) struct CrossTools {
 
 impl CrossTools {
     /// Finds the tools. The error has the commands that install the missing ones.
-    #[expect(clippy::disallowed_methods, reason = "Rust's own variables for its directories")]
     pub(crate) fn find() -> Result<Self, String> {
-        let variable = |name: &str| std::env::var_os(name).map(PathBuf::from);
         let sysroot = command_output(Command::new("rustc").args(["--print", "sysroot"]))?;
-        let library = variable("RUST_SRC_PATH");
+        let library = path_variable("RUST_SRC_PATH");
         let library = library.unwrap_or_else(|| Path::new(&sysroot).join("lib/rustlib/src/rust/library"));
         let mut missing = Vec::new();
         if !library.join("std").is_dir() {
@@ -72,8 +70,7 @@ impl CrossTools {
         if !missing.is_empty() {
             return Err(missing.join("\n"));
         }
-        let cargo_home = variable("CARGO_HOME").or_else(|| Some(variable("HOME")?.join(".cargo")));
-        Ok(Self { library, cargo_home: cargo_home.ok_or("set CARGO_HOME or HOME")? })
+        Ok(Self { library, cargo_home: cargo_home()? })
     }
 
     /// Builds the program from the sources in `repository`, and returns its path.
@@ -85,7 +82,7 @@ impl CrossTools {
     ) -> Result<PathBuf, String> {
         let mut cargo = self.cargo("zigbuild", repository, platform, size);
         let (profile, name) = match size {
-            Size::Full => ("release", format!("dynflare-{}", platform.name())),
+            Size::Full => ("release", platform.program_name()),
             Size::Small => ("minimal", format!("dynflare-small-{}", platform.name())),
         };
         cargo.args(["--package", "dynflare", "--bin", "dynflare", "--profile", profile]);
@@ -122,6 +119,17 @@ impl CrossTools {
         cargo.arg(format!("-Zbuild-std={library}")).arg("-Zbuild-std-features=panic-unwind");
         cargo
     }
+}
+
+/// The directory in which cargo keeps the sources of the dependencies.
+pub(crate) fn cargo_home() -> Result<PathBuf, String> {
+    let directory = path_variable("CARGO_HOME").or_else(|| Some(path_variable("HOME")?.join(".cargo")));
+    directory.ok_or_else(|| "set CARGO_HOME or HOME".to_owned())
+}
+
+#[expect(clippy::disallowed_methods, reason = "Rust's own variables for its directories")]
+fn path_variable(name: &str) -> Option<PathBuf> {
+    std::env::var_os(name).map(PathBuf::from)
 }
 
 /// Removes the variables that cargo has set for this tool. They would make another cargo rebuild `ring`.

@@ -9,11 +9,14 @@ mod cross;
 mod emulate;
 mod files;
 mod fuzz;
+mod licenses;
 mod package;
 mod platform;
 mod publish;
 mod release;
+mod repository;
 mod reproducible;
+mod set;
 mod test;
 mod version;
 
@@ -41,18 +44,28 @@ const USAGE: &str = "usage: cargo xtask COMMAND
   package KIND PROGRAM DIRECTORY
                   package an existing program: deb, rpm, ipk (OpenWrt), image, or image-files (only the files of the
                   image); an image and ipk need a static program
-  publish FOLDER IMAGE
-                  upload the folder of `release` to GitHub, and push the container image with this name
+  publish check TAG OWNER/NAME
+                  fail unless the tag and the repository on GitHub are those in Cargo.toml
+  publish image FOLDER OWNER/NAME
+                  push the container image with the programs in the folder of `release`
+  publish files FOLDER OWNER/NAME
+                  upload the folder of `release`, and make the release public
   reaction PROGRAM
                   measure in a lab how soon DNS follows an address change, and update docs/performance.md
-  release [--tag TAG] [--include FOLDER] [PART...]
-                  build and check the files of a release in target/release-files; a PART is a PLATFORM of `build`, or a
-                  package such as aarch64-openwrt; FOLDER has the programs that other systems have built
+  release [PART...]
+                  build and check the files of a release in target/release-files, by default the required ones; a PART
+                  is a PLATFORM of `build`, or a package such as aarch64-openwrt
+  release [--tag TAG] [--include FOLDER]
+                  the same for a real release; with FOLDER, take the files from FOLDER/PART instead of building them
   reproducible [PLATFORM]
                   build the static program twice, in different folders, and compare the results
   scale PROGRAM [TEXT]
                   measure how time and memory grow with the number of records, zones and accounts, and update
                   docs/performance.md; with TEXT, only the rows that contain it
+  set repository OWNER/NAME
+                  change the repository on GitHub and the name of the image in all files
+  set version VERSION
+                  change the version in all files
   soak PROGRAM [ROUNDS]
                   measure memory, CPU time and wake-ups over 10,000 rounds, a day, and an idle minute
   test            install what the tests need, and run all tests and checks, as CI does
@@ -78,10 +91,14 @@ fn main() -> ExitCode {
         ["fuzz", seconds] => seconds.parse().map_err(|_| USAGE.to_owned()).and_then(fuzz::run),
         ["install"] => test::install(),
         ["package", kind, program, output] => package::run(kind, program, output),
-        ["publish", folder, image] => publish::run(folder, image),
+        ["publish", "check", tag, repository] => publish::check(tag, repository),
+        ["publish", "files", folder, repository] => publish::files(folder, repository),
+        ["publish", "image", folder, repository] => publish::image(folder, repository),
         ["release", options @ ..] => release::run(options),
         ["reproducible"] => reproducible::run(None),
         ["reproducible", platform] => reproducible::run(Some(platform)),
+        ["set", "repository", repository] => set::repository(repository),
+        ["set", "version", version] => set::version(version),
         ["test"] => test::run(),
         ["test", "quick"] => test::run_quick(),
         _ => Err(USAGE.to_owned()),

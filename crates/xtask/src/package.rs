@@ -12,31 +12,71 @@ mod tree;
 pub(crate) use image::ImageStore;
 
 use crate::command::command_output;
-use crate::files::{empty_directory, root, with_path};
+use crate::files::{empty_directory, read_text, root, with_path};
+use crate::licenses::{self, INSTALLED_LICENSES};
+use crate::platform::LinuxPlatform;
+use crate::version::VERSION;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Creates a package of this kind in the directory `output`, and returns its path.
-pub(crate) fn make(kind: &str, program: &Path, output: &Path) -> Result<PathBuf, String> {
-    let make: fn(&Path, &Path) -> Result<PathBuf, String> = match kind {
-        "deb" => deb::make,
-        "image" => image::make,
-        "image-files" => image::lay_files,
-        "ipk" => ipk::make,
-        "rpm" => rpm::make,
-        _ => return Err(format!("`{kind}`: expected deb, image, image-files, ipk or rpm")),
-    };
-    fs::create_dir_all(output).map_err(with_path(output))?;
-    make(
-        &program.canonicalize().map_err(with_path(program))?,
-        &output.canonicalize().map_err(with_path(output))?,
-    )
+/// A format of packages.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum PackageKind {
+    Deb,
+    /// An archive with the container image.
+    Image,
+    /// A directory with the files of the image.
+    ImageFiles,
+    Ipk,
+    Rpm,
+}
+
+impl PackageKind {
+    fn parse(name: &str) -> Result<Self, String> {
+        match name {
+            "deb" => Ok(Self::Deb),
+            "image" => Ok(Self::Image),
+            "image-files" => Ok(Self::ImageFiles),
+            "ipk" => Ok(Self::Ipk),
+            "rpm" => Ok(Self::Rpm),
+            _ => Err(format!("`{name}`: expected deb, image, image-files, ipk or rpm")),
+        }
+    }
+
+    /// The name of the package for this platform.
+    pub(crate) fn file_name(self, platform: &LinuxPlatform) -> String {
+        match self {
+            Self::Deb => format!("dynflare_{VERSION}_{}.deb", platform.deb),
+            Self::Image => format!("dynflare-{VERSION}.tar"),
+            Self::ImageFiles => "image".to_owned(),
+            Self::Ipk => format!("dynflare_{VERSION}_{}.ipk", platform.processor),
+            Self::Rpm => format!("dynflare-{VERSION}-1.{}.rpm", platform.rpm),
+        }
+    }
+
+    /// Creates the package in the directory `output`, and returns its path.
+    pub(crate) fn make(self, program: &Path, output: &Path) -> Result<PathBuf, String> {
+        let make = match self {
+            Self::Deb => deb::make,
+            Self::Image => image::make,
+            Self::ImageFiles => image::lay_files,
+            Self::Ipk => ipk::make,
+            Self::Rpm => rpm::make,
+        };
+        let program = program.canonicalize().map_err(with_path(program))?;
+        let platform = LinuxPlatform::of_program(&program)?;
+
+        fs::create_dir_all(output).map_err(with_path(output))?;
+        let package = output.canonicalize().map_err(with_path(output))?.join(self.file_name(platform));
+        make(&program, platform, &package)?;
+        Ok(package)
+    }
 }
 
 /// Creates a package, and prints its path.
 pub(crate) fn run(kind: &str, program: &str, output: &str) -> Result<(), String> {
-    let packed = make(kind, Path::new(program), Path::new(output))?;
+    let packed = PackageKind::parse(kind)?.make(Path::new(program), Path::new(output))?;
     // Standard output contains only the path, so that scripts can use it.
     if packed.is_file() {
         eprintln!("{}", size(&packed)?);
@@ -56,8 +96,17 @@ fn size(package: &Path) -> Result<String, String> {
 
 /// Reads a file in `etc`.
 fn text(path: &str) -> Result<String, String> {
-    let path = root().join("etc").join(path);
-    std::fs::read_to_string(&path).map_err(|error| format!("{}: {error}", path.display()))
+    read_text(&root().join("etc").join(path))
+}
+
+/// Writes the licence notices of the program to their path below `root`.
+fn write_licenses(root: &Path, platform: &LinuxPlatform) -> Result<(), String> {
+    let (folder, _) = INSTALLED_LICENSES.rsplit_once('/').expect("the file is in a directory");
+    make_directory(root, folder, 0o755)?;
+
+    let path = root.join(INSTALLED_LICENSES);
+    fs::write(&path, licenses::text(&[platform.target])?).map_err(with_path(&path))?;
+    set_mode(&path, 0o644)
 }
 
 /// Whether a program needs libraries. Then it names its interpreter (ELF gABI, "Program Interpreter").

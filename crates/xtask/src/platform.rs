@@ -83,6 +83,11 @@ impl LinuxPlatform {
         format!("{}-linux", self.processor)
     }
 
+    /// The name of the full program in a release.
+    pub(crate) fn program_name(&self) -> String {
+        format!("dynflare-{}", self.name())
+    }
+
     /// The platform with this name.
     pub(crate) fn find(name: &str) -> Result<&'static Self, String> {
         PLATFORMS.iter().find(|platform| platform.name() == name).ok_or_else(|| {

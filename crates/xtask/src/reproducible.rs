@@ -2,10 +2,9 @@
 //! cargo's registry, and compares the results octet by octet.
 
 use crate::cross::{CrossTools, Size};
-use crate::files::{empty_directory, root, with_path};
+use crate::files::{empty_directory, root, tracked_files, with_path};
 use crate::platform::LinuxPlatform;
 use std::path::Path;
-use std::process::Command;
 
 /// The folders of the two copies of the sources. The lengths of their names differ, so that a path in the
 /// program causes a difference.
@@ -18,7 +17,7 @@ pub(crate) fn run(platform: Option<&str>) -> Result<(), String> {
     let mut programs = Vec::new();
     for place in PLACES {
         let place = root().join("target/reproducible").join(place);
-        copy(root(), &place)?;
+        copy(&place)?;
         programs.push(tools.build(&place, platform, Size::Full)?);
     }
     let [one, other] = [&programs[0], &programs[1]].map(|path| std::fs::read(path).map_err(with_path(path)));
@@ -46,19 +45,13 @@ fn around(octets: &[u8], at: usize) -> String {
 }
 
 /// Copies all files that git tracks, with their current content. Deletes the copy of an earlier run first.
-fn copy(root: &Path, place: &Path) -> Result<(), String> {
+fn copy(place: &Path) -> Result<(), String> {
     empty_directory(place)?;
-    let listed = Command::new("git").args(["ls-files", "-z"]).current_dir(root).output();
-    let listed = listed.map_err(|error| format!("git: {error}"))?;
-    if !listed.status.success() {
-        return Err(format!("git ls-files: {}", String::from_utf8_lossy(&listed.stderr).trim()));
-    }
-    let text = String::from_utf8(listed.stdout).map_err(|error| format!("git ls-files: {error}"))?;
-    for file in text.split_terminator('\0').filter(|file| root.join(file).is_file()) {
+    for file in &tracked_files()? {
         let target = place.join(file);
         let folder = target.parent().unwrap_or(place);
         std::fs::create_dir_all(folder).map_err(with_path(folder))?;
-        std::fs::copy(root.join(file), &target).map_err(with_path(&target))?;
+        std::fs::copy(root().join(file), &target).map_err(with_path(&target))?;
     }
     Ok(())
 }

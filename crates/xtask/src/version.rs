@@ -4,12 +4,37 @@ use std::fmt;
 
 /// A version as in `Cargo.toml`, such as `0.2.0` or `0.2.0-rc.1`.
 #[derive(Clone, Copy)]
-pub(crate) struct ReleaseVersion(pub(crate) &'static str);
+pub(crate) struct ReleaseVersion<'a>(pub(crate) &'a str);
 
 /// The version of the workspace.
 pub(crate) const VERSION: ReleaseVersion = ReleaseVersion(env!("CARGO_PKG_VERSION"));
 
-impl ReleaseVersion {
+impl<'a> ReleaseVersion<'a> {
+    /// Accepts semantic versions without build metadata, which the tag of an image cannot contain.
+    pub(crate) fn parse(text: &'a str) -> Result<Self, String> {
+        let is_number = |part: &str| part.parse::<u64>().is_ok_and(|number| number.to_string() == part);
+        let is_word = |part: &str| {
+            part.starts_with(|c: char| c.is_ascii_alphabetic())
+                && part.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
+        };
+
+        let (numbers, suffix) =
+            text.split_once('-').map_or((text, None), |(numbers, suffix)| (numbers, Some(suffix)));
+        let has_three_numbers = numbers.split('.').count() == 3 && numbers.split('.').all(is_number);
+        let has_valid_suffix =
+            suffix.is_none_or(|suffix| suffix.split('.').all(|part| is_number(part) || is_word(part)));
+        if has_three_numbers && has_valid_suffix {
+            Ok(Self(text))
+        } else {
+            Err(format!("`{text}`: expected a version such as 1.2.0 or 1.2.0-rc.1"))
+        }
+    }
+
+    /// MAJOR.MINOR, the tag of the image that moves with each patch release.
+    pub(crate) fn line(self) -> &'a str {
+        self.0.match_indices('.').nth(1).map_or(self.0, |(end, _)| &self.0[..end])
+    }
+
     pub(crate) fn is_prerelease(self) -> bool {
         self.0.contains('-')
     }
@@ -37,15 +62,12 @@ impl ReleaseVersion {
     }
 
     /// The tags of the container image. The manifests use MAJOR.MINOR, so a pre-release must not move it.
-    pub(crate) fn image_tags(self) -> Vec<&'static str> {
-        match self.0.rsplit_once('.') {
-            Some((line, _)) if !self.is_prerelease() => vec![self.0, line, "latest"],
-            _ => vec![self.0],
-        }
+    pub(crate) fn image_tags(self) -> Vec<&'a str> {
+        if self.is_prerelease() { vec![self.0] } else { vec![self.0, self.line(), "latest"] }
     }
 }
 
-impl fmt::Display for ReleaseVersion {
+impl fmt::Display for ReleaseVersion<'_> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(self.0)
     }
@@ -57,6 +79,16 @@ mod tests {
 
     const FINAL: ReleaseVersion = ReleaseVersion("0.2.0");
     const CANDIDATE: ReleaseVersion = ReleaseVersion("0.2.0-rc.1");
+
+    #[test]
+    fn accepts_only_versions_that_cargo_and_registries_accept() {
+        for text in ["0.2.0", "0.2.0-rc.1"] {
+            assert_eq!(ReleaseVersion::parse(text).map(ReleaseVersion::line), Ok("0.2"));
+        }
+        for text in ["", "v0.2.0", "0.2", "0.02.0", "0.2.0.1", "0.2.0-", "0.2.0-rc.01", "0.2.0+build"] {
+            assert!(ReleaseVersion::parse(text).is_err(), "{text}");
+        }
+    }
 
     #[test]
     fn accepts_only_the_tag_of_the_same_version() {

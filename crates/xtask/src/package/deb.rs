@@ -6,11 +6,10 @@ use crate::files::with_path;
 use crate::platform::LinuxPlatform;
 use crate::version::VERSION;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
-pub(super) fn make(program: &Path, output: &Path) -> Result<PathBuf, String> {
-    let platform = LinuxPlatform::of_program(program)?;
+pub(super) fn make(program: &Path, platform: &LinuxPlatform, package: &Path) -> Result<(), String> {
     let workshop = BuildDirectory::new("deb")?;
     let place = &workshop.0;
     let failed = |error: std::io::Error| format!("{}: {error}", place.display());
@@ -32,16 +31,15 @@ pub(super) fn make(program: &Path, output: &Path) -> Result<PathBuf, String> {
         fs::write(&path, text(&format!("deb/{script}"))?).map_err(failed)?;
         set_mode(&path, 0o755)?;
     }
-    let package = output.join(format!("dynflare_{VERSION}_{}.deb", platform.deb));
     command_output(
         Command::new("dpkg-deb")
             .args(["--build", "--root-owner-group", "-Zxz"])
             .arg(place)
-            .arg(&package)
+            .arg(package)
             // A fixed timestamp makes the package reproducible.
             .env("SOURCE_DATE_EPOCH", "0"),
     )?;
-    Ok(package)
+    Ok(())
 }
 
 /// The line of the control file with the libraries that the program needs. The program of a release needs none.

@@ -3,12 +3,13 @@
 //! `etc/container/Containerfile` describes the image. It also builds the image from a clone, and then only uses
 //! [`lay_files`].
 
-use super::{BuildDirectory, check_static, copy_program, make_directory};
+use super::{BuildDirectory, check_static, copy_program, make_directory, write_licenses};
 use crate::command::command_output;
-use crate::files::root;
+use crate::files::{read_text, root, with_path};
+use crate::platform::LinuxPlatform;
 use crate::version::VERSION;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
 /// Files of the build system that the image contains, and the packages that install them. Without the first one, the
@@ -19,17 +20,15 @@ const SYSTEM_FILES: &[(&str, &str)] =
 /// Copies of all time zones, for other conventions. The program does not use them.
 const OTHER_TIME_ZONES: [&str; 2] = ["usr/share/zoneinfo/posix", "usr/share/zoneinfo/right"];
 
-/// Creates an archive with the image, and returns its path.
-pub(super) fn make(program: &Path, output: &Path) -> Result<PathBuf, String> {
+/// Creates an archive with the image.
+pub(super) fn make(program: &Path, platform: &LinuxPlatform, archive: &Path) -> Result<(), String> {
     let store = ImageStore::new()?;
     let tag = format!("dynflare:{VERSION}");
-    let archive = output.join(format!("dynflare-{VERSION}.tar"));
-    store.build(program, &["--tag", &tag])?;
+    store.build(program, platform, &["--tag", &tag])?;
     if archive.exists() {
-        fs::remove_file(&archive).map_err(|error| format!("{}: {error}", archive.display()))?;
+        fs::remove_file(archive).map_err(with_path(archive))?;
     }
-    store.run(&["push", "--quiet", &tag, &format!("docker-archive:{}:{tag}", archive.display())])?;
-    Ok(archive)
+    store.run(&["push", "--quiet", &tag, &format!("docker-archive:{}:{tag}", archive.display())])
 }
 
 /// Images for several platforms, in a folder that is deleted on drop.
@@ -40,16 +39,32 @@ impl ImageStore {
         BuildDirectory::new("image").map(Self)
     }
 
-    /// Builds an image with this program. The options contain its name, and its platform if it is not this machine's.
-    pub(crate) fn build(&self, program: &Path, options: &[&str]) -> Result<(), String> {
+    /// Builds an image with this program. The options contain its name.
+    pub(crate) fn build(
+        &self,
+        program: &Path,
+        platform: &LinuxPlatform,
+        options: &[&str],
+    ) -> Result<(), String> {
         let files = BuildDirectory::new("image-files")?;
-        lay_files(program, &files.0)?;
+        lay_files(program, platform, &files.0.join("image"))?;
         let file = root().join("etc/container/Containerfile").display().to_string();
         let folder = files.0.display().to_string();
         let context = format!("build={folder}");
         // A fixed timestamp makes the image reproducible. Only the Docker format supports HEALTHCHECK.
         let build = ["build", "--isolation", "chroot", "--timestamp", "0", "--format", "docker"];
-        self.run(&[&build, options, &["--build-context", &context, "--file", &file, &folder]].concat())
+        let input = ["--platform", platform.container, "--build-context", &context, "--file", &file, &folder];
+        self.run(&[&build[..], options, &input].concat())
+    }
+
+    /// Pushes a list of images under this name and tag, and returns its digest.
+    pub(crate) fn push_list(&self, list: &str, destination: &str) -> Result<String, String> {
+        let digest = self.0.0.join("digest");
+        // The OCI format, which is the default, has no HEALTHCHECK.
+        let push =
+            ["manifest", "push", "--all", "--format", "v2s2", "--digestfile", &digest.to_string_lossy()];
+        self.run(&[&push[..], &[list, &format!("docker://{destination}")]].concat())?;
+        read_text(&digest).map(|digest| digest.trim().to_owned())
     }
 
     /// Runs buildah with these images.
@@ -61,19 +76,19 @@ impl ImageStore {
     }
 }
 
-/// Creates the directory `image` with all files of the image, and returns its path.
-pub(super) fn lay_files(program: &Path, output: &Path) -> Result<PathBuf, String> {
-    let image = output.join("image");
-    make_directory(&image, "usr/bin", 0o755)?;
+/// Creates the directory `image` with all files of the image.
+pub(super) fn lay_files(program: &Path, platform: &LinuxPlatform, image: &Path) -> Result<(), String> {
+    make_directory(image, "usr/bin", 0o755)?;
     let installed = image.join("usr/bin/dynflare");
     check_static(program)?;
     copy_program(program, &installed)?;
+    write_licenses(image, platform)?;
     for (path, package) in SYSTEM_FILES {
         if !Path::new(path).exists() {
             return Err(format!("{path} does not exist: install the package {package}"));
         }
         let parent = Path::new(path.trim_start_matches('/')).parent().expect("no path is a single name");
-        make_directory(&image, &parent.to_string_lossy(), 0o755)?;
+        make_directory(image, &parent.to_string_lossy(), 0o755)?;
         // Time zones with several names are symbolic links.
         command_output(Command::new("cp").args(["-R", "-P", "-p", path]).arg(image.join(parent)))?;
     }
@@ -84,6 +99,5 @@ pub(super) fn lay_files(program: &Path, output: &Path) -> Result<PathBuf, String
     }
     // A new volume inherits the permissions of this directory. Every user must be able to write to it, because the
     // program can run as any user.
-    make_directory(&image, "var/lib/dynflare", 0o1777)?;
-    Ok(image)
+    make_directory(image, "var/lib/dynflare", 0o1777)
 }

@@ -1,11 +1,11 @@
 //! Creates a package for OpenWrt: an archive that contains two others, with the files and with the scripts of `opkg`.
 
-use super::{BuildDirectory, check_static, copy_program, make_directory, set_mode, text};
+use super::{BuildDirectory, check_static, copy_program, make_directory, set_mode, text, write_licenses};
 use crate::command::command_output;
 use crate::platform::LinuxPlatform;
 use crate::version::VERSION;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
 /// The files from `etc/openwrt`, with their paths on the router and their modes.
@@ -17,8 +17,7 @@ const FILES: &[(&str, &str, u32)] = &[
     ("keep", "lib/upgrade/keep.d/dynflare", 0o644),
 ];
 
-pub(super) fn make(program: &Path, output: &Path) -> Result<PathBuf, String> {
-    let processor = LinuxPlatform::of_program(program)?.processor;
+pub(super) fn make(program: &Path, platform: &LinuxPlatform, package: &Path) -> Result<(), String> {
     check_static(program)?;
     let workshop = BuildDirectory::new("ipk")?;
     let (data, control) = (workshop.0.join("data"), workshop.0.join("control"));
@@ -32,13 +31,14 @@ pub(super) fn make(program: &Path, output: &Path) -> Result<PathBuf, String> {
         make_directory(&data, folder, 0o755)?;
         write(&data.join(path), &text(&format!("openwrt/{source}"))?, *mode)?;
     }
+    write_licenses(&data, platform)?;
 
     make_directory(&control, "", 0o755)?;
     for (name, mode) in [("control", 0o644), ("preinst", 0o755), ("postinst", 0o755), ("prerm", 0o755)] {
         let filled = text(&format!("openwrt/{name}"))?
             .replace("{version}", VERSION.0)
             .replace("{package_version}", &VERSION.for_packages())
-            .replace("{processor}", processor)
+            .replace("{processor}", platform.processor)
             .replace("{size}", &size.to_string());
         write(&control.join(name), &filled, mode)?;
     }
@@ -49,9 +49,7 @@ pub(super) fn make(program: &Path, output: &Path) -> Result<PathBuf, String> {
     write(&parts.join("debian-binary"), "2.0\n", 0o644)?;
     archive(&data, &parts.join("data.tar.gz"), &["."])?;
     archive(&control, &parts.join("control.tar.gz"), &["."])?;
-    let package = output.join(format!("dynflare_{VERSION}_{processor}.ipk"));
-    archive(&parts, &package, &["./debian-binary", "./data.tar.gz", "./control.tar.gz"])?;
-    Ok(package)
+    archive(&parts, package, &["./debian-binary", "./data.tar.gz", "./control.tar.gz"])
 }
 
 fn write(path: &Path, content: &str, mode: u32) -> Result<(), String> {

@@ -5,11 +5,10 @@ use crate::command::command_output;
 use crate::platform::LinuxPlatform;
 use crate::version::VERSION;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
-pub(super) fn make(program: &Path, output: &Path) -> Result<PathBuf, String> {
-    let platform = LinuxPlatform::of_program(program)?;
+pub(super) fn make(program: &Path, platform: &LinuxPlatform, package: &Path) -> Result<(), String> {
     let workshop = BuildDirectory::new("rpm")?;
     let place = workshop.0.join("tree");
     let failed = |error: std::io::Error| format!("{}: {error}", workshop.0.display());
@@ -22,7 +21,8 @@ pub(super) fn make(program: &Path, output: &Path) -> Result<PathBuf, String> {
     let path = workshop.0.join("dynflare.spec");
     fs::write(&path, spec).map_err(failed)?;
     let top = workshop.0.join("top");
-    let name = format!("dynflare-{VERSION}-1.{}.rpm", platform.rpm);
+    let output = package.parent().expect("the path is absolute");
+    let name = package.file_name().expect("the path has a name").display();
     command_output(
         Command::new("rpmbuild")
             .args(["-bb", "--quiet", "--target", &format!("{}-linux", platform.rpm)])
@@ -31,6 +31,5 @@ pub(super) fn make(program: &Path, output: &Path) -> Result<PathBuf, String> {
             .args(["--define", &format!("_rpmfilename {name}")])
             .arg(&path),
     )?;
-    let made = output.join(name);
-    if made.exists() { Ok(made) } else { Err(format!("rpmbuild did not create {}", made.display())) }
+    if package.exists() { Ok(()) } else { Err(format!("rpmbuild did not create {}", package.display())) }
 }

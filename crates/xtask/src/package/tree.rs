@@ -3,6 +3,7 @@
 use super::{copy_program, make_directory, set_mode};
 use crate::command::command_output;
 use crate::files::root;
+use crate::licenses::{self, INSTALLED_LICENSES};
 use crate::platform::LinuxPlatform;
 use std::fs;
 use std::path::Path;
@@ -16,7 +17,7 @@ const FILES: &[(&str, FileContent)] = &[
     ("usr/share/bash-completion/completions/dynflare", FileContent::Completions("bash")),
     ("usr/share/doc/dynflare/CHANGELOG.md", FileContent::Repository("CHANGELOG.md")),
     ("usr/share/doc/dynflare/README.md", FileContent::Repository("README.md")),
-    ("usr/share/doc/dynflare/copyright", FileContent::Repository("LICENSE")),
+    (INSTALLED_LICENSES, FileContent::Licenses),
     ("usr/share/fish/vendor_completions.d/dynflare.fish", FileContent::Completions("fish")),
     ("usr/share/man/man1/dynflare.1", FileContent::Repository("docs/dynflare.1")),
     ("usr/share/zsh/site-functions/_dynflare", FileContent::Completions("zsh")),
@@ -24,6 +25,7 @@ const FILES: &[(&str, FileContent)] = &[
 
 enum FileContent {
     Program,
+    Licenses,
     Repository(&'static str),
     /// Printed by the program for this shell.
     Completions(&'static str),
@@ -44,6 +46,10 @@ pub(super) fn lay(program: &Path, platform: &LinuxPlatform, place: &Path) -> Res
             FileContent::Program => {
                 copy_program(program, &path)?;
                 0o755
+            }
+            FileContent::Licenses => {
+                fs::write(&path, licenses::text(&[platform.target])?).map_err(failed)?;
+                0o644
             }
             FileContent::Repository(source) => {
                 fs::copy(root().join(source), &path).map_err(failed)?;
