@@ -1,5 +1,5 @@
 //! Checks the files for packaging and deployment: their paths exist, they contain the current version, and only one
-//! section of the manual needs a release.
+//! page of the manual needs a release.
 
 use crate::examples::document;
 use crate::{files, root};
@@ -10,6 +10,16 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// The tag of container images that moves with each patch release.
 const LINE: &str = concat!(env!("CARGO_PKG_VERSION_MAJOR"), ".", env!("CARGO_PKG_VERSION_MINOR"));
+
+/// The repository on GitHub, as OWNER/NAME.
+fn repository() -> &'static str {
+    env!("CARGO_PKG_REPOSITORY").trim_start_matches("https://github.com/")
+}
+
+/// The name of the published image.
+fn image() -> String {
+    format!("ghcr.io/{}", repository().to_lowercase())
+}
 
 /// The paths in this repository that a text contains.
 fn paths(text: &str) -> Vec<&str> {
@@ -31,7 +41,7 @@ fn the_files_used_by_the_flake_and_the_formula_exist() {
 
 #[test]
 fn all_packaging_files_contain_the_current_version() {
-    let image = format!("image: ghcr.io/dynflare/dynflare:{LINE}\n");
+    let image = format!("image: {}:{LINE}\n", image());
     for (file, expected) in [
         ("README.md", format!("Rust {} or newer", env!("CARGO_PKG_RUST_VERSION"))),
         ("docs/guide/installation.md", format!("Rust {} or newer", env!("CARGO_PKG_RUST_VERSION"))),
@@ -48,19 +58,45 @@ fn all_packaging_files_contain_the_current_version() {
 }
 
 #[test]
-fn only_one_section_of_the_manual_needs_a_release() {
+fn only_one_page_of_the_manual_needs_a_release() {
+    const DOWNLOADS: &str = "docs/development/downloads.md";
     let mut pages = files("docs", "md");
     pages.push(("README.md".to_owned(), document("README.md")));
-    let (_, installation) =
-        pages.iter_mut().find(|(page, _)| page.ends_with("/installation.md")).expect("the page");
-    let downloads = installation.split_off(installation.find("\n## Downloads\n").expect("the section"));
-    for offer in
-        ["ghcr.io/dynflare", "dynflare/releases", "github:dynflare", "binstall", "dynflare/dynflare`"]
-    {
-        assert!(downloads.contains(offer), "{offer}");
+
+    let repository = repository();
+    let releases = format!("{repository}/releases");
+    let flake = format!("github:{repository}");
+    for offer in [&*image(), &releases, &flake, "binstall", "gh attestation", &format!("{repository}`")] {
         for (page, text) in &pages {
-            assert!(!text.contains(offer), "{page} contains {offer}");
+            assert_eq!(text.contains(offer), page == DOWNLOADS, "{page}: {offer}");
         }
+    }
+}
+
+#[test]
+fn the_installer_and_the_manifests_use_the_repository_of_the_workspace() {
+    let url = env!("CARGO_PKG_REPOSITORY");
+    for (file, expected) in [
+        ("install.sh", format!("url=${{1:-{url}/releases/")),
+        ("etc/helm/dynflare/values.yaml", format!("repository: {}\n", image())),
+        ("etc/home-assistant/Dockerfile", format!("FROM {}:", image())),
+        ("etc/homebrew/dynflare.rb", format!("url \"{url}.git\"")),
+        ("SECURITY.md", format!("({url}/security/advisories/new)")),
+    ] {
+        assert!(
+            document(file).contains(&expected),
+            "{file} does not say {expected:?}; use `cargo xtask set`"
+        );
+    }
+}
+
+#[test]
+fn no_manifest_repeats_the_version() {
+    for (file, text) in files("crates", "toml").iter().filter(|(file, _)| file.ends_with("/Cargo.toml")) {
+        assert!(text.contains("\nversion.workspace = true\n"), "{file}");
+    }
+    for line in document("Cargo.toml").lines().filter(|line| line.contains("{ path = ")) {
+        assert!(!line.contains("version"), "{line}");
     }
 }
 
