@@ -122,12 +122,14 @@ pub fn decide(input: &DecisionInput) -> UpdateDecision {
     };
     let planned = planned.unwrap_or_else(UpdateDecision::Refuse);
     let UpdateDecision::Change(change) = planned else { return planned };
+
     if removal == Some(RemovalCause::NoAddress) {
         let remaining = state.absence_left(key, now, policy.grace);
         if remaining > 0 {
             return UpdateDecision::DeleteLater(remaining);
         }
     }
+
     match safety::check(&change.effect, state.changes(key), now, limits) {
         Ok(()) => UpdateDecision::Change(change),
         Err(refusal) => UpdateDecision::Block(refusal),
@@ -166,12 +168,15 @@ impl DecisionInput<'_> {
         if self.state.last_push(self.key).is_some_and(|push| push.outcome == PushCertainty::No) {
             return Some(RepeatCause::Unclear);
         }
-        // If the name should have no values, another client may use it.
-        let repeats = self.state.push_repeats(self.key);
-        repeats.cause(is_overwritten, self.now).filter(|_| !self.desired.values.is_empty())
+        if self.desired.values.is_empty() {
+            // Another client may use the name now.
+            return None;
+        }
+        self.state.push_repeats(self.key).cause(is_overwritten, self.now)
     }
 }
 
+/// Plans for a provider that changes individual records.
 fn plan_for_records(input: &DecisionInput, records: &[Record]) -> Result<UpdateDecision, PlanRefusal> {
     let KnownValues { mut managed, mut created } = input.state.known_values(input.key);
     // A value of the last attempt that has the mark now comes from it.
@@ -179,73 +184,92 @@ fn plan_for_records(input: &DecisionInput, records: &[Record]) -> Result<UpdateD
         managed.extend_from_slice(&after.managed);
         created.extend_from_slice(&after.created);
     }
+
     let plan = plan_record_changes(records, input.desired, &KnownValues::new(managed, created))?;
-    Ok(if input.cleanup() == CleanupPolicy::Keep {
-        UpdateDecision::keep(plan.current)
-    } else if plan.steps.is_empty() {
-        UpdateDecision::Keep(KeptRecords { current: plan.current, notes: plan.notes })
-    } else {
-        UpdateDecision::Change(PlannedChange::of_records(input.desired, plan))
-    })
+    if input.cleanup() == CleanupPolicy::Keep {
+        return Ok(UpdateDecision::keep(plan.current));
+    }
+    if plan.steps.is_empty() {
+        return Ok(UpdateDecision::Keep(KeptRecords { current: plan.current, notes: plan.notes }));
+    }
+    Ok(UpdateDecision::Change(PlannedChange::of_records(input.desired, plan)))
 }
 
+/// Plans for a provider that replaces all values of a name and type at once.
 fn plan_for_rrset(input: &DecisionInput, set: &RrSet) -> Result<UpdateDecision, PlanRefusal> {
     // Values of the last attempt are managed, because they were saved before it. But another program may have
     // written the same ones at that time, so only a confirmed change proves that Dynflare created them.
     let mut known = input.state.known_rrset_values(input.key);
-    let half = input.state.half_replacement(input.key, set, input.desired);
-    known.created.extend(half.redundant);
+
+    // An interrupted replacement leaves the old value next to the new one. One of them may be deleted.
+    let interrupted = input.state.half_replacement(input.key, set, input.desired);
+    known.created.extend(interrupted.redundant);
+
     let plan = plan_replacement(set, input.desired, &known)?;
     if input.cleanup() == CleanupPolicy::Keep {
         return Ok(UpdateDecision::keep(plan.current));
     }
+
     let plan = plan.refreshed(set, input.desired, input.refresh());
-    // The effect of completing a replacement is that of the whole replacement.
-    let is_added = |value: &String| half.added.contains(value) && input.desired.contains_value(value);
-    let earlier: Vec<String> = set.values.iter().filter(|value| !is_added(value)).cloned().collect();
-    Ok(match plan.step {
-        None => UpdateDecision::Keep(KeptRecords { current: plan.current, notes: plan.notes }),
-        Some(step) => UpdateDecision::Change(PlannedChange {
-            effect: PlanEffect::between(&set.key, &earlier, &step.values),
-            steps: Steps::RrSet(step),
-            notes: plan.notes,
-            before: plan.current,
-            unmarked: plan.ours.clone(),
-            after: KnownValues { managed: plan.ours, created: plan.created },
-        }),
-    })
+    let Some(step) = plan.step else {
+        return Ok(UpdateDecision::Keep(KeptRecords { current: plan.current, notes: plan.notes }));
+    };
+
+    // Completing a replacement counts as the whole replacement, so the new value does not count as an old one.
+    let mut old_values = set.values.clone();
+    old_values.retain(|value| !(interrupted.added.contains(value) && input.desired.contains_value(value)));
+
+    let after = KnownValues { managed: plan.ours, created: plan.created };
+    Ok(UpdateDecision::Change(PlannedChange {
+        effect: PlanEffect::between(&set.key, &old_values, &step.values),
+        steps: Steps::RrSet(step),
+        notes: plan.notes,
+        before: plan.current,
+        // A set has no comment for the mark, so only the saved state shows which values are managed.
+        unmarked: after.managed.clone(),
+        after,
+    }))
 }
 
+/// Plans for a write-only provider. `accepted` are the values of the last update that it has accepted.
 fn plan_for_push(
     input: &DecisionInput,
     accepted: Option<&[String]>,
     in_dns: Option<&RrSet>,
 ) -> UpdateDecision {
-    let DecisionInput { key, desired, state, .. } = *input;
+    let desired = input.desired;
     let current = KnownValues::new(accepted.unwrap_or_default().to_vec(), Vec::new());
     if input.cleanup() == CleanupPolicy::Keep {
         return UpdateDecision::keep(current);
     }
+
+    // Changed values are always sent. Unchanged ones are sent if a refresh is due, or if there is a cause to repeat them.
+    let overwritten_by = in_dns.filter(|in_dns| input.is_overwritten(in_dns));
     let refresh = if desired.values.is_empty() { RefreshState::NotDue } else { input.refresh() };
-    let other = in_dns.filter(|in_dns| input.is_overwritten(in_dns));
-    let cause = input.repeat_cause(other.is_some());
-    let step = plan_push(desired, accepted, refresh)
-        .or_else(|| cause.map(|cause| plan_forced_push(desired, accepted, cause)));
-    let note = |in_dns: &RrSet| {
-        let is_correction = step.as_ref().is_some_and(|step| step.reason.is_correction());
-        let repeats = state.push_repeats(key).without_effect + u32::from(is_correction);
-        PlanNote::Overwritten { in_dns: in_dns.values.clone(), is_repeated: repeats < MAX_REPEATS }
-    };
-    let notes = other.map(note).into_iter().collect();
-    match step {
-        None => UpdateDecision::Keep(KeptRecords { current, notes }),
-        Some(step) => UpdateDecision::Change(PlannedChange {
-            effect: PlanEffect::of_push(&step),
-            notes,
-            before: current,
-            after: KnownValues::new(step.values.clone(), Vec::new()),
-            unmarked: Vec::new(),
-            steps: Steps::Push(step),
-        }),
+    let mut step = plan_push(desired, accepted, refresh);
+    if step.is_none()
+        && let Some(cause) = input.repeat_cause(overwritten_by.is_some())
+    {
+        step = Some(plan_forced_push(desired, accepted, cause));
     }
+
+    let mut notes = Vec::new();
+    if let Some(in_dns) = overwritten_by {
+        let is_corrected_now = step.as_ref().is_some_and(|step| step.reason.is_correction());
+        let corrections = input.state.push_repeats(input.key).without_effect + u32::from(is_corrected_now);
+        let is_repeated = corrections < MAX_REPEATS;
+        notes.push(PlanNote::Overwritten { in_dns: in_dns.values.clone(), is_repeated });
+    }
+
+    let Some(step) = step else {
+        return UpdateDecision::Keep(KeptRecords { current, notes });
+    };
+    UpdateDecision::Change(PlannedChange {
+        effect: PlanEffect::of_push(&step),
+        notes,
+        before: current,
+        after: KnownValues::new(step.values.clone(), Vec::new()),
+        unmarked: Vec::new(),
+        steps: Steps::Push(step),
+    })
 }
