@@ -1,7 +1,8 @@
 //! `dynflare doctor --write`: the scratch record, its deletion, and the report.
 
 use crate::cli::lab::{Lab, Ran, TOKEN};
-use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, FakeZone};
+use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, FakeZone, RequestFilter, ScriptedFailure};
+use dynflare_testkit::http_server::{TestHttpServer, handler};
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, TestTsigKey};
 
 const RECORD: &str = "records = [\"cloudflare:auto:A:home.example.org\"]\nconfirm = false";
@@ -117,7 +118,6 @@ async fn says_that_a_provider_cannot_create_names() {
 
 #[tokio::test]
 async fn deletes_the_record_after_an_interruption() {
-    use dynflare_testkit::http_server::{TestHttpServer, handler};
     use rustix::process::{Pid, Signal, kill_process};
     use std::sync::{Arc, OnceLock};
 
@@ -186,4 +186,37 @@ async fn a_record_that_has_disappeared_is_not_reported_as_deleted() {
 
     let ran = lab.run(&config, &WRITE).await.exits(1);
     assert!(report(&ran).ends_with("nothing found to delete"), "{ran:?}");
+}
+
+#[tokio::test]
+async fn warns_that_a_write_without_an_answer_may_still_take_effect() {
+    let lab = lab().await;
+    lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::Cut);
+
+    let ran = lab.run(RECORD, &WRITE).await.exits(5);
+    assert!(ran.stdout.contains(&format!("has not answered a write, so {NAME} may appear again")), "{ran:?}");
+    assert!(!ran.stdout.contains("created, changed and deleted"), "{ran:?}");
+}
+
+#[tokio::test]
+async fn an_unclear_write_is_not_repeated_if_the_name_has_got_a_foreign_address_of_the_other_family() {
+    let lab = lab().await;
+    let cloudflare = lab.cloudflare.clone();
+    cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::Cut);
+    let server = TestHttpServer::http(handler(move |request| {
+        if request.method() != "GET" && cloudflare.records(ZONE).is_empty() {
+            cloudflare.add_record(ZONE, FakeRecord::new("AAAA", NAME, "2001:db8::9"));
+        }
+        cloudflare.handler()(request)
+    }))
+    .await;
+
+    let config =
+        lab.folder.file("dynflare.toml", &lab.config_at(RECORD, server.base())).display().to_string();
+    let arguments = ["--config", &config].into_iter().chain(WRITE).map(str::to_owned).collect();
+    let variables = vec![("CLOUDFLARE_API_TOKEN".to_owned(), TOKEN.to_owned())];
+    let ran = crate::cli::lab::program(arguments, variables).await.exits(1);
+
+    assert!(ran.stdout.contains("the name has other records"), "{ran:?}");
+    assert_eq!(lab.cloudflare.writes().len(), 1);
 }

@@ -13,6 +13,10 @@ use dynflare_core::safety;
 use dynflare_core::service_names::ServiceRequest;
 use std::sync::Arc;
 
+/// The start of each clause that promises what a later round does. Commands that save nothing after a failure omit
+/// these clauses.
+pub const NEXT_CHECK: &str = "the next check";
+
 /// The outcome of a record.
 #[derive(Clone, Debug)]
 pub struct RecordEvent {

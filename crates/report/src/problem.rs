@@ -2,7 +2,7 @@
 
 use super::cause::{Explanation, explain_outcome};
 use super::clean::Cleaner;
-use super::event::{ApplyProgress, KnowledgeOrigin, RecordEvent, RecordOutcome};
+use super::event::{ApplyProgress, KnowledgeOrigin, NEXT_CHECK, RecordEvent, RecordOutcome};
 use super::history_event::RecordIdentity;
 use super::words::{format_wait, join_and, join_some, pluralize};
 use std::fmt::Display;
@@ -67,13 +67,15 @@ impl RecordProblem {
     /// The complete error message for these records.
     pub fn text(&self, records: &[RecordIdentity], names: ListLength) -> String {
         let state = match (self.state, records.len()) {
-            (FailureEffect::Unchanged, 1) => "the record was not changed",
-            (FailureEffect::Unchanged, _) => "the records were not changed",
-            (FailureEffect::PartlyUpdated, _) => "some changes were made; the next check makes the others",
-            (FailureEffect::Unknown, _) => "the next check shows whether the update was applied",
-            (FailureEffect::SentAgain, _) => "the next check sends the update again",
+            (FailureEffect::Unchanged, 1) => "the record was not changed".to_owned(),
+            (FailureEffect::Unchanged, _) => "the records were not changed".to_owned(),
+            (FailureEffect::PartlyUpdated, _) => {
+                format!("some changes were made; {NEXT_CHECK} makes the others")
+            }
+            (FailureEffect::Unknown, _) => format!("{NEXT_CHECK} shows whether the update was applied"),
+            (FailureEffect::SentAgain, _) => format!("{NEXT_CHECK} sends the update again"),
         };
-        let end: Vec<&str> = [state].into_iter().chain(self.next_attempt.as_deref()).collect();
+        let end: Vec<String> = [state].into_iter().chain(self.next_attempt.clone()).collect();
         let head = format!("{} {}", self.action, describe_records(records, names));
         error_text(&head, &self.explanation.cause, self.explanation.hint.as_deref(), &end.join("; "))
     }

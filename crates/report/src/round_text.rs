@@ -21,6 +21,9 @@ use std::sync::Arc;
 #[cfg(test)]
 mod tests;
 
+/// The start of a preview without changes.
+pub const NO_CHANGES: &str = "no changes pending";
+
 /// The results of an update or a plan.
 #[derive(Clone, Copy, Debug)]
 pub struct RoundResults<'a> {
@@ -84,7 +87,7 @@ pub fn preview_blocks(report: &RoundResults<'_>, detail: DetailLevel, cleaner: &
 
     let pending = match report.count(OutcomeKind::Pending) {
         0 if report.count(OutcomeKind::Failed) > 0 => None,
-        0 => Some("no changes pending".to_owned()),
+        0 => Some(NO_CHANGES.to_owned()),
         changes => Some(format!("{} pending", pluralize(changes, "change"))),
     };
     let headline = pending.map(|text| Style::Strong.paint(text)).into_iter().chain(writer.counts());

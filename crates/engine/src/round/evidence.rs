@@ -24,8 +24,8 @@ pub(super) struct KnownAddresses {
 pub(super) struct UplinkSelector<'a> {
     pub(super) context: &'a RoundContext,
     pub(super) managed: &'a ManagedRecord,
-    /// The addresses in the record, as far as they are known.
-    pub(super) published: &'a [IpAddr],
+    /// The addresses that the record prefers if the machine has several, best first.
+    pub(super) preferred: &'a [IpAddr],
 }
 
 impl UplinkSelector<'_> {
@@ -131,7 +131,7 @@ impl UplinkSelector<'_> {
     fn progress(&self, family: Family, uplink: Option<&Arc<str>>) -> DetectionProgress {
         match self.context.detections.progress(&self.managed.detection_key(family, uplink)) {
             DetectionProgress::Finished(report) => {
-                let own = report.for_record(&self.managed.template, self.published);
+                let own = report.for_record(&self.managed.template, self.preferred);
                 DetectionProgress::Finished(own.map_or(report, Arc::new))
             }
             progress => progress,

@@ -27,6 +27,7 @@ mod regular_check;
 mod restoration;
 mod results;
 mod review;
+mod saved_results;
 mod service_checks;
 mod write_permit;
 mod writes;
@@ -160,7 +161,7 @@ impl RoundContext {
 
         let mut state = self.state();
         for managed in &self.round.records {
-            UplinkSelector { context: self, managed, published: &[] }.remember(&mut state);
+            UplinkSelector { context: self, managed, preferred: &[] }.remember(&mut state);
         }
 
         let mut opened = Vec::new();

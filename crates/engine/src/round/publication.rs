@@ -4,7 +4,7 @@
 //! unfinished until the zone is published, and a later round repeats the publication if it failed or was interrupted.
 
 use super::isolation::isolate;
-use super::reconcile::{MAX_ATTEMPTS, ZoneReconciler};
+use super::reconcile::ZoneReconciler;
 use super::write_permit::while_permitted;
 use dynflare_core::decision::KeptRecords;
 use dynflare_core::fault::Fault;
@@ -13,6 +13,9 @@ use dynflare_core::record::{RrSet, RrSetKey};
 use dynflare_provider::{Adapter, ProviderZone, RrSetAdapter};
 use std::convert::identity;
 use std::sync::Arc;
+
+/// How often a round tries to publish a zone.
+const MAX_ATTEMPTS: usize = 2;
 
 impl ZoneReconciler<'_> {
     /// The adapter and the zone, if changes must be published.

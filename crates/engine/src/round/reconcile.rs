@@ -1,10 +1,11 @@
 //! Updates the records of one zone whose addresses are known.
 //!
 //! An attempt decides about each record (`decisions.rs`), applies the changes (`writes.rs`), publishes the zone if the
-//! provider requires that, and saves the results. A change only counts as made when the zone is published.
+//! provider requires that, and saves the results (`saved_results.rs`). A change only counts as made when the zone is
+//! published.
 //!
-//! If it is unclear whether a write succeeded, the records are listed again. Missing changes are applied once
-//! more, and after that in a later round.
+//! If it is unclear whether a write succeeded, the records are listed again, and missing changes are applied once
+//! more. If that is unclear too, a last listing determines the outcome, and a later round does the rest.
 
 use super::decisions::update_or_fault;
 use super::existing_records::ExistingRecords;
@@ -14,7 +15,7 @@ use super::service_checks::covering_records;
 use super::writes::RecordWriteOutcome;
 use super::{IndexedRecordEvents, RoundContext};
 use crate::config_lock::ConfigLock;
-use crate::event::{ApplyProgress, RecordEvent, RecordOutcome, changed_attributes};
+use crate::event::{ApplyProgress, NEXT_CHECK, RecordEvent, RecordOutcome, changed_attributes};
 use dynflare_core::address::Family;
 use dynflare_core::decision::{KeptRecords, RecordDecision, UpdateDecision, WildcardFacts};
 use dynflare_core::desired::{DesiredRrSet, DriftPolicy, TakeoverPolicy};
@@ -28,9 +29,6 @@ use itertools::Itertools;
 use parking_lot::MutexGuard;
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::identity;
-
-/// The maximum number of attempts per round for a record with unclear results.
-pub(super) const MAX_ATTEMPTS: usize = 2;
 
 /// The zone and its context.
 pub(super) struct ZoneReconciler<'a> {
@@ -77,8 +75,8 @@ struct UnclearWrite {
 struct AttemptResults {
     /// The records with a final outcome.
     events: IndexedRecordEvents,
-    /// The records whose changes the provider has saved.
-    written: Vec<(RecordTarget, PlannedChange)>,
+    /// The changes that the provider has saved, in this or an earlier round. Their outcome depends on the publication.
+    to_publish: Vec<(RecordTarget, PlannedChange)>,
     /// The records with unclear results.
     unclear: Vec<PendingRecord>,
     /// Permits the writes, until their results are saved.
@@ -120,40 +118,33 @@ impl ZoneReconciler<'_> {
 
     /// Lists the existing records with these names and types.
     pub(super) async fn list(&self, indices: &[usize]) -> ExistingRecords {
-        let mut keys = Vec::new();
-        for index in indices {
-            let template = &self.context.round.records[*index].template;
-            keys.push(template.key().clone());
-            // Whether a name belongs to others depends on its records of both types.
-            if template.takeover() == TakeoverPolicy::Forbidden {
-                for family in Family::BOTH {
-                    keys.push(RrSetKey { name: template.key().name.clone(), rtype: family.into() });
-                }
-            }
-        }
-
-        let listing = self.read_and_note(keys).await;
+        let listing = self.read_and_note(indices).await;
         self.note_listed(&listing, indices);
         listing
     }
 
-    /// Reads records, and updates the saved state with what exists.
-    async fn read_and_note(&self, mut keys: Vec<RrSetKey>) -> ExistingRecords {
-        keys.sort();
-        keys.dedup();
-        let listing = self.read(keys.clone()).await;
-        if !self.context.round.mode.writes() {
-            return listing;
-        }
-
-        let mut needs_saving = false;
-        for key in &keys {
-            if let Some(Ok(observed)) = listing.observed(key) {
-                needs_saving |= self.state().note_observed(&self.account_rrset_key(key), observed);
+    /// The names and types on which the decisions about these records depend.
+    fn keys_to_read(&self, indices: &[usize]) -> Vec<RrSetKey> {
+        let mut keys = BTreeSet::new();
+        for index in indices {
+            let template = &self.context.round.records[*index].template;
+            keys.insert(template.key().clone());
+            // Whether a name belongs to others depends on its records of both types.
+            if template.takeover() == TakeoverPolicy::Forbidden {
+                for family in Family::BOTH {
+                    keys.insert(RrSetKey { name: template.key().name.clone(), rtype: family.into() });
+                }
             }
         }
-        if needs_saving {
-            self.context.round.state.save().await;
+        keys.into_iter().collect()
+    }
+
+    /// Reads records, and updates the saved state with what exists.
+    async fn read_and_note(&self, indices: &[usize]) -> ExistingRecords {
+        let keys = self.keys_to_read(indices);
+        let listing = self.read(keys.clone()).await;
+        if self.context.round.mode.writes() {
+            self.note_observed(&listing, &keys).await;
         }
         listing
     }
@@ -205,33 +196,54 @@ impl ZoneReconciler<'_> {
         let unclear = self.finish(listing, results, &mut events).await;
 
         let unclear_indices: BTreeSet<usize> = unclear.iter().map(|pending| pending.target.index).collect();
-        self.resolve_unclear_writes(unclear, &mut events).await;
+        let still_unclear = self.retry(unclear, &mut events).await;
+        self.verify(still_unclear, &mut events).await;
+
         for (index, event) in &mut events {
             event.had_unclear_write = unclear_indices.contains(index);
         }
         events
     }
 
-    /// Lists the records again after each attempt with unclear results. Writes what is missing while attempts are left.
-    async fn resolve_unclear_writes(
+    /// Lists records with unclear writes again, and writes what is missing. Returns those that are unclear again.
+    async fn retry(
         &self,
-        mut unclear: Vec<PendingRecord>,
+        unclear: Vec<PendingRecord>,
         events: &mut IndexedRecordEvents,
-    ) {
-        for attempts_made in 1..=MAX_ATTEMPTS {
-            if unclear.is_empty() {
-                break;
-            }
-
-            let keys = unclear.iter().map(|pending| pending.target.desired.key.clone()).collect();
-            let listing = self.read_and_note(keys).await;
-            let results = if attempts_made < MAX_ATTEMPTS {
-                self.try_once(&listing, unclear).await
-            } else {
-                self.check_last_attempt(&listing, unclear)
-            };
-            unclear = self.finish(&listing, results, events).await;
+    ) -> Vec<PendingRecord> {
+        if unclear.is_empty() {
+            return unclear;
         }
+
+        let listing = self.list_again(&unclear).await;
+        let results = self.try_once(&listing, unclear).await;
+        self.finish(&listing, results, events).await
+    }
+
+    /// Determines the outcome of unclear writes from a last listing, without another write.
+    async fn verify(&self, unclear: Vec<PendingRecord>, events: &mut IndexedRecordEvents) {
+        if unclear.is_empty() {
+            return;
+        }
+
+        let listing = self.list_again(&unclear).await;
+        let mut results = AttemptResults::default();
+        for pending in unclear {
+            let decision = self.compare(&listing, &pending.target, pending.last_change());
+            match decision {
+                Ok(UpdateDecision::Keep(_) | UpdateDecision::Refuse(_)) => {
+                    self.add_without_write(pending, decision, &mut results);
+                }
+                // The change is still missing, or the listing has failed.
+                Ok(_) | Err(_) => self.add_unconfirmed(pending, &mut results),
+            }
+        }
+        self.finish(&listing, results, events).await;
+    }
+
+    async fn list_again(&self, records: &[PendingRecord]) -> ExistingRecords {
+        let indices: Vec<usize> = records.iter().map(|pending| pending.target.index).collect();
+        self.read_and_note(&indices).await
     }
 
     /// Plans, checks and applies the changes once.
@@ -248,7 +260,7 @@ impl ZoneReconciler<'_> {
                 decision => self.add_without_write(pending, decision, &mut results),
             }
         }
-        if planned.is_empty() && results.written.is_empty() {
+        if planned.is_empty() && results.to_publish.is_empty() {
             return results;
         }
 
@@ -292,7 +304,7 @@ impl ZoneReconciler<'_> {
     /// Adds the failures of the records that may be neither written nor published.
     fn add_unpermitted(&self, planned: &[PlannedRecord], fault: &Fault, results: &mut AttemptResults) {
         let unwritten = planned.iter().map(|record| record.pending.target.index);
-        let unpublished = results.written.drain(..).map(|(target, _)| target.index);
+        let unpublished = results.to_publish.drain(..).map(|(target, _)| target.index);
         for index in unwritten.chain(unpublished) {
             results.events.insert(index, self.unpermitted_event(index, fault));
         }
@@ -307,7 +319,7 @@ impl ZoneReconciler<'_> {
         let mut is_any_partial = false;
         for (record, outcome) in planned.into_iter().zip(outcomes) {
             match outcome {
-                RecordWriteOutcome::Done => results.written.push((record.pending.target, record.change)),
+                RecordWriteOutcome::Done => results.to_publish.push((record.pending.target, record.change)),
                 RecordWriteOutcome::Failed { fault, .. } if fault.class.policy().relist => {
                     let unclear_write = Some(Box::new(UnclearWrite { change: record.change, fault }));
                     results.unclear.push(PendingRecord { target: record.pending.target, unclear_write });
@@ -356,13 +368,13 @@ impl ZoneReconciler<'_> {
         events: &mut IndexedRecordEvents,
     ) -> Vec<PendingRecord> {
         events.extend(results.events);
-        if results.written.is_empty() {
+        if results.to_publish.is_empty() {
             return results.unclear;
         }
 
         let publication = self.publish().await;
-        let unlisted = self.find_unlisted(listing, &results.written).await;
-        for (target, change) in results.written {
+        let unlisted = self.find_unlisted(listing, &results.to_publish).await;
+        for (target, change) in results.to_publish {
             let record_key = self.account_rrset_key(&target.desired.key);
             let event = if let Err(fault) = &publication {
                 self.state().note_unpublished(&record_key, &change.after);
@@ -392,7 +404,7 @@ impl ZoneReconciler<'_> {
 
         self.note_options(target);
         let remedy = fault.hint.as_deref().unwrap_or(fault.class.remedy());
-        let hint = format!("{remedy}; the next check updates the record without the changed options");
+        let hint = format!("{remedy}; {NEXT_CHECK} updates the record without the changed options");
         fault.with_hint(hint)
     }
 
@@ -411,24 +423,6 @@ impl ZoneReconciler<'_> {
         }
     }
 
-    /// Determines the outcome of unclear writes from the existing records, without another write.
-    fn check_last_attempt(&self, listing: &ExistingRecords, unclear: Vec<PendingRecord>) -> AttemptResults {
-        let mut results = AttemptResults::default();
-        for pending in unclear {
-            let index = pending.target.index;
-            let decision = self.compare(listing, &pending.target, pending.last_change());
-            let is_resolved = matches!(decision, Ok(UpdateDecision::Keep(_) | UpdateDecision::Refuse(_)));
-            match &pending.unclear_write {
-                Some(write) if !is_resolved => {
-                    let event = self.event(index, RecordOutcome::Unconfirmed(write.fault.clone()));
-                    results.events.insert(index, event);
-                }
-                Some(_) | None => self.add_without_write(pending, decision, &mut results),
-            }
-        }
-        results
-    }
-
     /// Adds the result of a record that is not written now.
     fn add_without_write(
         &self,
@@ -436,42 +430,47 @@ impl ZoneReconciler<'_> {
         decision: Result<UpdateDecision, Fault>,
         results: &mut AttemptResults,
     ) {
-        let PendingRecord { target, unclear_write } = pending;
-        let index = target.index;
-        match (decision, unclear_write) {
-            // The unclear write has succeeded.
-            (Ok(UpdateDecision::Keep(kept)), Some(write)) => {
-                results.written.push((target, PlannedChange { after: kept.current, ..write.change }));
-            }
-            (Ok(UpdateDecision::Keep(kept)), None) => self.add_kept(target, kept, results),
-            (Ok(decision), _) => {
-                results.events.insert(index, self.event_without_write(target, decision));
-            }
-            (Err(_), Some(write)) => {
-                results.events.insert(index, self.event(index, RecordOutcome::Unconfirmed(write.fault)));
-            }
-            (Err(fault), None) => {
-                results.events.insert(index, self.failed_event(index, fault));
-            }
-        }
+        let index = pending.target.index;
+        let event = match decision {
+            Ok(UpdateDecision::Keep(kept)) => return self.add_kept(pending, kept, results),
+            Ok(decision) => self.event_without_write(pending.target, decision),
+            Err(_) if pending.unclear_write.is_some() => return self.add_unconfirmed(pending, results),
+            Err(fault) => self.failed_event(index, fault),
+        };
+        results.events.insert(index, event);
     }
 
-    /// Adds the result of a record that needs no change. The change of an earlier round may still have to be published.
-    fn add_kept(&self, target: RecordTarget, kept: KeptRecords, results: &mut AttemptResults) {
-        let index = target.index;
-        match self.unpublished_change(&target.desired.key, &kept) {
-            Some(change) if self.context.round.mode.writes() => results.written.push((target, change)),
-            Some(change) => {
-                results
-                    .events
-                    .insert(index, self.event_without_write(target, UpdateDecision::Change(change)));
+    /// Adds the result of a record whose last write stays unclear.
+    fn add_unconfirmed(&self, pending: PendingRecord, results: &mut AttemptResults) {
+        let index = pending.target.index;
+        let write =
+            pending.unclear_write.expect("invariant: only records with an unclear write are unconfirmed");
+        results.events.insert(index, self.event(index, RecordOutcome::Unconfirmed(write.fault)));
+    }
+
+    /// Adds the result of a record that has the desired values.
+    fn add_kept(&self, pending: PendingRecord, kept: KeptRecords, results: &mut AttemptResults) {
+        let PendingRecord { target, unclear_write } = pending;
+        if let Some(write) = unclear_write {
+            // The values show that the write has succeeded.
+            results.to_publish.push((target, PlannedChange { after: kept.current, ..write.change }));
+            return;
+        }
+
+        // An earlier round may have written the values without publishing them.
+        let decision = match self.unpublished_change(&target.desired.key, &kept) {
+            Some(change) if self.context.round.mode.writes() => {
+                results.to_publish.push((target, change));
+                return;
             }
+            Some(change) => UpdateDecision::Change(change),
             None => {
                 self.note_found(&target.desired.key, &kept.current);
                 self.note_options(&target);
-                results.events.insert(index, self.event_without_write(target, UpdateDecision::Keep(kept)));
+                UpdateDecision::Keep(kept)
             }
-        }
+        };
+        results.events.insert(target.index, self.event_without_write(target, decision));
     }
 
     /// The event of a record that is not written now.
@@ -503,49 +502,6 @@ impl ZoneReconciler<'_> {
                 RecordOutcome::LeftOver(family, known.managed, GraceState::NotYet)
             }
             Some(_) | None => RecordOutcome::Unchanged(target.desired.values),
-        }
-    }
-
-    /// Notes the changes that were made to a record, and returns its event.
-    fn note_changed(&self, target: &RecordTarget, change: PlannedChange) -> RecordEvent {
-        let key = &target.desired.key;
-        self.note_known(key, &change.after);
-        self.note_options(target);
-        self.state().note_change(&self.account_rrset_key(key), &change.effect, self.context.round.now);
-
-        let event = self.event(target.index, RecordOutcome::Changed(change.steps, change.effect));
-        RecordEvent { notes: change.notes, ..event }
-    }
-
-    /// Saves the options of a record that has values, so that later changes of them are applied.
-    fn note_options(&self, RecordTarget { index, desired, .. }: &RecordTarget) {
-        if !desired.values.is_empty() && !self.is_requested(*index) {
-            let record_key = self.account_rrset_key(&desired.key);
-            self.context.note(|state| state.note_options(&record_key, &desired.attributes));
-        }
-    }
-
-    /// Saves the managed values after reading them, if they have changed.
-    fn note_found(&self, key: &RrSetKey, known: &KnownValues) {
-        let record_key = self.account_rrset_key(key);
-        // After reading the records, intended values are either confirmed or dropped.
-        let is_saved = {
-            let state = self.state();
-            state.published(&record_key) == Some(known.managed.as_slice())
-                && state.managed_values(&record_key) == known.managed
-        };
-        if !is_saved {
-            self.context
-                .note(|state| state.note_found_change(&record_key, &known.managed, self.context.round.now));
-            self.note_known(key, known);
-        }
-    }
-
-    /// Saves the managed values.
-    fn note_known(&self, key: &RrSetKey, known: &KnownValues) {
-        let record_key = self.account_rrset_key(key);
-        if !known.managed.is_empty() || !self.state().managed_values(&record_key).is_empty() {
-            self.context.note(|state| state.note_known(&record_key, known, self.context.round.now));
         }
     }
 }

@@ -18,6 +18,18 @@ use dynflare_provider::ProviderZone;
 use dynflare_provider::push::PushFamilyScope;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use tokio::sync::SemaphorePermit;
+
+/// The provider no longer accepts the identifier of a zone that an earlier run has saved. Nothing was changed.
+struct OutdatedZone;
+
+/// The results of [`RoundContext::locate_and_update`].
+#[derive(Default)]
+struct ZoneResults {
+    events: IndexedRecordEvents,
+    /// The records without an event, because their saved zone is outdated.
+    outdated: Vec<usize>,
+}
 
 impl RoundContext {
     /// Processes a group of records. Errors are reported as events of the affected records.
@@ -90,91 +102,114 @@ impl RoundContext {
     /// Processes records whose provider must be asked.
     async fn read_and_update(&self, group: &RecordGroup, indices: &[usize]) -> IndexedRecordEvents {
         if let (Some(name), Some(id)) = (&group.zone, &group.zone_id) {
-            let zone = ProviderZone { name: name.clone(), id: id.clone() };
-            return self.update_zone(Some((zone, ZoneOrigin::Current)), indices).await.unwrap_or_default();
+            let configured_zone = ProviderZone { name: name.clone(), id: id.clone() };
+            return self.list_zone(Some(&configured_zone), indices).await.update(indices).await;
         }
         if self.round.push_limits(&group.account).is_some() {
-            return self.update_zone(None, indices).await.unwrap_or_default();
+            // Write-only providers have no zones.
+            return self.list_zone(None, indices).await.update(indices).await;
         }
 
-        let (mut events, outdated) = self.locate_and_update(group, indices, ZoneOrigin::Earlier).await;
-        if !outdated.is_empty() {
-            // The provider does not know the saved zones any more, so it is asked for the current ones.
-            events.extend(self.locate_and_update(group, &outdated, ZoneOrigin::Current).await.0);
+        let mut results = self.locate_and_update(group, indices, ZoneOrigin::Earlier).await;
+        if !results.outdated.is_empty() {
+            let retried = self.locate_and_update(group, &results.outdated, ZoneOrigin::Current).await;
+            results.events.extend(retried.events);
         }
-        events
+        results.events
     }
 
-    /// Locates the zones of these records and updates them. Also returns the records whose saved zone is outdated, which is
-    /// only possible with [`ZoneOrigin::Earlier`].
+    /// Locates the zones of these records and updates them. Saved zones are only used with [`ZoneOrigin::Earlier`].
     async fn locate_and_update(
         &self,
         group: &RecordGroup,
         indices: &[usize],
         origin: ZoneOrigin,
-    ) -> (IndexedRecordEvents, Vec<usize>) {
-        let mut events = IndexedRecordEvents::new();
+    ) -> ZoneResults {
+        let mut results = ZoneResults::default();
         let mut zones: BTreeMap<LocatedZone, Vec<usize>> = BTreeMap::new();
         for (indices, found) in self.locate(group, indices, origin).await {
             match found {
                 Ok(zone) => zones.entry(zone).or_default().extend(indices),
                 Err(fault) => {
                     let outcome = RecordOutcome::Failed(fault, ApplyProgress::Nothing);
-                    events.extend(self.events(&indices, &outcome));
+                    results.events.extend(self.events(&indices, &outcome));
                 }
             }
         }
 
         let updates = self.oldest_first(zones).into_iter().map(|(zone, indices)| {
-            (indices.clone(), async move { self.update_zone(Some(zone), &indices).await })
+            (indices.clone(), async move { self.update_located_zone(zone, &indices).await })
         });
-        let mut outdated = Vec::new();
         for (indices, result) in run_all(updates.collect()).await {
             match result {
-                Ok(Some(zone_events)) => events.extend(zone_events),
-                Ok(None) => outdated.extend(indices),
-                Err(fault) => events.extend(self.aborted_events(&indices, fault)),
+                Ok(Ok(events)) => results.events.extend(events),
+                Ok(Err(OutdatedZone)) => results.outdated.extend(indices),
+                Err(crash) => results.events.extend(self.aborted_events(&indices, crash)),
             }
         }
-        (events, outdated)
+        results
     }
 
-    /// Updates the records of a zone. `None` if its identifier is from an earlier run and the provider does not accept it any
-    /// more. Nothing was changed then.
-    async fn update_zone(&self, zone: Option<LocatedZone>, indices: &[usize]) -> Option<IndexedRecordEvents> {
-        let (zone, origin) = zone.unzip();
+    /// Updates the records of a zone whose identifier may be from an earlier run.
+    async fn update_located_zone(
+        &self,
+        (zone, origin): LocatedZone,
+        indices: &[usize],
+    ) -> Result<IndexedRecordEvents, OutdatedZone> {
+        let listed = self.list_zone(Some(&zone), indices).await;
+        if origin == ZoneOrigin::Earlier && listed.listing.is_zone_unknown() {
+            return Err(OutdatedZone);
+        }
+        Ok(listed.update(indices).await)
+    }
+
+    /// Reads these records, as soon as their account may work on a further zone.
+    async fn list_zone<'a>(&'a self, zone: Option<&'a ProviderZone>, indices: &[usize]) -> ListedZone<'a> {
         let first = &self.round.records[indices[0]];
         let adapter = first.adapter_key();
-        let _permit = self.zone_permits[&adapter].acquire().await;
+        let permit = self.zone_permits[&adapter].acquire().await.ok();
+
         let reconciler = ZoneReconciler {
             context: self,
             account: &first.account,
             adapter: self.adapter(&adapter),
-            zone: zone.as_ref(),
+            zone,
             in_dns: BTreeMap::new(),
         };
-
         let listing = reconciler.list(indices).await;
-        if listing.is_zone_unknown() && origin == Some(ZoneOrigin::Earlier) {
-            return None;
-        }
+        ListedZone { reconciler, listing, _permit: permit }
+    }
+}
+
+/// A zone whose records have been read.
+struct ListedZone<'a> {
+    reconciler: ZoneReconciler<'a>,
+    listing: ExistingRecords,
+    /// Limits the number of zones that an account updates at once.
+    _permit: Option<SemaphorePermit<'a>>,
+}
+
+impl ListedZone<'_> {
+    /// Updates each record as soon as its addresses are known, and then compares the results with DNS.
+    async fn update(&self, indices: &[usize]) -> IndexedRecordEvents {
+        let context = self.reconciler.context;
+        let adapter = context.round.records[indices[0]].adapter_key();
 
         // Both addresses of a name must be sent in one call, because a second one would come too soon after the first.
-        let needs_all = self
-            .round
-            .push_limits(&adapter)
-            .is_some_and(|limits| limits.per_call != PushFamilyScope::OneFamily);
-        let mut waiting = WaitingRecords::new(self, indices, &listing);
+        let limits = context.round.push_limits(&adapter);
+        let waits_for_all = limits.is_some_and(|limits| limits.per_call != PushFamilyScope::OneFamily);
+
+        let mut waiting = WaitingRecords::new(context, indices, &self.listing);
         let mut events = IndexedRecordEvents::new();
         while let Some(mut ready) = waiting.next().await {
-            if needs_all {
+            if waits_for_all {
                 while let Some(more) = waiting.next().await {
                     ready.extend(more);
                 }
             }
-            events.extend(reconciler.update_records(&listing, ready).await);
+            events.extend(self.reconciler.update_records(&self.listing, ready).await);
         }
-        Some(reconciler.check_dns(events).await)
+        self.reconciler.check_dns(events).await
     }
 }
 
@@ -205,7 +240,7 @@ impl<'a> WaitingRecords<'a> {
         let mut ready = Vec::new();
         for index in std::mem::take(&mut self.records) {
             let managed = &context.round.records[index];
-            let selector = UplinkSelector { context, managed, published: &self.published_addresses(managed) };
+            let selector = UplinkSelector { context, managed, preferred: &self.preferred_addresses(managed) };
             match selector.known_addresses() {
                 Some(known) => ready.push((index, known)),
                 None => self.records.push(index),
@@ -214,22 +249,34 @@ impl<'a> WaitingRecords<'a> {
         Some(ready)
     }
 
-    /// The addresses in a record, and then those that Dynflare has last saved for it.
-    fn published_addresses(&self, managed: &ManagedRecord) -> Vec<IpAddr> {
-        let read = self.listing.values(&managed.template).map(|existing| existing.values);
-        let known = read.or_else(|| Some(managed.up_to_date_rrset.as_ref()?.values.clone()));
-        let saved = self.context.state().managed_values(&managed.account_rrset_key());
+    /// The addresses that a record prefers if the machine has several, best first. This keeps it from changing needlessly.
+    fn preferred_addresses(&self, managed: &ManagedRecord) -> Vec<IpAddr> {
+        let key = managed.account_rrset_key();
+        let saved = self.context.state().managed_values(&key);
 
         // Next to its own value, the record can have those of other machines.
         let (own, others): (Vec<_>, Vec<_>) =
-            known.into_iter().flatten().partition(|value| saved.contains(value));
-        let addresses: Vec<IpAddr> =
+            self.existing_values(managed).into_iter().partition(|value| saved.contains(value));
+        let mut addresses: Vec<IpAddr> =
             [own, others, saved].concat().iter().filter_map(|value| value.parse().ok()).collect();
 
-        let state = self.context.state();
-        let awaited = state.changes(&managed.account_rrset_key()).last().and_then(awaited_address);
-        let awaited = awaited.filter(|(written, _)| addresses.first() == Some(written));
-        awaited.map(|(_, address)| address).into_iter().chain(addresses).collect()
+        // If the last change had to use a substitute, the record returns to its usual ending once that appears.
+        let last_change = self.context.state().changes(&key).last().and_then(awaited_address);
+        if let Some((substitute, usual)) = last_change
+            && addresses.first() == Some(&substitute)
+        {
+            addresses.insert(0, usual);
+        }
+        addresses
+    }
+
+    /// The values of a record as they were read now, or else in the last round.
+    fn existing_values(&self, managed: &ManagedRecord) -> Vec<String> {
+        match (self.listing.values(&managed.template), &managed.up_to_date_rrset) {
+            (Some(listed), _) => listed.values,
+            (None, Some(earlier)) => earlier.values.clone(),
+            (None, None) => Vec::new(),
+        }
     }
 }
 
@@ -245,6 +292,7 @@ impl ZoneReconciler<'_> {
         let mut undecided = BTreeSet::new();
         let mut events = IndexedRecordEvents::new();
         let mut evidence = BTreeMap::new();
+
         for (index, KnownAddresses { addresses, reports }) in ready {
             let managed = &context.round.records[index];
             let deletes = managed.policy.on_no_address == CleanupPolicy::Delete;

@@ -15,6 +15,7 @@ use crate::time_format::{format_ago, format_until};
 use crate::warning::warning_text;
 use crate::words::{group, pluralize};
 use dynflare_core::quantity::format_rounded_duration;
+use dynflare_core::scheduler::RoundCause;
 use itertools::Itertools;
 
 /// The output for a running daemon: whether the records are up to date, errors, the other records, and the
@@ -280,7 +281,7 @@ pub fn evidence_text(status: &DaemonStatus, record: &RecordStatus, now: u64) -> 
         return Some(format!("{last_read}, but a name server returns {values}"));
     }
 
-    let round = status.round.as_ref().filter(|round| round.cause != "retry")?;
+    let round = status.round.as_ref().filter(|round| round.cause != RoundCause::Retry.as_str())?;
     let round_start = round.at.saturating_sub(round.took_ms.div_ceil(1000) + 1);
     (read < round_start).then_some(last_read)
 }

@@ -12,7 +12,7 @@ use dynflare_config::{SecretsToRead, Settings};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
-use dynflare_engine::event::{RecordEvent, RecordOutcome};
+use dynflare_engine::event::{NEXT_CHECK, RecordEvent, RecordOutcome};
 use dynflare_engine::round::{Interrupt, ManagedRecord, RoundMode};
 use dynflare_engine::state::StateHandle;
 use dynflare_report::block::Block;
@@ -131,7 +131,7 @@ impl PreparedEdit {
 
         if let Some(request) = &self.deletion {
             let deletions = request.read(&state, &self.draft.adapters).await?;
-            effect.lines.retain(|line| !line.starts_with("no changes pending"));
+            effect.lines.retain(|line| !line.starts_with(round_text::NO_CHANGES));
             effect.lines.extend(request.describe(&deletions, "delete"));
             effect.deletes_records = deletions.iter().any(|deletion| !deletion.deleted.is_empty());
         }
@@ -295,8 +295,9 @@ fn fails_with_any_credentials(event: &RecordEvent, state: &SavedState) -> bool {
 
 /// Removes what an error says about the next check. A task that fails is not saved, so no check continues it.
 fn without_promises(error: &str) -> String {
-    let lines = error.lines().filter(|line| line.starts_with(' ') || !line.contains("the next check"));
-    lines.filter_map(|line| line.split("; the next check").next()).join("\n")
+    let lines = error.lines().filter(|line| line.starts_with(' ') || !line.contains(NEXT_CHECK));
+    let promise = format!("; {NEXT_CHECK}");
+    lines.filter_map(|line| line.split(&promise).next()).join("\n")
 }
 
 /// Whether an update replaces a value of another origin.
