@@ -31,6 +31,17 @@ use std::sync::Arc;
 
 const DEFAULT_PAGE_ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 9153);
 
+/// Whether the settings come from a file.
+#[derive(Clone, Debug)]
+pub(super) enum ConfigFileState {
+    Read(PathBuf),
+    Missing {
+        tried: Vec<PathBuf>,
+    },
+    /// The settings come from a text.
+    NotSearched,
+}
+
 /// The effective configuration.
 #[derive(Clone, Debug)]
 pub struct Settings {
@@ -86,8 +97,7 @@ pub struct Settings {
     pub page_password: Option<Setting<Secret>>,
     /// Whether the file has the list `records`, which can be empty.
     pub(super) has_record_list: bool,
-    /// The configuration file, or the paths that were tried if there is none.
-    pub(super) config_file: Result<PathBuf, Vec<PathBuf>>,
+    pub(super) config_file: ConfigFileState,
     /// The configuration file and the files with secrets, as far as they were read.
     pub loaded_files: FileVersions,
     /// The programs that have printed secrets.
@@ -127,7 +137,10 @@ impl Settings {
 
     /// The configuration file, if there is one.
     pub fn config_file(&self) -> Option<&Path> {
-        self.config_file.as_deref().ok()
+        match &self.config_file {
+            ConfigFileState::Read(path) => Some(path),
+            ConfigFileState::Missing { .. } | ConfigFileState::NotSearched => None,
+        }
     }
 
     /// The guard that stops writes once these settings are replaced.
@@ -187,25 +200,25 @@ impl Settings {
 
     /// The error if no records are configured.
     pub fn no_records(&self) -> Diagnostic {
-        let hint = match &self.config_file {
-            Err(_) if self.has_leftover_variables => {
+        let hint = match self.config_file() {
+            None if self.has_leftover_variables => {
                 "replace the variables of the other client, or convert its Compose file with `dynflare import FILE`"
             }
-            Err(_) if container::current().is_some() => container::FIRST_STEP,
-            Ok(_) if cfg!(feature = "setup") => "run `dynflare add home.example.org` with your own name",
-            Ok(_) => "add `records = [\"home.example.org\"]` with your own name below `version = 1`",
-            Err(_) if cfg!(feature = "setup") => {
+            None if container::current().is_some() => container::FIRST_STEP,
+            Some(_) if cfg!(feature = "setup") => "run `dynflare add home.example.org` with your own name",
+            Some(_) => "add `records = [\"home.example.org\"]` with your own name below `version = 1`",
+            None if cfg!(feature = "setup") => {
                 "run `dynflare init` to create one, or add a name to the command, such as `home.example.org`"
             }
-            Err(_) => "add a name to the command, such as `home.example.org`, or set RECORDS",
+            None => "add a name to the command, such as `home.example.org`, or set RECORDS",
         };
         let place = match &self.config_file {
-            Ok(path) => format!(" in {}", path.display()),
-            Err(paths) if paths.is_empty() => String::new(),
-            Err(paths) => {
-                let paths: Vec<String> = paths.iter().map(|path| path.display().to_string()).collect();
+            ConfigFileState::Read(path) => format!(" in {}", path.display()),
+            ConfigFileState::Missing { tried } if !tried.is_empty() => {
+                let paths: Vec<String> = tried.iter().map(|path| path.display().to_string()).collect();
                 format!(", and there is no configuration file (tried {})", paths.join(", "))
             }
+            ConfigFileState::Missing { .. } | ConfigFileState::NotSearched => String::new(),
         };
         Diagnostic::without_location(format!("no records are configured{place}")).with_hint(hint)
     }
