@@ -540,3 +540,23 @@ async fn a_ping_for_an_unknown_check_is_a_failure() {
     assert!(ran.stderr.contains("does not know this check"), "{ran:?}");
     assert!(!home.read("dynflare.toml").contains("healthchecks"));
 }
+
+#[tokio::test]
+async fn a_login_page_is_no_delivery_except_for_a_webhook() {
+    let page = "\n<!DOCTYPE html><html><title>Sign in</title></html>";
+    let server = TestHttpServer::http(handler(move |_| async move { reply(200, page) })).await;
+    let host = server.base().trim_start_matches("http://");
+    let home = crate::cli::everyday::Home::new().await;
+
+    for url in [
+        format!("gotify://{host}/AbCdEfGhIjKlMnO?disabletls=yes"),
+        format!("ntfy://{host}/k3j4h5g6f7d8s9a0?disabletls=yes"),
+        format!("http://{host}/api/push/AbCdEfGhIj?status=up&msg=OK&ping="),
+    ] {
+        let ran = home.run(&["notify", "add", &url]).await;
+        assert!(ran.stderr.contains("answered with a web page"), "{url}: {ran:?}");
+        assert!(!home.read("dynflare.toml").contains("[notify"), "{url}");
+    }
+
+    home.run(&["notify", "add", &format!("generic+http://{host}/hook")]).await.exits(0);
+}

@@ -28,6 +28,10 @@ pub(super) fn check_notification_response(
             Fault::new(FaultClass::NoSuchName, "the server does not know this check")
                 .with_hint("check the ping URL")
         }
+        200..=299 if is_web_page(&response.body) && !row.may_return_page => {
+            Fault::new(FaultClass::Invalid, "the server answered with a web page, not as its API does")
+                .with_hint("check the URL; if a login page protects the server, exempt this URL from it")
+        }
         200..=299 => return Ok(()),
         300..=399 => Fault::new(
             FaultClass::Invalid,
@@ -52,6 +56,11 @@ pub(super) fn check_notification_response(
     })
 }
 
+/// The media type does not show this, because some APIs declare their plain `ok` as HTML.
+fn is_web_page(body: &[u8]) -> bool {
+    String::from_utf8_lossy(body).trim_start_matches('\u{feff}').trim_start().starts_with('<')
+}
+
 /// The delay that the body requests.
 fn retry_delay(json: &Value, row: &HttpChannelRow) -> Option<Duration> {
     let number = |pointer: Option<&str>| json.pointer(pointer?)?.as_f64();
@@ -66,7 +75,7 @@ fn error_message(response: &HttpResponse, json: Option<&Value>) -> Option<String
         let messages = ERROR_POINTERS.iter().filter_map(|pointer| json.pointer(pointer)?.as_str());
         return messages.map(str::to_owned).max_by_key(String::len).filter(|text| !text.is_empty());
     }
+
     let text = String::from_utf8_lossy(&response.body).trim().to_owned();
-    // An HTML page is not a useful message.
-    (!text.is_empty() && !text.starts_with('<')).then_some(text)
+    (!text.is_empty() && !is_web_page(&response.body)).then_some(text)
 }

@@ -62,6 +62,7 @@ const DEFAULT_POST: HttpChannelRow = HttpChannelRow {
     priorities: ("", ""),
     retry_seconds_pointer: None,
     retry_milliseconds_pointer: None,
+    may_return_page: false,
     pings: None,
 };
 
@@ -425,6 +426,11 @@ const WEBHOOK: ChannelKind = ChannelKind {
             "the URL (a secret); may contain placeholders such as `{title}`",
         ),
     ],
-    transport: ChannelTransport::Http(HttpChannelRow { headers: &[], body: "{body}", ..DEFAULT_POST }),
+    transport: ChannelTransport::Http(HttpChannelRow {
+        headers: &[],
+        body: "{body}",
+        may_return_page: true,
+        ..DEFAULT_POST
+    }),
     ..DEFAULT_CHANNEL
 };
