@@ -29,10 +29,12 @@ async fn finds_a_provider_by_its_name() {
 }
 
 #[tokio::test]
-async fn the_names_of_name_servers_lead_to_their_protocol() {
-    for word in ["knot", "BIND", "nsupdate"] {
+async fn other_names_lead_to_their_provider() {
+    for (word, id) in
+        [("knot", "rfc2136"), ("BIND", "rfc2136"), ("nsupdate", "rfc2136"), ("dedyn", "desec-dyndns")]
+    {
         let ran = program(vec!["providers".to_owned(), word.to_owned()], Vec::new()).await.exits(2);
-        assert!(ran.stderr.contains("did you mean `rfc2136`?"), "{ran:?}");
+        assert!(ran.stderr.contains(&format!("did you mean `{id}`?")), "{ran:?}");
     }
 }
 
@@ -85,4 +87,16 @@ async fn a_minimum_ttl_that_depends_on_the_domain_is_not_written_to_the_file() {
     let ran = home.run_with(&add, &[("DESEC_TOKEN", "s3cret-token")]).await;
     assert!(ran.stdout.contains("nas.example.com") && !ran.stdout.contains("3600"), "{ran:?}");
     assert!(ran.stdout.contains("created"), "{ran:?}");
+}
+
+#[tokio::test]
+async fn init_says_that_the_credentials_of_a_write_only_provider_are_not_tested() {
+    let folder = Folder::new();
+    let config = folder.path().join("dynflare.toml").display().to_string();
+    let duckdns = TestHttpServer::http(handler(|_| async { reply(200, "KO") })).await;
+
+    let arguments = ["init", "myhome.duckdns.org", "--config", &config, "--base-url", duckdns.base()];
+    let token = ("DUCKDNS_TOKEN".to_owned(), "00000000-0000-0000-0000-000000000000".to_owned());
+    let ran = program(arguments.map(str::to_owned).to_vec(), vec![token]).await.exits(0);
+    assert!(format!("{}{}", ran.stdout, ran.stderr).contains("the credentials were not tested"), "{ran:?}");
 }

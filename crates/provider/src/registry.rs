@@ -100,7 +100,11 @@ impl ProviderInfo {
 
     /// Its name with the other words that users search for.
     pub fn searchable_name(&self) -> String {
-        let others = if self.id == rfc2136::INFO.id { ": BIND, Knot DNS, nsupdate, TSIG" } else { "" };
+        let others = match self.id {
+            "desec-dyndns" => ": dedyn, dedyn.io",
+            "rfc2136" => ": BIND, Knot DNS, nsupdate, TSIG",
+            _ => "",
+        };
         format!("{}{others}", self.name)
     }
 }

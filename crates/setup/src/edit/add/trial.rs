@@ -90,10 +90,12 @@ impl AccountTrial<'_> {
                 rest.push(self.refuse(candidate.entry, refusal.0, refusal.1));
                 continue;
             }
-            untested.extend(found.iter().any(Result::is_err).then(|| name.clone()));
-            ipv4_only.extend(
-                (candidate.entry.types.is_none() && candidate.types != self.all_types()).then_some(name),
-            );
+            if found.iter().any(Result::is_err) {
+                untested.push(name.clone());
+            }
+            if candidate.entry.types.is_none() && candidate.types != self.all_types() {
+                ipv4_only.push(name);
+            }
             self.accept(edit, &candidate, &found, &mut moves)?;
         }
 
@@ -103,6 +105,12 @@ impl AccountTrial<'_> {
                 "{} could not be tested, because {} does not answer",
                 list_names(&untested),
                 self.info.name
+            ));
+        }
+        if self.is_new && self.options.accepts_untested && self.info.adapter == AdapterKind::Push {
+            let provider = self.info.name;
+            edit.notes.push(format!(
+                "the credentials were not tested, because {provider} only checks them in an update"
             ));
         }
         if let [first, ..] = ipv4_only.as_slice() {
