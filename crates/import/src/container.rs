@@ -10,9 +10,10 @@ mod unit;
 use crate::draft::{DraftValue, ImportDraft};
 use crate::env::{self, EnvFileSyntax, is_usual_name};
 use crate::error::ImportError;
-use crate::files::{line_of_file, unreadable_reason};
+use crate::files::unreadable_reason;
 use crate::finding::{ImportFinding, ImportRemark};
 use crate::ledger::simplified;
+use crate::place::ImportPlace;
 use crate::substitution::{KnownVariables, escaped, value_of_expanded};
 use crate::tool::{Tool, mentions_dynamic_dns};
 use crate::tree::{NamedScalar, NodeEntry};
@@ -49,7 +50,7 @@ impl ContainerFileKind {
 #[derive(Debug)]
 pub(crate) struct ClientContainer {
     pub(crate) tool: Tool,
-    /// The name and line of its image.
+    /// The name and place of its image.
     pub(crate) label: NamedScalar,
     /// Its variables. `None` if they must not be imported, which has been reported.
     pub(crate) variables: Option<Vec<NodeEntry>>,
@@ -57,7 +58,7 @@ pub(crate) struct ClientContainer {
     pub(crate) is_incomplete: bool,
 }
 
-/// A container as a file defines it. All texts are expanded, and all lines identify their file.
+/// A container as a file defines it. All texts are expanded.
 #[derive(Debug, Default)]
 struct Container {
     /// The name of a service in a Compose file.
@@ -101,7 +102,7 @@ impl Container {
                 let mut parts = setting.text.split(',');
                 let name = parts.next().unwrap_or_default().trim_start_matches("source=");
                 let name = parts.find_map(|part| part.strip_prefix("target=")).unwrap_or(name);
-                self.environment.push(NamedScalar::new(name, setting.line, &format!("${{{name}}}")));
+                self.environment.push(NamedScalar::new(name, setting.place, &format!("${{{name}}}")));
             }
             _ => self.others.push(setting.into()),
         }
@@ -115,7 +116,7 @@ impl Container {
             None if is_usual_name(text) => (text, self.known.expand(&format!("${text}"))),
             None => return self.add_stray_word(setting),
         };
-        self.environment.push(NamedScalar::new(name, setting.line, &value));
+        self.environment.push(NamedScalar::new(name, setting.place, &value));
     }
 
     /// Reports a word that belongs to no setting. Only a name is shown, since other words can be parts of secrets.
@@ -125,7 +126,7 @@ impl Container {
             if zone::check_absolute(name).is_ok() { format!("`{name}`") } else { "a word".to_owned() };
         let reason =
             format!("{subject} belongs to no variable; remove the space in front of it, or use quotes");
-        self.remarks.extend(ImportRemark::Lost.finding(&word.key, word.line, &reason));
+        self.remarks.extend(ImportRemark::Lost.finding(&word.key, word.place, &reason));
     }
 
     /// The variables in the order in which they override each other, and whether they are complete.
@@ -134,13 +135,13 @@ impl Container {
         let mut own = Vec::new();
         for variable in &self.environment {
             known.insert(&variable.key, variable.text.clone());
-            own.push(NodeEntry::new(&variable.key, variable.line, value_of_expanded(&variable.text)));
+            own.push(NodeEntry::new(&variable.key, variable.place, value_of_expanded(&variable.text)));
         }
         let (mut of_files, mut is_complete) = (Vec::new(), true);
         for (path, syntax, is_required) in &self.env_files {
-            match draft.files.open(path.line, &path.text) {
-                Ok((file, text)) => {
-                    let file = env::parse((&text, line_of_file(file, 0)), *syntax, &mut known)?;
+            match draft.files.open(path.place, &path.text) {
+                Ok((text, start)) => {
+                    let file = env::parse((&text, start), *syntax, &mut known)?;
                     self.remarks.extend(file.remarks());
                     of_files.extend(file.variables);
                 }
@@ -148,7 +149,7 @@ impl Container {
                 Err(error) => {
                     is_complete = false;
                     let reason = unreadable_reason(&path.text, &error);
-                    self.remarks.extend(ImportRemark::Lost.finding(&path.key, path.line, &reason));
+                    self.remarks.extend(ImportRemark::Lost.finding(&path.key, path.place, &reason));
                 }
             }
         }
@@ -163,12 +164,12 @@ impl Container {
         let outside = Path::new(&path).ancestors().find_map(|target| {
             let source = self.mounts.get(target)?;
             let path = format!("{}/{}", source.text, &path[target.as_os_str().len()..]);
-            Some(draft.files.resolve(source.line, &path))
+            Some(draft.files.resolve(source.place, &path))
         });
         match outside.filter(|outside| draft.files.exists(outside)) {
             Some(outside) => variable.node.value = DraftValue::Literal(outside.display().to_string()).into(),
             None => draft.report_changed(
-                &NamedScalar::new(&variable.key, variable.line, ""),
+                &NamedScalar::new(&variable.key, variable.place, ""),
                 "this path is inside the container; unless Dynflare runs in one with the same file, change the path",
             ),
         }
@@ -222,10 +223,10 @@ pub(crate) fn used_variables(text: &str) -> impl Iterator<Item = &str> {
 /// Adds the variables of a file to those that are replaced in the definitions of containers.
 pub(crate) fn add_variables(
     draft: &mut ImportDraft,
-    (file, text): (usize, &str),
+    (text, start): (&str, ImportPlace),
     known: &mut KnownVariables,
 ) -> Result<(), ImportError> {
-    draft.report_all(env::parse((text, line_of_file(file, 0)), EnvFileSyntax::Compose, known)?.remarks());
+    draft.report_all(env::parse((text, start), EnvFileSyntax::Compose, known)?.remarks());
     Ok(())
 }
 
@@ -238,7 +239,7 @@ pub(crate) fn clients(
     known: &KnownVariables,
 ) -> Result<Vec<ClientContainer>, ImportError> {
     let text = Rc::clone(&draft.files.list[draft.file].text);
-    let start = line_of_file(draft.file, 0);
+    let start = draft.start();
     let containers = match kind {
         ContainerFileKind::Compose => compose::read(draft, (&text, start), known.clone(), 0)?,
         ContainerFileKind::Script => run::read(draft, (&text, start), known.clone()),
@@ -268,7 +269,7 @@ pub(crate) fn clients(
     for container in &unsupported {
         let message = format!("Dynflare cannot read the settings of `{}`", container.image.text);
         if clients.is_empty() {
-            return Err(ImportError::at_line(container.image.line, message).with_hint(advice));
+            return Err(ImportError::at(container.image.place, message).with_hint(advice));
         }
         draft.report_lost(&container.image, format!("{message}; {advice}"));
     }

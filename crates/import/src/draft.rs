@@ -1,12 +1,11 @@
 //! The intermediate result of an import, before it is written as a configuration: records, accounts, sources,
 //! targets, settings and findings.
-//!
-//! Each line number in it [identifies its file](crate::files) as well, except in the findings.
 
 use crate::error::ImportError;
-use crate::files::{InputFiles, line_of_file, locate};
+use crate::files::InputFiles;
 use crate::finding::{ImportFinding, ImportFindingKind, ImportRemark};
 use crate::ledger::{KnownSettings, Ledger};
+use crate::place::ImportPlace;
 use crate::target::DraftTarget;
 use crate::toml_text::{TomlValues, assignment};
 use crate::tool::Tool;
@@ -27,8 +26,8 @@ pub(crate) struct DraftAccount {
     pub(crate) entries: Vec<DraftEntry>,
     /// The definition of a custom provider.
     pub(crate) values: TomlValues,
-    /// The line from which it was read.
-    pub(crate) line: usize,
+    /// Where it was read.
+    pub(crate) place: ImportPlace,
 }
 
 /// The address families of a record.
@@ -94,7 +93,7 @@ pub(crate) struct DraftRecord {
     pub(crate) options: Vec<(&'static str, String)>,
     /// The sections that determine the sources of its IPv4 and its IPv6 address.
     pub(crate) sections: [usize; 2],
-    /// The name and line of the setting from which it was read.
+    /// The name and place of the setting from which it was read.
     pub(crate) label: NamedScalar,
 }
 
@@ -144,7 +143,7 @@ pub(crate) struct DraftSetting {
     pub(crate) key: &'static str,
     /// The value.
     pub(crate) value: Value,
-    /// The name and line of the setting from which it was read.
+    /// The name and place of the setting from which it was read.
     pub(crate) label: NamedScalar,
 }
 
@@ -188,15 +187,15 @@ pub(crate) struct ImportDraft {
     pub(crate) placeholders: BTreeMap<String, usize>,
     pub(crate) targets: Vec<DraftTarget>,
     pub(crate) findings: Vec<ImportFinding>,
-    /// The key of each setting in lower case, after its unique line.
-    pub(crate) keys: Vec<(usize, String)>,
+    /// The key of each setting in lower case, after its place.
+    pub(crate) keys: Vec<(ImportPlace, String)>,
     /// The index of the current file.
     pub(crate) file: usize,
     /// The current section of the file. Address sources only apply to the records of their section.
     pub(crate) section: usize,
     pub(crate) index: RecordIndex,
     sections: usize,
-    reported: BTreeSet<(usize, usize, ImportFindingKind, String, String)>,
+    reported: BTreeSet<(ImportPlace, ImportFindingKind, String, String)>,
     account_indexes: BTreeMap<AccountKey, usize>,
 }
 
@@ -209,15 +208,9 @@ impl ImportDraft {
         Self { zones, files, ..Self::default() }
     }
 
-    /// The number that identifies a line of the current file among those of all files.
-    pub(crate) fn unique_line(&self, line: usize) -> usize {
-        let (file, line) = locate(self.file, line);
-        line_of_file(file, line)
-    }
-
-    /// The name and the unique line of a setting, without its value.
-    pub(crate) fn unique_label(&self, scalar: &NamedScalar) -> NamedScalar {
-        NamedScalar::new(&scalar.key, self.unique_line(scalar.line), "")
+    /// The first line of the current file.
+    pub(crate) fn start(&self) -> ImportPlace {
+        ImportPlace::start_of(self.file)
     }
 
     /// Begins a section.
@@ -239,20 +232,16 @@ impl ImportDraft {
 
     /// Reports all settings in the ledger that no reader has asked for. `owner` is the program that defines them.
     pub(crate) fn close_ledger(&mut self, known: &[KnownSettings], owner: &str) -> Result<(), ImportError> {
-        for (line, key) in self.ledger.keys() {
-            self.keys.push((self.unique_line(line), key));
-        }
+        self.keys.extend(self.ledger.keys());
         self.report_all(self.ledger.close(known, owner)?);
         Ok(())
     }
 
-    /// Adds findings about the current file, or the files that it refers to.
+    /// Adds findings.
     pub(crate) fn report_all(&mut self, findings: impl IntoIterator<Item = ImportFinding>) {
-        for mut finding in findings {
-            (finding.file, finding.line) = locate(self.file, finding.line);
+        for finding in findings {
             // A value that several accounts inherit is reported once.
-            let key =
-                (finding.file, finding.line, finding.kind, finding.key().to_owned(), finding.reason.clone());
+            let key = (finding.place, finding.kind, finding.key().to_owned(), finding.reason.clone());
             if self.reported.insert(key) {
                 self.findings.push(finding);
             }
@@ -261,7 +250,7 @@ impl ImportDraft {
 
     /// Adds a remark about a setting.
     pub(crate) fn report(&mut self, remark: ImportRemark, scalar: &NamedScalar, reason: impl Into<String>) {
-        self.report_all(remark.finding(&scalar.key, scalar.line, &reason.into()));
+        self.report_all(remark.finding(&scalar.key, scalar.place, &reason.into()));
     }
 
     /// Reports a setting that Dynflare does not support.
@@ -302,7 +291,7 @@ impl ImportDraft {
                 let reason = format!("`{key}` applies to all records and is already set ({origin})");
                 self.report_ignored(scalar, reason);
             }
-            None => self.settings.push(DraftSetting { key, value, label: self.unique_label(scalar) }),
+            None => self.settings.push(DraftSetting { key, value, label: scalar.with_text("") }),
         }
     }
 
@@ -319,12 +308,12 @@ impl ImportDraft {
 
     /// Where a global setting was read: "line 3: daemon".
     pub(crate) fn origin_of_setting(&self, setting: &DraftSetting) -> String {
-        format!("{}: {}", self.position_text(setting.label.line), setting.label.key)
+        format!("{}: {}", self.position_text(setting.label.place), setting.label.key)
     }
 
-    /// The position in a file: the line, and the file name if there are several files.
-    pub(crate) fn position_text(&self, line: usize) -> String {
-        let (file, line) = locate(self.file, line);
+    /// A place as text: the line, and the file name if there are several files.
+    pub(crate) fn position_text(&self, place: ImportPlace) -> String {
+        let ImportPlace { file, line } = place;
         match self.files.list.as_slice() {
             [_] | [] => format!("line {line}"),
             several => format!("{}:{line}", several[file].name),
@@ -334,9 +323,9 @@ impl ImportDraft {
     /// Returns the index of an account. Accounts with the same values are stored once.
     pub(crate) fn add_account(
         &mut self,
-        (provider, line): (&'static ProviderInfo, usize),
+        (provider, place): (&'static ProviderInfo, ImportPlace),
         values: TomlValues,
-        mut entries: Vec<DraftEntry>,
+        entries: Vec<DraftEntry>,
     ) -> usize {
         let definition = values.iter().map(|(key, value)| assignment(key, value)).collect();
         let contents = entries.iter().map(|entry| (entry.key.clone(), entry.value.clone()));
@@ -345,22 +334,16 @@ impl ImportDraft {
             return *index;
         }
         let texts = entries.iter().filter_map(|entry| entry.value.literal());
-        if !self.ledger.count_copy(line, texts.map(str::len).sum()) && !self.accounts.is_empty() {
+        if !self.ledger.count_copy(place, texts.map(str::len).sum()) && !self.accounts.is_empty() {
             return 0;
         }
-        for entry in &mut entries {
-            entry.line = self.unique_line(entry.line);
-        }
-        self.accounts.push(DraftAccount { provider, entries, values, line: self.unique_line(line) });
+        self.accounts.push(DraftAccount { provider, entries, values, place });
         self.account_indexes.insert(key, self.accounts.len() - 1);
         self.accounts.len() - 1
     }
 
-    /// Adds a notification target that was read in this line.
-    pub(crate) fn add_target(&mut self, line: usize, mut target: DraftTarget) {
-        for entry in &mut target.entries {
-            entry.line = self.unique_line(entry.line);
-        }
-        self.targets.push(DraftTarget { line: self.unique_line(line), ..target });
+    /// Adds a notification target that was read at this place.
+    pub(crate) fn add_target(&mut self, place: ImportPlace, target: DraftTarget) {
+        self.targets.push(DraftTarget { place, ..target });
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::error::{ImportError, check_readable};
 use crate::finding::{ImportFinding, ImportRemark};
+use crate::place::ImportPlace;
 use crate::substitution::{KnownVariables, escaped, value_of_expanded};
 use crate::tree::NodeEntry;
 use crate::value::{DraftValue, is_name};
@@ -25,13 +26,14 @@ pub(crate) enum EnvFileSyntax {
 pub(crate) struct EnvFile {
     pub(crate) variables: Vec<NodeEntry>,
     /// The lines that are not understood, or only in part.
-    pub(crate) invalid_lines: Vec<usize>,
+    pub(crate) invalid_lines: Vec<ImportPlace>,
 }
 
 impl EnvFile {
     /// The findings about its invalid lines.
     pub(crate) fn remarks(&self) -> Vec<ImportFinding> {
-        let remark = |line: &usize| ImportRemark::Unknown.finding("variable", *line, "expected NAME=value");
+        let remark =
+            |place: &ImportPlace| ImportRemark::Unknown.finding("variable", *place, "expected NAME=value");
         self.invalid_lines.iter().filter_map(remark).collect()
     }
 }
@@ -41,15 +43,15 @@ pub(crate) fn is_usual_name(text: &str) -> bool {
     is_name(text) && !text.contains(char::is_lowercase)
 }
 
-/// Reads a file that begins after the line `start`, and adds its variables to `known`.
+/// Reads a file that begins at `start`, and adds its variables to `known`.
 pub(crate) fn parse(
-    (text, start): (&str, usize),
+    (text, start): (&str, ImportPlace),
     syntax: EnvFileSyntax,
     known: &mut KnownVariables,
 ) -> Result<EnvFile, ImportError> {
     let mut file = EnvFile::default();
-    let mut lines = text.lines().zip(start + 1..);
-    while let Some((text, line)) = lines.next() {
+    let mut lines = text.lines().zip(start.onwards());
+    while let Some((text, place)) = lines.next() {
         let text = text.trim();
         if text.is_empty() || text.starts_with(['#', ';']) {
             continue;
@@ -67,9 +69,9 @@ pub(crate) fn parse(
             Some((key, value)) if is_key(key.trim()) => {
                 let value = read_value(value, syntax, &mut lines.by_ref().map(|(text, _)| text));
                 let (value, rest) =
-                    value.ok_or_else(|| ImportError::at_line(line, "a closing quote is missing"))?;
+                    value.ok_or_else(|| ImportError::at(place, "a closing quote is missing"))?;
                 if !rest.is_empty() && !rest.trim_start().starts_with('#') {
-                    file.invalid_lines.push(line);
+                    file.invalid_lines.push(place);
                 }
                 (key.trim(), value)
             }
@@ -77,7 +79,7 @@ pub(crate) fn parse(
             None if is_usual_name(text) => (text, format!("${text}")),
             None if is_key(text) && syntax == EnvFileSyntax::Compose => continue,
             Some(_) | None => {
-                file.invalid_lines.push(line);
+                file.invalid_lines.push(place);
                 continue;
             }
         };
@@ -87,8 +89,8 @@ pub(crate) fn parse(
         if is_password && matches!(value_of_expanded(&expanded), DraftValue::Absent(_)) {
             expanded = escaped(&written.replace("$$", "$"));
         }
-        check_readable(&expanded, line)?;
-        file.variables.push(NodeEntry::new(key, line, value_of_expanded(&expanded)));
+        check_readable(&expanded, place)?;
+        file.variables.push(NodeEntry::new(key, place, value_of_expanded(&expanded)));
         known.insert(key, expanded);
     }
     Ok(file)

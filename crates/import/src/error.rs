@@ -1,15 +1,16 @@
 //! The error for files that cannot be imported.
 
+use crate::place::ImportPlace;
 use dynflare_core::encoding::UNREADABLE;
 
 /// Why a file cannot be imported.
 #[derive(Clone, Debug, derive_more::Display, PartialEq, Eq)]
 #[display("{message}")]
 pub struct ImportError {
-    /// The file with the line, if it is not the one that the user has named, but one that this refers to.
+    /// The file of the place, if it is not the one that the user has named, but one that this refers to.
     pub other_file: Option<std::path::PathBuf>,
-    /// The line, from 1. `None` if the error concerns the whole file.
-    pub line: Option<usize>,
+    /// Where the error is. `None` if the error concerns the whole file.
+    pub place: Option<ImportPlace>,
     /// The problem, as a sentence without the final period.
     pub message: String,
     /// What the user can do.
@@ -19,14 +20,19 @@ pub struct ImportError {
 }
 
 impl ImportError {
-    /// An error at a line.
-    pub(crate) fn at_line(line: usize, message: impl Into<String>) -> Self {
-        Self { line: Some(line), ..Self::about_file(message) }
+    /// The line, from 1. `None` if the error concerns the whole file.
+    pub fn line(&self) -> Option<usize> {
+        self.place.map(|place| place.line)
+    }
+
+    /// An error at a place.
+    pub(crate) fn at(place: ImportPlace, message: impl Into<String>) -> Self {
+        Self { place: Some(place), ..Self::about_file(message) }
     }
 
     /// An error that concerns the whole file.
     pub(crate) fn about_file(message: impl Into<String>) -> Self {
-        Self { other_file: None, line: None, message: message.into(), hint: None, is_unknown_client: false }
+        Self { other_file: None, place: None, message: message.into(), hint: None, is_unknown_client: false }
     }
 
     /// Adds a hint.
@@ -36,10 +42,10 @@ impl ImportError {
 }
 
 /// Checks that a text contains no characters that could not be read. Comments may contain some.
-pub(crate) fn check_readable(text: &str, line: usize) -> Result<(), ImportError> {
+pub(crate) fn check_readable(text: &str, place: ImportPlace) -> Result<(), ImportError> {
     if !text.contains(UNREADABLE) {
         return Ok(());
     }
-    let error = ImportError::at_line(line, "this line contains characters that are not UTF-8");
+    let error = ImportError::at(place, "this line contains characters that are not UTF-8");
     Err(error.with_hint("save the file as UTF-8"))
 }

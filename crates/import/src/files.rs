@@ -1,10 +1,9 @@
 //! The files of an import: those that the user names, and those that they refer to, such as `.env`.
-//!
-//! A line number can identify its file as well, so that a value keeps its origin when files are combined.
 
 use crate::error::ImportError;
+use crate::place::ImportPlace;
 use dynflare_core::encoding::decode_text;
-use std::collections::BTreeMap;
+use itertools::Itertools as _;
 use std::fs::File;
 use std::io::{self, ErrorKind, Read};
 use std::path::{Component, Path, PathBuf};
@@ -19,22 +18,6 @@ pub(crate) const EXPANSION_LIMIT: usize = 4 * LIMIT;
 
 /// What an additional file counts towards [`EXPANSION_LIMIT`] besides its size. This limits the number of files.
 const BYTES_PER_FILE: usize = 64 * 1024;
-
-/// More than the number of lines of any file.
-const LINES_PER_FILE: usize = LIMIT + 2;
-
-/// A line number that is unique among the lines of all files.
-pub(crate) fn line_of_file(file: usize, line: usize) -> usize {
-    (file + 1) * LINES_PER_FILE + line
-}
-
-/// The index of the file, and the line in it, for a line number found while reading `file`.
-pub(crate) fn locate(file: usize, line: usize) -> (usize, usize) {
-    match line / LINES_PER_FILE {
-        0 => (file, line),
-        other => (other - 1, line % LINES_PER_FILE),
-    }
-}
 
 /// A file of another program.
 #[derive(Clone, Debug)]
@@ -61,30 +44,35 @@ pub(crate) struct InputFile {
 #[derive(Debug, Default)]
 pub(crate) struct InputFiles {
     pub(crate) list: Vec<InputFile>,
+    /// Whether files may be read from the disk.
     can_read: bool,
+    /// What the opened files count towards [`EXPANSION_LIMIT`].
     used_bytes: usize,
 }
 
 impl InputFiles {
     /// Decodes the files of the user. Others are only opened if `can_read` is true.
     pub(crate) fn new(files: &[ImportFile], can_read: bool) -> Result<Self, (usize, ImportError)> {
-        let mut counts: BTreeMap<_, usize> = BTreeMap::new();
-        for file in files {
-            *counts.entry(file.path.file_name()).or_default() += 1;
-        }
+        let name_counts = files.iter().counts_by(|file| file.path.file_name());
+
         let mut list = Vec::new();
         for (index, ImportFile { path, bytes }) in files.iter().enumerate() {
-            let short_name = path.file_name().filter(|name| counts[&Some(*name)] == 1);
-            let name = short_name.unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
-            let text = decode(bytes).map_err(|error| (index, error))?;
+            // Messages only show the folder if several files have the same name.
+            let name = match path.file_name() {
+                Some(name) if name_counts[&Some(name)] == 1 => name,
+                Some(_) | None => path.as_os_str(),
+            };
+            let name = name.to_string_lossy().into_owned();
+            let text = decode(bytes, ImportPlace::start_of(index)).map_err(|error| (index, error))?;
             list.push(InputFile { name, path: normalized(path), text, is_used: false });
         }
         Ok(Self { list, can_read, used_bytes: 0 })
     }
 
-    /// The absolute path for a path in a line.
-    pub(crate) fn resolve(&self, line: usize, path: &str) -> PathBuf {
-        normalized(&self.list[locate(0, line).0].path.with_file_name("").join(path))
+    /// The absolute path for a path that is written at a place. A relative one begins in the folder of that file.
+    pub(crate) fn resolve(&self, place: ImportPlace, path: &str) -> PathBuf {
+        let folder = self.list[place.file].path.with_file_name("");
+        normalized(&folder.join(path))
     }
 
     /// Whether a path exists, even if this user cannot read it.
@@ -92,40 +80,58 @@ impl InputFiles {
         self.can_read && path.try_exists().unwrap_or(true)
     }
 
-    /// Opens the file that a line names, and returns its index and its text.
-    pub(crate) fn open(&mut self, line: usize, name: &str) -> io::Result<(usize, Rc<str>)> {
-        let path = self.resolve(line, name);
-        let position = self.list.iter().position(|file| file.path == path);
-        // The user may have copied the files from another machine.
-        let copy = || {
-            let is_copy = |file: &InputFile| !file.is_used && file.path.file_name() == path.file_name();
-            let is_elsewhere = name.starts_with(['/', '~', '%']) && !self.exists(&path);
-            self.list.iter().position(is_copy).filter(|_| is_elsewhere)
-        };
-        let index = position.or_else(copy).unwrap_or(self.list.len());
+    /// Opens the file whose name is written at a place. Returns its text, and where that begins.
+    pub(crate) fn open(&mut self, place: ImportPlace, name: &str) -> io::Result<(Rc<str>, ImportPlace)> {
         if self.used_bytes > EXPANSION_LIMIT {
             return Err(io::Error::other("the files that the containers use have more than 16 MiB in all"));
         }
-        if index == self.list.len() {
-            let text = self.read(&path)?;
-            self.used_bytes += BYTES_PER_FILE;
-            let name = name.trim_start_matches("./").to_owned();
-            self.list.push(InputFile { name, path: path.clone(), text, is_used: true });
-        }
+
+        let path = self.resolve(place, name);
+        let index = match self.find(&path).or_else(|| self.find_copy(name, &path)) {
+            Some(index) => index,
+            None => self.add_from_disk(name, &path)?,
+        };
+
         let file = &mut self.list[index];
-        (file.path, file.is_used) = (path, true);
+        file.is_used = true;
+        // A copy takes the place of the original, also for the paths in it.
+        file.path = path;
         self.used_bytes += file.text.len();
-        Ok((index, Rc::clone(&file.text)))
+        Ok((Rc::clone(&file.text), ImportPlace::start_of(index)))
     }
 
-    fn read(&self, path: &Path) -> io::Result<Rc<str>> {
+    /// The index of the file with this absolute path.
+    fn find(&self, path: &Path) -> Option<usize> {
+        self.list.iter().position(|file| file.path == path)
+    }
+
+    /// The index of a file that the user has copied from another machine: the original does not exist here, and the copy
+    /// has the same name.
+    fn find_copy(&self, name: &str, path: &Path) -> Option<usize> {
+        let is_absolute = name.starts_with(['/', '~', '%']);
+        if !is_absolute || self.exists(path) {
+            return None;
+        }
+        self.list.iter().position(|file| !file.is_used && file.path.file_name() == path.file_name())
+    }
+
+    /// Reads a further file, and returns its index.
+    fn add_from_disk(&mut self, name: &str, path: &Path) -> io::Result<usize> {
         // Opening a pipe or a device could block.
         if !self.can_read || !path.metadata()?.is_file() {
             return Err(ErrorKind::NotFound.into());
         }
+
+        let index = self.list.len();
         let mut bytes = Vec::new();
         File::open(path)?.take(LIMIT as u64 + 1).read_to_end(&mut bytes)?;
-        decode(&bytes).map_err(|error| io::Error::other(error.message))
+        let text =
+            decode(&bytes, ImportPlace::start_of(index)).map_err(|error| io::Error::other(error.message))?;
+
+        let name = name.trim_start_matches("./").to_owned();
+        self.list.push(InputFile { name, path: path.to_owned(), text, is_used: true });
+        self.used_bytes += BYTES_PER_FILE;
+        Ok(index)
     }
 }
 
@@ -151,15 +157,16 @@ fn normalized(path: &Path) -> PathBuf {
 }
 
 /// Decodes a file. Characters that are not UTF-8 are only accepted in comments, which each reader checks.
-fn decode(bytes: &[u8]) -> Result<Rc<str>, ImportError> {
+fn decode(bytes: &[u8], start: ImportPlace) -> Result<Rc<str>, ImportError> {
     if bytes.len() > LIMIT {
         return Err(ImportError::about_file("it is larger than 4 MiB"));
     }
+
     // Files may have Windows or old Mac line ends. Text copied from a web page contains non-breaking spaces.
     let text = decode_text(bytes).replace("\r\n", "\n").replace('\r', "\n").replace('\u{a0}', " ");
     if let Some(at) = text.find('\0') {
-        let line = text[..at].matches('\n').count() + 1;
-        let error = ImportError::at_line(line, "it is not a text file: it contains a zero byte");
+        let place = start.down(text[..at].matches('\n').count());
+        let error = ImportError::at(place, "it is not a text file: it contains a zero byte");
         return Err(error.with_hint("if it is a text file, save it as UTF-8"));
     }
     Ok(text.into())

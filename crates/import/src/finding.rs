@@ -1,15 +1,14 @@
 //! Findings: what the user should know about the import.
 
+use crate::place::ImportPlace;
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
 /// A note about one setting. It never contains a value that could be secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ImportFinding {
-    /// The index of the file.
-    pub file: usize,
-    /// The line, from 1.
-    pub line: usize,
+    /// Where the setting is.
+    pub place: ImportPlace,
     /// The name of the setting in the other program.
     pub setting: String,
     /// What happened to the setting.
@@ -55,8 +54,8 @@ pub(crate) enum ImportRemark {
 }
 
 impl ImportRemark {
-    /// The finding for a setting in the current file.
-    pub(crate) fn finding(self, setting: &str, line: usize, reason: &str) -> Option<ImportFinding> {
+    /// The finding for a setting.
+    pub(crate) fn finding(self, setting: &str, place: ImportPlace, reason: &str) -> Option<ImportFinding> {
         let (kind, affects_records) = match self {
             Self::None => return None,
             Self::Needless => (ImportFindingKind::Needless, false),
@@ -68,7 +67,7 @@ impl ImportRemark {
             Self::Unknown => (ImportFindingKind::Unknown, true),
         };
         let (setting, reason) = (single_line(setting), single_line(reason));
-        Some(ImportFinding { file: 0, line, setting, kind, reason, affects_records })
+        Some(ImportFinding { place, setting, kind, reason, affects_records })
     }
 }
 
@@ -84,12 +83,12 @@ pub(crate) fn report_sections(
 ) -> BTreeMap<ImportFindingKind, Vec<String>> {
     let mut lines: BTreeMap<_, Vec<usize>> = BTreeMap::new();
     for finding in findings {
-        lines.entry(group_key(finding)).or_default().push(finding.line);
+        lines.entry(group_key(finding)).or_default().push(finding.place.line);
     }
     let mut sections: BTreeMap<_, Vec<String>> = BTreeMap::new();
     for finding in findings {
         let Some(lines) = lines.remove(&group_key(finding)).filter(|_| is_shown(finding)) else { continue };
-        let file = files.get(finding.file).map_or("", String::as_str);
+        let file = files.get(finding.place.file).map_or("", String::as_str);
         let setting = if lines.len() == 1 { &finding.setting } else { finding.key() };
         let text = format!("{file}:{} `{setting}`: {}", line_numbers(&lines), finding.reason);
         sections.entry(finding.kind).or_default().push(single_line(&text));
@@ -98,7 +97,7 @@ pub(crate) fn report_sections(
 }
 
 fn group_key(finding: &ImportFinding) -> (ImportFindingKind, usize, &str, &str) {
-    (finding.kind, finding.file, finding.key(), &finding.reason)
+    (finding.kind, finding.place.file, finding.key(), &finding.reason)
 }
 
 fn line_numbers(lines: &[usize]) -> String {

@@ -17,13 +17,15 @@ pub fn read(octets: &[u8], tools: &[Tool]) {
                     let text = imported.configuration(&placement);
                     let read = toml::de::DeTable::parse(&text);
                     assert!(read.is_ok(), "{text}");
-                    assert_eq!(text.lines().count(), imported.origin_lines.len(), "{text}");
+                    assert_eq!(text.lines().count(), imported.origins.len(), "{text}");
                 }
-                assert!(imported.findings.iter().all(|finding| (1..=lines + 1).contains(&finding.line)));
+                assert!(
+                    imported.findings.iter().all(|finding| (1..=lines + 1).contains(&finding.place.line))
+                );
                 assert!(imported.report().is_empty() == imported.findings.is_empty());
             }
             Err((_, error)) => {
-                assert!(error.line.is_none_or(|line| (1..=lines + 1).contains(&line)), "{error:?}");
+                assert!(error.line().is_none_or(|line| (1..=lines + 1).contains(&line)), "{error:?}");
                 assert!(!error.message.is_empty());
             }
         }

@@ -10,6 +10,7 @@ mod table;
 use crate::error::ImportError;
 use crate::files::EXPANSION_LIMIT;
 use crate::finding::{ImportFinding, ImportRemark};
+use crate::place::ImportPlace;
 use crate::tree::{NamedScalar, Node, NodeEntry};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -57,29 +58,29 @@ impl Ledger {
         setting
     }
 
-    fn report(&self, remark: ImportRemark, setting: &str, line: usize, reason: &str) {
-        self.0.borrow_mut().findings.extend(remark.finding(setting, line, reason));
+    fn report(&self, remark: ImportRemark, setting: &str, place: ImportPlace, reason: &str) {
+        self.0.borrow_mut().findings.extend(remark.finding(setting, place, reason));
     }
 
     /// Makes the import fail. The first error is kept.
-    pub(crate) fn fail(&self, line: usize, message: String) {
-        self.0.borrow_mut().error.get_or_insert(ImportError::at_line(line, message));
+    pub(crate) fn fail(&self, place: ImportPlace, message: String) {
+        self.0.borrow_mut().error.get_or_insert(ImportError::at(place, message));
     }
 
     /// Counts the bytes of a copy of a value. Returns false, and makes the import fail, if there are too many.
-    pub(crate) fn count_copy(&self, line: usize, bytes: usize) -> bool {
+    pub(crate) fn count_copy(&self, place: ImportPlace, bytes: usize) -> bool {
         self.0.borrow_mut().used_bytes += bytes;
         let is_allowed = self.0.borrow().used_bytes <= EXPANSION_LIMIT;
         if !is_allowed {
-            self.fail(line, "the settings expand to more than 16 MiB".to_owned());
+            self.fail(place, "the settings expand to more than 16 MiB".to_owned());
         }
         is_allowed
     }
 
-    /// The line and the key of each setting, in lower case.
-    pub(crate) fn keys(&self) -> Vec<(usize, String)> {
+    /// The place and the key of each setting, in lower case.
+    pub(crate) fn keys(&self) -> Vec<(ImportPlace, String)> {
         let state = self.0.borrow();
-        state.settings.iter().map(|setting| (setting.entry.line, setting.entry.key.to_lowercase())).collect()
+        state.settings.iter().map(|setting| (setting.entry.place, setting.entry.key.to_lowercase())).collect()
     }
 
     /// Returns the findings for all settings since the last call. `owner` is the program that defines the settings.
@@ -95,13 +96,13 @@ impl Ledger {
         let unknown = format!("not a known setting of {owner}");
         let is_unread = |setting: &Rc<Setting>| !setting.is_read.get() && !setting.entry.node.is_empty();
         for setting in state.settings.drain(..).filter(is_unread) {
-            let NodeEntry { key, line, node } = &setting.entry;
+            let NodeEntry { key, place, node } = &setting.entry;
             let plain_key = simplified(key);
             let is_match = |pattern: &str| matches(pattern, (key, &plain_key), node);
             let row = known.iter().copied().flatten().find(|row| row.0.split_whitespace().any(is_match));
             let remark = setting.remark.get().or(row.map(|row| (row.1, row.2)));
             let (remark, reason) = remark.unwrap_or((ImportRemark::Unknown, &unknown));
-            state.findings.extend(remark.finding(&setting.name, *line, reason));
+            state.findings.extend(remark.finding(&setting.name, *place, reason));
         }
         Ok(std::mem::take(&mut state.findings))
     }
@@ -124,7 +125,7 @@ fn matches(pattern: &str, (key, plain_key): (&str, &str), node: &Node) -> bool {
         has_prefix && (name.ends_with('*') || key_letters.next().is_none())
     };
     let has_value = |text: String| {
-        let flag = NamedScalar::new("", 0, &text).as_bool();
+        let flag = NamedScalar::new("", node.place, &text).as_bool();
         flag.map_or(text, |flag| flag.to_string()).eq_ignore_ascii_case(value)
     };
     is_key && (value.is_empty() || node.scalar().is_some_and(has_value))

@@ -19,6 +19,7 @@ mod mapping;
 mod notification_urls;
 mod numbering;
 mod owner;
+mod place;
 mod pool;
 mod provider;
 mod proxy;
@@ -45,6 +46,7 @@ pub use error::ImportError;
 pub use files::{ImportFile, LIMIT};
 pub use finding::{ImportFinding, ImportFindingKind};
 pub use notification_urls::{NotificationTable, notification_tables};
+pub use place::ImportPlace;
 pub use render::{ExtractedSecret, ImportedConfig, SecretPlacement};
 pub use tool::Tool;
 
@@ -64,9 +66,11 @@ pub fn import(files: &[ImportFile], options: &ImportOptions) -> Result<ImportedC
     let input = files::InputFiles::new(files, options.opens_files)?;
     let mut draft = draft::ImportDraft::new(options.zones.clone(), input);
     if let Err(mut error) = readers::read_files(&mut draft, options.from) {
-        let (file, line) = files::locate(draft.file, error.line.unwrap_or_default());
-        error.line = error.line.and(Some(line));
-        error.other_file = (file != draft.file).then(|| draft.files.list[file].path.clone());
+        if let Some(place) = error.place
+            && place.file != draft.file
+        {
+            error.other_file = Some(draft.files.list[place.file].path.clone());
+        }
         return Err((draft.file, error));
     }
     Ok(render::render_draft(draft))

@@ -11,6 +11,7 @@ mod openwrt;
 use crate::draft::{DraftEntry, DraftValue, ImportDraft};
 use crate::finding::ImportRemark;
 use crate::ledger::{ImportedCredential, ImportedCredentials};
+use crate::place::ImportPlace;
 use crate::provider::account_fields;
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
@@ -170,9 +171,10 @@ pub(crate) fn account_from_rows(
     // If the provider requires no field, it has alternative sets of credentials. All fields of the row are then needed.
     let has_alternatives =
         account_fields(provider).iter().all(|field| field.requirement == FieldRequirement::Optional);
+    let start = ImportPlace::start_of(scalar.place.file);
     Some(add_account(draft, provider, scalar, |field| {
         let (_, template) = row.credentials.iter().find(|(key, _)| *key == field.key)?;
-        fill(template, credentials).or_else(|| has_alternatives.then(|| missing(field, scalar)))
+        fill(template, credentials, start).or(has_alternatives.then_some(FieldValue::Missing))
     }))
 }
 
@@ -183,59 +185,72 @@ pub(crate) fn own_account(
     scalar: &NamedScalar,
     credentials: &ImportedCredentials,
 ) -> usize {
-    add_account(draft, provider, scalar, |field| fill(&format!("{{{}}}", field.key), credentials))
+    add_account(draft, provider, scalar, |field| {
+        fill(&format!("{{{}}}", field.key), credentials, scalar.place)
+    })
 }
 
-/// Creates an account with the value and line of each field. Missing values are reported.
+/// What the other program has for a field of an account.
+enum FieldValue {
+    Given(DraftValue, ImportPlace),
+    /// Nothing, so the user must fill it in.
+    Missing,
+}
+
+/// Creates an account with the value of each field. Missing values are reported.
 fn add_account(
     draft: &mut ImportDraft,
     provider: &'static ProviderInfo,
     scalar: &NamedScalar,
-    value_of: impl Fn(&AccountField) -> Option<(DraftValue, usize)>,
+    value_of: impl Fn(&AccountField) -> Option<FieldValue>,
 ) -> usize {
     let mut entries = Vec::new();
     for field in account_fields(provider) {
-        let required = || (field.requirement == FieldRequirement::Required).then(|| missing(field, scalar));
-        let Some((value, line)) = value_of(field).or_else(required) else { continue };
-        if let DraftValue::Absent(description) = &value {
-            let reason = if description == field.description {
-                format!("{} needs `{}`: {description}", provider.name, field.key)
-            } else {
-                value.unknown_reason()
-            };
-            draft.report(ImportRemark::Missing, &NamedScalar::new(&scalar.key, line, ""), reason);
-        }
-        entries.push(DraftEntry { key: field.key.to_owned(), value, visibility: field.visibility, line });
+        let required = (field.requirement == FieldRequirement::Required).then_some(FieldValue::Missing);
+        let (value, place) = match value_of(field).or(required) {
+            None => continue,
+            Some(FieldValue::Missing) => {
+                let reason = format!("{} needs `{}`: {}", provider.name, field.key, field.description);
+                draft.report(ImportRemark::Missing, scalar, reason);
+                (DraftValue::Absent(field.description.to_owned()), scalar.place)
+            }
+            Some(FieldValue::Given(value, place)) => {
+                if matches!(value, DraftValue::Absent(_)) {
+                    let label = NamedScalar::new(&scalar.key, place, "");
+                    draft.report(ImportRemark::Missing, &label, value.unknown_reason());
+                }
+                (value, place)
+            }
+        };
+        entries.push(DraftEntry { key: field.key.to_owned(), value, visibility: field.visibility, place });
     }
-    draft.add_account((provider, scalar.line), Vec::new(), entries)
-}
-
-/// The value and line of a field that the user must fill in.
-fn missing(field: &AccountField, scalar: &NamedScalar) -> (DraftValue, usize) {
-    (DraftValue::Absent(field.description.to_owned()), scalar.line)
+    draft.add_account((provider, scalar.place), Vec::new(), entries)
 }
 
 fn placeholders(template: &str) -> Vec<&str> {
     template.split('{').skip(1).filter_map(|rest| rest.split_once('}')).map(|(key, _)| key).collect()
 }
 
-/// Inserts the credentials into a template. A reference can only be the whole value.
-fn fill(template: &str, credentials: &ImportedCredentials) -> Option<(DraftValue, usize)> {
+/// Inserts the credentials into a template. A reference can only be the whole value. `start` is the place of a template
+/// without credentials.
+fn fill(template: &str, credentials: &ImportedCredentials, start: ImportPlace) -> Option<FieldValue> {
     let keys = placeholders(template);
     if let [key] = keys.as_slice()
         && template.len() == key.len() + 2
     {
-        return credentials.get(*key).map(|credential| (credential.value.clone(), credential.scalar.line));
+        return credentials
+            .get(*key)
+            .map(|credential| FieldValue::Given(credential.value.clone(), credential.scalar.place));
     }
     let mut text = template.to_owned();
-    let mut line = 1;
+    let mut place = None;
     for key in keys {
         let credential = credentials.get(key)?;
         let DraftValue::Literal(value) = &credential.value else { return None };
         text = text.replace(&format!("{{{key}}}"), value);
-        line = credential.scalar.line;
+        place = Some(credential.scalar.place);
     }
-    Some((DraftValue::Literal(text), line))
+    Some(FieldValue::Given(DraftValue::Literal(text), place.unwrap_or(start)))
 }
 
 #[cfg(test)]

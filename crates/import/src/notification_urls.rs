@@ -2,6 +2,7 @@
 
 use crate::draft::{DraftValue, ImportDraft};
 use crate::finding::ImportFindingKind;
+use crate::place::ImportPlace;
 use crate::render::is_reference;
 use crate::shoutrrr;
 use crate::target::DraftTarget;
@@ -18,12 +19,13 @@ pub struct NotificationTable {
     pub toml: String,
     /// How the target differs from the meaning of its URL, without secrets. Only the first target of a URL has them.
     pub remarks: Vec<String>,
+    has_example_topic: bool,
 }
 
 impl NotificationTable {
     /// The remark that its topic is an example from the manual, if it has one.
     pub fn example_remark(&self) -> Option<&str> {
-        self.remarks.iter().map(String::as_str).find(|remark| *remark == shoutrrr::EXAMPLE_TOPIC_REMARK)
+        self.has_example_topic.then_some(shoutrrr::EXAMPLE_TOPIC_REMARK)
     }
 }
 
@@ -32,7 +34,7 @@ pub fn notification_tables(urls: &str) -> Result<Vec<NotificationTable>, String>
     let mut tables = Vec::new();
     for text in separate(urls) {
         let mut draft = ImportDraft::default();
-        shoutrrr::add(&mut draft, &NamedScalar { key: String::new(), line: 1, text });
+        shoutrrr::add(&mut draft, &NamedScalar { key: String::new(), place: ImportPlace::start_of(0), text });
         if let Some(finding) =
             draft.findings.iter().find(|finding| finding.kind != ImportFindingKind::Changed)
         {
@@ -41,7 +43,12 @@ pub fn notification_tables(urls: &str) -> Result<Vec<NotificationTable>, String>
         let mut remarks = draft.findings.into_iter().map(|finding| finding.reason).collect();
         for target in draft.targets {
             let remarks = std::mem::take(&mut remarks);
-            tables.push(NotificationTable { kind: target.kind, toml: table_text(&target)?, remarks });
+            tables.push(NotificationTable {
+                kind: target.kind,
+                toml: table_text(&target)?,
+                remarks,
+                has_example_topic: target.has_example_topic,
+            });
         }
     }
     Ok(tables)

@@ -26,6 +26,7 @@ use crate::env::{self, EnvFileSyntax};
 use crate::error::ImportError;
 use crate::finding::ImportRemark;
 use crate::ledger::{KnownSettings, SettingTable};
+use crate::place::ImportPlace;
 use crate::substitution::KnownVariables;
 use crate::toml_text::assignment;
 use crate::tool::Tool;
@@ -60,7 +61,7 @@ pub(crate) fn read_files(draft: &mut ImportDraft, from: Option<Tool>) -> Result<
     let texts: Vec<Rc<str>> = draft.files.list.iter().map(|file| Rc::clone(&file.text)).collect();
     let mut known = KnownVariables::default();
     for (file, _) in kinds.iter().enumerate().filter(|(_, kind)| **kind == ImportFileKind::SharedVariables) {
-        container::add_variables(draft, (file, &texts[file]), &mut known)?;
+        container::add_variables(draft, (&texts[file], ImportPlace::start_of(file)), &mut known)?;
     }
     // All programs must be known before a container can report that its file with settings is missing.
     let mut containers = Vec::new();
@@ -83,14 +84,19 @@ pub(crate) fn read_files(draft: &mut ImportDraft, from: Option<Tool>) -> Result<
             ImportFileKind::Containers(_) => read_containers(draft, clients)?,
             ImportFileKind::Settings(tool) => read_settings(draft, tool, &texts[file])?,
             ImportFileKind::Variables(tool) => {
-                let contents =
-                    env::parse((&texts[file], 0), EnvFileSyntax::Unknown, &mut KnownVariables::of_shell())?;
+                let contents = env::parse(
+                    (&texts[file], draft.start()),
+                    EnvFileSyntax::Unknown,
+                    &mut KnownVariables::of_shell(),
+                )?;
                 draft.report_all(contents.remarks());
-                read_variables(draft, tool, &draft.ledger.variables(1, contents.variables))?;
+                read_variables(draft, tool, &draft.ledger.variables(draft.start(), contents.variables))?;
             }
             ImportFileKind::ContainerVariables if !draft.files.list[file].is_used => {
-                draft
-                    .report_ignored(&NamedScalar::new("file", 1, ""), "no imported container uses this file");
+                draft.report_ignored(
+                    &NamedScalar::new("file", draft.start(), ""),
+                    "no imported container uses this file",
+                );
             }
             ImportFileKind::SharedVariables | ImportFileKind::ContainerVariables => {}
         }
@@ -104,7 +110,7 @@ fn read_containers(draft: &mut ImportDraft, clients: Vec<ClientContainer>) -> Re
     let mut of_containers: Vec<Vec<DraftSetting>> = Vec::new();
     for ClientContainer { tool, label, variables, is_incomplete } in clients {
         let Some(variables) = variables else { continue };
-        let mut variables = draft.ledger.variables(label.line, variables);
+        let mut variables = draft.ledger.variables(label.place, variables);
         variables.is_incomplete = is_incomplete;
         read_variables(draft, tool, &variables)?;
         of_containers.extend(tool.reads_variables().then(|| std::mem::take(&mut draft.settings)));

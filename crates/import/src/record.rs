@@ -16,7 +16,7 @@ const MAX_TTL: u64 = 0x7fff_ffff;
 /// A record as the other program defines it.
 #[derive(Clone, Debug)]
 pub(crate) struct ImportedRecord {
-    /// The name, with the setting and the line from which it was read.
+    /// The name, with the setting and the place from which it was read.
     pub(crate) name: NamedScalar,
     /// The zone of the name.
     pub(crate) zone: ImportedZone,
@@ -30,7 +30,7 @@ impl ImportedRecord {
     /// The record for the names below this one.
     pub(crate) fn wildcard(&self) -> Self {
         Self {
-            name: NamedScalar::new("wildcard", self.name.line, &format!("*.{}", self.name.text)),
+            name: NamedScalar::new("wildcard", self.name.place, &format!("*.{}", self.name.text)),
             ..self.clone()
         }
     }
@@ -97,7 +97,7 @@ impl ImportDraft {
         let provider = self.accounts[account].provider;
         let label = imported_record.name.clone();
         let option_bytes = imported_record.options.iter().map(|(_, scalar)| scalar.text.len()).sum();
-        if !self.ledger.count_copy(label.line, option_bytes) {
+        if !self.ledger.count_copy(label.place, option_bytes) {
             return;
         }
         let Some(families) = self.families(provider, &imported_record) else { return };
@@ -132,7 +132,7 @@ impl ImportDraft {
             }
         }
         let sections = [self.section; 2];
-        let label = self.unique_label(&label);
+        let label = label.with_text("");
         let record = DraftRecord { account, zone, name, families, options, sections, label };
         let parts = match families {
             Families::Both if provider.needs_account_per_record() => vec![Families::V4, Families::V6],
@@ -182,7 +182,7 @@ impl ImportDraft {
             return *known;
         }
         let mut copy = self.accounts[account].clone();
-        copy.line = record.label.line;
+        copy.place = record.label.place;
         let mut keys = Vec::new();
         for entry in copy.entries.iter_mut().filter(|entry| entry.visibility == FieldVisibility::Secret) {
             let field = account_fields(provider).iter().find(|field| field.key == entry.key);

@@ -4,6 +4,7 @@
 //! treated as secrets. Storing a harmless text in a separate file does no damage, but displaying a secret
 //! does.
 
+use crate::place::ImportPlace;
 use crate::value::DraftEntry;
 use itertools::Itertools as _;
 
@@ -90,9 +91,9 @@ impl Redactor {
     }
 
     /// The secrets as the entries of a nested table.
-    pub(crate) fn into_entries(self, table: &str, line: usize) -> Vec<DraftEntry> {
+    pub(crate) fn into_entries(self, table: &str, place: ImportPlace) -> Vec<DraftEntry> {
         let entry =
-            |(key, value): &(String, String)| DraftEntry::secret(&format!("{table}.{key}"), value, line);
+            |(key, value): &(String, String)| DraftEntry::secret(&format!("{table}.{key}"), value, place);
         self.secrets.iter().map(entry).collect()
     }
 

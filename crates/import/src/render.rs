@@ -1,9 +1,9 @@
 //! Writes the configuration and the report. Secrets are kept separate from the configuration.
 
 use crate::draft::{DraftEntry, DraftRecord, DraftValue, ImportDraft, VERBATIM_OPTION};
-use crate::files::{line_of_file, locate};
 use crate::finding::{ImportFinding, ImportFindingKind, ImportRemark, report_sections, single_line};
 use crate::numbering::NameCounts;
+use crate::place::ImportPlace;
 use crate::provider::{address_types, finds_zones};
 use crate::toml_text::{TomlValues, assignment, quoted};
 use crate::tool::Tool;
@@ -25,12 +25,12 @@ pub struct ImportedConfig {
     pub findings: Vec<ImportFinding>,
     /// The number of records in the configuration.
     pub records: usize,
-    /// For each line of the configuration, the index of the file and the line from which it was created.
-    pub origin_lines: Vec<(usize, usize)>,
+    /// For each line of the configuration, the place from which it was created.
+    pub origins: Vec<ImportPlace>,
     /// The names of the files. Those of the user are followed by those that they refer to.
     pub files: Vec<String>,
-    /// The key of each setting in lower case, after the index of its file and its line.
-    pub keys: BTreeSet<((usize, usize), String)>,
+    /// The key of each setting in lower case, after its place.
+    pub keys: BTreeSet<(ImportPlace, String)>,
     /// The lines of the configuration, each with the index of the secret that it ends with.
     lines: Vec<(String, Option<usize>)>,
 }
@@ -91,11 +91,10 @@ impl ImportedConfig {
 
     /// Adds a finding for an error that Dynflare finds in a line of the configuration.
     pub fn note_error(&mut self, line: usize, message: &str) {
-        let (file, line) = self.origin_lines.get(line.saturating_sub(1)).copied().unwrap_or((0, 1));
+        let place = self.origins.get(line.saturating_sub(1)).copied().unwrap_or(ImportPlace::start_of(0));
         let reason = format!("the new configuration would be invalid: {message}");
-        let finding = ImportRemark::Missing.finding("value", line, &reason);
-        self.findings.extend(finding.map(|finding| ImportFinding { file, ..finding }));
-        self.findings.sort_by_key(|finding| (finding.kind, finding.file, finding.line));
+        self.findings.extend(ImportRemark::Missing.finding("value", place, &reason));
+        self.findings.sort_by_key(|finding| (finding.kind, finding.place));
     }
 
     /// The programs of a file, by its index: ` (ddclient)`. Empty for a file that only contains variables for others.
@@ -143,37 +142,42 @@ pub(crate) fn render_draft(mut draft: ImportDraft) -> ImportedConfig {
     let pool = draft.choose_pool();
     let files: Vec<String> = draft.files.list.iter().map(|file| file.name.clone()).collect();
     if draft.records.is_empty() && !draft.findings.iter().any(|finding| finding.affects_records) {
-        let label = NamedScalar::new(files.first().map_or("", String::as_str), line_of_file(0, 1), "");
+        let label = NamedScalar::new(files.first().map_or("", String::as_str), ImportPlace::start_of(0), "");
         draft.report_lost(&label, "it contains no names to update");
     }
     let mut findings = std::mem::take(&mut draft.findings);
-    findings.sort_by_key(|finding| (finding.kind, finding.file, finding.line));
+    findings.sort_by_key(|finding| (finding.kind, finding.place));
     let (tools, records) = (draft.tools.clone(), draft.records.len());
-    let keys = draft.keys.drain(..).map(|(line, key)| (locate(0, line), key)).collect();
+    let keys = draft.keys.drain(..).collect();
     let config = ImportedConfig { tools, findings, records, files, keys, ..ImportedConfig::default() };
     let from = config.files.iter().enumerate().map(|(index, file)| file.clone() + &config.tool_names(index));
     let heading = format!("Created by `dynflare import` from {}.", from.format(", "));
 
-    let mut writer = Writer { draft: &draft, config, secret_files: NameCounts::default(), origin: (0, 1) };
+    let mut writer = Writer {
+        draft: &draft,
+        config,
+        secret_files: NameCounts::default(),
+        origin: ImportPlace::start_of(0),
+    };
     writer.commented("", &heading);
     writer.line("# Run `dynflare check` to check this file, then `dynflare plan` to see pending changes.");
     writer.line("version = 1");
     writer.line("");
     for setting in &draft.settings {
-        writer.begin(setting.label.line);
+        writer.begin(setting.label.place);
         writer.commented(&(assignment(setting.key, &setting.value) + " "), &draft.origin_of_setting(setting));
     }
-    let source_line = draft.sources.first().map_or(line_of_file(0, 1), |source| source.scalar.line);
-    writer.begin(source_line);
+    let source_place = draft.sources.first().map_or(ImportPlace::start_of(0), |source| source.scalar.place);
+    writer.begin(source_place);
     writer.values(&pool.settings);
     let accounts = account_names(&draft);
     writer.records(&draft.records, &accounts);
     for (index, name) in &accounts {
         let account = &draft.accounts[*index];
         let kind = Some(account.provider.id).filter(|id| id != name);
-        writer.table(&format!("providers.{name}"), account.line, kind, (&account.values, &account.entries));
+        writer.table(&format!("providers.{name}"), account.place, kind, (&account.values, &account.entries));
     }
-    writer.begin(source_line);
+    writer.begin(source_place);
     for (table, values) in &pool.tables {
         writer.line("");
         writer.line(&format!("[{table}]"));
@@ -182,7 +186,7 @@ pub(crate) fn render_draft(mut draft: ImportDraft) -> ImportedConfig {
     let mut kinds = NameCounts::default();
     for target in &draft.targets {
         let table = format!("notify.{}", kinds.next(target.kind));
-        writer.table(&table, target.line, Some(target.kind), (&target.values, &target.entries));
+        writer.table(&table, target.place, Some(target.kind), (&target.values, &target.entries));
     }
     writer.left_out();
     writer.config
@@ -204,20 +208,20 @@ struct Writer<'d> {
     draft: &'d ImportDraft,
     config: ImportedConfig,
     secret_files: NameCounts,
-    /// The file and line from which the next lines are created.
-    origin: (usize, usize),
+    /// The place from which the next lines are created.
+    origin: ImportPlace,
 }
 
 impl Writer<'_> {
     /// Notes where the values of the next lines were read.
-    fn begin(&mut self, line: usize) {
-        self.origin = locate(0, line);
+    fn begin(&mut self, place: ImportPlace) {
+        self.origin = place;
     }
 
     /// Writes a line whose strings are quoted, so that it contains no line break.
     fn line(&mut self, line: &str) {
         self.config.lines.push((line.to_owned(), None));
-        self.config.origin_lines.push(self.origin);
+        self.config.origins.push(self.origin);
     }
 
     /// Writes a line that ends with a comment of any text.
@@ -235,19 +239,19 @@ impl Writer<'_> {
     fn table(
         &mut self,
         table: &str,
-        line: usize,
+        place: ImportPlace,
         kind: Option<&str>,
         (values, entries): (&TomlValues, &[DraftEntry]),
     ) {
-        self.begin(line);
+        self.begin(place);
         self.line("");
-        self.commented(&format!("[{table}] "), &self.draft.position_text(line));
+        self.commented(&format!("[{table}] "), &self.draft.position_text(place));
         if let Some(kind) = kind {
             self.line(&assignment("type", &kind.into()));
         }
         self.values(values);
         for entry in entries {
-            self.begin(entry.line);
+            self.begin(entry.place);
             self.entry(table, entry);
         }
     }
@@ -266,8 +270,8 @@ impl Writer<'_> {
                     &record.options.iter().map(|(key, value)| option_text(key, value)).join("&"),
                 ]);
             }
-            self.begin(record.label.line);
-            let origin = self.draft.position_text(record.label.line);
+            self.begin(record.label.place);
+            let origin = self.draft.position_text(record.label.place);
             self.commented(&format!("    {}, ", quoted(&text)), &origin);
         }
         self.line("]");
@@ -302,7 +306,7 @@ impl Writer<'_> {
                 return self.line(&assignment(key, &text.into()));
             }
             DraftValue::Literal(text) => {
-                (Some(text.clone()), format!("{}:{}", self.config.files[self.origin.0], self.origin.1))
+                (Some(text.clone()), format!("{}:{}", self.config.files[self.origin.file], self.origin.line))
             }
             DraftValue::Absent(description) => {
                 self.commented("", &format!("Fill in: {description}."));
@@ -314,7 +318,7 @@ impl Writer<'_> {
             config_key.trim_start_matches("providers.").replace("credentials.", "").replace("secrets.", "");
         let name = name.replace('"', "").replace(|c: char| !c.is_ascii_alphanumeric() && c != '_', "-");
         self.config.lines.push((format!("{key} = "), Some(self.config.secrets.len())));
-        self.config.origin_lines.push(self.origin);
+        self.config.origins.push(self.origin);
         let file = self.secret_files.next(&name);
         self.config.secrets.push(ExtractedSecret { file, config_key, origin, text });
     }

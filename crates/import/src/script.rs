@@ -2,6 +2,7 @@
 
 use crate::draft::ImportDraft;
 use crate::finding::ImportRemark;
+use crate::place::ImportPlace;
 use crate::shell::{self, ShellWord, is_operator};
 use crate::substitution::{KnownVariables, value_of_expanded};
 use crate::tool::mentions_dynamic_dns;
@@ -14,9 +15,12 @@ const MAX_DEPTH: usize = 4;
 /// The words that can precede assignments.
 const KEYWORDS: &[&str] = &["declare", "env", "export", "local", "readonly", "set", "SET", "sudo"];
 
-/// The lines of a script that begins after the line `start`, with expanded words. The commands in `$(…)` follow the line
+/// The lines of a script that begins at `start`, with expanded words. The commands in `$(…)` follow the line
 /// that contains them.
-pub(crate) fn expanded_lines((text, start): (&str, usize), mut known: KnownVariables) -> Vec<Vec<ShellWord>> {
+pub(crate) fn expanded_lines(
+    (text, start): (&str, ImportPlace),
+    mut known: KnownVariables,
+) -> Vec<Vec<ShellWord>> {
     let mut lines = Vec::new();
     known.has_commands = true;
     expand_lines(text, (start, 0), &mut known, &mut lines);
@@ -25,17 +29,16 @@ pub(crate) fn expanded_lines((text, start): (&str, usize), mut known: KnownVaria
 
 fn expand_lines(
     text: &str,
-    (start, depth): (usize, usize),
+    (start, depth): (ImportPlace, usize),
     known: &mut KnownVariables,
     lines: &mut Vec<Vec<ShellWord>>,
 ) {
-    for mut words in shell::lines(text) {
+    for mut words in shell::lines(text, start) {
         let mut inner = Vec::new();
         let (mut can_assign, mut is_env_value) = (true, false);
         for word in &mut words {
-            word.line += start;
             let command = word.text.split_once("$(").and_then(|(_, rest)| rest.rsplit_once(')'));
-            inner.extend(command.map(|(command, _)| (command.to_owned(), word.line - 1)));
+            inner.extend(command.map(|(command, _)| (command.to_owned(), word.place)));
             // `docker run -e NAME` passes on the variable with this name.
             if is_env_value && is_name(&word.text) {
                 word.text = format!("{0}=${0}", word.text);
@@ -52,8 +55,8 @@ fn expand_lines(
             is_env_value = matches!(word.text.as_str(), "-e" | "--env");
         }
         lines.push(words);
-        for (command, line) in inner.into_iter().filter(|_| depth < MAX_DEPTH) {
-            expand_lines(&command, (line, depth + 1), known, lines);
+        for (command, place) in inner.into_iter().filter(|_| depth < MAX_DEPTH) {
+            expand_lines(&command, (place, depth + 1), known, lines);
         }
     }
 }
@@ -82,7 +85,7 @@ pub(crate) fn has_times(words: &[ShellWord]) -> bool {
 impl ImportDraft {
     /// Reports a command that is not imported. Assignments only have an effect where their variables are used.
     pub(crate) fn report_command(&mut self, words: &[ShellWord]) {
-        let label = NamedScalar::new("command", words[0].line, "");
+        let label = NamedScalar::new("command", words[0].place, "");
         let has = |names: &[&str]| words.iter().any(|word| names.contains(&shell::base_name(&word.text)));
         let is_about_dns = words.iter().any(|word| mentions_dynamic_dns(&word.text));
         let is_proxy =

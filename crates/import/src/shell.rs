@@ -1,5 +1,6 @@
 //! Splits shell commands into words, and words into options.
 
+use crate::place::ImportPlace;
 use crate::tree::NamedScalar;
 
 /// The word for `;`, `|`, `||` and `&&`. No file contains this character.
@@ -11,40 +12,40 @@ pub(crate) struct ShellWord {
     /// The word without its quotes. A dollar sign that the shell does not interpret is doubled, as in Docker
     /// Compose.
     pub(crate) text: String,
-    /// The line, from 1.
-    pub(crate) line: usize,
+    /// Where it is.
+    pub(crate) place: ImportPlace,
 }
 
 /// Splits a text into the words of each line. A backslash at the end of a line continues it; in
 /// PowerShell that is a backtick, and in the Windows command prompt a caret.
-pub(crate) fn lines(text: &str) -> Vec<Vec<ShellWord>> {
+pub(crate) fn lines(text: &str, start: ImportPlace) -> Vec<Vec<ShellWord>> {
     let mut commands = Vec::new();
     let mut words: Vec<ShellWord> = Vec::new();
     let mut word: Option<ShellWord> = None;
     let mut quote = None;
-    let mut line = 1;
+    let mut place = start;
     let mut characters = text.chars().peekable();
     while let Some(c) = characters.next() {
-        let first_line = line;
+        let first_place = place;
         let begun = |word: &mut Option<ShellWord>, text: &str| {
-            let empty = || ShellWord { text: String::new(), line: first_line };
+            let empty = || ShellWord { text: String::new(), place: first_place };
             word.get_or_insert_with(empty).text.push_str(text);
         };
         match (c, quote) {
             ('\\' | '`' | '^', None) if characters.peek() == Some(&'\n') => {
                 characters.next();
                 words.extend(word.take());
-                line += 1;
+                place.line += 1;
             }
             // A single `&` is more often a part of a URL without quotes.
             (';' | '|' | '&', None) if c != '&' || characters.peek() == Some(&'&') => {
                 characters.next_if_eq(&c);
                 words.extend(word.take());
-                words.push(ShellWord { text: OPERATOR.to_owned(), line });
+                words.push(ShellWord { text: OPERATOR.to_owned(), place });
             }
             ('\\', None | Some('"')) => match characters.next() {
                 Some('$') => begun(&mut word, "$$"),
-                Some('\n') => line += 1,
+                Some('\n') => place.line += 1,
                 // In quotes, only these characters can be escaped.
                 Some(other) if quote.is_some() && !matches!(other, '"' | '\\' | '`') => {
                     begun(&mut word, &format!("\\{other}"));
@@ -56,12 +57,12 @@ pub(crate) fn lines(text: &str) -> Vec<Vec<ShellWord>> {
             ('$', Some('\'')) => begun(&mut word, "$$"),
             ('$', _) if characters.peek() == Some(&'(') => {
                 let command = substituted_command(&mut characters);
-                line += command.matches('\n').count();
+                place.line += command.matches('\n').count();
                 begun(&mut word, &format!("${command}"));
             }
             ('`', None | Some('"')) => {
                 let command: String = characters.by_ref().take_while(|c| *c != '`').collect();
-                line += command.matches('\n').count();
+                place.line += command.matches('\n').count();
                 begun(&mut word, &format!("$({command})"));
             }
             ('"' | '\'', None) => {
@@ -72,13 +73,13 @@ pub(crate) fn lines(text: &str) -> Vec<Vec<ShellWord>> {
             (c, None) if c.is_whitespace() => {
                 words.extend(word.take());
                 if c == '\n' {
-                    line += 1;
+                    place.line += 1;
                     commands.push(std::mem::take(&mut words));
                 }
             }
             (c, _) => {
                 begun(&mut word, c.encode_utf8(&mut [0; 4]));
-                line += usize::from(c == '\n');
+                place.line += usize::from(c == '\n');
             }
         }
     }
@@ -127,8 +128,8 @@ pub(crate) fn next_arguments<'w>(
     words: &mut impl Iterator<Item = &'w ShellWord>,
     has_value: impl Fn(&str) -> bool,
 ) -> Option<Vec<NamedScalar>> {
-    let ShellWord { text, line } = words.next()?;
-    let argument = |key: &str, value: &str| NamedScalar::new(key, *line, value);
+    let ShellWord { text, place } = words.next()?;
+    let argument = |key: &str, value: &str| NamedScalar::new(key, *place, value);
     let mut value = || words.next().map_or("", |word| word.text.as_str());
     let mut arguments = Vec::new();
     if text == "&" || text.trim_start_matches(['1', '2', '&']).starts_with(['>', '<']) {
@@ -195,9 +196,9 @@ mod tests {
     #[test]
     fn splits_commands_into_words_with_their_lines() {
         let text = "# first\nrun -e 'A=$x y' \\\n  -e \"B=\\\"$Z\\$\" # why\n\nrun `\n b ^\n c\nD=$(a \"$(b\nc)\" d) e";
-        let found: Vec<Vec<(String, usize)>> = lines(text)
+        let found: Vec<Vec<(String, usize)>> = lines(text, ImportPlace::start_of(0))
             .into_iter()
-            .map(|words| words.into_iter().map(|word| (word.text, word.line)).collect())
+            .map(|words| words.into_iter().map(|word| (word.text, word.place.line)).collect())
             .collect();
         let word = |text: &str, line: usize| (text.to_owned(), line);
         assert_eq!(

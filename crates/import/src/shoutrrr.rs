@@ -70,8 +70,8 @@ pub(crate) fn add(draft: &mut ImportDraft, scalar: &NamedScalar) {
         draft.report_changed(scalar, remark);
     }
     for mut target in targets {
-        target.entries.iter_mut().for_each(|entry| entry.line = scalar.line);
-        draft.add_target(scalar.line, target);
+        target.entries.iter_mut().for_each(|entry| entry.place = scalar.place);
+        draft.add_target(scalar.place, target);
     }
 }
 

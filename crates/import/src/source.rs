@@ -226,7 +226,7 @@ impl ImportDraft {
             self.public_only.insert(source.clone());
         }
 
-        let scalar = self.unique_label(scalar);
+        let scalar = scalar.with_text("");
         let section = self.section;
         self.sources.push(ImportedSource { families, source, scalar, section });
     }

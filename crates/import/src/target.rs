@@ -1,5 +1,6 @@
 //! The notification targets of the new configuration.
 
+use crate::place::ImportPlace;
 use crate::toml_text::TomlValues;
 use crate::value::DraftEntry;
 use toml_edit::Value;
@@ -13,8 +14,10 @@ pub(crate) struct DraftTarget {
     pub(crate) values: TomlValues,
     /// The keys whose values can be secrets or references.
     pub(crate) entries: Vec<DraftEntry>,
-    /// The line from which it was read.
-    pub(crate) line: usize,
+    /// Where it was read.
+    pub(crate) place: ImportPlace,
+    /// Whether its topic is an example from the manual.
+    pub(crate) has_example_topic: bool,
 }
 
 impl DraftTarget {
@@ -24,13 +27,13 @@ impl DraftTarget {
 
     /// Adds a text, if there is one.
     pub(crate) fn with_plain<'t>(mut self, key: &str, text: impl Into<Option<&'t str>>) -> Self {
-        self.entries.extend(text.into().map(|text| DraftEntry::plain(key, text, self.line)));
+        self.entries.extend(text.into().map(|text| DraftEntry::plain(key, text, self.place)));
         self
     }
 
     /// Adds a secret, if there is one.
     pub(crate) fn with_secret<'t>(mut self, key: &str, text: impl Into<Option<&'t str>>) -> Self {
-        self.entries.extend(text.into().map(|text| DraftEntry::secret(key, text, self.line)));
+        self.entries.extend(text.into().map(|text| DraftEntry::secret(key, text, self.place)));
         self
     }
 

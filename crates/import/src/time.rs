@@ -138,7 +138,7 @@ pub(crate) fn set_crontab_times(draft: &mut ImportDraft, words: &[ShellWord]) {
         return;
     };
     let fields = words.iter().take(if first.text.starts_with('@') { 1 } else { 5 });
-    let times = NamedScalar::new("crontab", first.line, &fields.map(|word| &word.text).join(" "));
+    let times = NamedScalar::new("crontab", first.place, &fields.map(|word| &word.text).join(" "));
     let is_first = !has_check_times(draft);
     set_schedule(draft, &times);
     if is_first && has_check_times(draft) {

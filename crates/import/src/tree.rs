@@ -1,10 +1,11 @@
-//! Parses JSON, TOML and YAML into a common tree in which every value has its line number.
+//! Parses JSON, TOML and YAML into a common tree in which every value has its place.
 
 mod json;
 mod toml;
 mod yaml;
 
 use crate::error::{ImportError, check_readable};
+use crate::place::ImportPlace;
 use crate::value::DraftValue;
 pub(crate) use yaml::RESET;
 
@@ -12,18 +13,18 @@ pub(crate) use yaml::RESET;
 const MAX_DEPTH: usize = 64;
 
 /// Fails if a document in this syntax is nested too deeply.
-fn check_depth(syntax: &str, depth: usize, line: usize) -> Result<(), ImportError> {
+fn check_depth(syntax: &str, depth: usize, place: ImportPlace) -> Result<(), ImportError> {
     if depth <= MAX_DEPTH {
         return Ok(());
     }
-    Err(ImportError::at_line(line, format!("the {syntax} is nested more than {MAX_DEPTH} levels deep")))
+    Err(ImportError::at(place, format!("the {syntax} is nested more than {MAX_DEPTH} levels deep")))
 }
 
-/// A value and its position.
+/// A value and its place.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Node {
-    /// The line, from 1.
-    pub(crate) line: usize,
+    /// Where it is.
+    pub(crate) place: ImportPlace,
     /// The value.
     pub(crate) value: NodeValue,
 }
@@ -52,22 +53,22 @@ pub(crate) enum NodeValue {
 pub(crate) struct NodeEntry {
     /// Its name.
     pub(crate) key: String,
-    /// The line of the name.
-    pub(crate) line: usize,
+    /// The place of the name.
+    pub(crate) place: ImportPlace,
     /// The value.
     pub(crate) node: Node,
 }
 
 impl NodeEntry {
     /// An entry with a single value.
-    pub(crate) fn new(key: &str, line: usize, value: DraftValue) -> Self {
-        Self { key: key.to_owned(), line, node: Node { line, value: value.into() } }
+    pub(crate) fn new(key: &str, place: ImportPlace, value: DraftValue) -> Self {
+        Self { key: key.to_owned(), place, node: Node { place, value: value.into() } }
     }
 }
 
 impl From<NamedScalar> for NodeEntry {
     fn from(scalar: NamedScalar) -> Self {
-        Self::new(&scalar.key, scalar.line, DraftValue::Literal(scalar.text))
+        Self::new(&scalar.key, scalar.place, DraftValue::Literal(scalar.text))
     }
 }
 
@@ -98,12 +99,12 @@ impl Syntax {
         if json::is_json(text) { Self::Json } else { Self::Yaml }
     }
 
-    /// Parses a document.
-    pub(crate) fn read(self, text: &str) -> Result<Node, ImportError> {
+    /// Parses a document that begins at `start`.
+    pub(crate) fn read(self, text: &str, start: ImportPlace) -> Result<Node, ImportError> {
         let node = match self {
-            Self::Json => json::read(text),
-            Self::Toml => toml::read(text),
-            Self::Yaml => yaml::read(text),
+            Self::Json => json::read(text, start),
+            Self::Toml => toml::read(text, start),
+            Self::Yaml => yaml::read(text, start),
         }?;
         node.check_readable()?;
         Ok(node)
@@ -113,35 +114,28 @@ impl Syntax {
 impl Node {
     fn check_readable(&self) -> Result<(), ImportError> {
         match &self.value {
-            NodeValue::Text(text) => check_readable(text, self.line),
+            NodeValue::Text(text) => check_readable(text, self.place),
             NodeValue::List(items) => items.iter().try_for_each(Self::check_readable),
             NodeValue::Map(entries) => entries.iter().try_for_each(|entry| {
-                check_readable(&entry.key, entry.line)?;
+                check_readable(&entry.key, entry.place)?;
                 entry.node.check_readable()
             }),
             NodeValue::Null | NodeValue::Flag(_) | NodeValue::Number(_) | NodeValue::Indirect(_) => Ok(()),
         }
     }
 
-    /// Increases all line numbers, and replaces each string by its value in the syntax of a program.
-    pub(crate) fn convert(&mut self, lines: usize, value_of: &impl Fn(&str) -> DraftValue) {
-        self.line += lines;
+    /// Replaces each string by its value in the syntax of a program.
+    pub(crate) fn convert(&mut self, value_of: &impl Fn(&str) -> DraftValue) {
         match &mut self.value {
-            NodeValue::List(items) => items.iter_mut().for_each(|item| item.convert(lines, value_of)),
+            NodeValue::List(items) => items.iter_mut().for_each(|item| item.convert(value_of)),
             NodeValue::Map(entries) => {
                 for entry in entries {
-                    entry.line += lines;
-                    entry.node.convert(lines, value_of);
+                    entry.node.convert(value_of);
                 }
             }
             NodeValue::Text(text) => self.value = value_of(text).into(),
             NodeValue::Null | NodeValue::Flag(_) | NodeValue::Number(_) | NodeValue::Indirect(_) => {}
         }
-    }
-
-    /// Increases all line numbers.
-    pub(crate) fn move_lines(&mut self, lines: usize) {
-        self.convert(lines, &|text| DraftValue::Literal(text.to_owned()));
     }
 
     /// About the number of bytes that the value has as text.
@@ -227,25 +221,25 @@ impl Node {
     }
 }
 
-/// A scalar with its name and line.
+/// A scalar with its name and place.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct NamedScalar {
     /// The name, as written.
     pub(crate) key: String,
-    /// The line, from 1.
-    pub(crate) line: usize,
+    /// Where it is.
+    pub(crate) place: ImportPlace,
     /// The value.
     pub(crate) text: String,
 }
 
 impl NamedScalar {
-    pub(crate) fn new(key: &str, line: usize, text: &str) -> Self {
-        Self { key: key.to_owned(), line, text: text.to_owned() }
+    pub(crate) fn new(key: &str, place: ImportPlace, text: &str) -> Self {
+        Self { key: key.to_owned(), place, text: text.to_owned() }
     }
 
-    /// Another value with the same name and line.
+    /// Another value with the same name and place.
     pub(crate) fn with_text(&self, text: &str) -> Self {
-        Self::new(&self.key, self.line, text)
+        Self::new(&self.key, self.place, text)
     }
 
     /// The parts of the value between these separators, without empty ones.
@@ -264,17 +258,19 @@ impl NamedScalar {
     }
 }
 
-/// Converts offsets in a text to line numbers.
-struct LineIndex(Vec<usize>);
+/// Converts offsets in a text to places.
+struct LineIndex {
+    start: ImportPlace,
+    /// The offsets of the line breaks.
+    breaks: Vec<usize>,
+}
 
 impl LineIndex {
-    /// Finds all line breaks.
-    fn new(text: &str) -> Self {
-        Self(text.bytes().enumerate().filter(|(_, byte)| *byte == b'\n').map(|(at, _)| at).collect())
+    fn new(text: &str, start: ImportPlace) -> Self {
+        Self { start, breaks: text.match_indices('\n').map(|(at, _)| at).collect() }
     }
 
-    /// The line of an offset, from 1.
-    fn line(&self, offset: usize) -> usize {
-        self.0.partition_point(|&end| end < offset) + 1
+    fn place(&self, offset: usize) -> ImportPlace {
+        self.start.down(self.breaks.partition_point(|&end| end < offset))
     }
 }

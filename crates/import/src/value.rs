@@ -1,5 +1,6 @@
 //! Values that a file contains, or only refers to.
 
+use crate::place::ImportPlace;
 use dynflare_core::account_field::FieldVisibility;
 
 /// A key of an account or of a notification target.
@@ -11,20 +12,20 @@ pub(crate) struct DraftEntry {
     pub(crate) value: DraftValue,
     /// Whether the value is secret.
     pub(crate) visibility: FieldVisibility,
-    /// The line from which it was read.
-    pub(crate) line: usize,
+    /// Where it was read.
+    pub(crate) place: ImportPlace,
 }
 
 impl DraftEntry {
     /// An entry with a secret value.
-    pub(crate) fn secret(key: &str, text: &str, line: usize) -> Self {
+    pub(crate) fn secret(key: &str, text: &str, place: ImportPlace) -> Self {
         let value = DraftValue::Literal(text.to_owned());
-        Self { key: key.to_owned(), value, visibility: FieldVisibility::Secret, line }
+        Self { key: key.to_owned(), value, visibility: FieldVisibility::Secret, place }
     }
 
     /// An entry with a value that may be shown.
-    pub(crate) fn plain(key: &str, text: &str, line: usize) -> Self {
-        Self { visibility: FieldVisibility::Plain, ..Self::secret(key, text, line) }
+    pub(crate) fn plain(key: &str, text: &str, place: ImportPlace) -> Self {
+        Self { visibility: FieldVisibility::Plain, ..Self::secret(key, text, place) }
     }
 }
 

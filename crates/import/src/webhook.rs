@@ -17,12 +17,12 @@ pub(crate) fn add(
     let mut target = DraftTarget::new("webhook");
     target.values.push(("method", if body.is_some() { "POST" } else { "GET" }.into()));
     target.values.push(("on", events.iter().copied().collect()));
-    target.entries.push(DraftEntry::secret("webhook_url", &convert(&url.text), url.line));
+    target.entries.push(DraftEntry::secret("webhook_url", &convert(&url.text), url.place));
     target.entries.extend(headers);
     if let Some(body) = body {
         add_body(draft, &mut target, &body.with_text(&convert(&body.text)));
     }
-    draft.add_target(url.line, target);
+    draft.add_target(url.place, target);
 }
 
 /// Adds the body of a webhook. It can contain one secret.
@@ -33,7 +33,7 @@ pub(crate) fn add_body(draft: &mut ImportDraft, target: &mut DraftTarget, body: 
         [] => target.values.push(("body", text.into())),
         [(key, value)] => {
             target.values.push(("body", text.replace(&format!("{{{key}}}"), "{token}").into()));
-            target.entries.push(DraftEntry::secret("token", value, body.line));
+            target.entries.push(DraftEntry::secret("token", value, body.place));
         }
         _ => draft.report_ignored(
             body,

@@ -7,7 +7,7 @@ use proptest::prelude::*;
 fn read(text: impl Into<Vec<u8>>, from: Option<Tool>) -> Result<ImportedConfig, (Option<usize>, String)> {
     let file = ImportFile { path: "file".into(), bytes: text.into() };
     import(&[file], &ImportOptions { from, ..ImportOptions::default() })
-        .map_err(|(_, error)| (error.line, error.message))
+        .map_err(|(_, error)| (error.line(), error.message))
 }
 
 /// The error for a text.
@@ -149,7 +149,7 @@ fn holds(text: &str, imported: &ImportedConfig) {
         );
     }
     for finding in &imported.findings {
-        assert!(finding.line >= 1 && finding.line <= lines, "{finding:?} of {lines} lines");
+        assert!(finding.place.line >= 1 && finding.place.line <= lines, "{finding:?} of {lines} lines");
         assert!(!finding.reason.is_empty() && !finding.setting.contains('\n'), "{finding:?}");
     }
     assert!(imported.secrets.iter().all(|secret| !secret.file.contains(['/', '\\'])));

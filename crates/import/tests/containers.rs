@@ -190,7 +190,7 @@ fn every_service_is_imported_or_named() {
     let (_, error) =
         try_files(&[("file", format!("services:\n{duckdns}").as_bytes())], &[]).expect_err("no client");
     assert_eq!(
-        (error.line, error.message.as_str()),
+        (error.line(), error.message.as_str()),
         (Some(2), "Dynflare cannot read the settings of `lscr.io/linuxserver/duckdns`")
     );
     let imported = one(&format!(

@@ -120,7 +120,7 @@ fn inadyn_only_uses_the_last_section_with_the_same_name() {
 fn names_the_line_of_a_missing_value() {
     let text = "period =\nprovider noip.com {\n hostname = a.example.org\n}\n";
     let (_, error) = try_files(&[("file", text.as_bytes())], &[]).expect_err("a value is missing");
-    assert_eq!((error.line, error.message.as_str()), (Some(1), "`period` has no value"));
+    assert_eq!((error.line(), error.message.as_str()), (Some(1), "`period` has no value"));
 }
 
 #[test]
@@ -157,7 +157,7 @@ fn characters_that_are_not_utf8_are_only_accepted_in_comments() {
         let (_, error) = try_files(&[("file", &latin1(&text))], &[]).expect_err("a value cannot be read");
         let line = comment.matches('\n').count() + 2;
         assert_eq!(
-            (error.line, error.hint.as_deref()),
+            (error.line(), error.hint.as_deref()),
             (Some(line), Some("save the file as UTF-8")),
             "{text}"
         );

@@ -21,7 +21,7 @@ fn read(tool: Tool, text: &str) -> (String, Vec<String>) {
         .filter(|finding| matches!(finding.kind, ImportFindingKind::Lost | ImportFindingKind::Missing));
     (
         text.trim().to_owned(),
-        findings.map(|finding| format!("{}: {}", finding.line, finding.reason)).collect(),
+        findings.map(|finding| format!("{}: {}", finding.place.line, finding.reason)).collect(),
     )
 }
 

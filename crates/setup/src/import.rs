@@ -144,7 +144,7 @@ fn display_path(path: &Path) -> String {
 }
 
 fn import_error(path: &Path, error: &ImportError) -> Diagnostic {
-    let line = error.line.map_or_else(String::new, |line| format!(", line {line}"));
+    let line = error.line().map_or_else(String::new, |line| format!(", line {line}"));
     let path = display_path(error.other_file.as_deref().unwrap_or(path));
     let diagnostic = Diagnostic::without_location(format!("cannot import `{path}`{line}: {error}"));
     diagnostic.with_optional_hint(error.hint.clone())
@@ -356,11 +356,11 @@ fn next(imported: &ImportedConfig, arguments: &ImportArgs) -> Option<String> {
 
 fn json_result(imported: &ImportedConfig, configuration: &str, arguments: &ImportArgs, exit: Exit) -> Value {
     let finding_json = |finding: &dynflare_import::ImportFinding| {
-        let given_path = arguments.files.get(finding.file).map(|path| display_path(path));
+        let given_path = arguments.files.get(finding.place.file).map(|path| display_path(path));
         json!({
             "kind": finding.kind.as_str(),
-            "file": given_path.as_ref().unwrap_or(&imported.files[finding.file]),
-            "line": finding.line,
+            "file": given_path.as_ref().unwrap_or(&imported.files[finding.place.file]),
+            "line": finding.place.line,
             "setting": finding.setting,
             "why": finding.reason,
         })

@@ -8,7 +8,8 @@ use crate::diagnostic::{ConfigNotice, Diagnostic};
 use crate::layers::Layers;
 use crate::origin::{ConfigInput, ConfigLocation, ConfigText};
 use dynflare_import::{
-    ImportError, ImportFile, ImportFinding, ImportFindingKind, ImportOptions, ImportedConfig, SecretPlacement,
+    ImportError, ImportFile, ImportFinding, ImportFindingKind, ImportOptions, ImportPlace, ImportedConfig,
+    SecretPlacement,
 };
 use itertools::Itertools;
 use std::ops::Range;
@@ -114,7 +115,10 @@ impl<'f> OtherFile<'f> {
             let (mut hidden_start, mut start) = (line.start, line.start);
             for part in text[line.clone()].split_inclusive(SEPARATORS) {
                 // Each key is shown once, because its value can be the same word.
-                if keys.remove(&((0, number), part.trim_end_matches(SEPARATORS).to_lowercase())) {
+                if keys.remove(&(
+                    ImportPlace { file: 0, line: number },
+                    part.trim_end_matches(SEPARATORS).to_lowercase(),
+                )) {
                     hidden.push(hidden_start..start.saturating_sub(1));
                     hidden_start = start + part.len();
                 }
@@ -149,7 +153,7 @@ impl<'f> OtherFile<'f> {
         } else {
             error.hint.clone()
         };
-        let (message, location) = match (error.line, &error.other_file) {
+        let (message, location) = match (error.line(), &error.other_file) {
             (Some(line), Some(path)) => {
                 (format!("cannot read `{}`, line {line}: {error}", path.display()), None)
             }
@@ -165,14 +169,15 @@ impl<'f> OtherFile<'f> {
     fn errors(&self, imported: &ImportedConfig) -> Vec<Diagnostic> {
         let mut findings: Vec<&ImportFinding> =
             imported.findings.iter().filter(|finding| finding.affects_records).collect();
-        findings.sort_by_key(|finding| (finding.file, finding.line));
-        let error = |&&ImportFinding { file, line, ref setting, ref reason, .. }| match file {
-            0 => Diagnostic::error(format!("cannot use `{setting}`: {reason}"), &self.location(line)),
-            _ => Diagnostic::without_location(format!(
-                "cannot use `{setting}` in `{}`, line {line}: {reason}",
-                imported.files[file]
-            )),
-        };
+        findings.sort_by_key(|finding| finding.place);
+        let error =
+            |&&ImportFinding { place: ImportPlace { file, line }, ref setting, ref reason, .. }| match file {
+                0 => Diagnostic::error(format!("cannot use `{setting}`: {reason}"), &self.location(line)),
+                _ => Diagnostic::without_location(format!(
+                    "cannot use `{setting}` in `{}`, line {line}: {reason}",
+                    imported.files[file]
+                )),
+            };
         let mut errors: Vec<Diagnostic> = findings.iter().map(error).collect();
         if let Some(last) = errors.last_mut() {
             last.hint = Some(format!(
@@ -206,9 +211,9 @@ impl<'f> OtherFile<'f> {
     fn parse_imported(mut self, imported: &ImportedConfig, layers: &mut Layers) -> Option<ConfigLocation> {
         let document = imported.configuration(&SecretPlacement::Inline);
         let mut start = 0;
-        for (line, origin) in document.split_inclusive('\n').zip(&imported.origin_lines) {
+        for (line, origin) in document.split_inclusive('\n').zip(&imported.origins) {
             // Only the lines of this file can be shown, not those of a file that it refers to.
-            let range = self.line(if origin.0 == 0 { origin.1 } else { 1 });
+            let range = self.line(if origin.file == 0 { origin.line } else { 1 });
             self.source.converted_lines.push((start, range));
             start += line.len();
         }

@@ -5,8 +5,9 @@ use super::{Container, add_variables};
 use crate::draft::{DraftValue, ImportDraft};
 use crate::env::EnvFileSyntax;
 use crate::error::ImportError;
-use crate::files::{line_of_file, locate, unreadable_reason};
+use crate::files::unreadable_reason;
 use crate::finding::ImportRemark;
+use crate::place::ImportPlace;
 use crate::substitution::KnownVariables;
 use crate::tree::{NamedScalar, Node, NodeEntry, NodeValue, RESET, Syntax};
 use std::collections::BTreeMap;
@@ -21,8 +22,8 @@ const MAX_DEPTH: usize = 16;
 
 const CONFIG_ADVICE: &str = "import the output of `docker compose config` instead";
 
-/// Services by their names, each with its position and the entries of all its definitions.
-type Services = BTreeMap<String, (usize, Vec<NodeEntry>)>;
+/// Services by their names, each with its place and the entries of all its definitions.
+type Services = BTreeMap<String, (ImportPlace, Vec<NodeEntry>)>;
 
 /// Whether a text looks like a Compose file.
 pub(super) fn is_file(text: &str) -> bool {
@@ -33,32 +34,29 @@ pub(super) fn is_file(text: &str) -> bool {
     })
 }
 
-/// Reads a file that begins after the line `start`. `outer` has priority over the variables in its `.env`.
+/// Reads a file that begins at `start`. `outer` has priority over the variables in its `.env`.
 pub(super) fn read(
     draft: &mut ImportDraft,
-    (text, start): (&str, usize),
+    (text, start): (&str, ImportPlace),
     outer: KnownVariables,
     depth: usize,
 ) -> Result<Vec<Container>, ImportError> {
     let mut known = KnownVariables::within(&Rc::new(outer));
-    if let Some((file, text)) = open(draft, &NamedScalar::new(".env", start + 1, ".env"), false) {
-        add_variables(draft, (file, &text), &mut known)?;
+    if let Some((text, start)) = open(draft, &NamedScalar::new(".env", start, ".env"), false) {
+        add_variables(draft, (&text, start), &mut known)?;
     }
     let known = Rc::new(known);
     if depth == 0 && !known.expand("${COMPOSE_FILE:+set}").is_empty() {
         let reason = format!("the files in this variable are not read; {CONFIG_ADVICE}");
-        draft.report_lost(&NamedScalar::new("COMPOSE_FILE", start + 1, ""), reason);
+        draft.report_lost(&NamedScalar::new("COMPOSE_FILE", start, ""), reason);
     }
     let mut documents = vec![parse((text, start), &known)?];
-    let name = draft.files.list[locate(0, start).0].path.file_stem().unwrap_or_default();
+    let name = draft.files.list[start.file].path.file_stem().unwrap_or_default();
     if depth == 0 && DEFAULT_NAMES.iter().any(|default| name == *default) {
         let paths =
             DEFAULT_NAMES.iter().flat_map(|name| ["yml", "yaml"].map(|end| format!("{name}.override.{end}")));
-        let mut files =
-            paths.filter_map(|path| open(draft, &NamedScalar::new(&path, start + 1, &path), false));
-        documents.extend(
-            files.next().map(|(file, text)| parse((&text, line_of_file(file, 0)), &known)).transpose()?,
-        );
+        let mut files = paths.filter_map(|path| open(draft, &NamedScalar::new(&path, start, &path), false));
+        documents.extend(files.next().map(|(text, start)| parse((&text, start), &known)).transpose()?);
     }
     let (mut containers, mut secrets) = (Vec::new(), BTreeMap::new());
     for document in documents.iter().filter(|document| document.has("services") || document.has("include")) {
@@ -92,8 +90,8 @@ pub(super) fn read(
 }
 
 /// Opens the file that a setting names. If it cannot be read, this is reported.
-fn open(draft: &mut ImportDraft, path: &NamedScalar, is_required: bool) -> Option<(usize, Rc<str>)> {
-    let file = draft.files.open(path.line, &path.text);
+fn open(draft: &mut ImportDraft, path: &NamedScalar, is_required: bool) -> Option<(Rc<str>, ImportPlace)> {
+    let file = draft.files.open(path.place, &path.text);
     if let Some(error) =
         file.as_ref().err().filter(|error| is_required || error.kind() != ErrorKind::NotFound)
     {
@@ -103,16 +101,15 @@ fn open(draft: &mut ImportDraft, path: &NamedScalar, is_required: bool) -> Optio
 }
 
 /// Parses a file, and expands its texts.
-fn parse((text, start): (&str, usize), known: &KnownVariables) -> Result<Node, ImportError> {
-    let in_file = |error: ImportError| ImportError { line: error.line.map(|line| start + line), ..error };
-    let mut document = Syntax::Yaml.read(text).map_err(in_file)?;
-    document.convert(start, &|text| DraftValue::Literal(known.expand(text)));
+fn parse((text, start): (&str, ImportPlace), known: &KnownVariables) -> Result<Node, ImportError> {
+    let mut document = Syntax::Yaml.read(text, start)?;
+    document.convert(&|text| DraftValue::Literal(known.expand(text)));
     Ok(document)
 }
 
 /// The text of a key in a table, or of the node itself in the short syntax.
 fn text_of(node: &Node, key: &str, label: &str) -> Option<NamedScalar> {
-    node.find(key).unwrap_or(node).scalar().map(|text| NamedScalar::new(label, node.line, &text))
+    node.find(key).unwrap_or(node).scalar().map(|text| NamedScalar::new(label, node.place, &text))
 }
 
 /// The containers of an item of `include`.
@@ -126,11 +123,11 @@ fn include(
         text_of(item, "path", "include").filter(|_| item.entries().len() < 2 && depth < MAX_DEPTH)
     else {
         let reason = format!("this form is not supported; {CONFIG_ADVICE}");
-        draft.report_lost(&NamedScalar::new("include", item.line, ""), reason);
+        draft.report_lost(&NamedScalar::new("include", item.place, ""), reason);
         return Ok(Vec::new());
     };
-    let Some((file, text)) = open(draft, &path, true) else { return Ok(Vec::new()) };
-    read(draft, (&text, line_of_file(file, 0)), KnownVariables::within(known), depth + 1)
+    let Some((text, start)) = open(draft, &path, true) else { return Ok(Vec::new()) };
+    read(draft, (&text, start), KnownVariables::within(known), depth + 1)
 }
 
 /// The services of a file and of its override file. In the first version of the format, they are at the top level.
@@ -143,7 +140,7 @@ fn services(documents: &[Node]) -> Services {
                 None if service.key.starts_with("x-") => {}
                 None => {
                     let (_, entries) =
-                        services.entry(service.key.clone()).or_insert((service.line, Vec::new()));
+                        services.entry(service.key.clone()).or_insert((service.place, Vec::new()));
                     entries.extend_from_slice(service.node.entries());
                 }
             }
@@ -161,17 +158,17 @@ fn extended(
 ) -> Result<Vec<NodeEntry>, ImportError> {
     let own = all.get(name).map_or([].as_slice(), |(_, entries)| entries);
     let bytes = own.iter().map(|entry| entry.node.text_size() + size_of::<NodeEntry>()).sum();
-    if !draft.ledger.count_copy(container.image.line, bytes) {
+    if !draft.ledger.count_copy(container.image.place, bytes) {
         return Ok(Vec::new());
     }
-    let Some(NodeEntry { line, node, .. }) = own.iter().rfind(|entry| entry.key == "extends") else {
+    let Some(NodeEntry { place, node, .. }) = own.iter().rfind(|entry| entry.key == "extends") else {
         return Ok(own.to_vec());
     };
     let base = text_of(node, "service", "extends").unwrap_or_default();
     let of_file = match node.find("file").and_then(|file| text_of(file, "", "extends")) {
         Some(path) => {
-            let document = open(draft, &path, true)
-                .map(|(file, text)| parse((&text, line_of_file(file, 0)), &container.known));
+            let document =
+                open(draft, &path, true).map(|(text, start)| parse((&text, start), &container.known));
             Some(services(document.transpose()?.as_slice()))
         }
         None => None,
@@ -179,7 +176,7 @@ fn extended(
     let others = of_file.as_ref().unwrap_or(all);
     if depth == MAX_DEPTH || !others.contains_key(&base.text) {
         let reason = "cannot find the service that this one extends";
-        container.remarks.extend(ImportRemark::Lost.finding("extends", *line, reason));
+        container.remarks.extend(ImportRemark::Lost.finding("extends", *place, reason));
         return Ok(own.to_vec());
     }
     Ok([extended(draft, container, (others, &base.text), depth + 1)?.as_slice(), own].concat())
@@ -201,7 +198,7 @@ fn add_entry(
     entry: &NodeEntry,
     secrets: &BTreeMap<&str, &Node>,
 ) -> Result<(), ImportError> {
-    let NodeEntry { key, line, node } = entry;
+    let NodeEntry { key, place, node } = entry;
     let text = |node: &Node, key: &str| node.find(key).and_then(Node::scalar);
     match key.as_str() {
         "environment" => add_environment(container, node)?,
@@ -211,7 +208,7 @@ fn add_entry(
                 let syntax = if is_raw { EnvFileSyntax::Raw } else { EnvFileSyntax::Compose };
                 let is_required = text(item, "required").is_none_or(|required| required != "false");
                 let path = text_of(item, "path", key)
-                    .ok_or_else(|| ImportError::at_line(item.line, "`path` is missing"))?;
+                    .ok_or_else(|| ImportError::at(item.place, "`path` is missing"))?;
                 container.env_files.push((path, syntax, is_required));
             }
         }
@@ -229,7 +226,7 @@ fn add_entry(
             for item in node.items() {
                 let long_syntax = || Some(format!("{}:{}", text(item, "source")?, text(item, "target")?));
                 let volume = item.scalar().or_else(long_syntax).unwrap_or_default();
-                container.set(NamedScalar::new(key, item.line, &volume));
+                container.set(NamedScalar::new(key, item.place, &volume));
             }
         }
         "profiles" if !node.is_empty() => {
@@ -239,14 +236,14 @@ fn add_entry(
             if !node.items().into_iter().filter_map(Node::scalar).any(is_active) {
                 let reason = "Compose only starts this service with `--profile`; if you use it, set COMPOSE_PROFILES in \
                               `.env`, otherwise remove its records";
-                container.remarks.extend(ImportRemark::Uncertain.finding(key, *line, reason));
+                container.remarks.extend(ImportRemark::Uncertain.finding(key, *place, reason));
             }
         }
         "deploy" => container
             .others
-            .extend(text(node, "replicas").map(|count| NamedScalar::new("replicas", *line, &count).into())),
+            .extend(text(node, "replicas").map(|count| NamedScalar::new("replicas", *place, &count).into())),
         "image" | "network_mode" => {
-            container.set(NamedScalar::new(key, *line, &node.scalar().unwrap_or_default()));
+            container.set(NamedScalar::new(key, *place, &node.scalar().unwrap_or_default()));
         }
         key if key == "extends" || key.starts_with("x-") => {}
         _ => container.others.push(entry.clone()),
@@ -258,15 +255,15 @@ fn add_entry(
 fn add_environment(container: &mut Container, node: &Node) -> Result<(), ImportError> {
     if !matches!(node.value, NodeValue::Null | NodeValue::List(_) | NodeValue::Map(_)) {
         let message = format!("`environment` must be a list or a table, not {}", node.noun());
-        return Err(ImportError::at_line(node.line, message));
+        return Err(ImportError::at(node.place, message));
     }
-    for NodeEntry { key, line, node } in node.entries() {
+    for NodeEntry { key, place, node } in node.entries() {
         if let NodeValue::Number(text) = &node.value
             && text.parse::<f64>().is_ok_and(|number| number.to_string() != *text)
         {
             let reason =
                 "Compose writes this number differently, such as `01` as `1`; put the right value in quotes";
-            container.remarks.extend(ImportRemark::Uncertain.finding(key, *line, reason));
+            container.remarks.extend(ImportRemark::Uncertain.finding(key, *place, reason));
         }
         let text = match node.scalar() {
             Some(name) if key == RESET => format!("{name}="),
@@ -274,15 +271,15 @@ fn add_environment(container: &mut Container, node: &Node) -> Result<(), ImportE
             None if node.is_empty() => key.clone(),
             None => {
                 let message = format!("the variable `{key}` must be a single value");
-                return Err(ImportError::at_line(*line, message));
+                return Err(ImportError::at(*place, message));
             }
         };
-        container.add_variable(&NamedScalar::new("environment", *line, &text));
+        container.add_variable(&NamedScalar::new("environment", *place, &text));
     }
     for item in node.items().into_iter().filter(|_| matches!(node.value, NodeValue::List(_))) {
         let message = "`environment` must contain entries such as NAME=value";
-        let text = item.scalar().ok_or_else(|| ImportError::at_line(item.line, message))?;
-        container.add_variable(&NamedScalar::new("environment", item.line, &text));
+        let text = item.scalar().ok_or_else(|| ImportError::at(item.place, message))?;
+        container.add_variable(&NamedScalar::new("environment", item.place, &text));
     }
     Ok(())
 }

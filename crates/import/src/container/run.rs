@@ -3,6 +3,7 @@
 use super::settings::FLAGS;
 use super::{Container, tool_of_image};
 use crate::draft::ImportDraft;
+use crate::place::ImportPlace;
 use crate::script::expanded_lines;
 use crate::shell::{self, ShellWord, base_name};
 use crate::substitution::KnownVariables;
@@ -11,7 +12,9 @@ use crate::tree::NamedScalar;
 /// Whether a text contains a command that starts a container.
 pub(super) fn is_script(text: &str) -> bool {
     ["docker", "podman"].iter().any(|program| text.contains(program))
-        && shell::lines(text).iter().any(|line| shell::commands(line).any(|words| arguments(words).is_some()))
+        && shell::lines(text, ImportPlace::default())
+            .iter()
+            .any(|line| shell::commands(line).any(|words| arguments(words).is_some()))
 }
 
 /// The arguments of a command, if it starts a container.
@@ -29,13 +32,18 @@ fn arguments(words: &[ShellWord]) -> Option<&[ShellWord]> {
     matches!(command.text.as_str(), "run" | "create").then_some(arguments)
 }
 
-/// Reads a script that begins after a line. Its other commands are reported.
-pub(super) fn read(draft: &mut ImportDraft, script: (&str, usize), known: KnownVariables) -> Vec<Container> {
+/// Reads a script that begins at a place. Its other commands are reported.
+pub(super) fn read(
+    draft: &mut ImportDraft,
+    script: (&str, ImportPlace),
+    known: KnownVariables,
+) -> Vec<Container> {
     let mut containers = Vec::new();
     for line in expanded_lines(script, known) {
         for words in shell::commands(&line) {
             if let Some(arguments) = arguments(words) {
-                let mut container = Container::default();
+                let image = NamedScalar::new("image", words[0].place, "");
+                let mut container = Container { image, ..Container::default() };
                 add_arguments(&mut container, arguments);
                 containers.push(container);
             } else {
@@ -70,6 +78,6 @@ pub(super) fn add_arguments(container: &mut Container, words: &[ShellWord]) {
     let mut rest = options.chain(rest);
     operands.extend(std::iter::from_fn(|| shell::next_arguments(&mut rest, |_| false)).flatten());
     for (operand, key) in operands.iter().zip(["image", "command"]) {
-        container.set(NamedScalar::new(key, operand.line, &operand.text));
+        container.set(NamedScalar::new(key, operand.place, &operand.text));
     }
 }

@@ -4,6 +4,7 @@ use super::{Container, known_variables, run};
 use crate::draft::ImportDraft;
 use crate::env::EnvFileSyntax;
 use crate::error::{ImportError, check_readable};
+use crate::place::ImportPlace;
 use crate::shell::{ShellWord, quoted_words};
 use crate::substitution::{KnownVariables, escaped};
 use crate::tree::NamedScalar;
@@ -20,13 +21,17 @@ const UNSUPPORTED: &[&str] = &[
     "UnsetEnvironment",
 ];
 
-/// Reads the current file, whose lines begin after `start`.
-pub(super) fn read(draft: &mut ImportDraft, text: &str, start: usize) -> Result<Vec<Container>, ImportError> {
+/// Reads the current file, which begins at `start`.
+pub(super) fn read(
+    draft: &mut ImportDraft,
+    text: &str,
+    start: ImportPlace,
+) -> Result<Vec<Container>, ImportError> {
     let path = draft.files.list[draft.file].path.clone();
     if draft.files.exists(Path::new(&format!("{}.d", path.display()))) {
         let reason =
             "the files in this unit's `.d` folder are not read; import the output of `systemctl cat` instead";
-        draft.report_lost(&NamedScalar::new("drop-in", start + 1, ""), reason);
+        draft.report_lost(&NamedScalar::new("drop-in", start, ""), reason);
     }
     let mut service = Container { is_native: true, ..Container::default() };
     let (mut commands, mut of_container) = (Vec::new(), Vec::new());
@@ -43,18 +48,18 @@ pub(super) fn read(draft: &mut ImportDraft, text: &str, start: usize) -> Result<
                 draft.report_lost(&setting, "this setting is not supported");
             }
             ("Unit" | "Install" | "Quadlet" | "Service", _) => {
-                let label = NamedScalar::new("unit", setting.line, "");
+                let label = NamedScalar::new("unit", setting.place, "");
                 draft.report_needless(&label, "this line only affects how systemd runs the program");
             }
             _ => draft.report_lost(&setting, "it is not in a section of a service or a container"),
         }
     }
     if of_container.is_empty() && !commands.iter().any(|command| run::is_script(&command.text)) {
-        service.image = NamedScalar::new("ExecStart", start + 1, "");
+        service.image = NamedScalar::new("ExecStart", start, "");
         for command in &commands {
             let (program, arguments) = command.text.split_once(' ').unwrap_or((&command.text, ""));
             service.image = command.with_text(program);
-            service.set(NamedScalar::new("command", command.line, arguments));
+            service.set(NamedScalar::new("command", command.place, arguments));
         }
         return Ok(vec![service]);
     }
@@ -63,11 +68,12 @@ pub(super) fn read(draft: &mut ImportDraft, text: &str, start: usize) -> Result<
     draft.report_all(service.remarks);
     let mut containers = Vec::new();
     for command in &commands {
-        let script = (command.text.as_str(), command.line - 1);
+        let script = (command.text.as_str(), command.place);
         containers.extend(run::read(draft, script, KnownVariables::within(&known)));
     }
     if !of_container.is_empty() {
-        let mut container = Container { known, ..Container::default() };
+        let image = NamedScalar::new("Image", start, "");
+        let mut container = Container { image, known, ..Container::default() };
         for setting in &of_container {
             // Inside a word, only `${NAME}` is a variable.
             let parts = setting.text.split("$$").map(|part| escaped(part).replace("$${", "${"));
@@ -83,8 +89,8 @@ fn add_setting(container: &mut Container, setting: &NamedScalar) -> Result<(), I
     let known = Rc::clone(&container.known);
     let words = || {
         let words = quoted_words(&setting.text, true);
-        let words = words.ok_or_else(|| ImportError::at_line(setting.line, "a closing quote is missing"))?;
-        let expand = |word: &String| ShellWord { text: known.expand(word), line: setting.line };
+        let words = words.ok_or_else(|| ImportError::at(setting.place, "a closing quote is missing"))?;
+        let expand = |word: &String| ShellWord { text: known.expand(word), place: setting.place };
         Ok(words.iter().map(expand).collect::<Vec<_>>())
     };
     match (setting.key.as_str(), setting.text.is_empty()) {
@@ -106,11 +112,11 @@ fn add_setting(container: &mut Container, setting: &NamedScalar) -> Result<(), I
 }
 
 /// The settings of a unit with their sections. A backslash continues a line, even across comments (systemd.syntax(7)).
-fn settings(text: &str, start: usize) -> Result<Vec<(&str, NamedScalar)>, ImportError> {
+fn settings(text: &str, start: ImportPlace) -> Result<Vec<(&str, NamedScalar)>, ImportError> {
     let mut lines =
-        text.lines().map(str::trim).zip(start + 1..).filter(|(text, _)| !text.starts_with(['#', ';']));
+        text.lines().map(str::trim).zip(start.onwards()).filter(|(text, _)| !text.starts_with(['#', ';']));
     let (mut section, mut settings) = ("", Vec::new());
-    while let Some((text, line)) = lines.next() {
+    while let Some((text, place)) = lines.next() {
         if let Some(name) = text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
             section = name;
         } else if let Some((key, value)) = text.split_once('=') {
@@ -119,10 +125,10 @@ fn settings(text: &str, start: usize) -> Result<Vec<(&str, NamedScalar)>, Import
                 value.pop();
                 value.extend([" ", lines.next().map_or("", |(text, _)| text)]);
             }
-            check_readable(&value, line)?;
-            settings.push((section, NamedScalar::new(key.trim(), line, value.trim())));
+            check_readable(&value, place)?;
+            settings.push((section, NamedScalar::new(key.trim(), place, value.trim())));
         } else if !text.is_empty() {
-            return Err(ImportError::at_line(line, "expected NAME=value or a section"));
+            return Err(ImportError::at(place, "expected NAME=value or a section"));
         }
     }
     Ok(settings)

@@ -1,8 +1,8 @@
 //! Tables from which readers get settings. Empty values count as not set.
 
 use super::{Ledger, Setting};
-use crate::files::locate;
 use crate::finding::ImportRemark;
+use crate::place::ImportPlace;
 use crate::tree::{NamedScalar, Node, NodeEntry, NodeValue};
 use crate::value::DraftValue;
 use std::collections::BTreeMap;
@@ -13,7 +13,7 @@ use std::rc::Rc;
 pub(crate) struct ImportedCredential {
     /// The value, or a reference to it.
     pub(crate) value: DraftValue,
-    /// Its name and line. The text is not used.
+    /// Its name and place. The text is not used.
     pub(crate) scalar: NamedScalar,
 }
 
@@ -28,8 +28,8 @@ pub(crate) struct SettingTable {
     ledger: Ledger,
     /// The prefix of the names in findings: `dnsconf[0].`.
     path: String,
-    /// The first line.
-    pub(crate) line: usize,
+    /// Where it begins.
+    pub(crate) place: ImportPlace,
     /// The own settings, followed by the defaults.
     layers: Vec<Rc<SettingsByKey>>,
     /// Whether the case of keys matters, as for variables. Otherwise, readers ask for them in lower case.
@@ -40,13 +40,13 @@ pub(crate) struct SettingTable {
 
 impl Ledger {
     /// A table of settings whose keys can have any case.
-    pub(crate) fn table(&self, line: usize, entries: Vec<NodeEntry>) -> SettingTable {
-        self.new_table(("", line), entries, false)
+    pub(crate) fn table(&self, place: ImportPlace, entries: Vec<NodeEntry>) -> SettingTable {
+        self.new_table(("", place), entries, false)
     }
 
     /// A table of variables.
-    pub(crate) fn variables(&self, line: usize, entries: Vec<NodeEntry>) -> SettingTable {
-        self.new_table(("", line), entries, true)
+    pub(crate) fn variables(&self, place: ImportPlace, entries: Vec<NodeEntry>) -> SettingTable {
+        self.new_table(("", place), entries, true)
     }
 
     /// The table in a node. `path` precedes the names of its keys in findings.
@@ -56,30 +56,30 @@ impl Ledger {
         } else {
             let subject =
                 path.strip_suffix('.').map_or("the document".to_owned(), |name| format!("`{name}`"));
-            self.fail(node.line, format!("{subject} must be a table, not {}", node.noun()));
+            self.fail(node.place, format!("{subject} must be a table, not {}", node.noun()));
             Vec::new()
         };
-        self.new_table((path, node.line), entries, false)
+        self.new_table((path, node.place), entries, false)
     }
 
     fn new_table(
         &self,
-        (path, line): (&str, usize),
+        (path, place): (&str, ImportPlace),
         entries: Vec<NodeEntry>,
         is_case_sensitive: bool,
     ) -> SettingTable {
         let mut settings = SettingsByKey::new();
         for entry in entries {
             let key = if is_case_sensitive { entry.key.clone() } else { entry.key.to_lowercase() };
-            let file = locate(0, entry.line).0;
+            let file = entry.place.file;
             let Some(replaced) = settings.insert(key, self.enter(path, entry)) else { continue };
             // It is usual that one file overrides another.
-            let is_same_file = locate(0, replaced.entry.line).0 == file;
+            let is_same_file = replaced.entry.place.file == file;
             let remark = if is_same_file { ImportRemark::Ignored } else { ImportRemark::None };
             replaced.remark.set(Some((remark, "it is set more than once, and only the last value is used")));
         }
         let (ledger, path, layers) = (self.clone(), path.to_owned(), vec![Rc::new(settings)]);
-        SettingTable { ledger, path, line, layers, is_case_sensitive, is_incomplete: false }
+        SettingTable { ledger, path, place, layers, is_case_sensitive, is_incomplete: false }
     }
 }
 
@@ -120,7 +120,7 @@ impl SettingTable {
     fn read(&self, key: &str) -> Option<&Setting> {
         let setting = self.find(key)?;
         setting.is_read.set(true);
-        self.ledger.count_copy(setting.entry.line, setting.entry.node.text_size()).then_some(setting)
+        self.ledger.count_copy(setting.entry.place, setting.entry.node.text_size()).then_some(setting)
     }
 
     /// Whether a key has a value. This does not mark it as read.
@@ -135,50 +135,56 @@ impl SettingTable {
 
     /// The keys, in the order of their lines.
     pub(crate) fn keys(&self) -> Vec<&str> {
-        if !self.ledger.count_copy(self.line, self.layers.iter().map(|layer| layer.len()).sum()) {
+        if !self.ledger.count_copy(self.place, self.layers.iter().map(|layer| layer.len()).sum()) {
             return Vec::new();
         }
         let mut settings: Vec<_> = self.layers.iter().flat_map(|layer| layer.iter()).collect();
-        settings.sort_by_key(|(_, setting)| setting.entry.line);
+        settings.sort_by_key(|(_, setting)| setting.entry.place);
         settings.into_iter().map(|(key, _)| key.as_str()).collect()
     }
 
-    /// The name and line of a key for a finding, even if it has no value.
+    /// The name and place of a key for a finding, even if it has no value.
     pub(crate) fn label(&self, key: &str) -> NamedScalar {
         match self.layers.iter().find_map(|layer| layer.get(key)) {
-            Some(setting) => NamedScalar::new(&setting.name, setting.entry.line, ""),
-            None => NamedScalar::new(&format!("{}{key}", self.path), self.line, ""),
+            Some(setting) => NamedScalar::new(&setting.name, setting.entry.place, ""),
+            None => NamedScalar::new(&format!("{}{key}", self.path), self.place, ""),
         }
     }
 
     /// A single value. An unknown one is reported with this remark, and a list or table is an error.
-    fn single(&self, name: &str, node: &Node, line: usize, remark: ImportRemark) -> Option<NamedScalar> {
+    fn single(
+        &self,
+        name: &str,
+        node: &Node,
+        place: ImportPlace,
+        remark: ImportRemark,
+    ) -> Option<NamedScalar> {
         match &node.value {
-            NodeValue::Indirect(value) => self.ledger.report(remark, name, line, &value.unknown_reason()),
+            NodeValue::Indirect(value) => self.ledger.report(remark, name, place, &value.unknown_reason()),
             NodeValue::List(_) | NodeValue::Map(_) => {
-                self.ledger.fail(node.line, format!("`{name}` must be a single value, not {}", node.noun()));
+                self.ledger.fail(node.place, format!("`{name}` must be a single value, not {}", node.noun()));
             }
             NodeValue::Null | NodeValue::Flag(_) | NodeValue::Number(_) | NodeValue::Text(_) => {}
         }
-        node.scalar().map(|text| NamedScalar::new(name, line, text.trim()))
+        node.scalar().map(|text| NamedScalar::new(name, place, text.trim()))
     }
 
     /// A single value.
     pub(crate) fn scalar(&self, key: &str) -> Option<NamedScalar> {
         let setting = self.read(key)?;
-        self.single(&setting.name, &setting.entry.node, setting.entry.line, ImportRemark::Lost)
+        self.single(&setting.name, &setting.entry.node, setting.entry.place, ImportRemark::Lost)
     }
 
     /// A single value that affects neither records nor addresses.
     pub(crate) fn harmless(&self, key: &str) -> Option<NamedScalar> {
         let setting = self.read(key)?;
-        self.single(&setting.name, &setting.entry.node, setting.entry.line, ImportRemark::Ignored)
+        self.single(&setting.name, &setting.entry.node, setting.entry.place, ImportRemark::Ignored)
     }
 
     /// A single value without which the import fails.
     pub(crate) fn required(&self, key: &str) -> Option<NamedScalar> {
         if !self.has(key) {
-            self.ledger.fail(self.line, format!("`{}` is missing", self.label(key).key));
+            self.ledger.fail(self.place, format!("`{}` is missing", self.label(key).key));
         }
         self.scalar(key)
     }
@@ -196,7 +202,12 @@ impl SettingTable {
         let scalar = self.scalar(key)?;
         let meaning = parse(&scalar);
         if meaning.is_none() {
-            self.ledger.report(ImportRemark::Lost, &scalar.key, scalar.line, &format!("expected {expected}"));
+            self.ledger.report(
+                ImportRemark::Lost,
+                &scalar.key,
+                scalar.place,
+                &format!("expected {expected}"),
+            );
         }
         meaning
     }
@@ -215,7 +226,7 @@ impl SettingTable {
         self.parsed((key, default), "true or false", NamedScalar::as_bool)
     }
 
-    /// The name and line of a flag, if it is true.
+    /// The name and place of a flag, if it is true.
     pub(crate) fn enabled(&self, key: &str) -> Option<NamedScalar> {
         self.flag(key, false)?.then(|| self.label(key))
     }
@@ -224,7 +235,7 @@ impl SettingTable {
     pub(crate) fn list(&self, key: &str) -> Vec<NamedScalar> {
         let Some(setting) = self.read(key) else { return Vec::new() };
         let items = setting.entry.node.items().into_iter().filter(|item| !item.is_empty());
-        items.filter_map(|item| self.single(&setting.name, item, item.line, ImportRemark::Lost)).collect()
+        items.filter_map(|item| self.single(&setting.name, item, item.place, ImportRemark::Lost)).collect()
     }
 
     /// The items of a list of any values.
@@ -237,7 +248,7 @@ impl SettingTable {
         let path = format!("{}.", self.label(key).key);
         match self.read(key) {
             Some(setting) => self.ledger.table_of(&setting.entry.node, &path),
-            None => self.ledger.new_table((&path, self.line), Vec::new(), false),
+            None => self.ledger.new_table((&path, self.place), Vec::new(), false),
         }
     }
 

@@ -70,7 +70,7 @@ pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) 
     let [older, newer] =
         ["CF_API_TOKEN", "CLOUDFLARE_API_TOKEN"].map(|name| variables.credential_or_file(name));
     let credentials = newer.or(older).map(|token| ("token".to_owned(), token)).into_iter().collect();
-    let provider = NamedScalar::new("CLOUDFLARE_API_TOKEN", first.line, "cloudflare");
+    let provider = NamedScalar::new("CLOUDFLARE_API_TOKEN", first.place, "cloudflare");
     let Some(account) = mapping::account(draft, &provider, &credentials) else { return KNOWN };
     let [v4, v6] = [("IP4", Families::V4), ("IP6", Families::V6)].map(|(prefix, family)| {
         // Older versions of favonia's program have the names with `POLICY`.
@@ -211,16 +211,16 @@ fn read_notifications(draft: &mut ImportDraft, variables: &SettingTable) {
         }
     }
     let Some(scalar) = variables.harmless("SHOUTRRR") else { return };
-    for (text, line) in scalar.text.lines().zip(scalar.line..) {
+    for (text, place) in scalar.text.lines().zip(scalar.place.onwards()) {
         let urls = text.split_whitespace().map(|url| url.trim_matches(','));
         for url in urls.take_while(|url| !url.starts_with('#')).filter(|url| !url.is_empty()) {
-            shoutrrr::add(draft, &NamedScalar::new(&scalar.key, line, url));
+            shoutrrr::add(draft, &NamedScalar::new(&scalar.key, place, url));
         }
     }
 }
 
 /// Adds a target that is pinged.
 pub(super) fn add_ping_target(draft: &mut ImportDraft, kind: &'static str, url: &NamedScalar) {
-    let entries = vec![DraftEntry::secret("ping_url", &url.text, url.line)];
-    draft.add_target(url.line, DraftTarget { entries, ..DraftTarget::new(kind) });
+    let entries = vec![DraftEntry::secret("ping_url", &url.text, url.place)];
+    draft.add_target(url.place, DraftTarget { entries, ..DraftTarget::new(kind) });
 }

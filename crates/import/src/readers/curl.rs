@@ -6,6 +6,7 @@ use crate::draft::{AddressSource, DraftValue, Families, ImportDraft};
 use crate::error::{ImportError, check_readable};
 use crate::finding::ImportRemark::{self, Ignored};
 use crate::ledger::{ImportedCredential, ImportedCredentials, KnownSettings};
+use crate::place::ImportPlace;
 use crate::record::{ImportedRecord, ImportedZone};
 use crate::script::expanded_lines;
 use crate::shell::{self, ShellWord, base_name};
@@ -150,14 +151,14 @@ fn requests(line: &[ShellWord]) -> impl Iterator<Item = (&[ShellWord], Option<Re
 /// Whether a text contains a command that updates an address.
 pub(crate) fn is_script(text: &str) -> bool {
     let has_update = |request: Request| request.urls.iter().any(|url| request.is_update(url));
-    let lines = || expanded_lines((text, 0), KnownVariables::default());
+    let lines = || expanded_lines((text, ImportPlace::default()), KnownVariables::default());
     ["curl", "wget"].iter().any(|program| text.contains(program))
         && lines().iter().any(|line| requests(line).filter_map(|(_, request)| request).any(has_update))
 }
 
 /// Reads the file.
 pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
-    let lines = expanded_lines((text, 0), KnownVariables::default());
+    let lines = expanded_lines((text, draft.start()), KnownVariables::default());
     let is_service = |word: &ShellWord| {
         let is_update =
             UpdateUrl::find(&word.text).is_some_and(|url| url.host == CLOUDFLARE || url.is_update());
@@ -165,13 +166,13 @@ pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings,
     };
     let asks_service = lines.iter().flatten().any(is_service);
     for line in &lines {
-        line.iter().try_for_each(|word| check_readable(&word.text, word.line))?;
+        line.iter().try_for_each(|word| check_readable(&word.text, word.place))?;
         let before = draft.records.len();
         let reads_input = line.iter().any(|word| word.text.starts_with("-K"));
         for (words, request) in requests(line) {
             match request {
                 Some(request) if request.urls.iter().any(|url| request.is_update(url)) => {
-                    add_request(draft, &NamedScalar::new("curl", words[0].line, ""), request, asks_service);
+                    add_request(draft, &NamedScalar::new("curl", words[0].place, ""), request, asks_service);
                 }
                 Some(request) if request.is_lookup() => {
                     note_unread(draft, request.others.into_iter().chain(request.route));
@@ -236,12 +237,12 @@ fn add_cloudflare_record(
     (body, credentials): (&str, &ImportedCredentials),
     asks_service: bool,
 ) {
-    let Some(mut node) = Syntax::Json.read(body).ok().filter(|node| node.has("name")) else {
+    let Some(mut node) = Syntax::Json.read(body, label.place).ok().filter(|node| node.has("name")) else {
         let reason =
             "cannot read the name of the record in this request: add a record `cloudflare:auto:A:NAME`";
         return draft.report_lost(label, reason);
     };
-    node.convert(label.line - 1, &value_of_expanded);
+    node.convert(&value_of_expanded);
     let keys = draft.ledger.table_of(&node, "");
     match keys.credential("content").map(|content| content.value) {
         Some(DraftValue::Literal(address)) => update_url::add_address(draft, label, &address, asks_service),

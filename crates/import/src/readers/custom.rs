@@ -85,12 +85,12 @@ fn get(
         }
         let reason = format!("the server needs a {key}, but none is set");
         let credential = draft.require(credentials.get(key), scalar, &reason)?;
-        let (value, line) = (credential.value.clone(), credential.scalar.line);
-        entries.push(DraftEntry { key: format!("credentials.{key}"), value, visibility, line });
+        let (value, place) = (credential.value.clone(), credential.scalar.place);
+        entries.push(DraftEntry { key: format!("credentials.{key}"), value, visibility, place });
     }
-    entries.extend(redactor.into_entries("credentials", scalar.line));
+    entries.extend(redactor.into_entries("credentials", scalar.place));
     draft.report_changed(scalar, "responses are read as in the dyndns2 protocol; if the server uses different ones, see https://github.com/dynflare/dynflare/blob/main/docs/guide/own-provider.md");
-    Some(draft.add_account((&update_url::OWN, scalar.line), values, entries))
+    Some(draft.add_account((&update_url::OWN, scalar.place), values, entries))
 }
 
 /// Converts placeholders of inadyn, such as `%h`, to those of Dynflare.
@@ -134,9 +134,9 @@ pub(super) fn http_account(
     values.extend(body.map(|body| ("body", redactor.redact_body(body).into())));
     values.extend(success_text.map(|text| ("contains", text.into())));
     Some(draft.add_account(
-        (&custom_api::INFO, scalar.line),
+        (&custom_api::INFO, scalar.place),
         values,
-        redactor.into_entries("secrets", scalar.line),
+        redactor.into_entries("secrets", scalar.place),
     ))
 }
 

@@ -94,28 +94,31 @@ const WITH_WILDCARD: &[&str] = &["dyndns1", "dyndns2", "easydns", "woima"];
 /// Reads the file.
 pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
     let mut lines = Vec::new();
-    for line in syntax::lines(text)? {
+    for line in syntax::lines(text, draft.start())? {
         let is_name = |word: &NamedScalar| zone::check_absolute(&word.text).is_ok();
         if let Some(last) = line.words.last().filter(|last| line.words.len() > 2 || is_name(last)) {
             let reason = "the words after a space are the login and the password; separate hosts with commas";
             draft.report(ImportRemark::Uncertain, last, reason);
         }
         let login = line.words.iter().zip(["login", "password"]);
-        let login = login.map(|(word, key)| NamedScalar::new(key, word.line, &word.text));
+        let login = login.map(|(word, key)| NamedScalar::new(key, word.place, &word.text));
         let entry = |scalar: NamedScalar| match scalar.key.strip_suffix("_env") {
             Some(key) => {
-                NodeEntry::new(key, scalar.line, DraftValue::Reference(format!("env:{}", scalar.text)))
+                NodeEntry::new(key, scalar.place, DraftValue::Reference(format!("env:{}", scalar.text)))
             }
             None => scalar.into(),
         };
         let entries = line.settings.into_iter().chain(login).map(entry).collect();
-        lines.push((draft.ledger.table(line.hosts.first().map_or(1, |host| host.line), entries), line.hosts));
+        lines.push((
+            draft.ledger.table(line.hosts.first().map_or(draft.start(), |host| host.place), entries),
+            line.hosts,
+        ));
     }
     if lines.iter().all(|(_, hosts)| hosts.is_empty()) {
         return Err(ImportError::about_file("the file contains no host names"));
     }
     let (mut defaults, mut last_defaults) =
-        (draft.ledger.table(1, Vec::new()), draft.ledger.table(1, Vec::new()));
+        (draft.ledger.table(draft.start(), Vec::new()), draft.ledger.table(draft.start(), Vec::new()));
     for (settings, _) in lines.iter().filter(|(_, hosts)| hosts.is_empty()) {
         last_defaults.extend(settings);
     }
@@ -141,7 +144,7 @@ fn read_global_settings(draft: &mut ImportDraft, settings: &SettingTable) {
     }
     if let Some(scalar) = settings.harmless("postscript") {
         let target = DraftTarget::new("program").with_list("command", scalar.text.split_whitespace());
-        draft.add_target(scalar.line, target.with_list("on", ["changed"]));
+        draft.add_target(scalar.place, target.with_list("on", ["changed"]));
         draft.report_changed(&scalar, "the program receives the address in $DYNFLARE_TO and all details as JSON on standard input, not as arguments");
     }
 }
@@ -238,7 +241,8 @@ fn account(
                 credentials.remove("login");
             }
             // A server above the protocol belongs to earlier hosts.
-            let server = (settings.label("server").line >= protocol.line).then(|| settings.scalar("server"));
+            let server =
+                (settings.label("server").place >= protocol.place).then(|| settings.scalar("server"));
             if let Some(server) = server.flatten() {
                 let host = url::host(&server.text);
                 if mapping::find_server_row(&host).is_none() && !host.contains(word.get(..4).unwrap_or(word))

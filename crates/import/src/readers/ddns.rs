@@ -46,7 +46,7 @@ const CALLBACK: CallbackSyntax = CallbackSyntax {
 
 /// Reads the file, which can contain a list of configurations.
 pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
-    for node in Syntax::Json.read(text)?.items() {
+    for node in Syntax::Json.read(text, draft.start())?.items() {
         read_configuration(draft, &draft.ledger.table_of(node, ""));
     }
     Ok(KNOWN)
@@ -142,7 +142,7 @@ fn list(keys: &SettingTable, key: &str) -> Vec<NamedScalar> {
         let text = &scalar.text;
         let json = if text.contains('"') { text.clone() } else { text.replace('\'', "\"") };
         let is_one_source = |kind: &&str| text.to_lowercase().starts_with(kind);
-        if let (true, Ok(list)) = (text.starts_with('['), Syntax::Json.read(&json)) {
+        if let (true, Ok(list)) = (text.starts_with('['), Syntax::Json.read(&json, scalar.place)) {
             items
                 .extend(list.items().iter().map(|item| scalar.with_text(&item.scalar().unwrap_or_default())));
         } else if ["cmd:", "shell:", "regex:", "url:"].iter().any(is_one_source) {

@@ -35,7 +35,7 @@ const CALLBACK: CallbackSyntax = CallbackSyntax {
 
 /// Reads the file.
 pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
-    let keys = draft.ledger.table_of(&Syntax::Yaml.read(text)?, "");
+    let keys = draft.ledger.table_of(&Syntax::Yaml.read(text, draft.start())?, "");
     // Older versions have a single configuration at the top level.
     for configuration in keys.tables("dnsconf").iter().chain(keys.has("dns").then_some(&keys)) {
         read_configuration(draft, configuration);
@@ -140,7 +140,7 @@ fn read_webhook(draft: &mut ImportDraft, keys: &SettingTable) {
         match header.text.split_once(':') {
             Some((name, value)) => {
                 let key = format!("headers.{}", crate::toml_text::quoted(name.trim()));
-                headers.push(DraftEntry::secret(&key, value.trim(), header.line));
+                headers.push(DraftEntry::secret(&key, value.trim(), header.place));
             }
             None => draft.report_ignored(&header, "a header must have the form NAME: VALUE"),
         }

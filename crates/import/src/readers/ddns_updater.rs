@@ -56,7 +56,7 @@ const FILE_SECTION: usize = 0;
 /// Reads the file.
 pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
     draft.section = FILE_SECTION;
-    read_document(draft, &Syntax::Json.read(text)?);
+    read_document(draft, &Syntax::Json.read(text, draft.start())?);
     Ok(KNOWN)
 }
 
@@ -214,11 +214,9 @@ pub(super) fn read_variables(
     variables: &SettingTable,
 ) -> Result<KnownSettings, ImportError> {
     if let Some(scalar) = variables.scalar("CONFIG") {
-        let mut node = Syntax::Json.read(&scalar.text).map_err(|error| {
-            let line = scalar.line + error.line.unwrap_or(1) - 1;
-            ImportError::at_line(line, format!("in CONFIG, {error}"))
+        let node = Syntax::Json.read(&scalar.text, scalar.place).map_err(|error| {
+            ImportError::at(error.place.unwrap_or(scalar.place), format!("in CONFIG, {error}"))
         })?;
-        node.move_lines(scalar.line - 1);
         read_document(draft, &node);
     } else if !variables.has("CONFIG") {
         draft.section = FILE_SECTION;

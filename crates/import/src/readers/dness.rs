@@ -13,8 +13,8 @@ const KNOWN: KnownSettings = &[("log", Needless, LOG), ("base_url", Lost, API_AD
 
 /// Reads the file, in which `{{NAME}}` is a variable.
 pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
-    let mut node = Syntax::Toml.read(text)?;
-    node.convert(0, &|text| DraftValue::of_template(text, ("{{", "}}")));
+    let mut node = Syntax::Toml.read(text, draft.start())?;
+    node.convert(&|text| DraftValue::of_template(text, ("{{", "}}")));
     let keys = draft.ledger.table_of(&node, "");
     if let Some(scalar) = keys.scalar("ip_resolver") {
         draft.add_source(Families::Both, AddressSource::Public(scalar.text.clone()), &scalar);

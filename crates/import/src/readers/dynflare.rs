@@ -89,17 +89,16 @@ pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) 
 
 /// Reads a crontab. Variables on separate lines apply to the commands below them.
 pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
-    let mut outer = draft.ledger.variables(1, Vec::new());
-    for (start, text) in text.lines().enumerate() {
+    let mut outer = draft.ledger.variables(draft.start(), Vec::new());
+    for (text, start) in text.lines().zip(draft.start().onwards()) {
         let assignments = env::parse((text, start), EnvFileSyntax::Unknown, &mut KnownVariables::of_shell())?;
-        let mut words = shell::lines(text).concat();
-        for word in &mut words {
-            word.line += start;
-            check_readable(&word.text, word.line)?;
+        let words = shell::lines(text, start).concat();
+        for word in &words {
+            check_readable(&word.text, word.place)?;
         }
         let has_records = is_crontab(text);
         if !has_records && assignments.invalid_lines.is_empty() {
-            outer.extend(&draft.ledger.variables(1, assignments.variables));
+            outer.extend(&draft.ledger.variables(draft.start(), assignments.variables));
             continue;
         }
         for command in shell::commands(&words) {
@@ -122,9 +121,9 @@ fn read_command(
     (before, program): (&[ShellWord], &[ShellWord]),
     outer: &SettingTable,
 ) {
-    let line = program[0].line;
+    let place = program[0].place;
     let variable =
-        |name: &str, text: &str| NodeEntry::new(name, line, KnownVariables::of_shell().value(text));
+        |name: &str, text: &str| NodeEntry::new(name, place, KnownVariables::of_shell().value(text));
     let mut variables: Vec<NodeEntry> =
         before.iter().filter_map(assignment).map(|(name, text)| variable(name, text)).collect();
     let mut records = Vec::new();
@@ -140,18 +139,18 @@ fn read_command(
         if let Some((_, name)) = FLAGS.iter().find(|row| row.0 == name) {
             variables.push(variable(name, value()));
         } else if matches!(flag, "-r" | "-record" | "--record") {
-            records.push(NamedScalar::new("-r", line, value()));
+            records.push(NamedScalar::new("-r", place, value()));
         } else if word.starts_with('-') {
             if !BEFORE_NAMES.contains(&flag) && !matches!(name, "p" | "dry") {
                 // The next word may be its value.
                 value();
             }
-            draft.ledger.note_unread(NamedScalar::new(flag, line, "true").into());
+            draft.ledger.note_unread(NamedScalar::new(flag, place, "true").into());
         } else if !BEFORE_NAMES.contains(&word) {
-            records.push(NamedScalar::new("name", line, word));
+            records.push(NamedScalar::new("name", place, word));
         }
     }
-    add_records(draft, &draft.ledger.variables(line, variables).with_defaults(outer), records);
+    add_records(draft, &draft.ledger.variables(place, variables).with_defaults(outer), records);
 }
 
 /// Reads the variables with credentials.

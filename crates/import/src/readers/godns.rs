@@ -52,7 +52,7 @@ const TARGET_KEYS: &[(&str, &str, &str, FieldVisibility)] = &[
 
 /// Reads the file.
 pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
-    let keys = draft.ledger.table_of(&Syntax::of(text).read(text)?, "");
+    let keys = draft.ledger.table_of(&Syntax::of(text).read(text, draft.start())?, "");
     let (provider, proxied) = (keys.scalar("provider"), keys.scalar("proxied"));
     let credentials = keys.credentials_or_files(CREDENTIALS);
     let providers = keys.table("providers");
@@ -165,7 +165,7 @@ fn read_notification_target(
     let mut target = DraftTarget::new(kind);
     for &(_, foreign, key, visibility) in TARGET_KEYS.iter().filter(|row| row.0 == kind) {
         if let Some(ImportedCredential { value, scalar }) = keys.credential_or_file(foreign) {
-            target.entries.push(DraftEntry { key: key.to_owned(), value, visibility, line: scalar.line });
+            target.entries.push(DraftEntry { key: key.to_owned(), value, visibility, place: scalar.place });
         }
     }
     let text = |key: &str| keys.scalar(key).map(|scalar| scalar.text);
@@ -199,5 +199,5 @@ fn read_notification_target(
         }
         _ => {}
     }
-    draft.add_target(keys.line, target.with_list("on", ["changed"]));
+    draft.add_target(keys.place, target.with_list("on", ["changed"]));
 }

@@ -60,11 +60,11 @@ const WITH_WILDCARD: &[&str] = &[
 
 /// Reads the file.
 pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
-    let (globals, sections) = syntax::parse(text)?;
+    let (globals, sections) = syntax::parse(text, draft.start())?;
     if sections.is_empty() {
         return Err(ImportError::about_file("the file contains no `provider` or `custom` section"));
     }
-    let globals = draft.ledger.table(1, globals);
+    let globals = draft.ledger.table(draft.start(), globals);
     time::read_interval(draft, globals.harmless("period"));
     if let Some(scalar) = globals.harmless("ca-trust-file") {
         draft.set_ca_file(&scalar);
@@ -75,7 +75,7 @@ pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings,
     let is_last: Vec<bool> = is_last.collect();
     for ((title, entries), is_last) in sections.into_iter().zip(is_last.into_iter().rev()) {
         if is_last {
-            read_section(draft, &title, &draft.ledger.table(title.line, entries), &globals);
+            read_section(draft, &title, &draft.ledger.table(title.place, entries), &globals);
         } else {
             let reason = "inadyn only uses the last section with this name; to import both, add `:1` and `:2` to their names";
             draft.report_lost(&title, reason);

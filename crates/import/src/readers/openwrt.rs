@@ -7,6 +7,7 @@ use crate::draft::{Families, ImportDraft};
 use crate::error::{ImportError, check_readable};
 use crate::finding::ImportRemark::{self, Lost, Needless};
 use crate::ledger::{ImportedCredentials, KnownSettings, SettingTable};
+use crate::place::ImportPlace;
 use crate::record::{ImportedRecord, ImportedZone};
 use crate::shell::quoted_words;
 use crate::substitution::escaped;
@@ -51,8 +52,8 @@ pub(crate) fn is_config(text: &str) -> bool {
 /// Reads the file.
 pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
     let mut services = Vec::new();
-    for (title, entries) in sections(text)? {
-        let options = draft.ledger.table(title.line, entries);
+    for (title, entries) in sections(text, draft.start())? {
+        let options = draft.ledger.table(title.place, entries);
         if title.key != "service" {
             continue;
         }
@@ -83,23 +84,23 @@ pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings,
 
 /// Splits the file into sections, each with its type as the key of its title
 /// (<https://openwrt.org/docs/guide-user/base-system/uci#file_syntax>).
-fn sections(text: &str) -> Result<Vec<(NamedScalar, Vec<NodeEntry>)>, ImportError> {
+fn sections(text: &str, start: ImportPlace) -> Result<Vec<(NamedScalar, Vec<NodeEntry>)>, ImportError> {
     let mut sections: Vec<(NamedScalar, Vec<NodeEntry>)> = Vec::new();
-    for (text, line) in text.lines().zip(1..) {
-        let words = quoted_words(text, false)
-            .ok_or_else(|| ImportError::at_line(line, "a closing quote is missing"))?;
-        words.iter().try_for_each(|word| check_readable(word, line))?;
+    for (text, place) in text.lines().zip(start.onwards()) {
+        let words =
+            quoted_words(text, false).ok_or_else(|| ImportError::at(place, "a closing quote is missing"))?;
+        words.iter().try_for_each(|word| check_readable(word, place))?;
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
         match (words.as_slice(), sections.last_mut()) {
             ([] | ["package", _], _) => {}
             (["config", kind] | ["config", kind, _], _) => {
-                sections.push((NamedScalar::new(kind, line, ""), Vec::new()));
+                sections.push((NamedScalar::new(kind, place, ""), Vec::new()));
             }
             (["option" | "list", key, value @ ..], Some((_, entries))) if value.len() <= 1 => {
-                entries.push(NamedScalar::new(key, line, &value.concat()).into());
+                entries.push(NamedScalar::new(key, place, &value.concat()).into());
             }
             _ => {
-                return Err(ImportError::at_line(line, "expected `config TYPE NAME` or `option NAME VALUE`"));
+                return Err(ImportError::at(place, "expected `config TYPE NAME` or `option NAME VALUE`"));
             }
         }
     }
@@ -121,7 +122,7 @@ fn read_service(
     has_several_networks: bool,
 ) -> Option<()> {
     draft.begin_input_section();
-    let label = NamedScalar::new("service", options.line, "");
+    let label = NamedScalar::new("service", options.place, "");
     let lookup_host = options.scalar("lookup_host");
     let host = options.scalar("domain").or_else(|| lookup_host.clone());
     let host = draft.require(host, &label, "it has no `domain`, so there is no record for it")?;

@@ -56,7 +56,7 @@ pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) 
     } else if let Some(scalar) = draft.source_setting(families, variables, "INTERFACE") {
         draft.add_interface(families, &scalar);
     }
-    let provider = NamedScalar::new("API_KEY", zone.line, "cloudflare");
+    let provider = NamedScalar::new("API_KEY", zone.place, "cloudflare");
     if let Some(account) = mapping::account(draft, &provider, &email.into_iter().chain(key).collect()) {
         let options = options.into_iter().filter_map(|(key, scalar)| Some((key, scalar?))).collect();
         let zone = ImportedZone::OfRelativeName(zone.text);

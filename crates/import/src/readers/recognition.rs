@@ -6,6 +6,7 @@ use crate::draft::ImportDraft;
 use crate::env::{self, EnvFileSyntax};
 use crate::error::ImportError;
 use crate::files::InputFile;
+use crate::place::ImportPlace;
 use crate::substitution::KnownVariables;
 use crate::tool::Tool;
 use crate::tree::{Node, NodeValue, Syntax};
@@ -45,7 +46,8 @@ const UNSUPPORTED: &[(&str, &[&str])] = &[
 /// Recognizes all files of the user. If this fails, the draft names the file.
 pub(super) fn kinds(draft: &mut ImportDraft, from: Option<Tool>) -> Result<Vec<ImportFileKind>, ImportError> {
     let files = &draft.files.list;
-    let found: Vec<_> = files.iter().map(recognise).collect();
+    let found: Vec<_> =
+        files.iter().enumerate().map(|(index, file)| recognise(file, ImportPlace::start_of(index))).collect();
     let has_containers = |(_, kind): &(_, &Result<_, _>)| matches!(kind, Ok(ImportFileKind::Containers(_)));
     let definitions: String =
         files.iter().zip(&found).filter(has_containers).map(|(file, _)| &*file.text).collect();
@@ -72,7 +74,7 @@ pub(super) fn kinds(draft: &mut ImportDraft, from: Option<Tool>) -> Result<Vec<I
                 ImportFileKind::SharedVariables
             }
             (Ok(kind @ ImportFileKind::Containers(_)), _) => kind,
-            (Err(error), _) if !error.is_unknown_client && error.line.is_none() => return Err(error),
+            (Err(error), _) if !error.is_unknown_client && error.place.is_none() => return Err(error),
             (_, Some(tool)) => {
                 let is_settings = Syntax::of(&file.text) == Syntax::Json || dynflare::is_crontab(&file.text);
                 let is_variables = tool.reads_variables() && !is_settings;
@@ -86,7 +88,7 @@ pub(super) fn kinds(draft: &mut ImportDraft, from: Option<Tool>) -> Result<Vec<I
 }
 
 /// Recognizes a file by its contents. Variables of no known program count as shared ones.
-fn recognise(file: &InputFile) -> Result<ImportFileKind, ImportError> {
+fn recognise(file: &InputFile, start: ImportPlace) -> Result<ImportFileKind, ImportError> {
     let text = &*file.text;
     let is_env_file = file.name.contains(".env");
     if text.trim().is_empty() {
@@ -97,7 +99,7 @@ fn recognise(file: &InputFile) -> Result<ImportFileKind, ImportError> {
         };
     }
     let begins =
-        |start: &&str| text.lines().any(|line| line.trim_start_matches([' ', '-']).starts_with(start));
+        |prefix: &&str| text.lines().any(|line| line.trim_start_matches([' ', '-']).starts_with(prefix));
     let is_compose = text.lines().any(|line| line.starts_with("services:"));
     if let Some((kind, _)) =
         UNSUPPORTED.iter().find(|(_, starts)| !is_compose && !is_env_file && starts.iter().any(begins))
@@ -111,7 +113,7 @@ fn recognise(file: &InputFile) -> Result<ImportFileKind, ImportError> {
         return Ok(ImportFileKind::Settings(Tool::Dness));
     }
     if Syntax::of(text) == Syntax::Json {
-        let tool = by_keys(&Syntax::Json.read(text)?);
+        let tool = by_keys(&Syntax::Json.read(text, start)?);
         return tool.map(ImportFileKind::Settings).ok_or_else(|| unrecognized("this JSON"));
     }
     if !is_compose && dynflare::is_crontab(text) {
@@ -128,14 +130,14 @@ fn recognise(file: &InputFile) -> Result<ImportFileKind, ImportError> {
     if openwrt::is_config(text) {
         return Ok(ImportFileKind::Settings(Tool::Openwrt));
     }
-    let variables = env::parse((text, 0), EnvFileSyntax::Unknown, &mut KnownVariables::default());
+    let variables = env::parse((text, start), EnvFileSyntax::Unknown, &mut KnownVariables::default());
     let is_mostly_valid =
         |file: &&env::EnvFile| is_env_file || file.variables.len() > file.invalid_lines.len();
     let valid_variables = variables.as_ref().ok().filter(is_mostly_valid);
     if let Some(tool) = valid_variables.and_then(|file| Tool::of_variables(&file.variables)) {
         return Ok(ImportFileKind::Variables(tool));
     }
-    let yaml = Syntax::Yaml.read(text);
+    let yaml = Syntax::Yaml.read(text, start);
     let tool = is_inadyn(text).then_some(Tool::Inadyn).or_else(|| by_keys(yaml.as_ref().ok()?));
     if let Some(tool) = tool.or_else(|| (!is_env_file && is_ddclient(text)).then_some(Tool::Ddclient)) {
         return Ok(ImportFileKind::Settings(tool));

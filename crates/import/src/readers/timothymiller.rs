@@ -29,8 +29,8 @@ const PREFIX: &str = "CF_DDNS_";
 
 /// Reads the file.
 pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
-    let mut node = Syntax::Json.read(text)?;
-    node.convert(0, &|text| match text.split_once(PREFIX).map(|(before, _)| before) {
+    let mut node = Syntax::Json.read(text, draft.start())?;
+    node.convert(&|text| match text.split_once(PREFIX).map(|(before, _)| before) {
         Some(before) if before.ends_with("${") => DraftValue::of_template(text, ("${", "}")),
         Some(before) if before.ends_with('$') => DraftValue::of_template(text, ("$", "")),
         Some(_) | None => DraftValue::Literal(text.to_owned()),
@@ -74,7 +74,7 @@ fn read_zone(
     (ttl, only_name): (Option<&NamedScalar>, Option<&String>),
 ) {
     let label = keys.label("subdomains");
-    let provider = NamedScalar::new(&keys.label("authentication").key, label.line, "cloudflare");
+    let provider = NamedScalar::new(&keys.label("authentication").key, label.place, "cloudflare");
     let account = mapping::account(draft, &provider, &credentials(&keys.table("authentication")));
     // The user can specify the zone by its identifier, or by the variable that contains it.
     let id = match keys.credential("zone_id").map(|id| id.value) {
@@ -105,7 +105,7 @@ fn read_zone(
         let (Some((name, proxied)), Some(account), Some(families)) = (subdomain, account, families) else {
             continue;
         };
-        let name = NamedScalar::new(&label.key, item.line, &name);
+        let name = NamedScalar::new(&label.key, item.place, &name);
         let Some(zone) = &zone else {
             let id = if is_valid || id.starts_with(PREFIX) { &id } else { "ID" };
             let reason = format!(
@@ -128,15 +128,15 @@ fn read_zone(
 /// The name of a subdomain, and its own `proxied` setting if it has one. `None` if its name is not known.
 fn subdomain(draft: &mut ImportDraft, item: &Node, path: &str) -> Option<(String, Option<NamedScalar>)> {
     // A name alone is short for a table.
-    let name = || NodeEntry { key: "name".to_owned(), line: item.line, node: item.clone() };
+    let name = || NodeEntry { key: "name".to_owned(), place: item.place, node: item.clone() };
     let is_table = matches!(item.value, NodeValue::Map(_) | NodeValue::Null);
     let table =
-        if is_table { item.clone() } else { Node { line: item.line, value: NodeValue::Map(vec![name()]) } };
+        if is_table { item.clone() } else { Node { place: item.place, value: NodeValue::Map(vec![name()]) } };
     let keys = draft.ledger.table_of(&table, &format!("{path}."));
     let (name, proxied) = (keys.scalar("name"), keys.scalar("proxied"));
     // An empty name is the zone itself, so a missing one must not count as empty.
     if !table.has("name") {
-        let label = NamedScalar::new(path, item.line, "");
+        let label = NamedScalar::new(path, item.place, "");
         draft.report_lost(&label, "it has no `name`, so there is no record for it");
     }
     (table.has("name") && !keys.is_unknown("name")).then(|| (name.unwrap_or_default().text, proxied))

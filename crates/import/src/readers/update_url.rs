@@ -171,7 +171,7 @@ pub(super) fn add(
         add_address(draft, scalar, value, is_public);
     }
     for (key, value) in url.unused_parameters() {
-        draft.ledger.note_unread(NamedScalar::new(&format!("?{key}"), scalar.line, value).into());
+        draft.ledger.note_unread(NamedScalar::new(&format!("?{key}"), scalar.place, value).into());
     }
     let names = url.names();
     if names.is_empty() {

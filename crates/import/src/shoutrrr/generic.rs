@@ -98,7 +98,11 @@ mod tests {
         let mut draft = ImportDraft::default();
         crate::shoutrrr::add(
             &mut draft,
-            &NamedScalar { key: "SHOUTRRR".to_owned(), line: 1, text: text.to_owned() },
+            &NamedScalar {
+                key: "SHOUTRRR".to_owned(),
+                place: crate::ImportPlace::start_of(0),
+                text: text.to_owned(),
+            },
         );
         let target = draft.targets.pop()?;
         let mut entries: Vec<(String, String)> = Vec::new();

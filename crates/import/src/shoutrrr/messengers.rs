@@ -64,7 +64,9 @@ pub(super) fn ntfy(url: &mut NotificationUrl) -> UrlTargets {
         topics.splice(..0, (!server.is_empty()).then(|| decoded(&server)));
         "ntfy.sh".clone_into(&mut server);
     }
-    if topics.iter().any(|topic| EXAMPLE_TOPICS.contains(&topic.to_uppercase().as_str())) {
+    let has_example_topic =
+        topics.iter().any(|topic| EXAMPLE_TOPICS.contains(&topic.to_uppercase().as_str()));
+    if has_example_topic {
         url.remarks.push(EXAMPLE_TOPIC_REMARK.to_owned());
     }
     let schemes: &[&str] = if url.scheme == "ntfy" { &["http", "https"] } else { &["https"] };
@@ -76,8 +78,8 @@ pub(super) fn ntfy(url: &mut NotificationUrl) -> UrlTargets {
         (token, user, password) => (None, None, token.or(password).or(user)),
     };
     let to_target = |topic: &String| {
-        let target =
-            DraftTarget::new("ntfy").with_plain("base_url", &*base_url).with_secret("topic", &**topic);
+        let target = DraftTarget { has_example_topic, ..DraftTarget::new("ntfy") };
+        let target = target.with_plain("base_url", &*base_url).with_secret("topic", &**topic);
         let target =
             target.with_plain("username", user.as_deref()).with_secret("password", password.as_deref());
         target.with_secret("token", token.as_deref()).with_number("priority", priority)

@@ -5,6 +5,7 @@
 
 use super::{LineIndex, Node, NodeEntry, NodeValue, check_depth};
 use crate::error::ImportError;
+use crate::place::ImportPlace;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 use std::fmt;
@@ -59,26 +60,26 @@ fn to_strict(text: &str) -> String {
     String::from_utf8(bytes).expect("invariant: only whole characters were replaced")
 }
 
-pub(super) fn read(text: &str) -> Result<Node, ImportError> {
+pub(super) fn read(text: &str, start: ImportPlace) -> Result<Node, ImportError> {
     let text = &to_strict(text);
     let document: &RawValue = serde_json::from_str(text).map_err(|error| {
-        let found = mistake(&error, 1);
+        let found = mistake(&error, start);
         // If the document is incomplete, the error is reported in its last line, not after it.
-        let last = text.trim_end().lines().count().max(1);
-        ImportError { line: found.line.map(|line| line.min(last)), ..found }
+        let last = start.down(text.trim_end().lines().count().saturating_sub(1));
+        ImportError { place: found.place.map(|place| place.min(last)), ..found }
     })?;
-    Reader { text, lines: LineIndex::new(text) }.node(document, 0)
+    Reader { text, lines: LineIndex::new(text, start) }.node(document, 0)
 }
 
-fn mistake(error: &serde_json::Error, first: usize) -> ImportError {
+fn mistake(error: &serde_json::Error, start: ImportPlace) -> ImportError {
     // The message of `serde_json` ends with the position, which is stored separately.
     let message = error.to_string();
     let message = message.split(" at line ").next().unwrap_or_default().to_owned();
-    let line = error.line().max(1) + first - 1;
+    let place = start.down(error.line().saturating_sub(1));
     if error.is_eof() {
-        ImportError::at_line(line, "the JSON is incomplete".to_owned())
+        ImportError::at(place, "the JSON is incomplete".to_owned())
     } else {
-        ImportError::at_line(line, format!("invalid JSON: {message}"))
+        ImportError::at(place, format!("invalid JSON: {message}"))
     }
 }
 
@@ -92,15 +93,15 @@ impl Reader<'_> {
         // `piece` is a slice of `text`, so its offset is the difference of the pointers.
         let piece = raw.get();
         let offset = (piece.as_ptr() as usize).wrapping_sub(self.text.as_ptr() as usize);
-        let line = if offset <= self.text.len() { self.lines.line(offset) } else { 1 };
-        check_depth("JSON", depth, line)?;
-        let failed = |error: serde_json::Error| mistake(&error, line);
+        let place = if offset <= self.text.len() { self.lines.place(offset) } else { self.lines.start };
+        check_depth("JSON", depth, place)?;
+        let failed = |error: serde_json::Error| mistake(&error, place);
         let value = match piece.bytes().next() {
             Some(b'{') => {
                 let Pairs(pairs) = serde_json::from_str(piece).map_err(failed)?;
                 let entry = |(key, raw): (String, &RawValue)| {
                     let node = self.node(raw, depth + 1)?;
-                    Ok(NodeEntry { key, line: node.line, node })
+                    Ok(NodeEntry { key, place: node.place, node })
                 };
                 NodeValue::Map(pairs.into_iter().map(entry).collect::<Result<_, ImportError>>()?)
             }
@@ -116,7 +117,7 @@ impl Reader<'_> {
             Some(b'n') | None => NodeValue::Null,
             Some(_) => NodeValue::Number(piece.to_owned()),
         };
-        Ok(Node { line, value })
+        Ok(Node { place, value })
     }
 }
 
@@ -152,12 +153,13 @@ mod tests {
     #[test]
     fn accepts_comments_and_trailing_commas() {
         let text = "// é\n{ # x\n \"a // b\": [1, /* 2,\n */ 3 , ], \"c\\\"#\": 4,\n}\n";
-        let node = read(text).expect("the document is valid");
+        let node = read(text, ImportPlace::start_of(0)).expect("the document is valid");
         let NodeValue::Map(entries) = node.value else { panic!("{node:?}") };
-        let keys: Vec<(&str, usize)> = entries.iter().map(|entry| (entry.key.as_str(), entry.line)).collect();
+        let keys: Vec<(&str, usize)> =
+            entries.iter().map(|entry| (entry.key.as_str(), entry.place.line)).collect();
         assert_eq!(keys, [("a // b", 3), ("c\"#", 4)]);
         assert_eq!(entries[0].node.items().len(), 2);
         assert!(is_json(text) && is_json("[{}]") && !is_json("[Service]") && !is_json("# {\na: {}"));
-        assert!(read("{\"a\": 1, , }").is_err());
+        assert!(read("{\"a\": 1, , }", ImportPlace::start_of(0)).is_err());
     }
 }

@@ -2,33 +2,34 @@
 
 use super::{LineIndex, Node, NodeEntry, NodeValue, check_depth};
 use crate::error::ImportError;
+use crate::place::ImportPlace;
 use ::toml::Spanned;
 use ::toml::de::{DeTable, DeValue};
 
-pub(super) fn read(text: &str) -> Result<Node, ImportError> {
-    let lines = LineIndex::new(text);
+pub(super) fn read(text: &str, start: ImportPlace) -> Result<Node, ImportError> {
+    let lines = LineIndex::new(text, start);
     let table = DeTable::parse(text).map_err(|error| {
-        let line = error.span().map_or(1, |span| lines.line(span.start));
+        let place = error.span().map_or(start, |span| lines.place(span.start));
         let message = error.message().lines().next().unwrap_or_default();
-        ImportError::at_line(line, format!("invalid TOML: {message}"))
+        ImportError::at(place, format!("invalid TOML: {message}"))
     })?;
-    entries(&lines, table.get_ref(), 0).map(|entries| Node { line: 1, value: NodeValue::Map(entries) })
+    entries(&lines, table.get_ref(), 0).map(|entries| Node { place: start, value: NodeValue::Map(entries) })
 }
 
 fn entries(lines: &LineIndex, table: &DeTable<'_>, depth: usize) -> Result<Vec<NodeEntry>, ImportError> {
     let mut entries = Vec::new();
     for (key, value) in table {
-        let line = lines.line(key.span().start);
+        let place = lines.place(key.span().start);
         let node = node(lines, value, depth + 1)?;
-        entries.push(NodeEntry { key: key.get_ref().to_string(), line, node });
+        entries.push(NodeEntry { key: key.get_ref().to_string(), place, node });
     }
-    entries.sort_by_key(|entry| entry.line);
+    entries.sort_by_key(|entry| entry.place);
     Ok(entries)
 }
 
 fn node(lines: &LineIndex, value: &Spanned<DeValue<'_>>, depth: usize) -> Result<Node, ImportError> {
-    let line = lines.line(value.span().start);
-    check_depth("TOML", depth, line)?;
+    let place = lines.place(value.span().start);
+    check_depth("TOML", depth, place)?;
     let value = match value.get_ref() {
         DeValue::String(text) => NodeValue::Text(text.to_string()),
         DeValue::Integer(number) => NodeValue::Number(number.to_string()),
@@ -40,5 +41,5 @@ fn node(lines: &LineIndex, value: &Spanned<DeValue<'_>>, depth: usize) -> Result
         }
         DeValue::Table(table) => NodeValue::Map(entries(lines, table, depth)?),
     };
-    Ok(Node { line, value })
+    Ok(Node { place, value })
 }

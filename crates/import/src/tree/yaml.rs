@@ -4,7 +4,8 @@
 use super::{NamedScalar, Node, NodeEntry, NodeValue, check_depth};
 use crate::error::ImportError;
 use crate::files::EXPANSION_LIMIT;
-use saphyr_parser::{Event, Parser, ScalarStyle, Span};
+use crate::place::ImportPlace;
+use saphyr_parser::{Event, Marker, Parser, ScalarStyle};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The key of an additional entry in front of one with Compose's tag `!override`, or instead of one with `!reset`. Its
@@ -12,16 +13,17 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) const RESET: &str = "!reset";
 
 /// Parses a file with one document.
-pub(super) fn read(text: &str) -> Result<Node, ImportError> {
+pub(super) fn read(text: &str, start: ImportPlace) -> Result<Node, ImportError> {
+    let place_of = |marker: &Marker| start.down(marker.line().saturating_sub(1));
     let mut reader = Reader::default();
     let mut parser = Parser::new_from_str(text);
     while let Some(event) = parser.next_event() {
         let (event, span) = event.map_err(|error| {
-            ImportError::at_line(error.marker().line().max(1), format!("invalid YAML: {}", error.info()))
+            ImportError::at(place_of(error.marker()), format!("invalid YAML: {}", error.info()))
         })?;
-        reader.event(event, &span)?;
+        reader.event(event, place_of(&span.start))?;
     }
-    Ok(reader.root.unwrap_or(Node { line: 1, value: NodeValue::Null }))
+    Ok(reader.root.unwrap_or(Node { place: start, value: NodeValue::Null }))
 }
 
 #[derive(Default)]
@@ -34,7 +36,7 @@ struct Reader {
 
 /// A list or table whose end has not been reached.
 struct OpenNode {
-    line: usize,
+    place: ImportPlace,
     anchor: usize,
     kind: Kind,
 }
@@ -45,16 +47,15 @@ enum Kind {
         entries: Vec<NodeEntry>,
         /// The entries of other tables that `<<` adds.
         merged: Vec<NodeEntry>,
-        /// A key whose value has not been read yet, and its line.
-        waiting: Option<(String, usize)>,
+        /// A key whose value has not been read yet, and its place.
+        waiting: Option<(String, ImportPlace)>,
         /// Whether that value has the tag `!reset`.
         is_reset: bool,
     },
 }
 
 impl Reader {
-    fn event(&mut self, event: Event<'_>, span: &Span) -> Result<(), ImportError> {
-        let line = span.start.line().max(1);
+    fn event(&mut self, event: Event<'_>, place: ImportPlace) -> Result<(), ImportError> {
         if let Event::Scalar(.., Some(tag))
         | Event::SequenceStart(_, Some(tag))
         | Event::MappingStart(_, Some(tag)) = &event
@@ -62,23 +63,23 @@ impl Reader {
                 self.open.last_mut().map(|open| &mut open.kind)
             && matches!(tag.suffix.as_str(), "reset" | "override")
         {
-            entries.push(NamedScalar::new(RESET, line, key).into());
+            entries.push(NamedScalar::new(RESET, place, key).into());
             *is_reset = tag.suffix == "reset";
         }
         match event {
             Event::Alias(anchor) => {
                 let node = self.anchors.get(&anchor).cloned();
                 let node =
-                    node.ok_or_else(|| ImportError::at_line(line, "an alias is used before its anchor"))?;
-                self.count_copy(&node, line)?;
-                self.put(Node { line, ..node }, 0)?;
+                    node.ok_or_else(|| ImportError::at(place, "an alias is used before its anchor"))?;
+                self.count_copy(&node, place)?;
+                self.put(Node { place, ..node }, 0)?;
             }
             Event::Scalar(text, style, anchor, _) => {
-                self.put(Node { line, value: scalar(&text, style) }, anchor)?;
+                self.put(Node { place, value: scalar(&text, style) }, anchor)?;
             }
-            Event::SequenceStart(anchor, _) => self.opened(line, anchor, Kind::List(Vec::new()))?,
+            Event::SequenceStart(anchor, _) => self.opened(place, anchor, Kind::List(Vec::new()))?,
             Event::MappingStart(anchor, _) => self.opened(
-                line,
+                place,
                 anchor,
                 Kind::Map { entries: Vec::new(), merged: Vec::new(), waiting: None, is_reset: false },
             )?,
@@ -88,7 +89,7 @@ impl Reader {
                         Kind::List(items) => NodeValue::List(items),
                         Kind::Map { entries, merged, .. } => NodeValue::Map(merge(entries, merged)),
                     };
-                    self.put(Node { line: open.line, value }, open.anchor)?;
+                    self.put(Node { place: open.place, value }, open.anchor)?;
                 }
             }
             // The limits of the stream and of its documents.
@@ -98,29 +99,29 @@ impl Reader {
     }
 
     /// Counts the memory for an anchor or an alias. Without a limit, a few lines could expand to gigabytes.
-    fn count_copy(&mut self, node: &Node, line: usize) -> Result<(), ImportError> {
+    fn count_copy(&mut self, node: &Node, place: ImportPlace) -> Result<(), ImportError> {
         self.copied_bytes += node.text_size() + value_count(node) * size_of::<NodeEntry>();
         if self.copied_bytes > EXPANSION_LIMIT {
-            return Err(ImportError::at_line(line, "the aliases of the YAML expand to more than 16 MiB"));
+            return Err(ImportError::at(place, "the aliases of the YAML expand to more than 16 MiB"));
         }
         Ok(())
     }
 
-    fn opened(&mut self, line: usize, anchor: usize, kind: Kind) -> Result<(), ImportError> {
-        check_depth("YAML", self.open.len() + 1, line)?;
-        self.open.push(OpenNode { line, anchor, kind });
+    fn opened(&mut self, place: ImportPlace, anchor: usize, kind: Kind) -> Result<(), ImportError> {
+        check_depth("YAML", self.open.len() + 1, place)?;
+        self.open.push(OpenNode { place, anchor, kind });
         Ok(())
     }
 
     fn put(&mut self, node: Node, anchor: usize) -> Result<(), ImportError> {
         if anchor > 0 {
-            self.count_copy(&node, node.line)?;
+            self.count_copy(&node, node.place)?;
             self.anchors.insert(anchor, node.clone());
         }
         match self.open.last_mut().map(|open| &mut open.kind) {
             None if node.is_empty() => {}
             None if self.root.is_some() => {
-                let error = ImportError::at_line(node.line, "a second YAML document begins here");
+                let error = ImportError::at(node.place, "a second YAML document begins here");
                 return Err(error.with_hint("save each document in a file of its own"));
             }
             None => self.root = Some(node),
@@ -131,16 +132,16 @@ impl Reader {
                     let key = node.scalar().unwrap_or_default();
                     if key.is_empty() && !matches!(node.value, NodeValue::Text(_) | NodeValue::Null) {
                         let message = format!("a key must be text, not {}", node.noun());
-                        return Err(ImportError::at_line(node.line, message));
+                        return Err(ImportError::at(node.place, message));
                     }
-                    *waiting = Some((key, node.line));
+                    *waiting = Some((key, node.place));
                 }
                 Some((key, _))
                     if key == "<<" && node.items().iter().all(|table| !table.entries().is_empty()) =>
                 {
                     merged.extend(node.items().into_iter().flat_map(Node::entries).cloned());
                 }
-                Some((key, line)) => entries.push(NodeEntry { key, line, node }),
+                Some((key, place)) => entries.push(NodeEntry { key, place, node }),
             },
         }
         Ok(())

@@ -53,5 +53,7 @@ pub(crate) fn problems(imported: &ImportedConfig) -> Vec<String> {
         matches!(kind, ImportFindingKind::Missing | ImportFindingKind::Lost | ImportFindingKind::Unknown)
     };
     let findings = imported.findings.iter().filter(|finding| is_problem(finding.kind));
-    findings.map(|finding| format!("{} {}: {}", finding.line, finding.setting, finding.reason)).collect()
+    findings
+        .map(|finding| format!("{} {}: {}", finding.place.line, finding.setting, finding.reason))
+        .collect()
 }

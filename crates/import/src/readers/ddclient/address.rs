@@ -23,7 +23,7 @@ pub(super) fn families(
         &if has_source(settings) { settings.clone() } else { settings.with_defaults(last_defaults) };
     if !has_source(settings) {
         let reason = "no address source is set for these hosts, but ddclient may get one as an argument; Dynflare asks several independent services";
-        draft.report_changed(&NamedScalar::new("use", protocol.line, ""), reason);
+        draft.report_changed(&NamedScalar::new("use", protocol.place, ""), reason);
         return Some(Families::V4);
     }
     let is_enabled = |scalar: &NamedScalar| !matches!(scalar.text.to_lowercase().as_str(), "no" | "disabled");

@@ -1,6 +1,7 @@
 //! Splits `ddclient.conf` into lines of settings and hosts.
 
 use crate::error::{ImportError, check_readable};
+use crate::place::ImportPlace;
 use crate::tree::NamedScalar;
 use dynflare_core::encoding::UNREADABLE;
 
@@ -20,36 +21,36 @@ pub(super) struct DdclientLine {
 #[derive(Default)]
 struct LogicalLine {
     text: String,
-    /// The offset at which each line of the file begins, with its number.
-    lines: Vec<(usize, usize)>,
+    /// The offset at which each line of the file begins, with its place.
+    lines: Vec<(usize, ImportPlace)>,
 }
 
 impl LogicalLine {
-    /// The line number of an offset in the text.
-    fn line(&self, offset: usize) -> usize {
+    /// The place of an offset in the text.
+    fn place(&self, offset: usize) -> ImportPlace {
         let after = self.lines.partition_point(|(start, _)| *start <= offset);
-        self.lines.get(after.saturating_sub(1)).map_or(1, |(_, line)| *line)
+        self.lines.get(after.saturating_sub(1)).map(|(_, place)| *place).unwrap_or_default()
     }
 }
 
 /// Reads all lines, each with its settings and its hosts.
-pub(super) fn lines(text: &str) -> Result<Vec<DdclientLine>, ImportError> {
+pub(super) fn lines(text: &str, start: ImportPlace) -> Result<Vec<DdclientLine>, ImportError> {
     let read = |line: LogicalLine| {
         let unreadable = line.text.find(UNREADABLE).unwrap_or_default();
-        check_readable(&line.text, line.line(unreadable))?;
+        check_readable(&line.text, line.place(unreadable))?;
         settings_and_hosts(&line)
     };
-    logical(text).into_iter().map(read).collect()
+    logical(text, start).into_iter().map(read).collect()
 }
 
 /// Joins lines that end with a backslash and removes comments.
-fn logical(text: &str) -> Vec<LogicalLine> {
+fn logical(text: &str, start: ImportPlace) -> Vec<LogicalLine> {
     let mut lines = Vec::new();
     let mut open = LogicalLine::default();
-    for (index, raw) in text.lines().enumerate() {
+    for (raw, place) in text.lines().zip(start.onwards()) {
         let bare = without_comment(raw);
         let continued = bare.trim_end().strip_suffix('\\');
-        open.lines.push((open.text.len(), index + 1));
+        open.lines.push((open.text.len(), place));
         open.text.extend([" ", continued.unwrap_or(bare)]);
         if continued.is_none() {
             lines.push(std::mem::take(&mut open));
@@ -95,7 +96,7 @@ fn settings_and_hosts(line: &LogicalLine) -> Result<DdclientLine, ImportError> {
     let mut rest = text.trim_start_matches(separator);
     while !rest.is_empty() {
         let offset = text.len() - rest.len();
-        let to_scalar = |key: &str, text: &str| NamedScalar::new(key, line.line(offset), text);
+        let to_scalar = |key: &str, text: &str| NamedScalar::new(key, line.place(offset), text);
         let name =
             rest.find(|c: char| !(c.is_ascii_alphanumeric() || matches!(c, '-' | '_'))).unwrap_or(rest.len());
         let after = rest[name..].trim_start();
@@ -108,7 +109,7 @@ fn settings_and_hosts(line: &LogicalLine) -> Result<DdclientLine, ImportError> {
                     let inner = &value[1..];
                     let end = inner.find(quote).ok_or_else(|| {
                         let message = format!("the quote after `{key}=` is not closed");
-                        ImportError::at_line(line.line(offset), message)
+                        ImportError::at(line.place(offset), message)
                     })?;
                     (&inner[..end], &inner[end + 1..])
                 }

@@ -2,6 +2,7 @@
 //! environment variable, except in single quotes.
 
 use crate::error::{ImportError, check_readable};
+use crate::place::ImportPlace;
 use crate::tree::{NamedScalar, Node, NodeEntry, NodeValue};
 use crate::value::DraftValue;
 
@@ -18,48 +19,47 @@ type Section = (NamedScalar, Vec<NodeEntry>);
 /// The marks around the name of a variable.
 const VARIABLE: (&str, &str) = ("${", "}");
 
-fn tokens(text: &str) -> Result<Vec<(Token, usize)>, ImportError> {
+fn tokens(text: &str, start: ImportPlace) -> Result<Vec<(Token, ImportPlace)>, ImportError> {
     let mut tokens = Vec::new();
-    let mut line = 1;
+    let mut place = start;
     let mut characters = text.chars().peekable();
     while let Some(c) = characters.next() {
         match c {
-            '\n' => line += 1,
+            '\n' => place.line += 1,
             c if c.is_whitespace() => {}
             '#' | '/' if c == '#' || characters.peek() == Some(&'/') => {
                 while characters.next_if(|c| *c != '\n').is_some() {}
             }
             '/' if characters.peek() == Some(&'*') => {
-                let from = line;
+                let from = place;
                 let mut before = ' ';
                 loop {
                     match characters.next() {
-                        None => return Err(ImportError::at_line(from, "a comment is not closed".to_owned())),
+                        None => return Err(ImportError::at(from, "a comment is not closed".to_owned())),
                         Some('/') if before == '*' => break,
                         Some(c) => {
-                            line += usize::from(c == '\n');
+                            place.line += usize::from(c == '\n');
                             before = c;
                         }
                     }
                 }
             }
-            '{' | '}' | '=' | ',' | '(' | ')' => tokens.push((Token::Sign(c), line)),
+            '{' | '}' | '=' | ',' | '(' | ')' => tokens.push((Token::Sign(c), place)),
             '"' | '\'' => {
-                let from = line;
+                let from = place;
                 let mut word = String::new();
-                let mut next = || {
-                    characters.next().ok_or_else(|| ImportError::at_line(from, "a closing quote is missing"))
-                };
+                let mut next =
+                    || characters.next().ok_or_else(|| ImportError::at(from, "a closing quote is missing"));
                 loop {
                     match next()? {
                         end if end == c => break,
                         '\\' => match next()? {
-                            '\n' => line += 1,
+                            '\n' => place.line += 1,
                             escaped if c == '"' || escaped == c || escaped == '\\' => word.push(escaped),
                             other => word.extend(['\\', other]),
                         },
                         inner => {
-                            line += usize::from(inner == '\n');
+                            place.line += usize::from(inner == '\n');
                             word.push(inner);
                         }
                     }
@@ -79,8 +79,8 @@ fn tokens(text: &str) -> Result<Vec<(Token, usize)>, ImportError> {
                 }
                 let is_part = |c: &char| !c.is_whitespace() && !"{}=,()#\"'".contains(*c);
                 word.extend(std::iter::from_fn(|| characters.next_if(is_part)));
-                check_readable(&word, line)?;
-                tokens.push((Token::Word(DraftValue::of_template(&word, VARIABLE)), line));
+                check_readable(&word, place)?;
+                tokens.push((Token::Word(DraftValue::of_template(&word, VARIABLE)), place));
             }
         }
     }
@@ -88,18 +88,18 @@ fn tokens(text: &str) -> Result<Vec<(Token, usize)>, ImportError> {
 }
 
 /// Parses the global settings and the sections.
-pub(super) fn parse(text: &str) -> Result<(Vec<NodeEntry>, Vec<Section>), ImportError> {
-    let tokens = tokens(text)?;
+pub(super) fn parse(text: &str, start: ImportPlace) -> Result<(Vec<NodeEntry>, Vec<Section>), ImportError> {
+    let tokens = tokens(text, start)?;
     let (mut globals, mut sections) = (Vec::new(), Vec::new());
     let mut open: Option<Section> = None;
     let mut at = 0;
     let sign = |at: usize, expected: char| matches!(tokens.get(at), Some((Token::Sign(sign), _)) if *sign == expected);
     let word = |at: usize| match tokens.get(at) {
-        Some((Token::Word(word), line)) => Some(Node { line: *line, value: word.clone().into() }),
+        Some((Token::Word(word), place)) => Some(Node { place: *place, value: word.clone().into() }),
         Some((Token::Sign(_), _)) | None => None,
     };
-    while let Some(&(_, line)) = tokens.get(at) {
-        let error = |message: String| ImportError::at_line(line, message);
+    while let Some(&(_, place)) = tokens.get(at) {
+        let error = |message: String| ImportError::at(place, message);
         if sign(at, '}') && open.is_some() {
             sections.extend(open.take());
             at += 1;
@@ -117,11 +117,11 @@ pub(super) fn parse(text: &str) -> Result<(Vec<NodeEntry>, Vec<Section>), Import
                 at += 1;
             }
             at += 1;
-            Node { line, value: NodeValue::List(items) }
+            Node { place, value: NodeValue::List(items) }
         } else if sign(at + 1, '=') {
             at += 3;
             // A word on a later line that begins another setting or section is not the value.
-            let is_value = |node: &Node| node.line == line || !(sign(at, '=') || sign(at + 1, '{'));
+            let is_value = |node: &Node| node.place == place || !(sign(at, '=') || sign(at + 1, '{'));
             word(at - 1).filter(is_value).ok_or_else(|| error(format!("`{key}` has no value")))?
         } else if let (true, Some(path)) = (sign(at + 1, '(') && sign(at + 3, ')'), word(at + 2)) {
             at += 4;
@@ -133,17 +133,17 @@ pub(super) fn parse(text: &str) -> Result<(Vec<NodeEntry>, Vec<Section>), Import
             if !sign(at + 2, '{') {
                 return Err(error(format!("expected `{{` after the name of the section `{key}`")));
             }
-            open = Some((NamedScalar::new(&key, line, &name), Vec::new()));
+            open = Some((NamedScalar::new(&key, place, &name), Vec::new()));
             at += 3;
             continue;
         } else {
             return Err(error("expected NAME = VALUE or a section".to_owned()));
         };
-        open.as_mut().map_or(&mut globals, |(_, entries)| entries).push(NodeEntry { key, line, node });
+        open.as_mut().map_or(&mut globals, |(_, entries)| entries).push(NodeEntry { key, place, node });
     }
     match open {
         Some((title, _)) => {
-            Err(ImportError::at_line(title.line, format!("the section `{}` is not closed", title.key)))
+            Err(ImportError::at(title.place, format!("the section `{}` is not closed", title.key)))
         }
         None => Ok((globals, sections)),
     }
