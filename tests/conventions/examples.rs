@@ -5,7 +5,6 @@ use crate::guides::check_link;
 use crate::{files, root};
 use dynflare::cli::args;
 use dynflare::config::{self, ConfigArguments, Environment, SecretsToRead};
-use std::ffi::OsString;
 use std::fs;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -83,19 +82,11 @@ fn the_example_configuration_of_every_provider_is_valid() {
 }
 
 #[test]
-fn the_crontab_lines_in_the_readme_are_valid() {
-    let readme = document("README.md");
-    let lines: Vec<&str> = readme.lines().filter(|line| line.starts_with("*/5 * * * * ")).collect();
-    assert!(!lines.is_empty());
-    for line in lines {
-        let words = line.split("dynflare ").nth(1).expect("the program").split_whitespace();
-        let words = std::iter::once("dynflare").chain(words).map(OsString::from);
-        let invocation = args::parse(words).expect("arguments that exist").invocation;
-        let world = Environment::from_os([]);
-        let (settings, _) =
-            config::load(&world, &invocation.arguments, SecretsToRead::None).expect("a record that parses");
-        assert!(!settings.records.is_empty());
-    }
+fn the_readme_shows_the_compose_file_without_its_comments() {
+    let file = document("etc/container/compose.yaml");
+    let lines: Vec<&str> = file.lines().filter(|line| !line.trim_start().starts_with('#')).collect();
+
+    assert!(document("README.md").contains(&format!("```yaml\n{}\n```", lines.join("\n"))));
 }
 
 #[test]
