@@ -147,13 +147,6 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
         "\"--config\", &config",
     ),
     (
-        "",
-        "dynflare --config /etc/ddclient.conf",
-        "it needs the other client's file",
-        "tests/cli/other_client.rs",
-        "--config",
-    ),
-    (
         "docs/guide/migrate.md",
         "dynflare import",
         "it needs the other client's file",
@@ -165,8 +158,8 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
 /// Commands of other programs that are not run here: beginning of the page's path, beginning of the command, reason,
 /// and the test that does the same, if there is one, with a part of its text.
 pub(crate) const FOREIGN: &[Foreign] = &[
-    ("CONTRIBUTING.md", "printf '#!/bin/sh", CROSS, OTHER_SYSTEMS),
-    ("CONTRIBUTING.md", "export CC_aarch64_apple_darwin=", CROSS, OTHER_SYSTEMS),
+    ("docs/development/systems.md", "printf '#!/bin/sh", CROSS, OTHER_SYSTEMS),
+    ("docs/development/systems.md", "export CC_aarch64_apple_darwin=", CROSS, OTHER_SYSTEMS),
     ("", "install -m 755 target/quick/dynflare /usr/local/bin/$", "it writes to the system", None),
     ("", "install -m 755 target/release/dynflare /usr/local/bin/$", "it writes to the system", None),
     (
@@ -189,7 +182,7 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         Some((CROSS_TOOLS, "install cargo-zigbuild==0.24.1 ziglang==0.17.1")),
     ),
     (
-        "docs/guide/installation.md",
+        "docs/development/downloads.md",
         "curl -fsSL https://github.com/dynflare/dynflare/releases/latest/download/install.sh | sudo sh$",
         DOWNLOAD,
         Some(("tests/machine/install_script.rs", "install.sh | sh")),
@@ -269,7 +262,6 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         "it reads a file of the system",
         Some(("tests/import/guides.rs", "sudo cat /etc/ddclient.conf")),
     ),
-    ("docs/guide/reach.md", "nft ", ROUTER, Some((REACH, "recipes(\"Forward a port\")"))),
     ("docs/guide/reach.md", "ssh -N -R ", SEPARATE_SYSTEM, Some((REACH, "recipes(\"Carrier-grade NAT\")"))),
     (
         "docs/guide/reach.md",
