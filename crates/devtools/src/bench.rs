@@ -142,7 +142,7 @@ pub(crate) fn react(program: &str) -> Result<(), String> {
 pub(crate) fn scale(program: &str, filter: &str) -> Result<(), String> {
     let results = scale::measure(Path::new(program), filter)?;
     println!("Measured on {}.\n\n{}", page::machine(), scale::section(&results));
-    page::update(&root()?.join("docs/performance.md"), &scale::rows(&results))
+    page::update_last_table(&root()?.join("docs/performance.md"), &scale::rows(&results))
 }
 
 /// Compares the name server with others, and updates the page.

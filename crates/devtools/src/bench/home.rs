@@ -1,7 +1,7 @@
 //! Measures a home with default settings behind a router that announces nothing: how long visitors keep an old address,
 //! and how much traffic the idle daemon causes.
 
-use super::page::PageRow;
+use super::page::{PageRow, verdict};
 use dynflare_source::SOURCES;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::http_server::TestHttpServer;
@@ -54,17 +54,21 @@ pub(super) fn measure(program: &Path) -> Result<Vec<PageRow>, String> {
         times.sort();
         let median = times[times.len() / 2];
         println!(
-            "visitor: {} changes, median {median:.1?}, {:.1?} to {:.1?}",
+            "visitor: {} changes, median {median:.1?}, {:.1?} to {:.1?}; target {VISITOR_LIMIT:?}: {}",
             times.len(),
             times[0],
-            times[times.len() - 1]
+            times[times.len() - 1],
+            verdict(median <= VISITOR_LIMIT)
         );
 
         let per_month = idle.join().map_err(|_| "the idle home has failed")?? * HOURS_PER_MONTH;
-        println!("idle: {per_month} bytes per month");
+        println!(
+            "idle: {per_month} bytes per month; target {TRAFFIC_LIMIT}: {}",
+            verdict(per_month <= TRAFFIC_LIMIT)
+        );
         Ok(vec![
-            PageRow::judged(ROWS[0], &format!("{:.0} s", median.as_secs_f64()), median <= VISITOR_LIMIT),
-            PageRow::judged(ROWS[1], &format!("{} MB", per_month / 1_000_000), per_month <= TRAFFIC_LIMIT),
+            PageRow::new(ROWS[0], format!("{:.0} s", median.as_secs_f64())),
+            PageRow::new(ROWS[1], format!("{} MB", per_month / 1_000_000)),
         ])
     })
 }

@@ -29,11 +29,6 @@ impl PageRow {
         Self { title: title.into(), result }
     }
 
-    /// A result with a target. It is bold if it misses the target.
-    pub(super) fn judged(title: impl Into<String>, result: &str, is_met: bool) -> Self {
-        Self::new(title, if is_met { result.to_owned() } else { format!("**{result}**") })
-    }
-
     /// Adds a cell before the result.
     pub(super) fn after(self, cell: &str) -> Self {
         Self { result: [cell, &self.result].join(SEPARATOR), ..self }
@@ -42,16 +37,12 @@ impl PageRow {
 
 /// The results of single runs for the page.
 pub(super) fn rows(remote: &[BenchOutcome], local: &[BenchOutcome], size: u64) -> Vec<PageRow> {
-    let runs = remote.iter().map(|outcome| {
-        let median = outcome.wall().median;
-        PageRow::judged(run_row(outcome.title), &milliseconds(median), median <= outcome.limit)
-    });
-    let cpu = local.first().map(|outcome| {
-        let median = outcome.cpu().median;
-        PageRow::judged(CPU_ROW, &fine(median), median <= CPU_LIMIT)
-    });
+    let run =
+        |outcome: &BenchOutcome| PageRow::new(run_row(outcome.title), milliseconds(outcome.wall().median));
+    let cpu = local.first().map(|outcome| PageRow::new(CPU_ROW, fine(outcome.cpu().median)));
     let megabytes = format!("{}.{} MB", size / 1_000_000, size / 100_000 % 10);
-    runs.chain(cpu).chain([PageRow::judged(SIZE_ROW, &megabytes, size <= SIZE_LIMIT)]).collect()
+
+    remote.iter().map(run).chain(cpu).chain([PageRow::new(SIZE_ROW, megabytes)]).collect()
 }
 
 fn run_row(title: &str) -> String {
@@ -133,15 +124,29 @@ pub(super) fn machine() -> String {
     format!("{processor}, {cores} cores, Linux {}, load average {load} at the end", release.trim())
 }
 
-/// Writes results into the table of the page.
+/// Writes results into their rows of the page.
 pub(super) fn update(path: &Path, rows: &[PageRow]) -> Result<(), String> {
+    edit(path, rows, with_result)
+}
+
+/// Writes results into the table at the end of the page, which only lists the cases that have been measured.
+pub(super) fn update_last_table(path: &Path, rows: &[PageRow]) -> Result<(), String> {
+    edit(path, rows, |page, row| Some(with_row(page, row)))
+}
+
+fn edit(path: &Path, rows: &[PageRow], apply: fn(&str, &PageRow) -> Option<String>) -> Result<(), String> {
     let describe_error = |error| format!("{}: {error}", path.display());
     let mut page = std::fs::read_to_string(path).map_err(describe_error)?;
     for row in rows {
-        let updated = with_result(&page, row);
+        let updated = apply(&page, row);
         page = updated.ok_or_else(|| format!("{}: there is no row `{}`", path.display(), row.title))?;
     }
     std::fs::write(path, page).map_err(describe_error)
+}
+
+/// Replaces the result of one row, or appends the row to the page.
+fn with_row(page: &str, row: &PageRow) -> String {
+    with_result(page, row).unwrap_or_else(|| format!("{page}| {} | {} |\n", row.title, row.result))
 }
 
 /// Replaces the result of one row. Returns `None` if there is no such row.
@@ -156,7 +161,8 @@ fn with_result(page: &str, row: &PageRow) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::super::{REMOTE_CASES, dns, home, reaction, root, scale};
-    use super::{CPU_ROW, PageRow, SIZE_ROW, run_row, with_result};
+    use super::{CPU_ROW, PageRow, SIZE_ROW, run_row, with_result, with_row};
+    use std::collections::BTreeSet;
 
     #[test]
     fn the_page_has_a_row_for_every_result() {
@@ -169,10 +175,13 @@ mod tests {
             let updated = with_result(&page, &PageRow::new(title.as_str(), "new".to_owned()));
             assert!(updated.is_some_and(|page| page.contains(&format!("\n| {title} | new | "))), "{title}");
         }
+
+        let mut page = page;
         for title in scale::titles() {
-            let updated = with_result(&page, &PageRow::new(title, "large".to_owned()).after("small"));
-            let is_updated = |page: String| page.contains(&format!("\n| {title} | small | large |\n"));
-            assert!(updated.is_some_and(is_updated), "{title}");
+            page = with_row(&page, &PageRow::new(title, "large".to_owned()).after("small"));
         }
+        let (_, last_table) = page.rsplit_once("--:|\n").expect("the page has a table");
+        let rows: BTreeSet<String> = last_table.lines().map(str::to_owned).collect();
+        assert_eq!(rows, scale::titles().map(|title| format!("| {title} | small | large |")).collect());
     }
 }

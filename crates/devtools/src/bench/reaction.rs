@@ -118,12 +118,9 @@ pub(super) fn titles() -> impl Iterator<Item = &'static str> {
     CASES.iter().map(|case| case.title)
 }
 
-/// The results for the page. The worst result decides whether the target is met.
+/// The results for the page.
 pub(super) fn rows(reactions: &[Reaction]) -> Vec<PageRow> {
-    let row = |reaction: &Reaction| {
-        PageRow::judged(reaction.title, &seconds(reaction.median()), reaction.worst() <= reaction.target)
-    };
-    reactions.iter().map(row).collect()
+    reactions.iter().map(|reaction| PageRow::new(reaction.title, seconds(reaction.median()))).collect()
 }
 
 /// The cases as Markdown.

@@ -262,10 +262,8 @@ pub(super) fn titles() -> impl Iterator<Item = &'static str> {
 
 /// The results for the page, with a cell for each size.
 pub(super) fn rows(results: &[Scaling]) -> Vec<PageRow> {
-    let row = |scaling: &Scaling| {
-        let large = scaling.large.text();
-        PageRow::judged(scaling.title, &large, scaling.meets_targets()).after(&scaling.small.text())
-    };
+    let row =
+        |scaling: &Scaling| PageRow::new(scaling.title, scaling.large.text()).after(&scaling.small.text());
     results.iter().map(row).collect()
 }
 
