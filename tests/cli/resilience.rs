@@ -1,7 +1,8 @@
 //! Failures at the provider: writes without a response, rate limits and refusals.
 
-use crate::cli::lab::{Lab, TOKEN};
+use crate::cli::lab::{Lab, TOKEN, program};
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone, RequestFilter, ScriptedFailure};
+use dynflare_testkit::http_server::{TestHttpServer, handler};
 
 const RECORD: &str = "cloudflare:example.org:A:home";
 
@@ -136,4 +137,37 @@ async fn masks_a_token_repeated_by_the_provider() {
     );
     let ran = lab.update(&[RECORD], &[]).await.exits(1);
     assert!(ran.stderr.contains("Invalid access token ***"), "{}", ran.stderr);
+}
+
+#[tokio::test]
+async fn an_unclear_write_stays_unconfirmed_if_the_configuration_is_replaced_meanwhile() {
+    use ScriptedFailure::{AppliedThenCut, Cut};
+
+    for failures in [vec![AppliedThenCut], vec![Cut, AppliedThenCut]] {
+        let lab = world().await;
+        let write_count = failures.len();
+        for failure in failures {
+            lab.cloudflare.fail_next(RequestFilter::Write, failure);
+        }
+
+        // The file is replaced during the write that takes effect.
+        let cloudflare = lab.cloudflare.clone();
+        let path = lab.folder.path().join("dynflare.toml");
+        let server = TestHttpServer::http(handler(move |request| {
+            if request.method() != "GET" && cloudflare.writes().len() + 1 == write_count {
+                std::fs::write(&path, "version = 1\nrecords = []\n").expect("the file can be written");
+            }
+            cloudflare.handler()(request)
+        }))
+        .await;
+
+        let config = lab.config_at(&format!("records = [{RECORD:?}]"), server.base());
+        let config = lab.folder.file("dynflare.toml", &config).display().to_string();
+        let arguments = vec!["update".to_owned(), "--config".to_owned(), config];
+        let variables = vec![("CLOUDFLARE_API_TOKEN".to_owned(), TOKEN.to_owned())];
+        let ran = program(arguments, variables).await.exits(75);
+
+        assert_eq!(contents(&lab), ["203.0.113.7"]);
+        assert!(ran.stderr.contains("could not confirm the update of home.example.org A"), "{ran:?}");
+    }
 }

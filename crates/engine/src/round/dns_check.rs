@@ -91,7 +91,8 @@ impl ZoneReconciler<'_> {
         let round = &self.context.round;
         let written = self.state().last_written(&self.account_rrset_key(&event.key));
         matches!(self.adapter, Adapter::Push(adapter) if adapter.is_in_dns(&event.key.name))
-            && (round.records[index].up_to_date_rrset.is_none() || self.context.doubted.contains(&index))
+            && (round.records[index].up_to_date_rrset.is_none()
+                || self.context.differs_in_dns.contains(&index))
             && event.knowledge_origin == KnowledgeOrigin::EarlierRound
             && !values.is_empty()
             && decision::is_published(written, 0, round.now)

@@ -3,9 +3,10 @@
 //! Detecting addresses and listing records start at the same time. Each zone runs independently and only
 //! waits for the address families that its records need. Problems with IPv4 therefore never affect AAAA
 //! records, and a panic in a provider's adapter only affects its own records. This module coordinates the
-//! steps. All decisions about addresses and records are in `dynflare_core`.
+//! steps. The vote and the rules about records are in `dynflare_core`.
 
 mod absence;
+mod attempt;
 mod breakers;
 mod decisions;
 mod detections;
@@ -29,6 +30,7 @@ mod results;
 mod review;
 mod saved_results;
 mod service_checks;
+mod waiting_records;
 mod write_permit;
 mod writes;
 mod zone;
@@ -102,7 +104,7 @@ pub struct Round {
     /// Interrupts the detections.
     pub interrupt: Interrupt,
     /// Asks the name servers whether the last updates at write-only providers are still in effect, and whether a zone
-    /// delegates a new name. Without it, the former is assumed, and the latter is not.
+    /// delegates a new name. Without it, those updates count as in effect, and no name counts as delegated.
     pub name_servers: Option<Confirmer>,
     /// Only for a regular check of the daemon.
     pub regular_check: Option<RegularCheck>,
@@ -126,7 +128,7 @@ struct RoundContext {
     round: Round,
     detections: RunningDetections,
     /// The records that are read because of what the name servers return.
-    doubted: BTreeSet<usize>,
+    differs_in_dns: BTreeSet<usize>,
     /// The results of earlier rounds for each uplink.
     uplink_history: UplinkHistory,
     /// The index of the first record with each account and name.
@@ -286,14 +288,18 @@ impl Round {
     }
 
     /// Starts the detections, and a task for each group of records.
-    fn spawn_tasks(mut self, doubted: BTreeSet<usize>) -> (Arc<RoundContext>, JoinSet<IndexedRecordEvents>) {
+    fn spawn_tasks(
+        mut self,
+        differs_in_dns: BTreeSet<usize>,
+    ) -> (Arc<RoundContext>, JoinSet<IndexedRecordEvents>) {
         let mut first_records = BTreeMap::new();
         for (index, managed) in self.records.iter().enumerate() {
             first_records.entry(managed.account_and_name()).or_insert(index);
         }
 
         let mut history = DetectionHistory::new(&self.records, &self.state.lock());
-        let reads_nothing = doubted.is_empty() && (0..self.records.len()).all(|index| self.is_settled(index));
+        let reads_nothing =
+            differs_in_dns.is_empty() && (0..self.records.len()).all(|index| self.is_settled(index));
         if let Some(check) = self.regular_check.take()
             && reads_nothing
         {
@@ -307,7 +313,7 @@ impl Round {
             zone_permits: zone_lookup::zone_permits(&self.accounts),
             round: self,
             detections,
-            doubted,
+            differs_in_dns,
             uplink_history,
             first_records,
             failed_zone_searches: tokio::sync::Mutex::default(),
@@ -335,15 +341,15 @@ impl Round {
     /// Runs the round until its detections have finished. Returns their outcome, which has no records yet, and the
     /// stream of the records' outcomes.
     pub async fn start(self) -> (RoundOutcome, RecordResults) {
-        let doubted = match &self.regular_check {
+        let differs_in_dns = match &self.regular_check {
             Some(check) => tokio::select! {
-                doubted = self.compare_with_dns(check) => doubted,
+                differs_in_dns = self.compare_with_dns(check) => differs_in_dns,
                 () = self.interrupt.wait() => BTreeSet::new(),
             },
             None => BTreeSet::new(),
         };
 
-        let (context, tasks) = self.spawn_tasks(doubted);
+        let (context, tasks) = self.spawn_tasks(differs_in_dns);
         let detections = context.detections.wait_for_all().await;
         let open_breakers =
             if context.round.mode.writes() { context.note_detections(&detections) } else { Vec::new() };

@@ -51,7 +51,7 @@ fn new_key(decision: &UpdateDecision) -> Option<&RrSetKey> {
 
 impl ZoneReconciler<'_> {
     /// Examines the names that get their first record by these decisions.
-    pub(super) async fn examine(&self, decisions: Vec<&UpdateDecision>) -> NewNames {
+    pub(super) async fn examine_new_names(&self, decisions: Vec<&UpdateDecision>) -> NewNames {
         let (Adapter::RrSets(adapter), Some(zone)) = (self.adapter, self.zone) else {
             return NewNames::default();
         };

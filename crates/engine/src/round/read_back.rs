@@ -6,7 +6,6 @@
 use super::existing_records::ExistingRecords;
 use super::reconcile::{RecordTarget, ZoneReconciler};
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::plan::PlannedChange;
 use std::collections::BTreeSet;
 
 /// The fault of a record that was created, but not found.
@@ -41,11 +40,9 @@ impl ZoneReconciler<'_> {
     pub(super) async fn find_unlisted(
         &self,
         before: &ExistingRecords,
-        written: &[(RecordTarget, PlannedChange)],
+        written: Vec<&RecordTarget>,
     ) -> BTreeSet<usize> {
-        let created =
-            written.iter().map(|(target, _)| target).filter(|target| self.is_missing(before, target));
-        let created: Vec<&RecordTarget> = created.collect();
+        let created: Vec<_> = written.into_iter().filter(|target| self.is_missing(before, target)).collect();
         if created.is_empty() {
             return BTreeSet::new();
         }

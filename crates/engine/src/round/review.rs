@@ -5,7 +5,7 @@ use super::{DetectionPath, ManagedRecord};
 use crate::detection::{DetectionKey, DetectionReport, DetourFinding, TemporaryAddress};
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::detour::{Detour, DetourDecision, PublishedMatch, RouteHistory};
-use dynflare_core::quorum::{AddressPart, Opinion};
+use dynflare_core::quorum::{AddressPart, Ballot, Opinion};
 use dynflare_core::saved_state::SavedState;
 use dynflare_net::BoxFuture;
 use dynflare_net::local_address::is_in_local_network;
@@ -29,15 +29,18 @@ pub struct ReviewSetup {
     pub local_network: Option<LocalNetworkReader>,
 }
 
+/// The published addresses of one record.
+type RecordAddresses = Vec<IpAddr>;
+
 /// What earlier rounds have detected and published.
 #[derive(Clone, Debug, Default)]
 pub struct DetectionHistory {
     routes: RouteHistory,
-    /// For each detection, the addresses of each of its records that has any.
-    published: BTreeMap<DetectionKey, Vec<Vec<IpAddr>>>,
+    /// For each detection, its records that have addresses.
+    published: BTreeMap<DetectionKey, Vec<RecordAddresses>>,
     /// The detections of records that have no other uplink.
     sole_detections: BTreeSet<DetectionKey>,
-    /// As in [`RegularCheck`](super::RegularCheck).
+    /// In a [`RegularCheck`](super::RegularCheck): for each path, the last agreed address, and the source that confirms it next.
     pub(super) confirmations: BTreeMap<DetectionPath, (IpAddr, String)>,
 }
 
@@ -68,7 +71,7 @@ impl DetectionHistory {
         self.published.get(key).map(|records| records.concat()).unwrap_or_default()
     }
 
-    /// Whether services have recently seen two addresses at the same time.
+    /// Whether this machine has two Internet connections, because services have recently seen two addresses at once.
     pub(super) fn has_two_lines(&self, key: &DetectionKey) -> bool {
         key.named_source.is_none() && self.routes.has_two_lines(&key.path)
     }
@@ -154,7 +157,7 @@ impl ReviewSetup {
         }
     }
 
-    /// Finds a detour and decides about it.
+    /// Finds a detour, which is a VPN or a transparent proxy, and decides whether its address is published.
     pub(super) fn find_detour(
         &self,
         report: &DetectionReport,
@@ -164,8 +167,10 @@ impl ReviewSetup {
         let published = history.compare(report);
         let is_stable = snapshots.is_stable(report);
 
-        // A VPN can turn off a family on all interfaces. But if one of several uplinks is missing, the others take over.
-        if report.is_absent() && history.sole_detections.contains(&report.key()) {
+        // A VPN can turn off a whole family, which must not count as a lost address. A record with several uplinks needs no
+        // such protection, because its other uplinks take over.
+        let has_no_other_uplink = history.sole_detections.contains(&report.key());
+        if report.is_absent() && has_no_other_uplink {
             let detour = self.find_blocking_vpn(snapshots, &history.routes, published)?;
             return Some(DetourFinding { detour, decision: DetourDecision::Hold, published, is_stable });
         }
@@ -224,10 +229,11 @@ impl ReviewSetup {
         }
 
         let published = history.addresses(&report.key());
+        let needs_whole_address = parts.is_empty() || parts.contains(&AddressPart::Whole);
         if let Some(permanent) = network.permanent_address(address, &published, filters) {
             report.detection.replace_address(address, permanent);
             report.temporary = Some(TemporaryAddress::Replaced(address));
-        } else if parts.is_empty() || parts.contains(&AddressPart::Whole) {
+        } else if needs_whole_address {
             report.temporary = Some(TemporaryAddress::WithoutPermanent);
         }
     }
@@ -279,37 +285,63 @@ fn reported_ipv6_addresses(report: &DetectionReport) -> Vec<IpAddr> {
     addresses.collect()
 }
 
-/// The detour through which the agreed address or network was detected. There is none if one of the agreeing sources is
-/// in the local network, or is not remote and does not report the address of a VPN.
+/// What one answer shows about the way to the agreed address.
+enum AnswerRoute {
+    /// It confirms the address, whatever way the other answers have taken.
+    Confirming,
+    Through(Detour),
+    /// It has taken no known detour, but other answers may have.
+    Ordinary,
+}
+
+/// The detour through which the agreed address or network was detected. One confirming answer rules it out.
 fn detour_of_result(report: &DetectionReport, snapshots: NetworkSnapshots) -> Option<Detour> {
     let verdict = report.verdict();
     let networks = verdict.networks.iter().map(|(length, _)| AddressPart::Network(*length));
     let ballots = networks.chain([AddressPart::Whole]).flat_map(|part| verdict.agreeing_on_part(part));
 
-    let mut detour = None;
+    let mut found = None;
     for ballot in ballots {
-        let answer = report.detection.answers.iter().find(|answer| answer.source == ballot.source)?;
-        let details = &answer.details;
-        let detour_of_answer = if let Some(proxy) = details.server.and_then(Detour::of_server) {
-            Some(proxy)
-        } else if !report.source(ballot.source).is_remote() {
-            // The user has chosen this source, so it confirms every address that is not of a VPN.
-            let interface = details.vpn_interface.clone()?;
-            Some(Detour::Vpn(interface))
-        } else if details.server.is_some_and(is_in_local_network) {
-            return None;
-        } else {
-            // A transparent proxy also forwards connections to services that have no name.
-            snapshots.vpn_of_answer(report, details).map(Detour::Vpn)
-        };
-
-        // A proxy takes precedence over a VPN, so that the order of the answers does not matter.
-        let has_proxy = matches!(detour, Some(Detour::TransparentProxy(_)));
-        if detour_of_answer.is_some() && !has_proxy {
-            detour = detour_of_answer;
+        match route_of_answer(report, ballot, snapshots) {
+            AnswerRoute::Confirming => return None,
+            AnswerRoute::Ordinary => {}
+            AnswerRoute::Through(detour) => {
+                // A proxy takes precedence over a VPN, so that the order of the answers does not matter.
+                if !matches!(found, Some(Detour::TransparentProxy(_))) {
+                    found = Some(detour);
+                }
+            }
         }
     }
-    detour
+    found
+}
+
+fn route_of_answer(report: &DetectionReport, ballot: &Ballot, snapshots: NetworkSnapshots) -> AnswerRoute {
+    let Some(answer) = report.detection.answers.iter().find(|answer| answer.source == ballot.source) else {
+        return AnswerRoute::Confirming;
+    };
+    let details = &answer.details;
+
+    if let Some(proxy) = details.server.and_then(Detour::of_server) {
+        return AnswerRoute::Through(proxy);
+    }
+    if !report.source(ballot.source).is_remote() {
+        // The user has chosen this source, so it confirms every address that is not of a VPN.
+        return match &details.vpn_interface {
+            Some(interface) => AnswerRoute::Through(Detour::Vpn(interface.clone())),
+            None => AnswerRoute::Confirming,
+        };
+    }
+    if details.server.is_some_and(is_in_local_network) {
+        // The way to a server in the own network takes no detour.
+        return AnswerRoute::Confirming;
+    }
+
+    // A service without a name shows no proxy, although one may forward its connection. So it confirms nothing.
+    match snapshots.vpn_of_answer(report, details) {
+        Some(interface) => AnswerRoute::Through(Detour::Vpn(interface)),
+        None => AnswerRoute::Ordinary,
+    }
 }
 
 /// Saves on which way the public address was detected.
@@ -322,7 +354,8 @@ pub(super) fn note_route(routes: &mut RouteHistory, report: &DetectionReport, no
     match &report.detour {
         None if report.has_result() => {
             routes.note_direct(&report.path(), now);
-            routes.note_two_lines(&report.path(), (report.has_two_lines, report.has_second_address()), now);
+            let signs_of_two_lines = (report.has_two_lines, report.has_second_address());
+            routes.note_two_lines(&report.path(), signs_of_two_lines, now);
         }
         Some(DetourFinding { detour, decision, published, is_stable: true }) => {
             routes.note_detour(&report.path(), (detour, *published), *decision, now);

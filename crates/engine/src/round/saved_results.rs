@@ -31,7 +31,7 @@ impl ZoneReconciler<'_> {
         RecordEvent { notes: change.notes, ..event }
     }
 
-    /// Saves the options of a record that has values, so that later changes of them are applied.
+    /// Notes the options of a record that has values, so that later changes of them are applied.
     pub(super) fn note_options(&self, RecordTarget { index, desired, .. }: &RecordTarget) {
         if !desired.values.is_empty() && !self.is_requested(*index) {
             let record_key = self.account_rrset_key(&desired.key);
@@ -39,10 +39,10 @@ impl ZoneReconciler<'_> {
         }
     }
 
-    /// Saves the managed values after reading them, if they have changed.
+    /// Notes the managed values of a record that needs no change, if they differ from the saved ones.
     pub(super) fn note_found(&self, key: &RrSetKey, known: &KnownValues) {
         let record_key = self.account_rrset_key(key);
-        // After reading the records, intended values are either confirmed or dropped.
+        // The managed values also contain those that were only intended, which reading has now confirmed or disproved.
         let is_saved = {
             let state = self.state();
             state.published(&record_key) == Some(known.managed.as_slice())
@@ -55,7 +55,7 @@ impl ZoneReconciler<'_> {
         }
     }
 
-    /// Saves the managed values.
+    /// Notes which values are managed, and which of them Dynflare has created.
     pub(super) fn note_known(&self, key: &RrSetKey, known: &KnownValues) {
         let record_key = self.account_rrset_key(key);
         if !known.managed.is_empty() || !self.state().managed_values(&record_key).is_empty() {

@@ -1,27 +1,33 @@
-//! Processes one zone in a round: finds and lists the zone, waits for the required addresses, and updates the
-//! records.
+//! Processes the records of one account and zone in a round, in these steps:
+//!
+//! 1. `update_if_changed` skips the records that need the same values as when they were last read.
+//! 2. `read_and_update` finds the zone of the others, and lists them while their addresses are still being detected.
+//! 3. `ListedZone::update` takes each record whose addresses are known (`waiting_records.rs`), derives its values, and
+//!    passes it to `reconcile.rs`.
 
 use super::absence::is_absent;
-use super::detections::DetectionProgress;
-use super::evidence::{KnownAddresses, UplinkSelector};
+use super::evidence::KnownAddresses;
 use super::existing_records::ExistingRecords;
 use super::isolation::run_all;
 use super::reconcile::{RecordTarget, ZoneReconciler};
-use super::record_address::awaited_address;
+use super::restoration::unmanaged_values;
+use super::waiting_records::WaitingRecords;
 use super::zone_lookup::{LocatedZone, ZoneOrigin};
-use super::{IndexedRecordEvents, ManagedRecord, RecordGroup, RoundContext};
-use crate::detection::DetectionKey;
+use super::{IndexedRecordEvents, RecordGroup, RoundContext};
 use crate::event::{ApplyProgress, KnowledgeOrigin, RecordEvent, RecordOutcome};
-use dynflare_core::desired::DesiredRrSetOutcome;
+use dynflare_core::address::Family;
+use dynflare_core::desired::{DesiredRrSet, DesiredRrSetOutcome};
 use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_provider::ProviderZone;
 use dynflare_provider::push::PushFamilyScope;
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
 use tokio::sync::SemaphorePermit;
 
 /// The provider no longer accepts the identifier of a zone that an earlier run has saved. Nothing was changed.
 struct OutdatedZone;
+
+/// A record stays as it is, because the address of this family is unknown, or absent without a policy to delete it.
+struct MissingAddress(Family);
 
 /// The results of [`RoundContext::locate_and_update`].
 #[derive(Default)]
@@ -34,9 +40,9 @@ struct ZoneResults {
 impl RoundContext {
     /// Processes a group of records. Errors are reported as events of the affected records.
     pub(super) async fn update_group(&self, group: &RecordGroup, indices: &[usize]) -> IndexedRecordEvents {
-        // Without listing there is no request to save, and both families must be sent in one call.
-        let is_settled = self.round.push_limits(&group.account).is_none()
-            && indices.iter().all(|index| self.round.is_settled(*index));
+        // Write-only providers are never read, so skipping the read gains nothing.
+        let is_settled =
+            !self.is_write_only(group) && indices.iter().all(|index| self.round.is_settled(*index));
         let mut events = if is_settled {
             self.update_if_changed(group, indices).await
         } else {
@@ -48,55 +54,84 @@ impl RoundContext {
         events
     }
 
-    /// Processes records that were up to date in the last round. Only asks the provider if their desired state
-    /// has changed.
+    fn is_write_only(&self, group: &RecordGroup) -> bool {
+        self.round.push_limits(&group.account).is_some()
+    }
+
+    /// Processes records that were up to date in the last round. Only asks the provider about those that need other values.
     async fn update_if_changed(&self, group: &RecordGroup, indices: &[usize]) -> IndexedRecordEvents {
         let mut events = IndexedRecordEvents::new();
-        let mut waiting = WaitingRecords::new(self, indices, &ExistingRecords::Unavailable);
+        let mut waiting = WaitingRecords::new(self, indices, None);
         while let Some(ready) = waiting.next().await {
-            let mut changed = Vec::new();
+            let mut to_read = Vec::new();
             for (index, known) in ready {
-                match self.note_unread(index, known) {
-                    Some(event) => {
-                        events.insert(index, event);
+                match self.values_if_unchanged(index, &known) {
+                    Some(values) => {
+                        events.insert(index, self.event_without_reading(index, known, values));
                     }
-                    None => changed.push(index),
+                    None => to_read.push(index),
                 }
             }
-            if !changed.is_empty() {
-                events.extend(self.read_and_update(group, &changed).await);
+
+            if !to_read.is_empty() {
+                events.extend(self.read_and_update(group, &to_read).await);
             }
         }
         events
     }
 
-    /// For a record that needs no other values than when it was last read: updates its grace period, and returns its event.
-    /// `None` if it needs other values.
-    fn note_unread(&self, index: usize, known: KnownAddresses) -> Option<RecordEvent> {
+    /// The values that a record had when it was last read, unless there is a reason to read it again.
+    fn values_if_unchanged(&self, index: usize, known: &KnownAddresses) -> Option<&DesiredRrSet> {
         let managed = &self.round.records[index];
-        if self.doubted.contains(&index) {
-            return None;
-        }
-        let settled = managed.up_to_date_rrset.as_ref()?;
+        let last_read = managed.up_to_date_rrset.as_ref()?;
 
-        let deletes = managed.policy.on_no_address == CleanupPolicy::Delete;
-        match managed.template.derive_for_uplinks(&known.addresses) {
-            DesiredRrSetOutcome::Desired(desired) if desired == *settled => self.note_present(index),
-            DesiredRrSetOutcome::Desired(_) => return None,
-            DesiredRrSetOutcome::Absent(_) if deletes && settled.values.is_empty() => self.note_absent(index),
-            DesiredRrSetOutcome::Absent(_) if deletes => return None,
-            DesiredRrSetOutcome::Unknown(family) | DesiredRrSetOutcome::Absent(family) => {
-                let left_values = || settled.values.clone();
-                return Some(self.note_missing_address(index, None, family, known.reports, left_values));
+        let needs_other_values = match managed.template.derive_for_uplinks(&known.addresses) {
+            DesiredRrSetOutcome::Desired(desired) => desired != *last_read,
+            DesiredRrSetOutcome::Absent(_) => {
+                managed.policy.on_no_address == CleanupPolicy::Delete && !last_read.values.is_empty()
+            }
+            DesiredRrSetOutcome::Unknown(_) => false,
+        };
+        if needs_other_values || self.differs_in_dns.contains(&index) { None } else { Some(last_read) }
+    }
+
+    /// The event of a record that keeps the values with which it was last read.
+    fn event_without_reading(
+        &self,
+        index: usize,
+        known: KnownAddresses,
+        last_read: &DesiredRrSet,
+    ) -> RecordEvent {
+        let values = last_read.values.clone();
+        match self.target(index, &known) {
+            Ok(_) => RecordEvent {
+                detections: known.reports,
+                desired: Some(last_read.clone()),
+                knowledge_origin: KnowledgeOrigin::EarlierRound,
+                ..self.event(index, None, RecordOutcome::Unchanged(values))
+            },
+            Err(MissingAddress(family)) => {
+                self.note_missing_address(index, None, family, known.reports, || values.clone())
             }
         }
+    }
 
-        Some(RecordEvent {
-            detections: known.reports,
-            desired: Some(settled.clone()),
-            knowledge_origin: KnowledgeOrigin::EarlierRound,
-            ..self.event(index, None, RecordOutcome::Unchanged(settled.values.clone()))
-        })
+    /// The values that a record should have with these addresses. Also ends or starts its grace period.
+    fn target(&self, index: usize, known: &KnownAddresses) -> Result<RecordTarget, MissingAddress> {
+        let managed = &self.round.records[index];
+        match managed.template.derive_for_uplinks(&known.addresses) {
+            DesiredRrSetOutcome::Desired(desired) => {
+                self.note_present(index);
+                Ok(RecordTarget { index, desired, absent: None })
+            }
+            DesiredRrSetOutcome::Absent(family) if managed.policy.on_no_address == CleanupPolicy::Delete => {
+                self.note_absent(index);
+                Ok(RecordTarget { index, desired: managed.template.empty_rrset(), absent: Some(family) })
+            }
+            DesiredRrSetOutcome::Unknown(family) | DesiredRrSetOutcome::Absent(family) => {
+                Err(MissingAddress(family))
+            }
+        }
     }
 
     /// Processes records whose provider must be asked.
@@ -105,7 +140,7 @@ impl RoundContext {
             let configured_zone = ProviderZone { name: name.clone(), id: id.clone() };
             return self.list_zone(Some(&configured_zone), indices).await.update(indices).await;
         }
-        if self.round.push_limits(&group.account).is_some() {
+        if self.is_write_only(group) {
             // Write-only providers have no zones.
             return self.list_zone(None, indices).await.update(indices).await;
         }
@@ -199,7 +234,7 @@ impl ListedZone<'_> {
         let limits = context.round.push_limits(&adapter);
         let waits_for_all = limits.is_some_and(|limits| limits.per_call != PushFamilyScope::OneFamily);
 
-        let mut waiting = WaitingRecords::new(context, indices, &self.listing);
+        let mut waiting = WaitingRecords::new(context, indices, Some(&self.listing));
         let mut events = IndexedRecordEvents::new();
         while let Some(mut ready) = waiting.next().await {
             if waits_for_all {
@@ -207,134 +242,67 @@ impl ListedZone<'_> {
                     ready.extend(more);
                 }
             }
-            events.extend(self.reconciler.update_records(&self.listing, ready).await);
+            events.extend(self.update_ready(ready).await);
         }
         self.reconciler.check_dns(events).await
     }
-}
 
-/// Records that are waiting for their detections.
-struct WaitingRecords<'a> {
-    context: &'a RoundContext,
-    listing: &'a ExistingRecords,
-    /// Their detections that were still running at the last call.
-    pending: BTreeSet<DetectionKey>,
-    records: Vec<usize>,
-}
-
-impl<'a> WaitingRecords<'a> {
-    fn new(context: &'a RoundContext, records: &[usize], listing: &'a ExistingRecords) -> Self {
-        let keys = records.iter().flat_map(|index| context.round.records[*index].detection_keys());
-        Self { context, listing, pending: keys.collect(), records: records.to_vec() }
-    }
-
-    /// The next records whose addresses are known. `None` after the last one.
-    async fn next(&mut self) -> Option<Vec<(usize, KnownAddresses)>> {
-        if self.records.is_empty() {
-            return None;
-        }
-        let context = self.context;
-        context.detections.next(&self.pending).await;
-        self.pending.retain(|key| matches!(context.detections.progress(key), DetectionProgress::Pending));
-
-        let mut ready = Vec::new();
-        for index in std::mem::take(&mut self.records) {
-            let managed = &context.round.records[index];
-            let selector = UplinkSelector { context, managed, preferred: &self.preferred_addresses(managed) };
-            match selector.known_addresses() {
-                Some(known) => ready.push((index, known)),
-                None => self.records.push(index),
-            }
-        }
-        Some(ready)
-    }
-
-    /// The addresses that a record prefers if the machine has several, best first. This keeps it from changing needlessly.
-    fn preferred_addresses(&self, managed: &ManagedRecord) -> Vec<IpAddr> {
-        let key = managed.account_rrset_key();
-        let saved = self.context.state().managed_values(&key);
-
-        // Next to its own value, the record can have those of other machines.
-        let (own, others): (Vec<_>, Vec<_>) =
-            self.existing_values(managed).into_iter().partition(|value| saved.contains(value));
-        let mut addresses: Vec<IpAddr> =
-            [own, others, saved].concat().iter().filter_map(|value| value.parse().ok()).collect();
-
-        // If the last change had to use a substitute, the record returns to its usual ending once that appears.
-        let last_change = self.context.state().changes(&key).last().and_then(awaited_address);
-        if let Some((substitute, usual)) = last_change
-            && addresses.first() == Some(&substitute)
-        {
-            addresses.insert(0, usual);
-        }
-        addresses
-    }
-
-    /// The values of a record as they were read now, or else in the last round.
-    fn existing_values(&self, managed: &ManagedRecord) -> Vec<String> {
-        match (self.listing.values(&managed.template), &managed.up_to_date_rrset) {
-            (Some(listed), _) => listed.values,
-            (None, Some(earlier)) => earlier.values.clone(),
-            (None, None) => Vec::new(),
-        }
-    }
-}
-
-impl ZoneReconciler<'_> {
-    /// Updates the records whose detections have ended.
-    async fn update_records(
-        &self,
-        listing: &ExistingRecords,
-        ready: Vec<(usize, KnownAddresses)>,
-    ) -> IndexedRecordEvents {
-        let context = self.context;
+    /// Updates records whose detections have ended.
+    async fn update_ready(&self, ready: Vec<(usize, KnownAddresses)>) -> IndexedRecordEvents {
+        let context = self.reconciler.context;
+        let mut events = IndexedRecordEvents::new();
         let mut targets = Vec::new();
         let mut undecided = BTreeSet::new();
-        let mut events = IndexedRecordEvents::new();
-        let mut evidence = BTreeMap::new();
 
-        for (index, KnownAddresses { addresses, reports }) in ready {
-            let managed = &context.round.records[index];
-            let deletes = managed.policy.on_no_address == CleanupPolicy::Delete;
-            let (desired, absent) = match managed.template.derive_for_uplinks(&addresses) {
-                DesiredRrSetOutcome::Desired(desired) => {
-                    context.note_present(index);
-                    (desired, None)
-                }
-                DesiredRrSetOutcome::Absent(family) if deletes => {
-                    context.note_absent(index);
-                    (managed.template.empty_rrset(), Some(family))
-                }
-                DesiredRrSetOutcome::Unknown(family) | DesiredRrSetOutcome::Absent(family) => {
-                    if !is_absent(&reports, family) && context.can_detect(index, family) {
-                        undecided.insert(managed.template.key().clone());
+        for (index, known) in &ready {
+            match context.target(*index, known) {
+                Ok(target) => targets.push(target),
+                Err(MissingAddress(family)) => {
+                    if !is_absent(&known.reports, family) && context.can_detect(*index, family) {
+                        undecided.insert(context.round.records[*index].template.key().clone());
                     }
-                    let left_values = || self.remaining_values(listing, index, family);
-                    let event = context.note_missing_address(index, self.zone, family, reports, left_values);
-                    events.insert(index, event);
-                    continue;
+                    events.insert(*index, self.event_without_address(*index, family, known));
                 }
-            };
-            evidence.insert(index, (desired.clone(), reports));
-            targets.push(RecordTarget { index, desired, absent });
+            }
         }
 
-        events.extend(self.reconcile(listing, targets, &undecided).await);
+        let desired: BTreeMap<usize, DesiredRrSet> =
+            targets.iter().map(|target| (target.index, target.desired.clone())).collect();
+        events.extend(self.reconciler.reconcile(&self.listing, targets, &undecided).await);
 
-        for (index, event) in &mut events {
-            event.existing = listing.values(&context.round.records[*index].template);
-            if let Some((desired, reports)) = evidence.remove(index) {
-                let has_outdated_values =
-                    matches!(event.outcome, RecordOutcome::Grace(..) | RecordOutcome::LeftOver(..));
-                event.desired = if has_outdated_values { None } else { Some(desired) };
-                event.detections = reports;
-            }
-
-            let unmanaged = super::restoration::unmanaged_values(event, &context.state());
-            if let Some(values) = unmanaged {
-                context.note(|state| state.note_unmanaged(&event.account_rrset_key(), values));
+        for (index, known) in ready {
+            if let Some(event) = events.get_mut(&index) {
+                if let Some(desired) = desired.get(&index) {
+                    add_evidence(event, desired, known);
+                }
+                self.note_existing_values(index, event);
             }
         }
         events
     }
+
+    /// The event of a record that keeps its values, because the address of this family is missing.
+    fn event_without_address(&self, index: usize, family: Family, known: &KnownAddresses) -> RecordEvent {
+        let ZoneReconciler { context, zone, .. } = self.reconciler;
+        let left_values = || self.reconciler.remaining_values(&self.listing, index, family);
+        context.note_missing_address(index, zone, family, known.reports.clone(), left_values)
+    }
+
+    /// Adds the listed values to an event, and notes those that belong to others.
+    fn note_existing_values(&self, index: usize, event: &mut RecordEvent) {
+        let context = self.reconciler.context;
+        event.existing = self.listing.values(&context.round.records[index].template);
+
+        let unmanaged = unmanaged_values(event, &context.state());
+        if let Some(values) = unmanaged {
+            context.note(|state| state.note_unmanaged(&event.account_rrset_key(), values));
+        }
+    }
+}
+
+/// Adds to an event which values the record should have, and the detections from which they follow.
+fn add_evidence(event: &mut RecordEvent, desired: &DesiredRrSet, known: KnownAddresses) {
+    let has_outdated_values = matches!(event.outcome, RecordOutcome::Grace(..) | RecordOutcome::LeftOver(..));
+    event.desired = if has_outdated_values { None } else { Some(desired.clone()) };
+    event.detections = known.reports;
 }
