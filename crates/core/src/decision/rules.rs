@@ -119,33 +119,52 @@ pub fn decide_record(facts: &RecordFacts) -> RecordDecision {
 
 /// The limits of the safety checks for this record.
 fn adjusted_limits(facts: &RecordFacts) -> SafetyLimits {
-    let DecisionInput { key, desired, state, now, .. } = facts.input;
-    let recent = state.changes(key);
     let mut limits = facts.input.limits.clone();
-
-    // A detected address may return once. The window of `dynflare serve` is short, and applies to every return.
-    let is_first_return =
-        !facts.is_requested && !safety::has_returned(desired.key.rtype, recent, limits.flap_window);
-    // Switching between uplinks is intended, and is limited by their hold-down time instead.
-    if is_first_return || facts.switches_uplinks {
+    if may_return_to_recent_address(facts) {
         limits.flap_window = 0;
     }
 
-    // Corrections of what others have changed must not delay a new address.
-    let is_outdated = |change: &PastChange| change.to.iter().any(|value| !desired.contains_value(value));
-    let is_new = recent.last().is_some_and(is_outdated);
-    if limits.changes_per_hour > 0 {
-        let corrections = safety::corrections(recent, now);
-        let ignored = corrections.filter(|change| is_new || is_outdated(change)).count();
-        limits.changes_per_hour = limits.changes_per_hour.saturating_add(ignored);
+    let has_hourly_limit = limits.changes_per_hour > 0;
+    if has_hourly_limit {
+        limits.changes_per_hour = limits.changes_per_hour.saturating_add(uncounted_corrections(&facts.input));
     }
 
-    if desired.values.is_empty() { limits.for_record_deletion(facts.value_count) } else { limits }
+    let is_deletion = facts.input.desired.values.is_empty();
+    if is_deletion { limits.for_record_deletion(facts.value_count) } else { limits }
+}
+
+/// Whether the record may get an address that it has recently had. A detected address may return once: A, B, A is allowed,
+/// and a further change to B must wait.
+fn may_return_to_recent_address(facts: &RecordFacts) -> bool {
+    let DecisionInput { key, desired, state, limits, .. } = facts.input;
+    if facts.switches_uplinks {
+        // Switching between uplinks is intended, and is limited by their hold-down time instead.
+        return true;
+    }
+    if facts.is_requested {
+        // The window of `dynflare serve` is short, and applies to every return.
+        return false;
+    }
+    !safety::has_returned(desired.key.rtype, state.changes(key), limits.flap_window)
+}
+
+/// How many recent corrections of other programs' changes do not count toward the hourly limit, because they must not delay a
+/// new address. Those to the current address do count, which ends a fight with another program.
+fn uncounted_corrections(input: &DecisionInput) -> usize {
+    let recent = input.state.changes(input.key);
+    let is_to_old_address =
+        |change: &PastChange| change.to.iter().any(|value| !input.desired.contains_value(value));
+    let has_new_address = recent.last().is_some_and(is_to_old_address);
+
+    safety::corrections(recent, input.now)
+        .filter(|change| has_new_address || is_to_old_address(change))
+        .count()
 }
 
 /// The result of [`decide`], with changed options, restored values and the TTL of a new RRset.
 fn plan_update(facts: &RecordFacts, limits: &SafetyLimits) -> UpdateDecision {
     let input = DecisionInput { limits, ..facts.input };
+    // Options that the user has changed only apply to configured records.
     let plan = if facts.is_requested { decide } else { decide_with_changed_options };
     let mut update = decide_and_restore(&input, plan);
 
