@@ -318,6 +318,21 @@ async fn deletes_nothing_more_at_a_name_after_a_failed_change() {
 }
 
 #[tokio::test]
+async fn deletes_nothing_at_a_name_whose_new_record_is_not_sent() {
+    let setting = Setting::new().await;
+    let only = setting.listed(FakeRecord::new("A", "www.example.org", "192.0.2.1")).await;
+    let invalid = RecordChange::Create {
+        key: key("www.example.org", RecordType::A),
+        content: "192.0.2.2".to_owned(),
+        attributes: RecordAttributes { comment: Some("x".repeat(101)), ..RecordAttributes::default() },
+    };
+
+    let outcomes = apply(&setting, &[invalid, RecordChange::Delete { record: only }]).await;
+    assert!(outcomes.iter().all(Result::is_err), "{outcomes:?}");
+    assert_eq!(setting.fake.contents("example.org", "www.example.org", "A"), ["192.0.2.1"]);
+}
+
+#[tokio::test]
 async fn does_not_send_a_comment_that_is_too_long_for_the_plan() {
     let commented = |length| RecordChange::Create {
         key: key("www.example.org", RecordType::A),

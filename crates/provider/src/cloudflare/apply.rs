@@ -30,7 +30,7 @@ const MAX_PARALLEL: usize = 8;
 
 type Outcome = Result<(), Fault>;
 /// Changes with their indices in the caller's list.
-type Steps<'a> = Vec<(usize, &'a RecordChange)>;
+type IndexedChanges<'a> = Vec<(usize, &'a RecordChange)>;
 
 /// Applies the changes in one zone. Returns one outcome per change, in order.
 pub(super) async fn apply(
@@ -40,26 +40,37 @@ pub(super) async fn apply(
 ) -> Vec<Outcome> {
     let writer = Writer { cloudflare, zone, fatal_fault: OnceLock::new() };
     let mut outcomes = Vec::new();
-    let mut steps: Steps<'_> = Vec::new();
+    let mut steps: IndexedChanges<'_> = Vec::new();
+    let mut rejected: BTreeMap<&RrSetKey, Fault> = BTreeMap::new();
     for (index, change) in changes.iter().enumerate() {
-        match check(change, cloudflare.zones.longest_comment(zone)) {
+        let outcome = match (change, rejected.get(key(change))) {
+            // The name could lose its last record.
+            (RecordChange::Delete { .. }, Some(fault)) => Some(Err(untried(fault))),
+            _ => outcome_without_request(change, cloudflare.zones.longest_comment(zone)),
+        };
+        if let Some(Err(fault)) = &outcome {
+            rejected.entry(key(change)).or_insert_with(|| fault.clone());
+        }
+        match outcome {
             Some(outcome) => outcomes.push((index, outcome)),
             None => steps.push((index, change)),
         }
     }
+
     if steps.len() == 1 {
         outcomes.extend(writer.group(steps).await);
     } else {
         let batches = batches(by_key(steps)).into_iter().map(|batch| writer.batch(batch));
         outcomes.extend(join_all(batches).await.concat());
     }
+
     let mut outcomes = BTreeMap::from_iter(outcomes);
     let unanswered = || Err(Fault::new(FaultClass::Unexpected, "the result of this change is unknown"));
     (0..changes.len()).map(|index| outcomes.remove(&index).unwrap_or_else(unanswered)).collect()
 }
 
 /// The outcome of a change that needs no request; `None` if it must be sent.
-fn check(change: &RecordChange, longest: usize) -> Option<Outcome> {
+fn outcome_without_request(change: &RecordChange, longest: usize) -> Option<Outcome> {
     match change {
         RecordChange::Update { content: None, attributes, .. } if attributes.is_empty() => Some(Ok(())),
         RecordChange::Update { attributes, .. } | RecordChange::Create { attributes, .. } => {
@@ -93,8 +104,8 @@ fn key(change: &RecordChange) -> &RrSetKey {
 }
 
 /// Groups the changes by name and type, and keeps their order.
-fn by_key(steps: Steps<'_>) -> Vec<Steps<'_>> {
-    let mut groups: BTreeMap<&RrSetKey, Steps<'_>> = BTreeMap::new();
+fn by_key(steps: IndexedChanges<'_>) -> Vec<IndexedChanges<'_>> {
+    let mut groups: BTreeMap<&RrSetKey, IndexedChanges<'_>> = BTreeMap::new();
     for (index, change) in steps {
         groups.entry(key(change)).or_default().push((index, change));
     }
@@ -102,8 +113,8 @@ fn by_key(steps: Steps<'_>) -> Vec<Steps<'_>> {
 }
 
 /// Distributes the groups over batches. A group is only split if it is larger than a batch.
-fn batches(groups: Vec<Steps<'_>>) -> Vec<Vec<Steps<'_>>> {
-    let mut batches: Vec<Vec<Steps<'_>>> = Vec::new();
+fn batches(groups: Vec<IndexedChanges<'_>>) -> Vec<Vec<IndexedChanges<'_>>> {
+    let mut batches: Vec<Vec<IndexedChanges<'_>>> = Vec::new();
     let mut room = 0;
     for group in groups {
         for part in group.chunks(MAX_BATCH) {
@@ -128,7 +139,7 @@ struct Writer<'a> {
 
 impl Writer<'_> {
     /// Sends all changes in one transaction. If it is rejected, sends them one by one.
-    async fn batch(&self, groups: Vec<Steps<'_>>) -> Vec<(usize, Outcome)> {
+    async fn batch(&self, groups: Vec<IndexedChanges<'_>>) -> Vec<(usize, Outcome)> {
         let changes: Vec<&RecordChange> = groups.iter().flatten().map(|(_, change)| *change).collect();
         let outcome = match send_with_fallback(&changes, |scope| self.send_batch(&changes, scope)).await {
             Ok(()) => Ok(()),
@@ -148,14 +159,14 @@ impl Writer<'_> {
     }
 
     /// Sends each change separately. Changes of the same name and type are sent in order, others in parallel.
-    async fn one_by_one(&self, groups: Vec<Steps<'_>>) -> Vec<(usize, Outcome)> {
+    async fn one_by_one(&self, groups: Vec<IndexedChanges<'_>>) -> Vec<(usize, Outcome)> {
         let groups: Vec<_> = groups.into_iter().map(|group| self.group(group)).collect();
         stream::iter(groups).buffer_unordered(MAX_PARALLEL).concat().await
     }
 
     /// Sends the changes of one name and type. After a failure, nothing more is deleted, because the name
     /// could lose its last record.
-    async fn group(&self, steps: Steps<'_>) -> Vec<(usize, Outcome)> {
+    async fn group(&self, steps: IndexedChanges<'_>) -> Vec<(usize, Outcome)> {
         let mut outcomes = Vec::new();
         let mut failed: Option<Fault> = None;
         for (index, change) in steps {
