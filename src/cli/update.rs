@@ -35,7 +35,7 @@ pub struct Args {
     /// Retry updates that were stopped, once you have fixed the cause at the provider
     #[arg(long)]
     pub retry_stopped: bool,
-    /// Update now, even if the address has changed too often; the services must still agree
+    /// Update now, even if the address has changed too often or updates were stopped; the address services must still agree
     #[arg(long)]
     pub force: bool,
 }
