@@ -13,7 +13,7 @@ use std::rc::Rc;
 pub const LIMIT: usize = 4 * 1024 * 1024;
 
 /// The most bytes to which input can grow when its parts are used several times: by aliases, variables, files that
-/// several containers use, or values that many records share.
+/// are included several times, or values that many records share.
 pub(crate) const EXPANSION_LIMIT: usize = 4 * LIMIT;
 
 /// What an additional file counts towards [`EXPANSION_LIMIT`] besides its size. This limits the number of files.
@@ -83,7 +83,7 @@ impl InputFiles {
     /// Opens the file whose name is written at a place. Returns its text, and where that begins.
     pub(crate) fn open(&mut self, place: ImportPlace, name: &str) -> io::Result<(Rc<str>, ImportPlace)> {
         if self.used_bytes > EXPANSION_LIMIT {
-            return Err(io::Error::other("the files that the containers use have more than 16 MiB in all"));
+            return Err(io::Error::other("the imported files refer to more than 16 MiB of other files"));
         }
 
         let path = self.resolve(place, name);

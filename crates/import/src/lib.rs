@@ -2,7 +2,7 @@
 //!
 //! A reader for each program knows the names and meanings of its settings, and converts a file to a [`draft`]. It gets
 //! the settings from the [`ledger`], which reports those that no reader uses, so that nothing is lost silently. This
-//! crate sends no requests, and only opens the files that containers refer to.
+//! crate sends no requests, and only opens the files that the imported ones refer to.
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
@@ -57,7 +57,7 @@ pub struct ImportOptions {
     pub from: Option<Tool>,
     /// Zones by name. For files that only contain the identifier of a zone, `ID=NAME`.
     pub zones: Vec<String>,
-    /// Whether to open the files that containers refer to, such as `.env`.
+    /// Whether to open the files that the imported ones refer to, such as `.env`.
     pub opens_files: bool,
 }
 

@@ -72,13 +72,15 @@ pub(crate) fn read_files(draft: &mut ImportDraft, from: Option<Tool>) -> Result<
             ImportFileKind::Containers(_) if draft.files.list[file].is_used => {}
             ImportFileKind::Containers(kind) => clients = container::clients(draft, kind, from, &known)?,
             ImportFileKind::Settings(tool) | ImportFileKind::Variables(tool) => tools.push(tool),
-            ImportFileKind::SharedVariables | ImportFileKind::ContainerVariables => {}
+            ImportFileKind::SharedVariables
+            | ImportFileKind::ContainerVariables
+            | ImportFileKind::Included => {}
         }
         tools.extend(clients.iter().map(|client| client.tool).unique());
         draft.tools.push(tools);
         containers.push(clients);
     }
-    for (file, (kind, clients)) in kinds.into_iter().zip(containers).enumerate() {
+    for (file, (kind, clients)) in kinds.iter().copied().zip(containers).enumerate() {
         draft.file = file;
         match kind {
             ImportFileKind::Containers(_) => read_containers(draft, clients)?,
@@ -98,7 +100,16 @@ pub(crate) fn read_files(draft: &mut ImportDraft, from: Option<Tool>) -> Result<
                     "no imported container uses this file",
                 );
             }
-            ImportFileKind::SharedVariables | ImportFileKind::ContainerVariables => {}
+            ImportFileKind::SharedVariables
+            | ImportFileKind::ContainerVariables
+            | ImportFileKind::Included => {}
+        }
+    }
+
+    for (file, kind) in kinds.into_iter().enumerate() {
+        if kind == ImportFileKind::Included && !draft.files.list[file].is_used {
+            let label = NamedScalar::new("file", ImportPlace::start_of(file), "");
+            draft.report_lost(&label, "it is not read, because `include` names a file in another folder");
         }
     }
     Ok(())

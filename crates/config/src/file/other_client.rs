@@ -12,6 +12,7 @@ use dynflare_import::{
     SecretPlacement,
 };
 use itertools::Itertools;
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::Path;
 
@@ -19,7 +20,7 @@ use std::path::Path;
 const MAX_NAMED: usize = 5;
 
 /// The characters around the key of a setting.
-const SEPARATORS: [char; 6] = [' ', '\t', '"', ',', ':', '='];
+const SEPARATORS: [char; 7] = [' ', '\t', '"', ',', ':', '=', '('];
 
 /// Parses the text of a configuration file, which may belong to another client. Returns the location of the first
 /// secret that the file contains literally.
@@ -91,6 +92,23 @@ fn line_ranges(text: &str) -> Vec<Range<usize>> {
     text.split_inclusive('\n').map(range).collect()
 }
 
+/// The words that begin an assignment such as `password = …` or `token: …`, for a file whose keys are not known.
+fn leading_keys(text: &str) -> BTreeSet<(ImportPlace, String)> {
+    let mut keys = BTreeSet::new();
+    for (text, line) in text.lines().zip(1..) {
+        let text = text.trim_start_matches([' ', '\t', '-', '"']);
+        let rest = text.trim_start_matches(|c: char| c.is_ascii_alphabetic() || matches!(c, '-' | '_'));
+        let key = &text[..text.len() - rest.len()];
+
+        // A line of a secret in Base64 can end with `=`.
+        let has_value = rest.starts_with('=') && !rest.trim_start_matches(['=', '"', '\'']).is_empty();
+        if has_value || [" =", ": ", "\":"].iter().any(|sign| rest.starts_with(sign)) {
+            keys.insert((ImportPlace { file: 0, line }, key.to_lowercase()));
+        }
+    }
+    keys
+}
+
 fn import(name: &str, text: &str) -> Result<ImportedConfig, ImportError> {
     let file = ImportFile { path: name.into(), bytes: text.as_bytes().to_vec() };
     let options = ImportOptions { opens_files: true, ..ImportOptions::default() };
@@ -108,7 +126,7 @@ impl<'f> OtherFile<'f> {
     /// Excerpts only show the keys of settings, because any value may be a secret, even that of `username`.
     fn new(name: &'f str, text: &str, imported: Option<&ImportedConfig>) -> Self {
         let lines = line_ranges(text);
-        let mut keys = imported.map(|imported| imported.keys.clone()).unwrap_or_default();
+        let mut keys = imported.map_or_else(|| leading_keys(text), |imported| imported.keys.clone());
 
         let mut hidden = Vec::new();
         for (line, number) in lines.iter().zip(1..) {

@@ -1,5 +1,6 @@
 //! Reads `inadyn.conf`, as described in inadyn.conf(5).
 
+mod include;
 mod syntax;
 
 use super::custom;
@@ -12,6 +13,7 @@ use crate::record::{ImportedRecord, ImportedZone};
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
 use crate::{mapping, source, time, url};
+pub(super) use include::included_names;
 use std::collections::BTreeSet;
 
 const KNOWN: KnownSettings = &[
@@ -33,11 +35,6 @@ const KNOWN: KnownSettings = &[
         "no imported record uses it",
     ),
     ("ddns-path ddns-server", Lost, "to use another server, put its settings into a `custom` section"),
-    (
-        "include",
-        Lost,
-        "the settings in the other file are not imported; copy them into this file and import again",
-    ),
 ];
 
 /// The plugins that send `wildcard`, so that the provider updates the names below the host as well (inadyn 2.10).
@@ -60,7 +57,7 @@ const WITH_WILDCARD: &[&str] = &[
 
 /// Reads the file.
 pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
-    let (globals, sections) = syntax::parse(text, draft.start())?;
+    let (globals, sections) = syntax::parse(&include::all_tokens(draft, text)?)?;
     if sections.is_empty() {
         return Err(ImportError::about_file("the file contains no `provider` or `custom` section"));
     }

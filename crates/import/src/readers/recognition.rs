@@ -1,6 +1,6 @@
 //! Recognizes the kind of a file, and the program to which it belongs.
 
-use super::{curl, dynflare, openwrt};
+use super::{curl, dynflare, inadyn, openwrt};
 use crate::container::{ContainerFileKind, tool_of_image, used_variables};
 use crate::draft::ImportDraft;
 use crate::env::{self, EnvFileSyntax};
@@ -26,6 +26,8 @@ pub(super) enum ImportFileKind {
     ContainerVariables,
     /// Variables that are replaced in other files.
     SharedVariables,
+    /// A part of the settings of inadyn, which another file includes.
+    Included,
 }
 
 /// Files that describe how a client is installed, and that Dynflare cannot read: what they are, and how one of their
@@ -52,6 +54,7 @@ pub(super) fn kinds(draft: &mut ImportDraft, from: Option<Tool>) -> Result<Vec<I
     let definitions: String =
         files.iter().zip(&found).filter(has_containers).map(|(file, _)| &*file.text).collect();
     let used: BTreeSet<&str> = used_variables(&definitions).collect();
+    let included = included_files(files);
     let mut kinds = Vec::new();
     for (index, (file, kind)) in files.iter().zip(found).enumerate() {
         draft.file = index;
@@ -65,6 +68,7 @@ pub(super) fn kinds(draft: &mut ImportDraft, from: Option<Tool>) -> Result<Vec<I
         let has_variables =
             matches!(kind, Ok(ImportFileKind::Variables(_) | ImportFileKind::SharedVariables));
         kinds.push(match (kind, from) {
+            _ if included.contains(&index) => ImportFileKind::Included,
             _ if has_variables && is_named => ImportFileKind::ContainerVariables,
             (Ok(kind), _)
                 if has_variables
@@ -85,6 +89,18 @@ pub(super) fn kinds(draft: &mut ImportDraft, from: Option<Tool>) -> Result<Vec<I
         });
     }
     Ok(kinds)
+}
+
+/// The indexes of the files whose names are in an `include` of another one.
+fn included_files(files: &[InputFile]) -> BTreeSet<usize> {
+    let mut included = BTreeSet::new();
+    for (index, file) in files.iter().enumerate() {
+        for name in inadyn::included_names(&file.text) {
+            let has_name = |other: &usize| *other != index && files[*other].path.ends_with(&name);
+            included.extend((0..files.len()).filter(has_name));
+        }
+    }
+    included
 }
 
 /// Recognizes a file by its contents. Variables of no known program count as shared ones.

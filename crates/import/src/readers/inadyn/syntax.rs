@@ -8,7 +8,7 @@ use crate::value::DraftValue;
 
 /// A token of the file.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Token {
+pub(super) enum Token {
     Word(DraftValue),
     Sign(char),
 }
@@ -19,7 +19,8 @@ type Section = (NamedScalar, Vec<NodeEntry>);
 /// The marks around the name of a variable.
 const VARIABLE: (&str, &str) = ("${", "}");
 
-fn tokens(text: &str, start: ImportPlace) -> Result<Vec<(Token, ImportPlace)>, ImportError> {
+/// Splits a text that begins at `start` into tokens.
+pub(super) fn tokens(text: &str, start: ImportPlace) -> Result<Vec<(Token, ImportPlace)>, ImportError> {
     let mut tokens = Vec::new();
     let mut place = start;
     let mut characters = text.chars().peekable();
@@ -88,8 +89,7 @@ fn tokens(text: &str, start: ImportPlace) -> Result<Vec<(Token, ImportPlace)>, I
 }
 
 /// Parses the global settings and the sections.
-pub(super) fn parse(text: &str, start: ImportPlace) -> Result<(Vec<NodeEntry>, Vec<Section>), ImportError> {
-    let tokens = tokens(text, start)?;
+pub(super) fn parse(tokens: &[(Token, ImportPlace)]) -> Result<(Vec<NodeEntry>, Vec<Section>), ImportError> {
     let (mut globals, mut sections) = (Vec::new(), Vec::new());
     let mut open: Option<Section> = None;
     let mut at = 0;

@@ -1,0 +1,66 @@
+//! The files that `inadyn.conf` includes are read, by `import` and with `--config`.
+
+use super::{folder, private, run, text};
+use std::fs;
+use std::path::PathBuf;
+
+/// Creates a folder with these files, and an `inadyn.conf` that includes `path`.
+fn including(name: &str, path: &str, files: &[(&str, &str)]) -> PathBuf {
+    let folder = folder(name);
+    let main = format!("provider noip.com {{\n  include(\"{path}\")\n  hostname = home.example.org\n}}\n");
+    for (name, contents) in [&[("inadyn.conf", main.as_str())], files].concat() {
+        fs::write(folder.join(name), contents).expect("a file");
+        private(&folder.join(name));
+    }
+    folder
+}
+
+#[test]
+fn included_settings_are_imported_with_their_places() {
+    let files = [("login", "username = me\ninclude(\"secret\")\n"), ("secret", "\npassword = made\n")];
+    let folder = including("include", "login", &files);
+
+    let output = run(&folder, &["import", "inadyn.conf"]);
+    assert!(output.status.success() && text(&output.stdout).contains("username = \"me\""), "{output:?}");
+    assert!(text(&output.stderr).contains("noip-password: the value at secret:2"), "{output:?}");
+
+    let output = run(&folder, &["check", "--config", "inadyn.conf"]);
+    assert!(output.status.success(), "{output:?}");
+}
+
+#[test]
+fn a_file_that_is_elsewhere_is_asked_for_and_can_be_passed() {
+    for path in ["/nonexistent/login", "~/login"] {
+        let folder = including("include-copy", path, &[("login", "username = me\npassword = made\n")]);
+
+        let output = run(&folder, &["import", "inadyn.conf"]);
+        assert_eq!(output.status.code(), Some(1), "{output:?}");
+        assert!(text(&output.stderr).contains("to `dynflare import` as well"), "{output:?}");
+
+        for [first, second] in [["inadyn.conf", "login"], ["login", "inadyn.conf"]] {
+            let output = run(&folder, &["import", first, second, "--include-secrets"]);
+            assert!(output.status.success() && output.stderr.is_empty(), "{output:?}");
+            assert!(text(&output.stdout).contains("password = \"made\""), "{output:?}");
+        }
+    }
+}
+
+#[test]
+fn a_file_must_not_include_itself() {
+    let folder = including("include-loop", "a", &[("a", "include(\"b\")"), ("b", "\ninclude(\"a\")")]);
+    let output = run(&folder, &["import", "inadyn.conf"]);
+    assert_eq!(output.status.code(), Some(2));
+    assert!(
+        text(&output.stderr).contains("b`, line 2: with this `include`, a file includes itself"),
+        "{output:?}"
+    );
+}
+
+#[test]
+fn files_that_are_included_many_times_count_towards_the_limit() {
+    let large = format!("# {}\n", "x".repeat(1 << 20));
+    let many = "include(\"large\")\n".repeat(20);
+    let folder = including("include-limit", "many", &[("many", &many), ("large", &large)]);
+    let output = run(&folder, &["import", "inadyn.conf"]);
+    assert!(text(&output.stderr).contains("more than 16 MiB of other files"), "{output:?}");
+}
