@@ -68,7 +68,9 @@ fn every_command_on_the_migration_page_works_for_every_client() {
         let import = own_import
             .first()
             .map_or_else(|| usual[0].replace("ddclient.conf", file), |line| (*line).to_owned());
-        let printed = run(client, &folder, &import);
+        // The secret for FreeDNS is still missing.
+        let code = i32::from(*client == "Inadyn");
+        let printed = run(client, &folder, &format!("code=0; {import} || code=$?; test $code = {code}"));
         assert!(printed.starts_with("wrote dynflare.toml\n"), "{client}: {printed}");
         for line in further.into_iter().chain([usual[1]]) {
             run(client, &folder, line);

@@ -6,6 +6,7 @@
 mod containers;
 mod encodings;
 mod guides;
+mod includes;
 mod mistakes;
 mod peers;
 mod remarks;
@@ -73,6 +74,20 @@ fn further(name: &str) -> &'static [&'static str] {
     }
 }
 
+/// The samples that need a secret which neither they nor the variables of [`dynflare`] contain.
+const INCOMPLETE: &[&str] = &[
+    "ddclient-4.conf",
+    "dynflare-names.crontab",
+    "favonia-mirror.yml",
+    "favonia.env",
+    "godns.yaml",
+    "inadyn.conf",
+];
+
+fn expected_exit_code(name: &str) -> Option<i32> {
+    Some(i32::from(INCOMPLETE.contains(&name)))
+}
+
 #[test]
 #[expect(clippy::disallowed_methods, reason = "this variable is a setting of the test, not of the program")]
 fn every_sample_has_the_expected_configuration_and_report() {
@@ -84,8 +99,12 @@ fn every_sample_has_the_expected_configuration_and_report() {
         let mut arguments = vec!["import", &name, "--report", report_file.to_str().expect("a UTF-8 path")];
         arguments.extend(further(&name));
         let output = run(&samples(), &arguments);
-        let (configuration, report) = (text(&output.stdout), text(&output.stderr));
-        assert_eq!(output.status.code(), Some(0), "{name}: {report}");
+        let (configuration, printed) = (text(&output.stdout), text(&output.stderr));
+        assert_eq!(output.status.code(), expected_exit_code(&name), "{name}: {printed}");
+        assert!(!printed.contains("made"), "{name} shows a secret:\n{printed}");
+        // The remaining errors depend on the files of this machine.
+        let report =
+            printed.split("\nThe configuration is not complete yet:").next().expect("a beginning").to_owned();
         for (ending, found) in [("toml", configuration), ("report", report)] {
             // All secrets in the samples contain the word `made`.
             assert!(!found.contains("made"), "{name}.{ending} shows a secret:\n{found}");
@@ -99,6 +118,33 @@ fn every_sample_has_the_expected_configuration_and_report() {
     }
 }
 
+#[test]
+fn the_import_of_every_sample_reports_the_same_errors_as_check() {
+    let mut incomplete = Vec::new();
+    for name in names() {
+        let folder = folder(&format!("same-errors-{name}"));
+        fs::copy(samples().join(&name), folder.join(&name)).expect("a copy");
+        let without_variables = |arguments: &[&str]| {
+            let output = dynflare(&folder).env_clear().args(arguments).arg("--json").output();
+            let output = output.expect("the program starts");
+            let result: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
+            (output.status.code(), result)
+        };
+
+        let (code, result) =
+            without_variables(&[&["import", &name, "--output", "dynflare.toml"], further(&name)].concat());
+        let (check_code, checked) = without_variables(&["check", "--config", "dynflare.toml"]);
+
+        if check_code == Some(0) {
+            assert_eq!((code, &result["remaining"]), (Some(0), &serde_json::json!([])), "{name}");
+        } else {
+            assert_eq!((code, &result["remaining"]), (Some(1), &checked["mistakes"]), "{name}");
+            incomplete.push(name);
+        }
+    }
+    assert!(incomplete.len() > INCOMPLETE.len() && incomplete.len() < names().len(), "{incomplete:?}");
+}
+
 /// A key in the format of `tsig-keygen`.
 const TSIG_KEY: &str = "key \"ddclient\" {\n\talgorithm hmac-sha256;\n\tsecret \"bWFkZS11cC1zZWNyZXQtb2YtMzItb2N0ZXRzLS0tLS0=\";\n};\n";
 
@@ -110,7 +156,7 @@ fn check_accepts_the_configuration_of_every_sample() {
         let mut arguments = vec!["import", &name, "--output", "dynflare.toml", "--json"];
         arguments.extend(further(&name));
         let output = run(&folder, &arguments);
-        assert_eq!(output.status.code(), Some(0), "{name}: {}", text(&output.stderr));
+        assert_eq!(output.status.code(), expected_exit_code(&name), "{name}: {}", text(&output.stderr));
         let result: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
         for secret in result["secrets"].as_array().expect("a list") {
             let file = folder.join("dynflare.secrets").join(secret["file"].as_str().expect("a name"));
@@ -229,7 +275,7 @@ fn creates_the_directory_for_secrets_that_the_user_must_add() {
     )
     .expect("a file");
     let output = run(&folder, &["import", "inadyn.conf", "--output", "dynflare.toml"]);
-    assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
+    assert_eq!(output.status.code(), Some(1), "{}", text(&output.stderr));
     assert_eq!(text(&output.stdout), "wrote dynflare.toml\n");
     assert!(text(&output.stderr).contains("  dynflare.secrets/freedns-token: "), "{}", text(&output.stderr));
     fs::write(folder.join("dynflare.secrets/freedns-token"), "filled-in").expect("the folder is there");

@@ -125,6 +125,12 @@ fn an_excerpt_shows_the_keys_of_its_line_but_no_values() {
             "provider duckdns.org {\nusername = made zebra = 1\nhostname = a.duckdns.org\n}",
             "| username *** zebra ***",
         ),
+        ("provider unknown.example {\nhostname = a.example.org\n}", "| provider ***"),
+        (
+            "provider duckdns.org {\ninclude(\"/nonexistent/file\")\nhostname = a.duckdns.org\n}",
+            "| include(***",
+        ),
+        ("provider duckdns.org {\npassword = \"made\n}", "| password ***"),
     ] {
         fs::write(folder.join("input"), contents).expect("a file");
         let printed = text(&run(&folder, &["check", "--config", "input"]).stderr);
@@ -170,14 +176,85 @@ fn private_addresses_stay_refused_and_secrets_stay_hidden() {
     let interface = format!("{url}\noption ip_source interface\noption ip_interface eth0");
     let command = DDCLIENT.replace("use=web", "use=cmd, cmd='curl -u admin:made http://192.0.2.1/ip'");
 
-    for (contents, expected) in [
-        (openwrt("a", &interface) + &openwrt("b", url), "spec = \"interface:eth0\"\nallow_private = false"),
-        (command, "command:/etc/dynflare/address"),
+    for (contents, expected, code) in [
+        (
+            openwrt("a", &interface) + &openwrt("b", url),
+            "spec = \"interface:eth0\"\nallow_private = false",
+            0,
+        ),
+        (command, "pool = [\"<to be filled in>\"]", 1),
     ] {
         let folder = folder("guards");
         fs::write(folder.join("input"), &contents).expect("a file");
         let output = run(&folder, &["import", "input"]);
         let shown = text(&output.stdout) + &text(&output.stderr);
-        assert!(output.status.success() && shown.contains(expected) && !shown.contains("made"), "{shown}");
+        assert_eq!(output.status.code(), Some(code), "{shown}");
+        assert!(shown.contains(expected) && !shown.contains("made"), "{shown}");
     }
+}
+
+#[test]
+fn a_placeholder_fails_the_check_until_it_is_replaced() {
+    let other_host = "protocol=noip, login=a, password=made, use=if, if=eth0 inside.example.com\n";
+    for (source, written, replacement) in [
+        (
+            "use=web, web=http://192.0.2.1:8080/ip?key=made",
+            "url:http://192.0.2.1:8080/<to be filled in>",
+            "ip",
+        ),
+        (
+            "use=web, web=https://a:made@[2001:db8::1]:81/",
+            "url:https://[2001:db8::1]:81/<to be filled in>",
+            "ip",
+        ),
+        (
+            "use=cmd, cmd='curl -u admin:made http://192.0.2.1/ip'",
+            "\"<to be filled in>",
+            "command:/opt/address",
+        ),
+        ("use=cmd, cmd='address | head -1'", "\"<to be filled in>", "command:/opt/address"),
+    ] {
+        // The source is in `pool` if all records have it, and otherwise in a table.
+        for further_host in ["", other_host] {
+            let folder = folder("placeholder");
+            let output = import(&folder, &(DDCLIENT.replace("use=web", source) + further_host), &[]);
+            assert_eq!(output.status.code(), Some(1), "{output:?}");
+            assert!(text(&output.stderr).contains("replace `<to be filled in>` with"), "{output:?}");
+
+            let configuration = fs::read_to_string(folder.join("dynflare.toml")).expect("the file is kept");
+            assert!(configuration.contains(written) && !configuration.contains("made"), "{configuration}");
+            let check = || run(&folder, &["check", "--config", "dynflare.toml"]).status.code();
+            assert_eq!(check(), Some(2), "{configuration}");
+
+            let completed = configuration.replace("<to be filled in>", replacement);
+            fs::write(folder.join("dynflare.toml"), &completed).expect("a file");
+            assert_eq!(check(), Some(0), "{completed}");
+        }
+    }
+}
+
+#[test]
+fn a_variable_that_is_not_set_is_named_and_the_file_is_kept() {
+    let compose = "services:\n  ddns:\n    image: favonia/cloudflare-ddns\n    environment:\n      \
+                   CLOUDFLARE_API_TOKEN: ${OTHER_TOKEN:?required}\n      DOMAINS: home.example.com\n";
+    let folder = folder("unset-variable");
+    for output in [import(&folder, compose, &[]), run(&folder, &["import", "input"])] {
+        assert_eq!(output.status.code(), Some(1), "{output:?}");
+        let printed = text(&output.stderr);
+        assert!(printed.contains("the variable `OTHER_TOKEN` is not set"), "{printed}");
+        assert!(!printed.contains("service install"), "{printed}");
+    }
+    assert!(folder.join("dynflare.toml").is_file());
+}
+
+#[cfg(unix)]
+#[test]
+fn the_import_does_not_run_the_command_for_a_secret() {
+    let folder = folder("secret-command");
+    let variables = "RECORDS=cloudflare:example.com:A:home\nCLOUDFLARE_API_TOKEN=cmd:/bin/mkdir started\n";
+    let output = import(&folder, variables, &[]);
+    assert!(output.status.success() && !folder.join("started").exists(), "{output:?}");
+
+    run(&folder, &["check", "--config", "dynflare.toml"]);
+    assert!(folder.join("started").exists(), "`check` runs it");
 }

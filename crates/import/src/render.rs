@@ -5,6 +5,7 @@ use crate::finding::{ImportFinding, ImportFindingKind, ImportRemark, report_sect
 use crate::numbering::NameCounts;
 use crate::place::ImportPlace;
 use crate::provider::{address_types, finds_zones};
+use crate::source::{PLACEHOLDER, PLACEHOLDER_EXAMPLE};
 use crate::toml_text::{TomlValues, assignment, quoted};
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
@@ -84,6 +85,12 @@ impl ImportedConfig {
         text
     }
 
+    /// The configuration with its secrets, and with examples for the sources that the user must fill in. Its errors are
+    /// those of the imported values.
+    pub fn configuration_with_examples(&self) -> String {
+        self.configuration(&SecretPlacement::Inline).replace(PLACEHOLDER, PLACEHOLDER_EXAMPLE)
+    }
+
     /// Whether the configuration needs a secret that the imported files do not contain, such as one in a variable.
     pub fn has_other_secrets(&self) -> bool {
         self.configuration(&SecretPlacement::Inline).split(['"', '\'']).any(is_reference)
@@ -148,7 +155,9 @@ pub(crate) fn render_draft(mut draft: ImportDraft) -> ImportedConfig {
     let mut findings = std::mem::take(&mut draft.findings);
     findings.sort_by_key(|finding| (finding.kind, finding.place));
     let (tools, records) = (draft.tools.clone(), draft.records.len());
-    let keys = draft.keys.drain(..).collect();
+    // Some findings are about keys that are not in the ledger, such as the titles of sections.
+    let finding_keys = findings.iter().map(|finding| (finding.place, finding.key().to_lowercase()));
+    let keys = draft.keys.drain(..).chain(finding_keys).collect();
     let config = ImportedConfig { tools, findings, records, files, keys, ..ImportedConfig::default() };
     let from = config.files.iter().enumerate().map(|(index, file)| file.clone() + &config.tool_names(index));
     let heading = format!("Created by `dynflare import` from {}.", from.format(", "));

@@ -13,7 +13,14 @@ use crate::redaction::{PlaceholderStyle, Redactor, has_secret_argument};
 use crate::shell::base_name;
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
-use crate::url::host;
+use crate::url::{host, server_and_path};
+
+/// Stands for a source, or for the path of a URL, that the user must fill in. It is invalid as both, so that the
+/// configuration cannot be used before.
+pub(crate) const PLACEHOLDER: &str = "<to be filled in>";
+
+/// A replacement for [`PLACEHOLDER`] that is valid as both.
+pub(crate) const PLACEHOLDER_EXAMPLE: &str = "command:example";
 
 /// Domains of public services. Their subdomains count as well.
 const PUBLIC: &[&str] = &[
@@ -186,24 +193,19 @@ impl ImportDraft {
 
     /// Adds a source for the records of the current section.
     pub(crate) fn add_source(&mut self, families: Families, source: AddressSource, scalar: &NamedScalar) {
+        let is_local = match &source {
+            AddressSource::Script(_) => true,
+            AddressSource::Custom(spec) => spec.starts_with("interface") || spec.starts_with("command:"),
+            AddressSource::Page(..) | AddressSource::Public(_) | AddressSource::Unsupported => false,
+        };
+
         let source = match source {
             AddressSource::Script(script) => {
-                let path = self.placeholder("/etc/dynflare/address", &script);
-                let reason = format!(
-                    "Dynflare runs commands without a shell, but this one needs a shell: save it as `{path}`, a \
-                     script that prints only the address"
-                );
-                self.report(ImportRemark::Missing, scalar, reason);
-                AddressSource::Custom(format!("command:{path}"))
+                let cause = "Dynflare runs commands without a shell, but this one needs a shell";
+                self.missing_script(&script, scalar, cause)
             }
             AddressSource::Custom(spec) if spec.starts_with("command:") && has_secret_argument(&spec) => {
-                let path = self.placeholder("/etc/dynflare/address", &spec);
-                let reason = format!(
-                    "this command may contain a secret, so it is not copied: save it as `{path}`, a script that prints \
-                     only the address"
-                );
-                self.report(ImportRemark::Missing, scalar, reason);
-                AddressSource::Custom(format!("command:{path}"))
+                self.missing_script(&spec, scalar, "this command may contain a secret, so it is not copied")
             }
             AddressSource::Custom(spec) if spec.starts_with("command:") => {
                 let reason =
@@ -221,8 +223,7 @@ impl ImportDraft {
 
         let refuses_private = matches!(self.tool, Tool::Godns | Tool::Inadyn | Tool::Openwrt)
             || self.tool == Tool::DdnsGo && families == Families::V6;
-        let is_local = |spec: &str| spec.starts_with("interface") || spec.starts_with("command:");
-        if refuses_private && matches!(&source, AddressSource::Custom(spec) if is_local(spec)) {
+        if refuses_private && is_local {
             self.public_only.insert(source.clone());
         }
 
@@ -231,24 +232,36 @@ impl ImportDraft {
         self.sources.push(ImportedSource { families, source, scalar, section });
     }
 
+    /// Asks the user for a script with a command that cannot be copied, and returns what stands for it.
+    fn missing_script(&mut self, command: &str, scalar: &NamedScalar, cause: &str) -> AddressSource {
+        let placeholder = self.placeholder(command);
+        let reason = format!(
+            "{cause}: save it as a script that prints only the address, and replace `{placeholder}` with \
+             `command:/PATH/OF/THE/SCRIPT`"
+        );
+        self.report(ImportRemark::Missing, scalar, reason);
+        AddressSource::Custom(placeholder)
+    }
+
     /// Returns the URL if it contains no secret. Otherwise the user must fill in the secret part.
     fn shown(&mut self, url: &str, scalar: &NamedScalar) -> String {
         let mut redactor = Redactor::new(PlaceholderStyle::Http);
         if redactor.redact_url(url).is_some() && redactor.secrets.is_empty() {
             return url.to_owned();
         }
-        let placeholder = self.placeholder("to-be-filled-in", url);
+        let placeholder = self.placeholder(url);
         let reason = format!(
             "this URL contains a secret, so it is not copied: replace `{placeholder}` with the rest of the URL"
         );
         self.report(ImportRemark::Missing, scalar, reason);
         let scheme = if url.starts_with("http:") { "http" } else { "https" };
-        format!("{scheme}://{}/{placeholder}", host(url))
+        let (server, _) = server_and_path(url);
+        format!("{scheme}://{server}/{placeholder}")
     }
 
-    /// The name for a text that the user must fill in. Each further text has its own number.
-    fn placeholder(&mut self, name: &str, text: &str) -> String {
+    /// The placeholder for a text that the user must fill in. Each further text has its own number.
+    fn placeholder(&mut self, text: &str) -> String {
         let next = self.placeholders.len() + 1;
-        numbered(name, *self.placeholders.entry(text.to_owned()).or_insert(next))
+        numbered(PLACEHOLDER, *self.placeholders.entry(text.to_owned()).or_insert(next))
     }
 }

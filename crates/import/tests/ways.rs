@@ -74,14 +74,12 @@ fn never_replaces_an_unsupported_source() {
         ]
     );
     let (configuration, lost) = ddclient(&format!("use=cmd, cmd='curl x | head -1'\n{host}"));
-    assert!(
-        configuration.starts_with("pool = [\"command:/etc/dynflare/address\"]\nquorum = 1\n"),
-        "{configuration}"
-    );
+    assert!(configuration.starts_with("pool = [\"<to be filled in>\"]\nquorum = 1\n"), "{configuration}");
     assert!(lost.len() == 1 && lost[0].contains("needs a shell"), "{lost:?}");
-    let (configuration, lost) = ddclient(&format!("use=web, web=https://ip.example.net/?token=hush\n{host}"));
+    let (configuration, lost) =
+        ddclient(&format!("use=web, web=https://ip.example.net:8443/?token=hush\n{host}"));
     assert!(
-        configuration.starts_with("pool = [\"url:https://ip.example.net/to-be-filled-in\"]"),
+        configuration.starts_with("pool = [\"url:https://ip.example.net:8443/<to be filled in>\"]"),
         "{configuration}"
     );
     assert!(lost.len() == 1 && !lost[0].contains("hush"), "{lost:?}");
@@ -218,7 +216,7 @@ fn ddclient_commands_get_a_source_that_works_or_a_remark() {
         ("use=cmd, cmd='/sbin/ip -6 a show scope global eth0'", "interface:eth0", "AAAA", "AAAA was guessed"),
         (
             "use=cmd, cmd=/opt/status, cmd-skip='WAN:'",
-            "command:/etc/dynflare/address",
+            "<to be filled in>",
             "A",
             "`cmd-skip`: Dynflare does not search",
         ),

@@ -3,6 +3,7 @@
 //! The crate `dynflare_import` parses and converts them. This module reads and writes the files, and prints
 //! the results. Secrets are only printed to a terminal and files only overwritten if the user requests it.
 
+mod check;
 mod service;
 
 use crate::output_file::{self, FileToWrite};
@@ -13,8 +14,7 @@ use dynflare_command::failure::report_errors;
 use dynflare_command::file_mode::FileMode;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
-use dynflare_config::origin::ConfigLocation;
-use dynflare_config::{ConfigArguments, Diagnostic, Environment, SecretsToRead, load_text};
+use dynflare_config::{Diagnostic, Environment};
 use dynflare_import::{ImportError, ImportFile, ImportOptions, ImportedConfig, LIMIT, SecretPlacement, Tool};
 use dynflare_net::error::os_error_text;
 use dynflare_report::shell::quote_path;
@@ -59,21 +59,40 @@ pub struct ImportArgs {
 }
 
 /// Converts the files, and prints or writes the result.
-pub fn run(arguments: &ImportArgs, output: &Output) -> Exit {
-    import_files(arguments, output).unwrap_or_else(|error| report_errors(&[*error], output.format))
+pub fn run(arguments: &ImportArgs, environment: &Environment, output: &Output) -> Exit {
+    import_files(arguments, environment, output)
+        .unwrap_or_else(|error| report_errors(&[*error], output.format))
 }
 
 /// Boxed, so that results stay small.
 type Error = Box<Diagnostic>;
 
-fn import_files(arguments: &ImportArgs, output: &Output) -> Result<Exit, Error> {
+/// How an import ends.
+enum Outcome {
+    /// The result passes `dynflare check`.
+    Complete,
+    /// The result is kept, but `dynflare check` reports these errors until the user adds something, such as a secret.
+    Incomplete(Vec<Diagnostic>),
+    /// The result has no records or is invalid, so no file was written.
+    Failed,
+}
+
+impl Outcome {
+    fn exit(&self) -> Exit {
+        match self {
+            Self::Complete => Exit::Success,
+            Self::Incomplete(_) | Self::Failed => Exit::Failed,
+        }
+    }
+}
+
+fn import_files(arguments: &ImportArgs, environment: &Environment, output: &Output) -> Result<Exit, Error> {
     let files = arguments.files.iter().map(|path| read(path)).collect::<Result<Vec<ImportFile>, _>>()?;
     let from = arguments.from.as_deref().and_then(|word| word.parse().ok());
     let options = ImportOptions { from, zones: arguments.zone.clone(), opens_files: true };
     let mut imported = dynflare_import::import(&files, &options)
         .map_err(|(index, error)| import_error(&arguments.files[index], &error))?;
-    let is_valid = imported.records > 0 && check(&mut imported);
-    let exit = if is_valid { Exit::Success } else { Exit::Failed };
+    let is_valid = imported.records > 0 && check::has_valid_values(&mut imported);
 
     let placement = match (&arguments.output, arguments.include_secrets) {
         (_, true) => SecretPlacement::Inline,
@@ -81,39 +100,35 @@ fn import_files(arguments: &ImportArgs, output: &Output) -> Result<Exit, Error> 
         (None, false) => SecretPlacement::Files(DEFAULT_DIR.to_owned()),
     };
     let configuration = imported.configuration(&placement);
-    if is_valid {
+    let outcome = if is_valid {
         save(&configuration, &imported, arguments)?;
+        let errors = match &arguments.output {
+            Some(path) => check::errors_of_file(path, &configuration, environment),
+            None => check::errors_of_preview(&imported, environment),
+        };
+        if errors.is_empty() { Outcome::Complete } else { Outcome::Incomplete(errors) }
     } else if let Some(path) = arguments.output.as_deref().filter(|path| path.exists()) {
         let message = format!("{}, so `{}` was not replaced", failure_cause(&imported), path.display());
         return Err(Diagnostic::without_location(message)
             .with_hint("run this without `--output` to see why")
             .into());
-    }
-
-    match output.format {
-        OutputFormat::Json => output.json(&json_result(&imported, &configuration, arguments, exit)),
-        OutputFormat::Text if is_valid => print_result(&imported, &configuration, arguments, output),
-        OutputFormat::Text => print_failure(&imported, &configuration, arguments, output),
-    }
-    Ok(exit)
-}
-
-/// Whether the configuration is valid. Reports the values that the other client accepts, but Dynflare does not.
-fn check(imported: &mut ImportedConfig) -> bool {
-    // Other secrets may only be available where the daemon runs.
-    let secrets = if imported.has_other_secrets() { SecretsToRead::None } else { SecretsToRead::Run };
-    let text = imported.configuration(&SecretPlacement::Inline);
-    let file = (Path::new("dynflare.toml"), text.as_str());
-    let Err(errors) = load_text(&Environment::default(), &ConfigArguments::default(), file, secrets) else {
-        return true;
+    } else {
+        Outcome::Failed
     };
 
-    for error in errors.iter().filter(|error| error.is_error()) {
-        let line = error.location.as_ref().map_or(1, ConfigLocation::line);
-        let hint = error.hint.as_ref().map(|hint| format!("; {hint}")).unwrap_or_default();
-        imported.note_error(line, &format!("{}{hint}", error.message));
+    match (output.format, &outcome) {
+        (OutputFormat::Json, _) => output.json(&json_result(&imported, &configuration, arguments, &outcome)),
+        (OutputFormat::Text, Outcome::Complete) => {
+            print_result(&imported, &configuration, arguments, output);
+            print_next_hint(&imported, arguments, output);
+        }
+        (OutputFormat::Text, Outcome::Incomplete(errors)) => {
+            print_result(&imported, &configuration, arguments, output);
+            print_remaining_errors(errors, arguments, output);
+        }
+        (OutputFormat::Text, Outcome::Failed) => print_failure(&imported, &configuration, arguments, output),
     }
-    false
+    Ok(outcome.exit())
 }
 
 fn read(path: &Path) -> Result<ImportFile, Error> {
@@ -301,24 +316,39 @@ fn print_result(imported: &ImportedConfig, configuration: &str, arguments: &Impo
     }
     if let Some(next) = next(imported, arguments) {
         output.line(&format!("\n{next}"));
-    } else if let Some(path) = &arguments.output {
-        let is_complete = !imported.findings.iter().any(|finding| finding.affects_records);
-        output.error(&next_hint(path, is_complete));
     }
 }
 
-/// The hint with the next commands. It only recommends the service if the user has nothing to correct.
-fn next_hint(path: &Path, is_complete: bool) -> String {
+/// Prints the hint with the next commands. It only recommends the service if the user has nothing to correct.
+fn print_next_hint(imported: &ImportedConfig, arguments: &ImportArgs, output: &Output) {
+    let (Some(path), None) = (&arguments.output, &arguments.generate) else { return };
     let config = format!("--config {}", quote_path(path));
-    let checks = format!("run `dynflare check {config}` and `dynflare plan {config}`");
-    match is_complete {
-        false => format!("hint: resolve the remarks above, then {checks}"),
-        true if cfg!(unix) => {
-            format!(
-                "hint: {checks}\nhint: to start the service, run `sudo dynflare service install {config}`"
-            )
-        }
-        true => format!("hint: {checks}"),
+
+    if imported.findings.iter().any(|finding| finding.affects_records) {
+        output.error(&format!("hint: resolve the remarks above, then {}", check_advice(path)));
+        return;
+    }
+    output.error(&format!("hint: {}", check_advice(path)));
+    if cfg!(unix) {
+        output.error(&format!("hint: to start the service, run `sudo dynflare service install {config}`"));
+    }
+}
+
+fn check_advice(path: &Path) -> String {
+    let config = format!("--config {}", quote_path(path));
+    format!("run `dynflare check {config}` and `dynflare plan {config}`")
+}
+
+/// Prints what the user must still do before the result passes `dynflare check`.
+fn print_remaining_errors(errors: &[Diagnostic], arguments: &ImportArgs, output: &Output) {
+    output.error("\nThe configuration is not complete yet:");
+    report_errors(errors, output.format);
+
+    if let Some(path) = &arguments.output {
+        output.error(&format!(
+            "hint: the files were kept; complete them as described above, then {}",
+            check_advice(path)
+        ));
     }
 }
 
@@ -354,7 +384,12 @@ fn next(imported: &ImportedConfig, arguments: &ImportArgs) -> Option<String> {
     Some(service::next_steps(path, imported))
 }
 
-fn json_result(imported: &ImportedConfig, configuration: &str, arguments: &ImportArgs, exit: Exit) -> Value {
+fn json_result(
+    imported: &ImportedConfig,
+    configuration: &str,
+    arguments: &ImportArgs,
+    outcome: &Outcome,
+) -> Value {
     let finding_json = |finding: &dynflare_import::ImportFinding| {
         let given_path = arguments.files.get(finding.place.file).map(|path| display_path(path));
         json!({
@@ -373,14 +408,21 @@ fn json_result(imported: &ImportedConfig, configuration: &str, arguments: &Impor
             "there": secret.expose().is_some(),
         })
     };
+    let (errors, next) = match outcome {
+        Outcome::Complete => ([].as_slice(), next(imported, arguments)),
+        Outcome::Incomplete(errors) => (errors.as_slice(), next(imported, arguments)),
+        Outcome::Failed => ([].as_slice(), None),
+    };
+
     json!({
         "from": imported.tools.iter().flatten().map(|tool| tool.word()).collect::<Vec<_>>(),
         "configuration": configuration,
         "records": imported.records,
         "secrets": imported.secrets.iter().map(secret_json).collect::<Vec<_>>(),
         "findings": imported.findings.iter().map(finding_json).collect::<Vec<_>>(),
-        "next": next(imported, arguments).filter(|_| exit == Exit::Success),
-        "exit": exit.code(),
+        "remaining": errors.iter().map(Diagnostic::to_json).collect::<Vec<_>>(),
+        "next": next,
+        "exit": outcome.exit().code(),
     })
 }
 
