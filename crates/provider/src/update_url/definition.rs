@@ -1,6 +1,6 @@
 //! The definition of a provider that needs one request per update, parsed from TOML and checked.
 //!
-//! Every error names its key. `stored_definition` contains the TOML structure, and `docs/guide/own-provider.md`
+//! Every error names its key. `stored_definition` contains the TOML structure, and `docs/reference/own-provider.md`
 //! explains it. `call` turns updates into calls, and `reply` interprets the replies.
 
 use super::reply::{ReplyExample, ReplyRules};

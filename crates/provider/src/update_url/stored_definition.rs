@@ -1,7 +1,7 @@
 //! The TOML structure of a definition, before its content is checked.
 //!
 //! Parts that need no conversion have the types of `definition` and `reply`. Unknown keys are errors.
-//! `docs/guide/own-provider.md` explains the keys.
+//! `docs/reference/own-provider.md` explains the keys.
 
 use super::definition::{
     DefinitionError, OfflineRequest, PerFamily, QueryParameter, UpdateUrlField, WildcardHandling,
