@@ -19,7 +19,7 @@ jobs:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
           persist-credentials: false
-      - run: cargo xtask publish check "$TAG" "$GITHUB_REPOSITORY"
+      - run: cargo xtask publish check "$TAG" "$GITHUB_REPOSITORY" # zizmor: ignore[use-trusted-publishing] not crates.io
         if: github.ref_type == 'tag'
 
   required:
