@@ -124,8 +124,8 @@ fn adjusted_limits(facts: &RecordFacts) -> SafetyLimits {
         limits.flap_window = 0;
     }
 
-    let has_hourly_limit = limits.changes_per_hour > 0;
-    if has_hourly_limit {
+    let allows_changes = limits.changes_per_hour > 0;
+    if allows_changes {
         limits.changes_per_hour = limits.changes_per_hour.saturating_add(uncounted_corrections(&facts.input));
     }
 
@@ -154,11 +154,13 @@ fn uncounted_corrections(input: &DecisionInput) -> usize {
     let recent = input.state.changes(input.key);
     let is_to_old_address =
         |change: &PastChange| change.to.iter().any(|value| !input.desired.contains_value(value));
-    let has_new_address = recent.last().is_some_and(is_to_old_address);
+    let corrections = safety::corrections(recent, input.now);
 
-    safety::corrections(recent, input.now)
-        .filter(|change| has_new_address || is_to_old_address(change))
-        .count()
+    let has_new_address = recent.last().is_some_and(is_to_old_address);
+    if has_new_address {
+        return corrections.count();
+    }
+    corrections.filter(|change| is_to_old_address(change)).count()
 }
 
 /// The result of [`decide`], with changed options, restored values and the TTL of a new RRset.

@@ -105,7 +105,8 @@ impl<'a> UpdateAttempt<'a> {
         self.make_changes().await
     }
 
-    /// Determines the outcome of unclear writes from the listing, without writing again.
+    /// Determines the outcome of unclear writes from the listing. Nothing is written again, but a write that has
+    /// succeeded is published.
     pub(super) async fn verify(mut self, records: Vec<PendingRecord>) -> IndexedRecordEvents {
         for pending in records {
             match self.zone.compare(self.listing, &pending.target, pending.last_change()) {
@@ -162,21 +163,29 @@ impl<'a> UpdateAttempt<'a> {
     }
 
     /// Adds a record that this attempt does not write.
-    fn add_without_write(&mut self, pending: PendingRecord, mut decision: UpdateDecision) {
-        if let UpdateDecision::Keep(kept) = &decision {
-            match self.earlier_change(&pending, kept) {
-                Some(change) if self.may_write() => {
-                    self.to_publish.push(ChangingRecord { pending, change });
-                    return;
-                }
-                // A plan shows the missing publication as a pending change.
-                Some(change) => decision = UpdateDecision::Change(change),
-                None => {
-                    self.zone.note_found(&pending.target.desired.key, &kept.current);
-                    self.zone.note_options(&pending.target);
-                }
+    fn add_without_write(&mut self, pending: PendingRecord, decision: UpdateDecision) {
+        match decision {
+            UpdateDecision::Keep(kept) => self.add_kept(pending, kept),
+            decision => self.add_decision(pending, decision),
+        }
+    }
+
+    /// Adds a record that has its desired values.
+    fn add_kept(&mut self, pending: PendingRecord, kept: KeptRecords) {
+        match self.earlier_change(&pending, &kept) {
+            Some(change) if self.may_write() => self.to_publish.push(ChangingRecord { pending, change }),
+            // A plan shows the missing publication as a pending change.
+            Some(change) => self.add_decision(pending, UpdateDecision::Change(change)),
+            None => {
+                self.zone.note_unchanged(&pending.target.desired.key, &kept.current);
+                self.zone.note_options(&pending.target);
+                self.add_decision(pending, UpdateDecision::Keep(kept));
             }
         }
+    }
+
+    /// Adds the event that reports a decision.
+    fn add_decision(&mut self, pending: PendingRecord, decision: UpdateDecision) {
         self.add_event(pending.index(), self.zone.event_without_write(pending.target, decision));
     }
 
@@ -246,7 +255,7 @@ impl<'a> UpdateAttempt<'a> {
         }
     }
 
-    /// Saves values without a mark as intended before they are written, so that they still count as managed after a crash.
+    /// Before writing, saves the values that cannot carry Dynflare's mark, so that they still count as managed after a crash.
     /// Returns, for each record, the values that this has added to the saved state.
     async fn save_intended_values(&self, records: &[ChangingRecord]) -> Vec<Vec<String>> {
         let mut added = Vec::new();
@@ -282,7 +291,7 @@ impl<'a> UpdateAttempt<'a> {
         }
         let is_partial = is_done.contains(&true);
         if is_partial {
-            self.zone.note_known(key, &change.after_some(is_done));
+            self.zone.set_managed_values(key, &change.after_some(is_done));
         }
         let fault = self.give_up_rejected_options(&pending.target, change, fault);
 

@@ -1,7 +1,7 @@
 //! The address detections of a round. There is one for each family and uplink or named source, shared by all zones
 //! that need it.
 
-use super::review::NetworkSnapshots;
+use super::detours::NetworkSnapshots;
 use super::{DetectionHistory, Interrupt, ManagedRecord, ReviewSetup};
 use crate::detection::{DetectionKey, DetectionReport};
 use dynflare_core::address::{DetectedAddress, Family};

@@ -9,7 +9,9 @@ mod absence;
 mod attempt;
 mod breakers;
 mod decisions;
+mod detection_history;
 mod detections;
+mod detours;
 mod dns_check;
 mod evidence;
 mod existing_records;
@@ -41,6 +43,7 @@ use crate::detection::DetectionReport;
 use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
 use crate::state::StateHandle;
 pub use breakers::OpenBreaker;
+pub use detection_history::DetectionHistory;
 use detections::RunningDetections;
 pub use detections::{DetectionPath, DetectionSetup, Uplink};
 use dynflare_core::fault::{Fault, FaultClass};
@@ -60,7 +63,7 @@ pub use managed_record::{AddressInput, ManagedRecord};
 use parking_lot::MutexGuard;
 pub use regular_check::{DnsSighting, DnsSightings, DnsTarget, NameServers, RegularCheck};
 pub use results::RecordResults;
-pub use review::{DetectionHistory, LocalNetworkReader, ReviewSetup};
+pub use review::{LocalNetworkReader, ReviewSetup};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tokio::sync::Semaphore;
@@ -169,7 +172,7 @@ impl RoundContext {
         let mut opened = Vec::new();
         for report in detections {
             opened.extend(breakers::note(&mut state.tracks, report, self.round.now));
-            review::note_route(state.routes_mut(), report, self.round.now);
+            detours::note_route(state.routes_mut(), report, self.round.now);
             note_uplink(&mut state.uplinks, report, self.round.now);
         }
         opened
@@ -298,6 +301,8 @@ impl Round {
         }
 
         let mut history = DetectionHistory::new(&self.records, &self.state.lock());
+
+        // One source may only confirm the last address if no record can change in this round.
         let reads_nothing =
             differs_in_dns.is_empty() && (0..self.records.len()).all(|index| self.is_settled(index));
         if let Some(check) = self.regular_check.take()

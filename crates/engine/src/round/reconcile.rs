@@ -96,7 +96,7 @@ impl ZoneReconciler<'_> {
         let keys = self.keys_to_read(indices);
         let listing = self.read(keys.clone()).await;
         if self.context.round.mode.writes() {
-            self.note_observed(&listing, &keys).await;
+            self.forget_deleted_values(&listing, &keys).await;
         }
         listing
     }

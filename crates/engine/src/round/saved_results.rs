@@ -7,8 +7,8 @@ use dynflare_core::plan::{KnownValues, PlannedChange};
 use dynflare_core::record::RrSetKey;
 
 impl ZoneReconciler<'_> {
-    /// Notes which of the managed values exist.
-    pub(super) async fn note_observed(&self, listing: &ExistingRecords, keys: &[RrSetKey]) {
+    /// Forgets that Dynflare has created values which no longer exist. If they return, they belong to another program.
+    pub(super) async fn forget_deleted_values(&self, listing: &ExistingRecords, keys: &[RrSetKey]) {
         let mut needs_saving = false;
         for key in keys {
             if let Some(Ok(observed)) = listing.observed(key) {
@@ -23,7 +23,7 @@ impl ZoneReconciler<'_> {
     /// Notes the changes that were made to a record, and returns its event.
     pub(super) fn note_changed(&self, target: &RecordTarget, change: PlannedChange) -> RecordEvent {
         let key = &target.desired.key;
-        self.note_known(key, &change.after);
+        self.set_managed_values(key, &change.after);
         self.note_options(target);
         self.state().note_change(&self.account_rrset_key(key), &change.effect, self.context.round.now);
 
@@ -39,27 +39,30 @@ impl ZoneReconciler<'_> {
         }
     }
 
-    /// Notes the managed values of a record that needs no change, if they differ from the saved ones.
-    pub(super) fn note_found(&self, key: &RrSetKey, known: &KnownValues) {
+    /// Notes the values of a record that needs no change. They are new to the saved state if a run was interrupted after
+    /// its write, or if another client has written them.
+    pub(super) fn note_unchanged(&self, key: &RrSetKey, existing: &KnownValues) {
         let record_key = self.account_rrset_key(key);
-        // The managed values also contain those that were only intended, which reading has now confirmed or disproved.
-        let is_saved = {
-            let state = self.state();
-            state.published(&record_key) == Some(known.managed.as_slice())
-                && state.managed_values(&record_key) == known.managed
-        };
-        if !is_saved {
-            self.context
-                .note(|state| state.note_found_change(&record_key, &known.managed, self.context.round.now));
-            self.note_known(key, known);
+        let is_last_confirmed_write =
+            self.state().published(&record_key) == Some(existing.managed.as_slice());
+        let has_unconfirmed_values = self.state().managed_values(&record_key) != existing.managed;
+        if is_last_confirmed_write && !has_unconfirmed_values {
+            return;
         }
+
+        let now = self.context.round.now;
+        self.context.note(|state| state.note_found_change(&record_key, &existing.managed, now));
+        self.set_managed_values(key, existing);
     }
 
-    /// Notes which values are managed, and which of them Dynflare has created.
-    pub(super) fn note_known(&self, key: &RrSetKey, known: &KnownValues) {
+    /// Replaces the values that the saved state knows as managed, and as created by Dynflare.
+    pub(super) fn set_managed_values(&self, key: &RrSetKey, values: &KnownValues) {
         let record_key = self.account_rrset_key(key);
-        if !known.managed.is_empty() || !self.state().managed_values(&record_key).is_empty() {
-            self.context.note(|state| state.note_known(&record_key, known, self.context.round.now));
+        if values.managed.is_empty() && self.state().managed_values(&record_key).is_empty() {
+            // A record that has never had a value needs no entry.
+            return;
         }
+
+        self.context.note(|state| state.note_known(&record_key, values, self.context.round.now));
     }
 }

@@ -29,7 +29,8 @@ impl<'a> WaitingRecords<'a> {
         Self { context, listing, pending: keys.collect(), records: records.to_vec() }
     }
 
-    /// The next records whose addresses are known. `None` after the last one.
+    /// Waits for the next detection, and returns the records whose addresses are known then, possibly none. `None` after the
+    /// last record.
     pub(super) async fn next(&mut self) -> Option<Vec<(usize, KnownAddresses)>> {
         if self.records.is_empty() {
             return None;
@@ -61,7 +62,8 @@ impl<'a> WaitingRecords<'a> {
         let mut addresses: Vec<IpAddr> =
             [own, others, saved].concat().iter().filter_map(|value| value.parse().ok()).collect();
 
-        // If the last change had to use a substitute, the record returns to its usual ending once that appears.
+        // After a new prefix, an address from DHCP such as `…::10` appears late. If the record got a substitute meanwhile, it
+        // returns to its usual ending.
         let last_change = self.context.state().changes(&key).last().and_then(awaited_address);
         if let Some((substitute, usual)) = last_change
             && addresses.first() == Some(&substitute)

@@ -1,7 +1,8 @@
 //! Processes the records of one account and zone in a round, in these steps:
 //!
 //! 1. `update_if_changed` skips the records that need the same values as when they were last read.
-//! 2. `read_and_update` finds the zone of the others, and lists them while their addresses are still being detected.
+//! 2. `read_and_update` finds the zone of the others, and lists them while their addresses are still being detected. If
+//!    the provider no longer accepts a saved zone, it is looked up again.
 //! 3. `ListedZone::update` takes each record whose addresses are known (`waiting_records.rs`), derives its values, and
 //!    passes it to `reconcile.rs`.
 
@@ -258,7 +259,9 @@ impl ListedZone<'_> {
             match context.target(*index, known) {
                 Ok(target) => targets.push(target),
                 Err(MissingAddress(family)) => {
-                    if !is_absent(&known.reports, family) && context.can_detect(*index, family) {
+                    let may_get_address_later =
+                        !is_absent(&known.reports, family) && context.can_detect(*index, family);
+                    if may_get_address_later {
                         undecided.insert(context.round.records[*index].template.key().clone());
                     }
                     events.insert(*index, self.event_without_address(*index, family, known));
@@ -293,6 +296,7 @@ impl ListedZone<'_> {
         let context = self.reconciler.context;
         event.existing = self.listing.values(&context.round.records[index].template);
 
+        // A statement of its own, so that the state is unlocked again before `note`.
         let unmanaged = unmanaged_values(event, &context.state());
         if let Some(values) = unmanaged {
             context.note(|state| state.note_unmanaged(&event.account_rrset_key(), values));

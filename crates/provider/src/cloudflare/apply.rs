@@ -65,7 +65,7 @@ pub(super) async fn apply(
     }
 
     let mut outcomes = BTreeMap::from_iter(outcomes);
-    let unanswered = || Err(Fault::new(FaultClass::Unexpected, "the result of this change is unknown"));
+    let unanswered = || Err(Fault::new(FaultClass::Unconfirmed, "the result of this change is unknown"));
     (0..changes.len()).map(|index| outcomes.remove(&index).unwrap_or_else(unanswered)).collect()
 }
 
