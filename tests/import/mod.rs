@@ -84,8 +84,8 @@ const INCOMPLETE: &[&str] = &[
     "inadyn.conf",
 ];
 
-fn expected_exit_code(name: &str) -> Option<i32> {
-    Some(i32::from(INCOMPLETE.contains(&name)))
+fn expected_exit_code(name: &str) -> i32 {
+    i32::from(INCOMPLETE.contains(&name))
 }
 
 #[test]
@@ -100,7 +100,7 @@ fn every_sample_has_the_expected_configuration_and_report() {
         arguments.extend(further(&name));
         let output = run(&samples(), &arguments);
         let (configuration, printed) = (text(&output.stdout), text(&output.stderr));
-        assert_eq!(output.status.code(), expected_exit_code(&name), "{name}: {printed}");
+        assert_eq!(output.status.code(), Some(expected_exit_code(&name)), "{name}: {printed}");
         assert!(!printed.contains("made"), "{name} shows a secret:\n{printed}");
         // The remaining errors depend on the files of this machine.
         let report =
@@ -156,7 +156,7 @@ fn check_accepts_the_configuration_of_every_sample() {
         let mut arguments = vec!["import", &name, "--output", "dynflare.toml", "--json"];
         arguments.extend(further(&name));
         let output = run(&folder, &arguments);
-        assert_eq!(output.status.code(), expected_exit_code(&name), "{name}: {}", text(&output.stderr));
+        assert_eq!(output.status.code(), Some(expected_exit_code(&name)), "{name}: {}", text(&output.stderr));
         let result: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
         for secret in result["secrets"].as_array().expect("a list") {
             let file = folder.join("dynflare.secrets").join(secret["file"].as_str().expect("a name"));
