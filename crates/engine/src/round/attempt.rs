@@ -1,30 +1,33 @@
 //! One attempt to update records that have been listed. Each record takes one of these ways:
 //!
-//! | decision | write | publication | result |
+//! | decision | write | then | outcome |
 //! |---|---|---|---|
-//! | no change, or refused | | | an event |
-//! | change | fails | | an event |
-//! | change | is unclear | | the record returns to `reconcile.rs` |
-//! | change | succeeds | follows | an event |
-//! | no change, because an earlier write has succeeded | | follows | an event |
+//! | no change, or refused | none | | as decided |
+//! | change | fails | `failed_writes.rs` | failed |
+//! | change | is unclear | `reconcile.rs` lists the record again | none yet |
+//! | change | succeeds | the zone is published | changed |
+//! | no change, because an earlier write has succeeded | none | the zone is published | changed |
 //!
-//! Some providers only serve a change once the zone is published (`publication.rs`), so it does not count as made before.
-//! For the others, publishing does nothing.
+//! Some providers only serve a change once the zone is published (`publication.rs`); for the others, that step does nothing.
+//! The outcome is not "changed" if the publication fails, or if the provider does not list a record that it has just created.
+//!
+//! Before a write, its values are saved as intended, unless the record carries Dynflare's mark. They then still count as
+//! managed after a crash. They stay intended until the write has certainly failed or is published, so they also remind a
+//! later round to publish them.
 
 use super::IndexedRecordEvents;
 use super::decisions::update_or_fault;
 use super::existing_records::ExistingRecords;
+use super::failed_writes::FailedWrite;
 use super::read_back::unlisted_fault;
 use super::reconcile::{RecordTarget, ZoneReconciler};
 use super::service_checks::covering_records;
 use super::writes::RecordWriteOutcome;
 use crate::config_lock::ConfigLock;
-use crate::event::{ApplyProgress, NEXT_CHECK, RecordEvent, RecordOutcome, changed_attributes};
+use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
 use dynflare_core::decision::{KeptRecords, RecordDecision, UpdateDecision, WildcardFacts};
-use dynflare_core::desired::DriftPolicy;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_core::plan::{PlannedChange, Steps};
-use itertools::izip;
 use std::mem::take;
 
 /// A record that is being updated.
@@ -43,7 +46,7 @@ impl PendingRecord {
         self.target.index
     }
 
-    fn last_change(&self) -> Option<&PlannedChange> {
+    fn unclear_change(&self) -> Option<&PlannedChange> {
         self.unclear_write.as_ref().map(|write| &write.change)
     }
 }
@@ -58,6 +61,14 @@ struct UnclearWrite {
 struct ChangingRecord {
     pending: PendingRecord,
     change: PlannedChange,
+    /// The intended values that this attempt has added to the saved state so far.
+    newly_intended: Vec<String>,
+}
+
+impl ChangingRecord {
+    fn new(pending: PendingRecord, change: PlannedChange) -> Self {
+        Self { pending, change, newly_intended: Vec::new() }
+    }
 }
 
 /// The results of an attempt. Each record is in one of the two.
@@ -70,7 +81,7 @@ pub(super) struct AttemptResults {
 
 /// A running attempt. Records move from `to_write` to `to_publish`, and from either to `results`.
 pub(super) struct UpdateAttempt<'a> {
-    zone: &'a ZoneReconciler<'a>,
+    reconciler: &'a ZoneReconciler<'a>,
     listing: &'a ExistingRecords,
     to_write: Vec<ChangingRecord>,
     to_publish: Vec<ChangingRecord>,
@@ -78,9 +89,9 @@ pub(super) struct UpdateAttempt<'a> {
 }
 
 impl<'a> UpdateAttempt<'a> {
-    pub(super) fn new(zone: &'a ZoneReconciler<'a>, listing: &'a ExistingRecords) -> Self {
+    pub(super) fn new(reconciler: &'a ZoneReconciler<'a>, listing: &'a ExistingRecords) -> Self {
         Self {
-            zone,
+            reconciler,
             listing,
             to_write: Vec::new(),
             to_publish: Vec::new(),
@@ -90,51 +101,65 @@ impl<'a> UpdateAttempt<'a> {
 
     /// Decides about the records, and makes their changes.
     pub(super) async fn update(mut self, records: Vec<PendingRecord>) -> AttemptResults {
-        let decisions = self.decide_all(&records).await;
+        let decisions = self.decide_with_wildcards(&records).await;
+        let decisions = self.reconsider_new_names(decisions).await;
 
         for (pending, decision) in records.into_iter().zip(decisions) {
             match decision {
                 Ok(UpdateDecision::Change(change)) if self.may_write() => {
-                    self.to_write.push(ChangingRecord { pending, change });
+                    self.to_write.push(ChangingRecord::new(pending, change));
                 }
-                Ok(decision) => self.add_without_write(pending, decision),
-                Err(_) if pending.unclear_write.is_some() => self.add_unconfirmed(&pending),
-                Err(fault) => self.add_event(pending.index(), self.zone.failed_event(pending.index(), fault)),
+                Ok(UpdateDecision::Keep(kept)) => self.queue_or_report_kept(pending, kept),
+                Ok(decision) => self.report_decision(pending, decision),
+                Err(_) if pending.unclear_write.is_some() => self.report_unconfirmed(&pending),
+                Err(fault) => {
+                    self.report(pending.index(), self.reconciler.failed_event(pending.index(), fault))
+                }
             }
         }
-        self.make_changes().await
+
+        if let Some(lock) = self.lock_or_fail_queued().await {
+            self.write().await;
+            self.publish_and_save(lock).await;
+        }
+        self.results
     }
 
-    /// Determines the outcome of unclear writes from the listing. Nothing is written again, but a write that has
-    /// succeeded is published.
+    /// Determines the outcome of unclear writes from the listing, and publishes those that have succeeded.
     pub(super) async fn verify(mut self, records: Vec<PendingRecord>) -> IndexedRecordEvents {
         for pending in records {
-            match self.zone.compare(self.listing, &pending.target, pending.last_change()) {
-                Ok(decision @ (UpdateDecision::Keep(_) | UpdateDecision::Refuse(_))) => {
-                    self.add_without_write(pending, decision);
-                }
+            match self.reconciler.compare(self.listing, &pending.target, pending.unclear_change()) {
+                Ok(UpdateDecision::Keep(kept)) => self.queue_or_report_kept(pending, kept),
+                // Other records have appeared, which the user must resolve in any case.
+                Ok(refusal @ UpdateDecision::Refuse(_)) => self.report_decision(pending, refusal),
                 // The change is still missing, or the listing has failed.
-                Ok(_) | Err(_) => self.add_unconfirmed(&pending),
+                Ok(UpdateDecision::Change(_) | UpdateDecision::DeleteLater(_) | UpdateDecision::Block(_))
+                | Err(_) => self.report_unconfirmed(&pending),
             }
         }
-        self.make_changes().await.events
+
+        if let Some(lock) = self.lock_or_fail_queued().await {
+            self.publish_and_save(lock).await;
+        }
+        self.results.events
     }
 
     /// Whether the round makes changes, and does not only plan them.
     fn may_write(&self) -> bool {
-        self.zone.context.round.mode.writes()
+        self.reconciler.context.round.mode.writes()
     }
 
-    /// Decides about each record, in the same order. New names need further requests for that.
-    async fn decide_all(&self, records: &[PendingRecord]) -> Vec<Result<UpdateDecision, Fault>> {
+    /// Decides about each record, in the same order. A new name could hide a wildcard, so such a record is decided again once
+    /// the wildcards above it are read.
+    async fn decide_with_wildcards(&self, records: &[PendingRecord]) -> Vec<Result<UpdateDecision, Fault>> {
         let decide = |pending: &PendingRecord, wildcard: Option<WildcardFacts>| {
-            self.zone.decide_write(self.listing, &pending.target, pending.last_change(), wildcard)
+            self.reconciler.decide_write(self.listing, &pending.target, pending.unclear_change(), wildcard)
         };
-        let mut decisions: Vec<_> = records.iter().map(|pending| decide(pending, None)).collect();
+        let mut decisions: Vec<Result<RecordDecision, Fault>> =
+            records.iter().map(|pending| decide(pending, None)).collect();
 
-        // A new name could hide a wildcard. Such records are decided again, once the wildcards are read.
-        if let Some(covering_listing) = self.zone.read_covering_records(&decisions).await {
-            let configured = self.zone.configured_names();
+        if let Some(covering_listing) = self.reconciler.read_covering_records(&decisions).await {
+            let configured = self.reconciler.configured_names();
             for (pending, decision) in records.iter().zip(&mut decisions) {
                 let Ok(RecordDecision::NeedsCoveringRecords(keys)) = decision else { continue };
                 *decision = match covering_records(&covering_listing, keys) {
@@ -144,210 +169,174 @@ impl<'a> UpdateAttempt<'a> {
             }
         }
 
-        // A new name could also be an alias, or belong to a delegated zone.
-        let updates: Vec<_> = decisions.into_iter().map(|decision| update_or_fault(decision?)).collect();
-        let without_faults = updates.iter().filter_map(|update| update.as_ref().ok());
-        let new_names = self.zone.examine_new_names(without_faults.collect()).await;
-        updates.into_iter().map(|update| Ok(new_names.reconsider(update?))).collect()
+        // Every decision that is no update, such as "hides a wildcard", becomes a fault.
+        decisions.into_iter().map(|decision| decision.and_then(update_or_fault)).collect()
     }
 
-    fn add_event(&mut self, index: usize, event: RecordEvent) {
+    /// Refuses to create a name that is an alias, or that belongs to a delegated zone.
+    async fn reconsider_new_names(
+        &self,
+        decisions: Vec<Result<UpdateDecision, Fault>>,
+    ) -> Vec<Result<UpdateDecision, Fault>> {
+        let without_faults = decisions.iter().filter_map(|decision| decision.as_ref().ok());
+        let new_names = self.reconciler.examine_new_names(without_faults.collect()).await;
+        decisions.into_iter().map(|decision| decision.map(|update| new_names.reconsider(update))).collect()
+    }
+
+    /// A record has its desired values. It is finished, unless the write that has set them is not published yet.
+    fn queue_or_report_kept(&mut self, pending: PendingRecord, kept: KeptRecords) {
+        let awaiting_publication = match pending.unclear_change() {
+            // The values show that the unclear write has succeeded.
+            Some(change) => Some(PlannedChange { after: kept.current.clone(), ..change.clone() }),
+            // An earlier round may have ended between its write and the publication.
+            None => self.reconciler.unpublished_change(&pending.target.desired.key, &kept),
+        };
+
+        match awaiting_publication {
+            Some(change) if self.may_write() => self.to_publish.push(ChangingRecord::new(pending, change)),
+            // A plan shows the missing publication as a pending change.
+            Some(change) => self.report_decision(pending, UpdateDecision::Change(change)),
+            None => {
+                self.reconciler.note_unchanged(&pending.target.desired.key, &kept.current);
+                self.reconciler.note_options(&pending.target);
+                self.report_decision(pending, UpdateDecision::Keep(kept));
+            }
+        }
+    }
+
+    /// Finishes a record with this event.
+    fn report(&mut self, index: usize, event: RecordEvent) {
         self.results.events.insert(index, event);
     }
 
-    /// Adds the event of a record whose previous write stays unclear.
-    fn add_unconfirmed(&mut self, pending: &PendingRecord) {
+    /// Finishes a record that is not written.
+    fn report_decision(&mut self, pending: PendingRecord, decision: UpdateDecision) {
+        self.report(pending.index(), self.reconciler.event_without_write(pending.target, decision));
+    }
+
+    /// Finishes a record whose write stays unclear.
+    fn report_unconfirmed(&mut self, pending: &PendingRecord) {
         let write = pending.unclear_write.as_ref().expect("invariant: the record has an unclear write");
         let outcome = RecordOutcome::Unconfirmed(write.fault.clone());
-        self.add_event(pending.index(), self.zone.event(pending.index(), outcome));
+        self.report(pending.index(), self.reconciler.event(pending.index(), outcome));
     }
 
-    /// Adds a record that this attempt does not write.
-    fn add_without_write(&mut self, pending: PendingRecord, decision: UpdateDecision) {
-        match decision {
-            UpdateDecision::Keep(kept) => self.add_kept(pending, kept),
-            decision => self.add_decision(pending, decision),
-        }
-    }
-
-    /// Adds a record that has its desired values.
-    fn add_kept(&mut self, pending: PendingRecord, kept: KeptRecords) {
-        match self.earlier_change(&pending, &kept) {
-            Some(change) if self.may_write() => self.to_publish.push(ChangingRecord { pending, change }),
-            // A plan shows the missing publication as a pending change.
-            Some(change) => self.add_decision(pending, UpdateDecision::Change(change)),
-            None => {
-                self.zone.note_unchanged(&pending.target.desired.key, &kept.current);
-                self.zone.note_options(&pending.target);
-                self.add_decision(pending, UpdateDecision::Keep(kept));
-            }
-        }
-    }
-
-    /// Adds the event that reports a decision.
-    fn add_decision(&mut self, pending: PendingRecord, decision: UpdateDecision) {
-        self.add_event(pending.index(), self.zone.event_without_write(pending.target, decision));
-    }
-
-    /// The change that has given a record its desired values, if it is not published yet. It is from the previous attempt, or
-    /// from an earlier round.
-    fn earlier_change(&self, pending: &PendingRecord, kept: &KeptRecords) -> Option<PlannedChange> {
-        match pending.last_change() {
-            Some(change) => Some(PlannedChange { after: kept.current.clone(), ..change.clone() }),
-            None => self.zone.unpublished_change(&pending.target.desired.key, kept),
-        }
-    }
-
-    /// Writes and publishes the changes, unless a task is changing the configuration or has replaced it.
-    async fn make_changes(mut self) -> AttemptResults {
+    /// The lock that permits the queued changes. `None` if there are none, or if a task holds the lock too long or has replaced
+    /// the configuration. The queued records have failed then.
+    async fn lock_or_fail_queued(&mut self) -> Option<ConfigLock> {
         if self.to_write.is_empty() && self.to_publish.is_empty() {
-            return self.results;
+            return None;
         }
 
-        match self.zone.context.round.state.guard.permit_write().await {
-            Ok(lock) => {
-                self.write().await;
-                self.publish_and_save(lock).await;
+        match self.reconciler.context.round.state.guard.permit_write().await {
+            Ok(lock) => Some(lock),
+            Err(fault) => {
+                self.report_unpermitted(&fault);
+                None
             }
-            Err(fault) => self.add_unpermitted(&fault),
         }
-        self.results
     }
 
-    /// Adds the events of the records that may be neither written nor published.
-    fn add_unpermitted(&mut self, fault: &Fault) {
-        for ChangingRecord { pending, .. } in
-            take(&mut self.to_write).into_iter().chain(take(&mut self.to_publish))
-        {
-            let mut event = self.zone.unpermitted_event(pending.index(), fault);
+    fn report_unpermitted(&mut self, fault: &Fault) {
+        let queued = take(&mut self.to_write).into_iter().chain(take(&mut self.to_publish));
+        for ChangingRecord { pending, .. } in queued {
+            let mut event = self.reconciler.unpermitted_event(pending.index(), fault);
             if pending.unclear_write.is_some() {
                 // The previous attempt may have changed the record.
                 event.outcome = RecordOutcome::Unconfirmed(fault.clone());
             }
-            self.add_event(pending.index(), event);
+            self.report(pending.index(), event);
         }
     }
 
     /// Sends the changes in `to_write` to the provider.
     async fn write(&mut self) {
-        let records = take(&mut self.to_write);
-        let intended_values = self.save_intended_values(&records).await;
-        let steps: Vec<&Steps> = records.iter().map(|record| &record.change.steps).collect();
-        let outcomes = self.zone.apply(&steps).await;
+        let mut records = take(&mut self.to_write);
+        self.save_intended_values(&mut records).await;
 
-        let mut is_any_partial = false;
-        for (record, intended, outcome) in izip!(records, intended_values, outcomes) {
+        let steps: Vec<&Steps> = records.iter().map(|record| &record.change.steps).collect();
+        let outcomes = self.reconciler.apply(&steps).await;
+
+        let mut needs_saving = false;
+        for (record, outcome) in records.into_iter().zip(outcomes) {
             match outcome {
                 RecordWriteOutcome::Done => self.to_publish.push(record),
-                RecordWriteOutcome::Failed { fault, .. } if fault.class.policy().relist => {
-                    let unclear_write = Some(Box::new(UnclearWrite { change: record.change, fault }));
-                    self.results.unclear.push(PendingRecord { target: record.pending.target, unclear_write });
+                RecordWriteOutcome::Failed { fault, .. } if may_have_succeeded(&fault) => {
+                    self.queue_for_listing(record, fault);
                 }
-                RecordWriteOutcome::Failed { fault, is_done } => {
-                    is_any_partial |= is_done.contains(&true);
-                    self.add_failed_write(&record, &intended, fault, &is_done);
+                RecordWriteOutcome::Failed { fault, is_done: step_results } => {
+                    let write = FailedWrite {
+                        target: &record.pending.target,
+                        change: &record.change,
+                        unclear_change: record.pending.unclear_change(),
+                        newly_intended: &record.newly_intended,
+                        step_results: &step_results,
+                    };
+                    needs_saving |= write.is_partial();
+                    self.report(record.pending.index(), self.reconciler.note_failed_write(&write, fault));
                 }
             }
         }
 
-        if is_any_partial {
-            self.zone.context.round.state.save().await;
+        if needs_saving {
+            self.reconciler.context.round.state.save().await;
         }
     }
 
-    /// Before writing, saves the values that cannot carry Dynflare's mark, so that they still count as managed after a crash.
-    /// Returns, for each record, the values that this has added to the saved state.
-    async fn save_intended_values(&self, records: &[ChangingRecord]) -> Vec<Vec<String>> {
-        let mut added = Vec::new();
-        for ChangingRecord { pending, change } in records {
-            if change.unmarked.is_empty() {
-                added.push(Vec::new());
-            } else {
-                let key = self.zone.account_rrset_key(&pending.target.desired.key);
-                added.push(self.zone.state().note_planned(&key, change));
+    async fn save_intended_values(&self, records: &mut [ChangingRecord]) {
+        let mut needs_saving = false;
+        for record in records {
+            let has_values_without_mark = !record.change.unmarked.is_empty();
+            if has_values_without_mark {
+                let key = self.reconciler.account_rrset_key(&record.pending.target.desired.key);
+                record.newly_intended = self.reconciler.state().note_planned(&key, &record.change);
+                needs_saving = true;
             }
         }
 
-        if records.iter().any(|record| !record.change.unmarked.is_empty()) {
-            self.zone.context.round.state.save().await;
+        if needs_saving {
+            self.reconciler.context.round.state.save().await;
         }
-        added
     }
 
-    /// Adds a record whose write has certainly failed. `is_done` shows which of its steps have succeeded.
-    fn add_failed_write(
-        &mut self,
-        record: &ChangingRecord,
-        intended: &[String],
-        fault: Fault,
-        is_done: &[bool],
-    ) {
-        let ChangingRecord { pending, change } = record;
-        let key = &pending.target.desired.key;
-
-        // If the zone needs publishing, the intended values stay, because they remind later rounds of that.
-        if self.zone.publisher().is_none() {
-            self.zone.state().forget_intended(&self.zone.account_rrset_key(key), intended);
-        }
-        let is_partial = is_done.contains(&true);
-        if is_partial {
-            self.zone.set_managed_values(key, &change.after_some(is_done));
-        }
-        let fault = self.give_up_rejected_options(&pending.target, change, fault);
-
-        // If the steps differ from those of the previous attempt, that one has made some of its changes.
-        let was_partial = pending.last_change().is_some_and(|earlier| earlier.steps != change.steps);
-        let progress =
-            if is_partial || was_partial { ApplyProgress::Partial } else { ApplyProgress::Nothing };
-        self.add_event(
-            pending.index(),
-            self.zone.event(pending.index(), RecordOutcome::Failed(fault, progress)),
-        );
-    }
-
-    /// Makes sure that changed options which the provider rejects do not prevent later updates of the address. The
-    /// next check reports them as a difference.
-    fn give_up_rejected_options(&self, target: &RecordTarget, change: &PlannedChange, fault: Fault) -> Fault {
-        let has_changed_options =
-            target.desired.on_drift == DriftPolicy::Leave && changed_attributes(&change.steps).is_some();
-        if fault.class != FaultClass::Invalid || !has_changed_options {
-            return fault;
-        }
-
-        self.zone.note_options(target);
-        let remedy = fault.hint.as_deref().unwrap_or(fault.class.remedy());
-        let hint = format!("{remedy}; {NEXT_CHECK} updates the record without the changed options");
-        fault.with_hint(hint)
+    fn queue_for_listing(&mut self, record: ChangingRecord, fault: Fault) {
+        let unclear_write = Some(Box::new(UnclearWrite { change: record.change, fault }));
+        self.results.unclear.push(PendingRecord { target: record.pending.target, unclear_write });
     }
 
     /// Publishes the changes in `to_publish`, and saves the results. No task can run until they are saved.
     async fn publish_and_save(&mut self, lock: ConfigLock) {
-        let zone = self.zone;
+        let reconciler = self.reconciler;
         let records = take(&mut self.to_publish);
         if records.is_empty() {
             return;
         }
 
-        let publication = zone.publish().await;
+        let publication = reconciler.publish().await;
         let targets = records.iter().map(|record| &record.pending.target).collect();
-        let unlisted = zone.find_unlisted(self.listing, targets).await;
+        let unlisted = reconciler.find_unlisted(self.listing, targets).await;
 
-        for ChangingRecord { pending, change } in records {
+        for ChangingRecord { pending, change, .. } in records {
             let index = pending.index();
-            let key = zone.account_rrset_key(&pending.target.desired.key);
+            let key = reconciler.account_rrset_key(&pending.target.desired.key);
             let event = if let Err(fault) = &publication {
-                zone.state().note_unpublished(&key, &change.after);
-                zone.event(index, RecordOutcome::Failed(fault.clone(), ApplyProgress::Partial))
+                reconciler.state().note_unpublished(&key, &change.after);
+                reconciler.event(index, RecordOutcome::Failed(fault.clone(), ApplyProgress::Partial))
             } else if unlisted.contains(&index) {
-                zone.state().note_unpublished(&key, &change.after);
-                zone.state().note_unlisted(&key, true);
-                zone.event(index, RecordOutcome::Unconfirmed(unlisted_fault()))
+                reconciler.state().note_unpublished(&key, &change.after);
+                reconciler.state().note_unlisted(&key, true);
+                reconciler.event(index, RecordOutcome::Unconfirmed(unlisted_fault()))
             } else {
-                zone.note_changed(&pending.target, change)
+                reconciler.note_changed(&pending.target, change)
             };
-            self.add_event(index, event);
+            self.report(index, event);
         }
 
-        zone.context.round.state.save_results(lock).await;
+        reconciler.context.round.state.save_results(lock).await;
     }
+}
+
+/// Whether a failed request may still have changed the record, for example because only its response was lost.
+fn may_have_succeeded(fault: &Fault) -> bool {
+    fault.class.policy().relist
 }

@@ -16,6 +16,7 @@ mod dns_check;
 mod evidence;
 mod existing_records;
 mod expected_addresses;
+mod failed_writes;
 mod interrupt;
 mod isolation;
 mod managed_record;

@@ -36,6 +36,7 @@ pub(super) struct ZoneReconciler<'a> {
 
 /// The values that a record should have.
 pub(super) struct RecordTarget {
+    /// The position in the records of the round.
     pub(super) index: usize,
     pub(super) desired: DesiredRrSet,
     /// The address family that the machine certainly does not have, if the record has no values for this
@@ -70,7 +71,7 @@ impl ZoneReconciler<'_> {
 
     /// Lists the existing records with these names and types.
     pub(super) async fn list(&self, indices: &[usize]) -> ExistingRecords {
-        let listing = self.read_and_note(indices).await;
+        let listing = self.read_and_forget_deleted(indices).await;
         self.note_listed(&listing, indices);
         listing
     }
@@ -92,7 +93,7 @@ impl ZoneReconciler<'_> {
     }
 
     /// Reads records, and updates the saved state with what exists.
-    async fn read_and_note(&self, indices: &[usize]) -> ExistingRecords {
+    async fn read_and_forget_deleted(&self, indices: &[usize]) -> ExistingRecords {
         let keys = self.keys_to_read(indices);
         let listing = self.read(keys.clone()).await;
         if self.context.round.mode.writes() {
@@ -170,7 +171,7 @@ impl ZoneReconciler<'_> {
 
     async fn list_again(&self, records: &[PendingRecord]) -> ExistingRecords {
         let indices: Vec<usize> = records.iter().map(PendingRecord::index).collect();
-        self.read_and_note(&indices).await
+        self.read_and_forget_deleted(&indices).await
     }
 
     /// The event of a record that is not written now.
@@ -192,8 +193,8 @@ impl ZoneReconciler<'_> {
         RecordEvent { notes, ..self.event(index, outcome) }
     }
 
-    /// The outcome of a record that is not changed. Without an address, the managed values that Dynflare did
-    /// not create are outdated.
+    /// The outcome of a record that is not changed. If it has no address, its remaining values are left over: those that
+    /// Dynflare has created would have led to a deletion.
     fn kept_outcome(&self, target: RecordTarget, known: KnownValues) -> RecordOutcome {
         // A client of `dynflare serve` can request a deletion although this machine has an address.
         let is_requested = self.is_requested(target.index);

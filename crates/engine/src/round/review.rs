@@ -33,8 +33,8 @@ impl ReviewSetup {
         }
     }
 
-    /// Replaces a temporary address by the permanent one, if services have reported it. Other sources report an address
-    /// that the user has chosen.
+    /// If only address services have agreed on a temporary address, replaces it by the permanent one. Other sources report an
+    /// address that the user has chosen. `parts` are the parts of the address that records need; a prefix is never temporary.
     pub(super) fn replace_temporary_address(
         &self,
         report: &mut DetectionReport,
