@@ -22,16 +22,29 @@ pub(crate) enum Size {
 const INSTALL_ZIG: &str = "pip install cargo-zigbuild==0.24.1 ziglang==0.17.1";
 
 /// The flags of the Rust compiler for all platforms.
-const FLAGS: [&str; 3] = [
+const FLAGS: [&str; 5] = [
     "-Ctarget-feature=+crt-static",
     // The start-up code is that of Zig.
     "-Clink-self-contained=no",
     // Zig links a static program to a fixed address, so position-independent code would only be larger.
     "-Crelocation-model=static",
+    // Only functions through which a panic can pass get tables for unwinding. The others are for debuggers.
+    "-Cforce-unwind-tables=no",
+    // A panic in a destructor ends the program, which saves the code that would continue with the other values. Other
+    // panics still only affect one record or source.
+    "-Zpanic-in-drop=abort",
 ];
 
-/// The small program ends after an internal error, so it needs no tables for unwinding.
-const SMALL_FLAG: &str = "-Cforce-unwind-tables=no";
+/// Flags that make the program for one processor smaller.
+const PROCESSOR_FLAGS: [(&str, &str); 2] = [
+    // With a frame pointer, the tables for unwinding need no entry for each change of the stack pointer.
+    ("x86_64", "-Cforce-frame-pointers=yes"),
+    // The shorter instructions of Thumb-2, which Debian also uses. The compiler warns that the flag is unstable.
+    ("armv7l", "-Ctarget-feature=+thumb-mode"),
+];
+
+/// The features of the standard library. The default ones add backtraces, which are useless without symbols.
+const LIBRARY_FEATURES: &str = "-Zbuild-std-features=panic-unwind,optimize_for_size";
 
 /// Builds the program and prints its path.
 pub(crate) fn run(platform: &str, size: Size) -> Result<(), String> {
@@ -104,7 +117,9 @@ impl CrossTools {
         size: Size,
     ) -> Command {
         let mut flags = FLAGS.map(str::to_owned).to_vec();
-        flags.extend((size == Size::Small).then(|| SMALL_FLAG.to_owned()));
+        if let Some((_, flag)) = PROCESSOR_FLAGS.iter().find(|(name, _)| *name == platform.processor) {
+            flags.push((*flag).to_owned());
+        }
         // A program without the paths of this machine is reproducible.
         for (path, name) in [(repository, "dynflare"), (&self.cargo_home, "cargo"), (&self.library, "rust")] {
             flags.push(format!("--remap-path-prefix={}=/{name}", path.display()));
@@ -115,8 +130,7 @@ impl CrossTools {
         cargo.env("RUSTC_BOOTSTRAP", "1").env("__CARGO_TESTS_ONLY_SRC_ROOT", &self.library);
         let library = if size == Size::Small { "std,panic_abort" } else { "std,panic_unwind" };
         cargo.args([command, "--locked", "--target", platform.target, "--target-dir", "target/cross"]);
-        // The default features add backtraces, which are useless in a program without symbols.
-        cargo.arg(format!("-Zbuild-std={library}")).arg("-Zbuild-std-features=panic-unwind");
+        cargo.arg(format!("-Zbuild-std={library}")).arg(LIBRARY_FEATURES);
         cargo
     }
 }
