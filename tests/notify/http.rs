@@ -542,8 +542,8 @@ async fn a_ping_for_an_unknown_check_is_a_failure() {
 }
 
 #[tokio::test]
-async fn a_login_page_is_no_delivery_except_for_a_webhook() {
-    let page = "\n<!DOCTYPE html><html><title>Sign in</title></html>";
+async fn a_web_page_is_no_delivery_except_for_a_webhook() {
+    let page = "\n<!DOCTYPE html><html><title>Welcome</title></html>";
     let server = TestHttpServer::http(handler(move |_| async move { reply(200, page) })).await;
     let host = server.base().trim_start_matches("http://");
     let home = crate::cli::everyday::Home::new().await;
@@ -559,4 +559,21 @@ async fn a_login_page_is_no_delivery_except_for_a_webhook() {
     }
 
     home.run(&["notify", "add", &format!("generic+http://{host}/hook")]).await.exits(0);
+}
+
+#[tokio::test]
+async fn a_login_in_front_of_a_target_is_named_as_the_cause() {
+    let home = crate::cli::everyday::Home::new().await;
+
+    for (status, body, url) in [
+        (200, "<html><input TYPE='password'></html>", "generic+http://HOST/hook"),
+        (302, "", "generic+http://HOST/hook"),
+        (401, "", "http://HOST/api/push/AbCdEfGhIj?status=up&msg=OK&ping="),
+    ] {
+        let server = TestHttpServer::http(handler(move |_| async move { reply(status, body) })).await;
+        let url = url.replace("HOST", server.base().trim_start_matches("http://"));
+
+        let ran = home.run(&["notify", "add", &url]).await;
+        assert!(ran.code != 0 && ran.stderr.contains("exempt this URL"), "{status}: {ran:?}");
+    }
 }

@@ -28,7 +28,7 @@ pub(super) fn check_notification_response(
             Fault::new(FaultClass::NoSuchName, "the server does not know this check")
                 .with_hint("check the ping URL")
         }
-        200..=299 if is_web_page(&response.body) && !row.may_return_page => {
+        200..=299 if is_unexpected_page(&response.body, row) => {
             Fault::new(FaultClass::Invalid, "the server answered with a web page, not as its API does")
                 .with_hint("check the URL; if a login page protects the server, exempt this URL from it")
         }
@@ -37,7 +37,11 @@ pub(super) fn check_notification_response(
             FaultClass::Invalid,
             "the server redirects to another URL, which Dynflare does not follow",
         )
-        .with_hint("set the URL that it redirects to"),
+        .with_hint(
+            "set the URL that it redirects to; if that is a login page, exempt this URL from the login",
+        ),
+        401 | 403 if row.pings.is_some() => Fault::new(FaultClass::Denied, "the server refused the ping")
+            .with_hint("check the ping URL; if a login protects the server, exempt this URL from it"),
         401 | 403 => Fault::new(FaultClass::Denied, "the credentials were rejected")
             .with_hint("check the token, or the user name and password"),
         404 | 410 => Fault::new(FaultClass::NoSuchName, "the server did not find this URL")
@@ -54,6 +58,13 @@ pub(super) fn check_notification_response(
         Some(message) => fault.with_reply(message),
         None => fault,
     })
+}
+
+/// Whether a web page has answered in place of the target. A webhook may answer with any page except a login form.
+fn is_unexpected_page(body: &[u8], row: &HttpChannelRow) -> bool {
+    let without_quotes = String::from_utf8_lossy(body).to_ascii_lowercase().replace(['"', '\''], "");
+    let asks_for_password = without_quotes.contains("type=password");
+    is_web_page(body) && (asks_for_password || !row.may_return_page)
 }
 
 /// The media type does not show this, because some APIs declare their plain `ok` as HTML.

@@ -30,7 +30,7 @@ pub struct HttpChannelRow {
     pub retry_seconds_pointer: Option<&'static str>,
     /// The same for a delay in milliseconds.
     pub retry_milliseconds_pointer: Option<&'static str>,
-    /// Whether a web page is a valid response. An API never sends one.
+    /// Whether a web page without a login form is a valid response. An API never sends one.
     pub may_return_page: bool,
     /// The URLs of pings, for a kind that receives them.
     pub pings: Option<PingUrls>,

@@ -249,9 +249,7 @@ fn set_account(
 
 fn add_notification(draft: &mut ConfigDraft, name: &str, kind: &ChannelKind, table: &ConfigEditor) {
     draft.file.add_table(&["notify", name]);
-    draft
-        .file
-        .comment(&["notify", name], "Receives the changes and problems. To test it: dynflare notify test");
+    draft.file.comment(&["notify", name], "To test this target: dynflare notify test");
     if name != kind.name {
         draft.file.set(&["notify", name, "type"], kind.name);
     }
