@@ -374,3 +374,17 @@ async fn the_help_is_short_and_guesses_lead_to_the_right_command() {
         assert!(ran.stderr.contains(command), "{line}: {ran:?}");
     }
 }
+
+#[tokio::test]
+async fn a_dry_run_of_remove_asks_nothing() {
+    let home = Home::new().await;
+    home.run(&["add", "nas.example.org"]).await.exits(0);
+    let before = home.everything();
+
+    let ran = home.run(&["remove", "nas.example.org", "--dry-run"]).await.exits(0);
+    assert!(
+        format!("{}{}", ran.stdout, ran.stderr).contains("to see them, add `--delete-records`"),
+        "{ran:?}"
+    );
+    assert_eq!(home.everything(), before);
+}

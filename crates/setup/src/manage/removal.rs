@@ -55,6 +55,12 @@ async fn ask_about_records(
     if !keeping.removes_records() {
         return Ok(keeping);
     }
+    if terminal.invocation.steps != StepMode::Apply {
+        let note = "note: the real command asks whether to delete the DNS records; to see them, add `--delete-records`";
+        terminal.say(note);
+        return Ok(keeping);
+    }
+
     keeping.draft.check_writable()?;
     if !terminal.is_interactive {
         let cause = "there is no terminal to ask whether to delete the DNS records";
