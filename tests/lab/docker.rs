@@ -166,6 +166,11 @@ async fn the_recommended_file_and_its_variants_work_as_printed() {
     docker.succeed("docker exec dynflare dynflare add nas.example.org");
     host.check_own_network_only();
 
+    // A backup brings the names to a new volume.
+    docker.succeed(&block(GUIDE, "tar -c"));
+    docker.succeed("docker compose down --volumes; docker compose create");
+    docker.succeed(&block(GUIDE, "tar -x"));
+
     // The address changes while the container is replaced, and again while it runs.
     host.lab.set_wan([11, 22, 33, 45].into());
     host.up(&recommended());

@@ -28,7 +28,7 @@ pub const MEANINGS: &[(Exit, &str)] = &[
     (Exit::Success, "success: the records have the current address; warnings do not change the exit code"),
     (
         Exit::Failed,
-        "a record failed, and repeating the command will not help; `doctor`: there are errors, or a link to the service is broken",
+        "a record failed, and repeating the command will not help; `doctor`: there are errors, or a link to the app is broken; `import`: the result is invalid or incomplete",
     ),
     (Exit::Usage, "the command line or the configuration is invalid"),
     (

@@ -136,7 +136,7 @@ impl DockerEngine {
     pub fn import(&self, directory: &str, name: &str, start: &str) {
         self.succeed(&format!(
             "mkdir -p {directory}/bin && cp /usr/bin/busybox {directory}/bin && \
-             for name in chown env sh sleep; do ln -s busybox {directory}/bin/$name; done && \
+             for name in chown env sh sleep tar; do ln -s busybox {directory}/bin/$name; done && \
              tar -C {directory} -c . | docker import --change 'CMD {start}' - {name}"
         ));
     }

@@ -253,6 +253,18 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         "it needs Docker",
         Some(("tests/lab/docker.rs", "block(GUIDE, \"docker compose up\")")),
     ),
+    (
+        "docs/guide/containers.md",
+        "docker run --rm --volumes-from dynflare busybox tar -c",
+        "it needs Docker",
+        Some(("tests/lab/docker.rs", "block(GUIDE, \"tar -c\")")),
+    ),
+    (
+        "docs/guide/containers.md",
+        "docker run --rm --interactive --volumes-from dynflare busybox tar -x",
+        "it needs Docker",
+        Some(("tests/lab/docker.rs", "block(GUIDE, \"tar -x\")")),
+    ),
     ("docs/guide/status-page.md", "systemctl stop dynflare$", SEPARATE_SYSTEM, SOCKET),
     ("docs/guide/status-page.md", "systemctl enable --now dynflare.socket$", SEPARATE_SYSTEM, SOCKET),
     ("docs/guide/status-page.md", "systemctl start dynflare$", SEPARATE_SYSTEM, SOCKET),
