@@ -64,3 +64,33 @@ fn files_that_are_included_many_times_count_towards_the_limit() {
     let output = run(&folder, &["import", "inadyn.conf"]);
     assert!(text(&output.stderr).contains("more than 16 MiB of other files"), "{output:?}");
 }
+
+#[test]
+fn a_missing_file_causes_the_same_warning_as_a_provider_that_is_not_imported() {
+    let folder = folder("include-missing");
+    let section = "provider duckdns.org {\nusername = made\nhostname = a.duckdns.org\n}\n";
+    for (start, has_warning) in [
+        ("include(\"/nonexistent/file\")", true),
+        ("include(\"~/file\")", true),
+        ("provider unknown.example {\nhostname = a.example.org\n}", true),
+        ("fake-address = true", false),
+    ] {
+        fs::write(folder.join("inadyn.conf"), format!("{start}\n{section}")).expect("a file");
+        let output = run(&folder, &["import", "inadyn.conf", "--output", "dynflare.toml", "--force"]);
+        assert!(output.status.success(), "{output:?}");
+        assert_eq!(
+            text(&output.stderr).contains("warning: records may be missing"),
+            has_warning,
+            "{output:?}"
+        );
+    }
+}
+
+#[test]
+fn a_missing_file_with_all_sections_is_named() {
+    let folder = folder("include-all");
+    fs::write(folder.join("inadyn.conf"), "include(\"/nonexistent/file\")\n").expect("a file");
+    let output = run(&folder, &["import", "inadyn.conf", "--from", "inadyn"]);
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    assert!(text(&output.stderr).contains("cannot read `/nonexistent/file`"), "{output:?}");
+}

@@ -308,7 +308,7 @@ fn generates_a_systemd_configuration_with_credentials() {
                     wrote dynflare.systemd/dynflare.service\nwrote dynflare.systemd/dynflare.socket\n\n\
                     To run it with systemd, as root:\n  \
                     systemd-sysusers --inline 'u dynflare - Dynflare /var/lib/dynflare'\n  \
-                    install -m 644 -D dynflare.systemd/dynflare.toml /etc/dynflare/dynflare.toml\n  \
+                    install -m 640 -g dynflare -D dynflare.systemd/dynflare.toml /etc/dynflare/dynflare.toml\n  \
                     install -m 640 -g dynflare dynflare.secrets/noip-password /etc/dynflare/\n  \
                     install -m 644 dynflare.systemd/dynflare.service dynflare.systemd/dynflare.socket \
                     /etc/systemd/system/\n  \

@@ -152,6 +152,17 @@ fn neither_the_report_nor_the_result_replaces_another_file() {
 }
 
 #[test]
+fn the_report_cannot_be_a_file_of_the_result() {
+    for report in ["dynflare.toml", "../same-report/dynflare.toml", "dynflare.secrets/cloudflare-token"] {
+        let folder = folder("same-report");
+        let output = import(&folder, DDCLIENT, &["--report", report, "--force"]);
+        assert_eq!(output.status.code(), Some(2), "{output:?}");
+        assert!(text(&output.stderr).contains("both `--output` and `--report`"), "{output:?}");
+        assert_eq!(fs::read_dir(&folder).expect("a folder").count(), 1, "{report}");
+    }
+}
+
+#[test]
 fn one_of_several_imports_at_once_writes_all_files() {
     for attempt in 0..5 {
         let folder = folder("at-once");
@@ -203,7 +214,7 @@ fn a_placeholder_fails_the_check_until_it_is_replaced() {
             "ip",
         ),
         (
-            "use=web, web=https://a:made@[2001:db8::1]:81/",
+            "use=web, web=https://a:made@[2001:db8::1]:81/?key=made",
             "url:https://[2001:db8::1]:81/<to be filled in>",
             "ip",
         ),
@@ -257,4 +268,96 @@ fn the_import_does_not_run_the_command_for_a_secret() {
 
     run(&folder, &["check", "--config", "dynflare.toml"]);
     assert!(folder.join("started").exists(), "`check` runs it");
+}
+
+#[test]
+fn an_existing_file_for_a_missing_secret_is_named() {
+    let folder = folder("earlier-secret");
+    assert!(import(&folder, "protocol=duckdns,password=made a\n", &[]).status.success());
+
+    let printed = text(&import(&folder, "protocol=duckdns b\n", &["--force"]).stderr);
+    let (_, list) = printed.split_once("already exist and will be used").expect(&printed);
+    assert!(list.contains("duckdns-token: ") && !printed.contains("Save these secrets"), "{printed}");
+
+    let output = import(&folder, "protocol=duckdns b\n", &["--force", "--json"]);
+    let result: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    assert_eq!(result["secrets"][0]["uses_existing_file"], true);
+}
+
+#[test]
+fn a_secret_of_text_and_a_variable_is_asked_for_as_a_whole() {
+    let contents = "[[domains]]\ntype = \"he\"\nhostname = \"example.org\"\npassword = \"made{{END}}\"\nrecords = [\"a\"]\n";
+    let output = import(&folder("partial-secret"), contents, &[]);
+    let printed = text(&output.stderr);
+    assert_eq!(output.status.code(), Some(1), "{printed}");
+    assert!(
+        printed.contains("from a file: save the whole value (with the variable `END` filled in)"),
+        "{printed}"
+    );
+    assert!(!printed.contains("made") && !printed.contains("set it yourself"), "{printed}");
+}
+
+#[test]
+fn a_change_from_http_to_https_needs_action_at_an_unknown_server() {
+    let openwrt = |https: u8, path: &str| {
+        format!(
+            "config service\noption enabled 1\noption domain a.example.org\noption username a\noption password made\n\
+             option use_https {https}\noption update_url 'http://[USERNAME]:[PASSWORD]@192.0.2.1:81{path}'\n"
+        )
+    };
+    let curl = |server: &str| format!("curl -u a:made '{server}/nic/update?hostname=a.example.org'\n");
+    let ddclient =
+        |settings: &str| format!("protocol=dyndns2, login=a, password=made, {settings} a.example.org\n");
+    let inadyn = "custom a {\nusername = a\npassword = made\nhostname = a.example.org\nssl = false\n\
+                  ddns-server = \"192.0.2.1:81\"\n}\n";
+
+    for (contents, needs_action) in [
+        (openwrt(0, "/u?h=[DOMAIN]&ip=[IP]"), true),
+        (openwrt(0, "/nic/update?hostname=[DOMAIN]"), true),
+        (openwrt(1, "/u?h=[DOMAIN]&ip=[IP]"), false),
+        (curl("http://192.0.2.1:81"), true),
+        (curl("192.0.2.1:81"), true),
+        (curl("https://192.0.2.1:81"), false),
+        (curl("http://dynupdate.no-ip.com"), false),
+        (ddclient("ssl=no, server=192.0.2.1:81"), true),
+        (ddclient("server=http://192.0.2.1:81"), true),
+        (ddclient("ssl=yes, server=192.0.2.1:81"), false),
+        (inadyn.to_owned(), true),
+    ] {
+        let folder = folder("scheme");
+        let output = import(&folder, &contents, &[]);
+        let printed = text(&output.stderr);
+        assert!(output.status.success() && !printed.contains("made"), "{contents}{printed}");
+        for part in ["Action required:", "add `base_url = \"http://192.0.2.1:81\"`", "resolve the remarks"] {
+            assert_eq!(printed.contains(part), needs_action, "{contents}{printed}");
+        }
+        // The server may support HTTPS, so the file can still be used as it is.
+        assert!(run(&folder, &["check", "--config", "input"]).status.success(), "{contents}");
+    }
+}
+
+#[test]
+fn the_login_in_the_url_of_a_source_becomes_a_header() {
+    let ddclient = DDCLIENT.replace("use=web", "use=web, web=http://a:made%40@192.0.2.1:81/ip");
+    let other_host = "protocol=noip, login=a, password=made, use=if, if=eth0 inside.example.com\n";
+    let variables = "CF_API_TOKEN=made\nDOMAINS=home.example.com\nIP6_PROVIDER=none\n\
+                     IP4_PROVIDER=url:http://a:made%40@192.0.2.1:81/ip\n";
+
+    for (contents, name) in
+        [(&*ddclient, "own"), (&format!("web-skip=IP\n{ddclient}{other_host}"), "page"), (variables, "own")]
+    {
+        let folder = folder("source-login");
+        let output = import(&folder, contents, &[]);
+        assert!(output.status.success(), "{output:?}");
+
+        let read = |name: &str| fs::read_to_string(folder.join(name)).expect(name);
+        let file = format!("dynflare.secrets/sources-{name}-headers-Authorization");
+        assert_eq!(read(&file), "Basic YTptYWRlQA==\n");
+        let configuration = read("dynflare.toml");
+        assert!(configuration.contains("spec = \"url:http://192.0.2.1:81/ip\""), "{configuration}");
+        assert!(
+            configuration.contains(&format!("headers.Authorization = \"file:{file}\"")),
+            "{configuration}"
+        );
+    }
 }

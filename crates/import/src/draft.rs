@@ -130,6 +130,8 @@ pub(crate) enum AddressSource {
     Custom(String),
     /// The user's own web page with the address inside a line: URL and pattern.
     Page(String, String),
+    /// The user's own web service or page, with the value of the header `Authorization`.
+    WithLogin(Box<Self>, DraftValue),
     /// The user's own command, which needs a shell.
     Script(String),
     /// A source that Dynflare does not support. This has already been reported.

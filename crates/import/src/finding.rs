@@ -49,6 +49,9 @@ pub(crate) enum ImportRemark {
     Lost,
     /// The user must add a value.
     Missing,
+    /// It was imported, but the user must change the result unless a condition is met. It affects neither records nor
+    /// addresses.
+    Conditional,
     /// Its meaning is not known.
     Unknown,
 }
@@ -64,6 +67,7 @@ impl ImportRemark {
             Self::Ignored => (ImportFindingKind::Lost, false),
             Self::Lost => (ImportFindingKind::Lost, true),
             Self::Missing => (ImportFindingKind::Missing, true),
+            Self::Conditional => (ImportFindingKind::Missing, false),
             Self::Unknown => (ImportFindingKind::Unknown, true),
         };
         let (setting, reason) = (single_line(setting), single_line(reason));
@@ -114,7 +118,7 @@ fn line_numbers(lines: &[usize]) -> String {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "lowercase")]
 pub enum ImportFindingKind {
-    /// A value is missing. The configuration does not work without it.
+    /// The user must add a value, or check whether one is needed.
     Missing,
     /// Dynflare does not support it.
     Lost,

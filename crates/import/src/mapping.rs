@@ -215,9 +215,13 @@ fn add_account(
                 (DraftValue::Absent(field.description.to_owned()), scalar.place)
             }
             Some(FieldValue::Given(value, place)) => {
-                if matches!(value, DraftValue::Absent(_)) {
+                if let DraftValue::Absent(description) = &value {
                     let label = NamedScalar::new(&scalar.key, place, "");
-                    draft.report(ImportRemark::Missing, &label, value.unknown_reason());
+                    let reason = format!(
+                        "the new configuration reads `{}` from a file: save {description} in it",
+                        field.key
+                    );
+                    draft.report(ImportRemark::Missing, &label, reason);
                 }
                 (value, place)
             }

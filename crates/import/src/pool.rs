@@ -4,9 +4,10 @@
 //! record with a source of its own names it in the option `source`. A record whose source is not supported is left out
 //! and reported, so that no record gets the address of another.
 
-use crate::draft::{AddressSource, DraftRecord, Families, ImportDraft, ImportedSource};
+use crate::draft::{AddressSource, DraftEntry, DraftRecord, Families, ImportDraft, ImportedSource};
 use crate::numbering::NameCounts;
 use crate::toml_text::{TomlValues, quoted};
+use dynflare_core::account_field::FieldVisibility;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +21,7 @@ type OwnSources = Vec<AddressSource>;
 type SourcedRecord = (DraftRecord, OwnSources);
 
 fn is_web(source: &AddressSource) -> bool {
-    matches!(source, AddressSource::Page(..))
+    matches!(source, AddressSource::Page(..) | AddressSource::WithLogin(..))
         || matches!(source, AddressSource::Custom(spec) if spec.starts_with("url:"))
 }
 
@@ -31,6 +32,8 @@ pub(crate) struct ImportedPool {
     pub(crate) settings: TomlValues,
     /// The tables of sources and uplinks, with their names.
     pub(crate) tables: Vec<(String, TomlValues)>,
+    /// The header with the login of a source, by the name of its table.
+    pub(crate) logins: BTreeMap<String, DraftEntry>,
     /// The sources whose tables must refuse private addresses.
     public_only: BTreeSet<AddressSource>,
     source_names: BTreeMap<AddressSource, String>,
@@ -63,20 +66,7 @@ impl ImportedPool {
             return name.clone();
         }
 
-        let (kind, mut values): (&str, TomlValues) = match source {
-            AddressSource::Page(url, pattern) => {
-                ("page", vec![("spec", format!("url:{url}").into()), ("match", pattern.into())])
-            }
-            // The answer of a router can be forged, so it only votes if the user enables that.
-            AddressSource::Custom(spec) if spec == "router" => {
-                ("wan", vec![("spec", spec.into()), ("trust", "vote".into())])
-            }
-            AddressSource::Custom(spec) => ("own", vec![("spec", spec.into())]),
-            AddressSource::Public(_) | AddressSource::Script(_) | AddressSource::Unsupported => {
-                unreachable!("these sources are replaced or left out")
-            }
-        };
-
+        let (kind, mut values) = kind_and_values(source);
         if self.public_only.contains(source) {
             values.push(("allow_private", false.into()));
         }
@@ -85,6 +75,33 @@ impl ImportedPool {
         self.tables.push((format!("sources.{name}"), values));
         self.source_names.insert(source.clone(), name.clone());
         name
+    }
+
+    /// Adds the login of a source, if it has one and the configuration uses the source.
+    fn add_login(&mut self, ImportedSource { source, scalar, .. }: &ImportedSource) {
+        if let (AddressSource::WithLogin(_, value), Some(name)) = (source, self.source_names.get(source)) {
+            let (key, visibility) = ("headers.Authorization".to_owned(), FieldVisibility::Secret);
+            let entry = DraftEntry { key, value: value.clone(), visibility, place: scalar.place };
+            self.logins.entry(format!("sources.{name}")).or_insert(entry);
+        }
+    }
+}
+
+/// The word after which the table of a source is named, and its values.
+fn kind_and_values(source: &AddressSource) -> (&'static str, TomlValues) {
+    match source {
+        AddressSource::Page(url, pattern) => {
+            ("page", vec![("spec", format!("url:{url}").into()), ("match", pattern.into())])
+        }
+        // The answer of a router can be forged, so it only votes if the user enables that.
+        AddressSource::Custom(spec) if spec == "router" => {
+            ("wan", vec![("spec", spec.into()), ("trust", "vote".into())])
+        }
+        AddressSource::Custom(spec) => ("own", vec![("spec", spec.into())]),
+        AddressSource::WithLogin(source, _) => kind_and_values(source),
+        AddressSource::Public(_) | AddressSource::Script(_) | AddressSource::Unsupported => {
+            unreachable!("these sources are replaced or left out")
+        }
     }
 }
 
@@ -102,6 +119,9 @@ impl ImportDraft {
             Some(_) | None => self.set_record_sources(records, &mut pool),
         }
 
+        for source in &self.sources {
+            pool.add_login(source);
+        }
         pool.tables.extend(self.uplink_tables());
         pool
     }

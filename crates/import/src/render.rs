@@ -186,11 +186,15 @@ pub(crate) fn render_draft(mut draft: ImportDraft) -> ImportedConfig {
         let kind = Some(account.provider.id).filter(|id| id != name);
         writer.table(&format!("providers.{name}"), account.place, kind, (&account.values, &account.entries));
     }
-    writer.begin(source_place);
     for (table, values) in &pool.tables {
+        writer.begin(source_place);
         writer.line("");
         writer.line(&format!("[{table}]"));
         writer.values(values);
+        if let Some(login) = pool.logins.get(table) {
+            writer.begin(login.place);
+            writer.entry(table, login);
+        }
     }
     let mut kinds = NameCounts::default();
     for target in &draft.targets {

@@ -5,7 +5,7 @@
 //! interface, a command, a file, a private server) are kept and used alone, as before. `pool` assigns them
 //! to the records.
 
-use crate::draft::{AddressSource, Families, ImportDraft, ImportedSource};
+use crate::draft::{AddressSource, DraftValue, Families, ImportDraft, ImportedSource};
 use crate::finding::ImportRemark;
 use crate::ledger::SettingTable;
 use crate::numbering::numbered;
@@ -13,7 +13,8 @@ use crate::redaction::{PlaceholderStyle, Redactor, has_secret_argument};
 use crate::shell::base_name;
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
-use crate::url::{host, server_and_path};
+use crate::url::{host, server_and_path, split_login};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 
 /// Stands for a source, or for the path of a URL, that the user must fill in. It is invalid as both, so that the
 /// configuration cannot be used before.
@@ -196,7 +197,10 @@ impl ImportDraft {
         let is_local = match &source {
             AddressSource::Script(_) => true,
             AddressSource::Custom(spec) => spec.starts_with("interface") || spec.starts_with("command:"),
-            AddressSource::Page(..) | AddressSource::Public(_) | AddressSource::Unsupported => false,
+            AddressSource::Page(..)
+            | AddressSource::WithLogin(..)
+            | AddressSource::Public(_)
+            | AddressSource::Unsupported => false,
         };
 
         let source = match source {
@@ -214,11 +218,14 @@ impl ImportDraft {
                 AddressSource::Custom(spec)
             }
             AddressSource::Custom(spec) => match spec.strip_prefix("url:") {
-                Some(url) => AddressSource::Custom(format!("url:{}", self.shown(url, scalar))),
+                Some(url) => self.web_source(url, scalar, |url| AddressSource::Custom(format!("url:{url}"))),
                 None => AddressSource::Custom(spec),
             },
-            AddressSource::Page(url, pattern) => AddressSource::Page(self.shown(&url, scalar), pattern),
-            other @ (AddressSource::Public(_) | AddressSource::Unsupported) => other,
+            AddressSource::Page(url, pattern) => {
+                self.web_source(&url, scalar, |url| AddressSource::Page(url, pattern))
+            }
+            other
+            @ (AddressSource::WithLogin(..) | AddressSource::Public(_) | AddressSource::Unsupported) => other,
         };
 
         let refuses_private = matches!(self.tool, Tool::Godns | Tool::Inadyn | Tool::Openwrt)
@@ -241,6 +248,18 @@ impl ImportDraft {
         );
         self.report(ImportRemark::Missing, scalar, reason);
         AddressSource::Custom(placeholder)
+    }
+
+    /// Creates the source for a URL. A login in it becomes a header (RFC 7617), because `url:` accepts none.
+    fn web_source(
+        &mut self,
+        url: &str,
+        scalar: &NamedScalar,
+        source_of: impl FnOnce(String) -> AddressSource,
+    ) -> AddressSource {
+        let Some((url, login)) = split_login(url) else { return source_of(self.shown(url, scalar)) };
+        let header = DraftValue::Literal(format!("Basic {}", BASE64_STANDARD.encode(login)));
+        AddressSource::WithLogin(Box::new(source_of(self.shown(&url, scalar))), header)
     }
 
     /// Returns the URL if it contains no secret. Otherwise the user must fill in the secret part.

@@ -183,7 +183,8 @@ mod tests {
             assert_eq!(known.value(text), DraftValue::Reference("env:TOKEN".to_owned()), "{text}");
         }
         for (text, name) in [("a${TOKEN}", "TOKEN"), ("$$$TOKEN", "TOKEN"), ("${ZONE%%.*}", "ZONE")] {
-            assert_eq!(known.value(text), DraftValue::Absent(format!("the value of the variable `{name}`")));
+            let description = format!("the whole value (with the variable `{name}` filled in)");
+            assert_eq!(known.value(text), DraftValue::Absent(description));
         }
     }
 

@@ -14,6 +14,20 @@ pub(crate) fn server_and_path(url: &str) -> (&str, &str) {
     (authority.rsplit('@').next().unwrap_or_default(), path)
 }
 
+/// Splits a URL into the URL without its login, and that login: the decoded `USER:PASSWORD`. `None` if it has no login.
+pub(crate) fn split_login(url: &str) -> Option<(String, Vec<u8>)> {
+    let (scheme, rest) = url.split_once("://")?;
+    let (server, path) = server_and_path(url);
+    let login = rest.strip_suffix(path)?.strip_suffix(server)?.strip_suffix('@')?;
+    let (user, password) = login.split_once(':').unwrap_or((login, ""));
+    Some((format!("{scheme}://{server}{path}"), percent_decode_str(&format!("{user}:{password}")).collect()))
+}
+
+/// Whether a URL has the scheme `http`.
+pub(crate) fn is_plain_http(url: &str) -> bool {
+    url.split_once("://").is_some_and(|(scheme, _)| scheme.eq_ignore_ascii_case("http"))
+}
+
 /// The host of a URL, in lower case, without user and port.
 pub(crate) fn host(url: &str) -> String {
     let (server, _) = server_and_path(url);

@@ -52,7 +52,7 @@ impl DraftValue {
         if before.is_empty() && rest[name.len()..].trim_start() == close {
             Self::Reference(format!("env:{name}"))
         } else {
-            Self::Absent(format!("the value of the variable `{name}`"))
+            Self::Absent(format!("the whole value (with the variable `{name}` filled in)"))
         }
     }
 

@@ -225,7 +225,7 @@ fn inadyn_replaces_variables_except_in_single_quotes() {
         assert!(written.contains(&format!("password = \"{expected}\"\n")), "{text}: {written}");
     }
     for text in ["\"a${PW}\"", "${PW:-b}"] {
-        assert!(problems(&password(text))[0].contains("the variable `PW` is not known"), "{text}");
+        assert!(problems(&password(text))[0].contains("the variable `PW` filled in"), "{text}");
     }
 }
 

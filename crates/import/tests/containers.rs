@@ -43,7 +43,7 @@ fn names_the_variable_whose_value_is_unknown() {
     let text = "services:\n  ddns:\n    image: favonia/cloudflare-ddns\n    environment:\n      \
                 CLOUDFLARE_API_TOKEN: cf-${TOKEN}\n      DOMAINS: home.${DOMAIN}\n      TTL: 300\n";
     let imported = one(text);
-    let reason = "6 DOMAINS: the value of the variable `DOMAIN` is not known: set it yourself, or import the file that sets it as well, such as `.env`";
+    let reason = "6 DOMAINS: the whole value (with the variable `DOMAIN` filled in) is not known: set it yourself, or import the file that sets it as well, such as `.env`";
     assert!(problems(&imported).contains(&reason.to_owned()), "{:?}", problems(&imported));
     let imported = files(&[("docker-compose.yml", text), (".env", "DOMAIN=example.org\nTOKEN=a$$b\n")]);
     assert_eq!(imported.secrets[0].expose(), Some("cf-a$b"));

@@ -15,7 +15,10 @@ use dynflare_command::file_mode::FileMode;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_config::{Diagnostic, Environment};
-use dynflare_import::{ImportError, ImportFile, ImportOptions, ImportedConfig, LIMIT, SecretPlacement, Tool};
+use dynflare_import::{
+    ExtractedSecret, ImportError, ImportFile, ImportFinding, ImportFindingKind, ImportOptions,
+    ImportedConfig, LIMIT, SecretPlacement, Tool,
+};
 use dynflare_net::error::os_error_text;
 use dynflare_report::shell::quote_path;
 use serde_json::{Value, json};
@@ -214,12 +217,22 @@ fn save(configuration: &str, imported: &ImportedConfig, arguments: &ImportArgs) 
         )
     });
 
-    let real_path = |path: &PathBuf| path.canonicalize().ok();
-    let inputs: Vec<PathBuf> = arguments.files.iter().filter_map(real_path).collect();
-    let is_input = |file: &&FileToWrite| real_path(&file.path).is_some_and(|path| inputs.contains(&path));
+    let inputs: Vec<PathBuf> = arguments.files.iter().filter_map(|path| path.canonicalize().ok()).collect();
+    let is_input = |file: &&FileToWrite| inputs.contains(&real_path(&file.path));
     if let Some(input) = files.iter().chain(&report).find(is_input) {
         let message = format!("`{}` is one of the imported files; nothing was written", input.path.display());
         return Err(Diagnostic::without_location(message).with_hint("choose another name").into());
+    }
+
+    let mut outputs = files.iter().map(|file| &file.path).chain(&folders);
+    if let Some(report) = &arguments.report
+        && outputs.any(|path| real_path(path) == real_path(report))
+    {
+        let message =
+            format!("both `--output` and `--report` would write `{}`; nothing was written", report.display());
+        return Err(Diagnostic::without_location(message)
+            .with_hint("choose another name for the report")
+            .into());
     }
 
     let _lock = arguments.output.as_deref().and_then(lock_directory);
@@ -236,6 +249,13 @@ fn save(configuration: &str, imported: &ImportedConfig, arguments: &ImportArgs) 
             let _never_written = fs::remove_file(path).or_else(|_| fs::remove_dir(path));
         }
     })
+}
+
+/// The absolute path of a file that need not exist, without links and `..` in the part that exists.
+fn real_path(path: &Path) -> PathBuf {
+    let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+    let resolve = |start: &Path| Some(start.canonicalize().ok()?.join(path.strip_prefix(start).ok()?));
+    path.ancestors().find_map(resolve).unwrap_or_else(|| path.clone())
 }
 
 /// Waits until no other import writes next to this file. `None` on systems that cannot lock a directory.
@@ -300,23 +320,53 @@ fn print_result(imported: &ImportedConfig, configuration: &str, arguments: &Impo
         }
     }
     print_report(imported, arguments, output);
-    let folder = arguments.output.as_deref().map_or_else(|| PathBuf::from(DEFAULT_DIR), secrets_folder);
+    print_secrets(imported, arguments, output);
+    if let Some(next) = next(imported, arguments) {
+        output.line(&format!("\n{next}"));
+    }
+
+    let is_lost =
+        |finding: &ImportFinding| finding.kind == ImportFindingKind::Lost && finding.affects_records;
+    if imported.findings.iter().any(is_lost) {
+        output.error("\nwarning: records may be missing or different; see \"Not imported\" above");
+    }
+}
+
+/// Lists the secrets that the import has not saved.
+fn print_secrets(imported: &ImportedConfig, arguments: &ImportArgs, output: &Output) {
     let is_saved = arguments.output.is_some() || arguments.include_secrets;
-    let missing: Vec<_> =
-        imported.secrets.iter().filter(|secret| secret.expose().is_none() || !is_saved).collect();
-    if !missing.is_empty() {
-        output.error("\nSave these secrets to files that only you can read (mode 0600):");
-        for secret in &missing {
+    let (existing, missing): (Vec<_>, Vec<_>) = imported
+        .secrets
+        .iter()
+        .filter(|secret| secret.expose().is_none() || !is_saved)
+        .partition(|secret| is_in_existing_file(secret, arguments));
+
+    for (heading, secrets) in [
+        ("Save these secrets to files that only you can read (mode 0600):", &missing),
+        ("These files already exist and will be used. Check that they contain these secrets:", &existing),
+    ] {
+        if !secrets.is_empty() {
+            output.error(&format!("\n{heading}"));
+        }
+        for secret in secrets {
             let kind = if secret.expose().is_some() { "the value at " } else { "" };
-            output.error(&format!("  {}: {kind}{}", folder.join(&secret.file).display(), secret.origin));
+            output.error(&format!("  {}: {kind}{}", secret_path(secret, arguments).display(), secret.origin));
         }
     }
     if missing.iter().any(|secret| secret.expose().is_some()) {
         output.error("hint: use --output FILE to write these files, or --include-secrets to keep the secrets in the configuration");
     }
-    if let Some(next) = next(imported, arguments) {
-        output.line(&format!("\n{next}"));
-    }
+}
+
+/// The file from which the new configuration reads a secret.
+fn secret_path(secret: &ExtractedSecret, arguments: &ImportArgs) -> PathBuf {
+    let path = arguments.output.as_deref().filter(|_| !arguments.include_secrets);
+    path.map_or_else(|| PathBuf::from(DEFAULT_DIR), secrets_folder).join(&secret.file)
+}
+
+/// Whether the imported files lack a secret, but its file exists. It can be from an import of another account.
+fn is_in_existing_file(secret: &ExtractedSecret, arguments: &ImportArgs) -> bool {
+    secret.expose().is_none() && secret_path(secret, arguments).exists()
 }
 
 /// Prints the hint with the next commands. It only recommends the service if the user has nothing to correct.
@@ -324,7 +374,9 @@ fn print_next_hint(imported: &ImportedConfig, arguments: &ImportArgs, output: &O
     let (Some(path), None) = (&arguments.output, &arguments.generate) else { return };
     let config = format!("--config {}", quote_path(path));
 
-    if imported.findings.iter().any(|finding| finding.affects_records) {
+    let needs_action =
+        |finding: &ImportFinding| finding.affects_records || finding.kind == ImportFindingKind::Missing;
+    if imported.findings.iter().any(needs_action) {
         output.error(&format!("hint: resolve the remarks above, then {}", check_advice(path)));
         return;
     }
@@ -390,7 +442,7 @@ fn json_result(
     arguments: &ImportArgs,
     outcome: &Outcome,
 ) -> Value {
-    let finding_json = |finding: &dynflare_import::ImportFinding| {
+    let finding_json = |finding: &ImportFinding| {
         let given_path = arguments.files.get(finding.place.file).map(|path| display_path(path));
         json!({
             "kind": finding.kind.as_str(),
@@ -400,12 +452,13 @@ fn json_result(
             "why": finding.reason,
         })
     };
-    let secret_json = |secret: &dynflare_import::ExtractedSecret| {
+    let secret_json = |secret: &ExtractedSecret| {
         json!({
             "file": secret.file,
             "used": secret.config_key,
             "from": secret.origin,
             "there": secret.expose().is_some(),
+            "uses_existing_file": is_in_existing_file(secret, arguments),
         })
     };
     let (errors, next) = match outcome {

@@ -277,7 +277,7 @@ impl SettingTable {
         let Some(file) = self.credential(&format!("{key}{suffix}")) else { return direct };
         let value = match file.value.literal() {
             Some(path) => DraftValue::Reference(format!("file:{path}")),
-            None => DraftValue::Absent(format!("the path in `{}`", file.scalar.key)),
+            None => DraftValue::Absent(format!("the content of the file that `{}` names", file.scalar.key)),
         };
         Some(ImportedCredential { value, ..file })
     }

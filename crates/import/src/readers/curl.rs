@@ -74,10 +74,10 @@ impl Request {
             let text = argument.text.clone();
             match argument.key.as_str() {
                 "" | "--url" => {
-                    // The scheme is optional.
+                    // Without a scheme, curl and wget use HTTP.
                     let is_known = |url: &UpdateUrl| url.is_update() || is_public(&url.host);
                     match UpdateUrl::find(&text)
-                        .or_else(|| UpdateUrl::find(&format!("https://{text}")).filter(is_known))
+                        .or_else(|| UpdateUrl::find(&format!("http://{text}")).filter(is_known))
                     {
                         Some(url) => request.urls.push(url),
                         None => request.others.push(NamedScalar { key: "argument".to_owned(), ..argument }),

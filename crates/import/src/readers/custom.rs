@@ -1,7 +1,9 @@
 //! Converts servers that are not among Dynflare's providers to custom provider definitions.
 
+use super::reasons::HTTPS;
 use crate::draft::{DraftEntry, ImportDraft};
-use crate::ledger::ImportedCredentials;
+use crate::finding::ImportRemark;
+use crate::ledger::{ImportedCredentials, SettingTable};
 use crate::mapping;
 use crate::redaction::{PlaceholderStyle, Redactor};
 use crate::tree::NamedScalar;
@@ -14,15 +16,32 @@ use toml_edit::Value;
 /// The default script of the dyndns2 protocol (<https://help.dyn.com/remote-access-api/perform-update/>).
 const SCRIPT: &str = "/nic/update";
 
+/// A server with the scheme `http://`, if the setting `ssl` is off and the server has no scheme.
+pub(super) fn with_scheme(server: &str, settings: &SettingTable) -> String {
+    let is_off = settings.harmless("ssl").is_some_and(|ssl| ssl.as_bool() == Some(false));
+    if is_off && !server.contains("://") { format!("http://{server}") } else { server.to_owned() }
+}
+
 /// Creates an account for a server that uses the dyndns2 protocol or a similar one. `path` is only used for unknown
-/// servers, and has the placeholders of inadyn. The credentials are `login` and `password`.
+/// servers, and has the placeholders of inadyn. The credentials are `login` and `password`. `server` must begin with
+/// `http://` if the other program does not use HTTPS.
 pub(super) fn account_of_server(
     draft: &mut ImportDraft,
     scalar: &NamedScalar,
     (server, path): (&str, Option<&str>),
     credentials: &ImportedCredentials,
 ) -> Option<usize> {
-    if let Some(row) = mapping::find_server_row(&url::host(server)) {
+    let row = mapping::find_server_row(&url::host(server));
+    if url::is_plain_http(server) {
+        let label = NamedScalar::new("http://", scalar.place, "");
+        if row.is_some() {
+            draft.report_changed(&label, HTTPS);
+        } else {
+            draft.report(ImportRemark::Conditional, &label, changed_scheme_reason(server));
+        }
+    }
+
+    if let Some(row) = row {
         if path.is_some_and(|path| path != SCRIPT) {
             draft.report_changed(
                 scalar,
@@ -41,6 +60,15 @@ pub(super) fn account_of_server(
     }
     mapping::insert_credential(&mut credentials, "server", &scalar.with_text(&server.to_lowercase()));
     Some(mapping::own_account(draft, registry::find("dyndns2")?, scalar, &credentials))
+}
+
+/// The remark for an unknown server that the other program calls without HTTPS.
+fn changed_scheme_reason(server: &str) -> String {
+    let (server, _) = url::server_and_path(server);
+    format!(
+        "Dynflare uses `https://{server}` instead; if the server has no HTTPS there, add `base_url = \"http://{server}\"` \
+         to its table `[providers.NAME]`, which sends the credentials unencrypted"
+    )
 }
 
 /// Creates an account for a server with another path or its own query parameters.

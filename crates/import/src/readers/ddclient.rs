@@ -215,6 +215,7 @@ fn account(
             let server = settings
                 .scalar("server")
                 .map_or_else(|| "members.dyndns.org".to_owned(), |scalar| scalar.text);
+            let server = custom::with_scheme(&server, settings);
             let script = settings.scalar("script").map(|scalar| scalar.text);
             return custom::account_of_server(draft, protocol, (&server, script.as_deref()), credentials);
         }

@@ -58,7 +58,9 @@ const WITH_WILDCARD: &[&str] = &[
 /// Reads the file.
 pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
     let (globals, sections) = syntax::parse(&include::all_tokens(draft, text)?)?;
-    if sections.is_empty() {
+    // The sections can be in a file that cannot be read, which has been reported.
+    let lacks_file = draft.findings.iter().any(|finding| finding.key() == "include");
+    if sections.is_empty() && !lacks_file {
         return Err(ImportError::about_file("the file contains no `provider` or `custom` section"));
     }
     let globals = draft.ledger.table(draft.start(), globals);
@@ -133,7 +135,8 @@ fn account(
     let server = draft.require(keys.scalar("ddns-server"), plugin, "the section has no `ddns-server`")?;
     mapping::rename_credential(&mut credentials, ("username", "login"));
     let path = keys.scalar("ddns-path").map(|scalar| path(&scalar.text, keys));
-    custom::account_of_server(draft, plugin, (&server.text, path.as_deref()), &credentials)
+    let server = custom::with_scheme(&server.text, keys);
+    custom::account_of_server(draft, plugin, (&server, path.as_deref()), &credentials)
 }
 
 /// The zone, which some providers have in `username`. Older configurations have an email address there.

@@ -134,7 +134,7 @@ fn read_service(
     let mut credentials = options.credentials(&["username", "password"]);
     let Some(service) = options.scalar("service_name").filter(|option| option.text != "-") else {
         match options.scalar("update_url") {
-            Some(url) => custom_service(draft, (&url, &host), families, credentials),
+            Some(url) => custom_service(draft, (&with_https(url, options), &host), families, credentials),
             None => draft.report_lost(&label, "it has neither `service_name` nor `update_url`"),
         }
         return Some(());
@@ -180,6 +180,15 @@ fn name_and_zone(host: &str, lookup_host: Option<&NamedScalar>, service: &str) -
     (name, ImportedZone::Unknown)
 }
 
+/// The URL with the scheme `https://` if `use_https` is on.
+fn with_https(url: NamedScalar, options: &SettingTable) -> NamedScalar {
+    let is_on = options.harmless("use_https").is_some_and(|option| option.as_bool() == Some(true));
+    match url.text.strip_prefix("http://") {
+        Some(rest) if is_on => url.with_text(&format!("https://{rest}")),
+        Some(_) | None => url,
+    }
+}
+
 /// Reads a service with its own URL: `https://[USERNAME]:[PASSWORD]@…?hostname=[DOMAIN]&myip=[IP]`.
 fn custom_service(
     draft: &mut ImportDraft,
@@ -205,7 +214,8 @@ fn custom_service(
     // The placeholders of inadyn, which the conversion of other servers expects.
     let request = with_values(&url.text, ["%u", "%p", "%h", "%i"]);
     mapping::rename_credential(&mut credentials, ("username", "login"));
-    let (server, path) = crate::url::server_and_path(&request);
+    let (_, path) = crate::url::server_and_path(&request);
+    let server = &request[..request.len() - path.len()];
     let Some(account) = custom::account_of_server(draft, url, (server, Some(path)), &credentials) else {
         return;
     };

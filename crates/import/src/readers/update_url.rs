@@ -30,7 +30,7 @@ const NAMECHEAP: &str = "dynamicdns.park-your-domain.com";
 #[derive(Clone, Debug)]
 pub(super) struct UpdateUrl {
     pub(super) host: String,
-    /// The host with its port.
+    /// The scheme, the host and the port.
     server: String,
     pub(super) path: String,
     /// The decoded parameters, with names in lower case.
@@ -43,13 +43,13 @@ impl UpdateUrl {
     /// Finds a URL in a word such as `url=https://…`.
     pub(super) fn find(word: &str) -> Option<Self> {
         let start = ["https://", "http://"].into_iter().filter_map(|scheme| word.find(scheme)).min()?;
-        let rest = word[start..].split_once("://")?.1;
+        let (scheme, rest) = word[start..].split_once("://")?;
         let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
         let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
         let login = authority.rsplit_once('@').map(|(login, _)| login.split_once(':').unwrap_or((login, "")));
         let mut found = Self {
             host: url::host(&word[start..]),
-            server: url::server_and_path(&word[start..]).0.to_owned(),
+            server: format!("{scheme}://{}", url::server_and_path(&word[start..]).0),
             path: path.to_owned(),
             parameters: Vec::new(),
             login: login.map(|(user, password)| (decoded(user), decoded(password))),
