@@ -163,7 +163,7 @@ mod tests {
         for not_linked in ["\nproptest-", "\nserde_derive-", "\nwindows-sys-", "\ndynflare-core"] {
             assert!(!all.contains(not_linked), "{not_linked}");
         }
-        assert!(all.len() < 500_000, "{} octets", all.len());
+        assert!(all.matches("END OF TERMS AND CONDITIONS").count() < 50, "over 150 crates have this text");
     }
 
     #[test]

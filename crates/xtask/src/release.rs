@@ -101,7 +101,7 @@ pub(crate) fn run(arguments: &[&str]) -> Result<(), String> {
 }
 
 /// Checks the tools before the first build, which takes minutes. Returns the missing ones that a rehearsal can do without.
-fn check_tools(parts: &[Part]) -> Result<BTreeSet<linux::Tool>, String> {
+fn check_tools(parts: &[Part]) -> Result<BTreeSet<linux::PackagingTool>, String> {
     let mut tools = BTreeSet::new();
     for part in parts {
         match part {
@@ -156,7 +156,11 @@ fn add_common_files(parts: &[Part], folder: &Path) -> Result<(), String> {
     write_checksums(folder)
 }
 
-fn print_summary(folder: &Path, parts: &[Part], missing_tools: &BTreeSet<linux::Tool>) -> Result<(), String> {
+fn print_summary(
+    folder: &Path,
+    parts: &[Part],
+    missing_tools: &BTreeSet<linux::PackagingTool>,
+) -> Result<(), String> {
     println!("Dynflare {VERSION} is in {} (sizes in bytes):", folder.display());
     for name in file_names(folder)? {
         let path = folder.join(&name);

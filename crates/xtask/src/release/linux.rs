@@ -14,12 +14,13 @@ use std::process::Command;
 const SBOM: &str = "dynflare.cdx.json";
 
 /// A program without which a rehearsal leaves out some files, and the command that installs it.
-pub(super) type Tool = (&'static str, &'static str);
+pub(super) type PackagingTool = (&'static str, &'static str);
 
-pub(super) const SBOM_TOOL: Tool = ("cargo-cyclonedx", "cargo install --locked cargo-cyclonedx@0.5.9");
+pub(super) const SBOM_TOOL: PackagingTool =
+    ("cargo-cyclonedx", "cargo install --locked cargo-cyclonedx@0.5.9");
 
 /// The tool that creates a package, unless every system has it.
-pub(super) fn tool(kind: PackageKind) -> Option<Tool> {
+pub(super) fn tool(kind: PackageKind) -> Option<PackagingTool> {
     match kind {
         PackageKind::Deb => Some(("dpkg-deb", "apt install dpkg")),
         PackageKind::Rpm => Some(("rpmbuild", "apt install rpm")),
