@@ -34,7 +34,7 @@ fn writes_several_files_and_does_not_overwrite_existing_ones() {
                 "wrote {at}/dynflare.service, {at}/dynflare.socket\n\n\
                  To run it with systemd, as root:\n  \
                  systemd-sysusers --inline 'u dynflare - Dynflare /var/lib/dynflare'\n  \
-                 install -m 644 -D /x/home.toml /etc/dynflare/dynflare.toml\n  \
+                 install -m 640 -g dynflare -D /x/home.toml /etc/dynflare/dynflare.toml\n  \
                  install -m 644 {at}/dynflare.service {at}/dynflare.socket /etc/systemd/system/\n  \
                  systemctl enable --now dynflare\n\
                  The service uses /etc/dynflare/dynflare.toml. Edit that file from now on, not /x/home.toml.\n"
@@ -87,6 +87,26 @@ fn the_steps_for_systemd_install_the_secrets_of_the_configuration() {
     let unit = unit.display().to_string();
     let Some(output) = dynflare_testkit::machine::analyze(&["verify", &unit]) else { return };
     assert!(output.status.success() && output.stderr.is_empty(), "{output:?}");
+}
+
+#[cfg(unix)]
+#[test]
+fn other_users_cannot_read_the_files_that_can_contain_secrets() {
+    use std::os::unix::fs::MetadataExt as _;
+
+    for (kind, name) in [("compose", "compose.yaml"), ("kubernetes", "cloudflare-token")] {
+        let place = folder(&format!("private-{kind}"));
+        dynflare(&["generate", kind, "--output", &place.display().to_string()]);
+        assert_eq!(
+            place.join(name).metadata().expect("the file was written").mode() & 0o777,
+            0o600,
+            "{name}"
+        );
+    }
+
+    let config = "/etc/dynflare/dynflare.toml";
+    let steps = text(&dynflare(&["--config", config, "generate", "systemd", "--json"]).stdout);
+    assert!(steps.contains(&format!("chgrp dynflare {config} && chmod 640 {config}")), "{steps}");
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! `dynflare generate KIND`: the files in `etc/` that run Dynflare as a service on various systems.
 
 use dynflare_command::exit::Exit;
+use dynflare_command::file_mode::FileMode;
 use dynflare_command::options::{Invocation, OutputFormat};
 use dynflare_command::output::Output;
 use dynflare_config::{Environment, belongs_to_other_client, default_config_paths};
@@ -19,6 +20,9 @@ pub(crate) use kind::{DeploymentKind, EXAMPLE_SECRET, absolute_path, current_pro
 #[cfg(unix)]
 pub(crate) use kind::{is_hidden_from_service, quote_for_unit};
 use steps::DeploymentContent;
+
+/// The files into which the user writes a token or a password.
+const FILES_FOR_SECRETS: [&str; 2] = [EXAMPLE_SECRET, "compose.yaml"];
 
 /// The arguments of `dynflare generate`.
 #[derive(clap::Args, Clone, Debug, PartialEq, Eq)]
@@ -132,7 +136,12 @@ fn write(folder: &Path, files: &[(&str, String)], next_steps: &str, output: &Out
     let mut written = Vec::new();
     for (name, text) in files {
         let path = folder.join(name);
-        let file = OpenOptions::new().write(true).create_new(true).open(&path);
+        let mut options = OpenOptions::new();
+        if FILES_FOR_SECRETS.contains(name) {
+            FileMode::Secret.apply(&mut options);
+        }
+
+        let file = options.write(true).create_new(true).open(&path);
         if let Err(error) = file.and_then(|mut file| file.write_all(text.as_bytes())) {
             return write_error(&path, error);
         }

@@ -117,13 +117,17 @@ pub(crate) fn systemd_steps(
     let mut commands = Vec::from_iter(DeploymentKind::Systemd.install_command(program));
     commands.push(format!("systemd-sysusers --inline '{SYSTEMD_USER}'"));
 
-    if copy != Path::new(SERVICE_CONFIG) {
-        commands.push(format!("install -m 644 -D {} {SERVICE_CONFIG}", shell::quote_path(copy)));
-    }
+    // The configuration can contain secrets, too.
+    let share_in_place = |path: &str| format!("chgrp dynflare {path} && chmod 640 {path}");
+    commands.push(if copy == Path::new(SERVICE_CONFIG) {
+        share_in_place(SERVICE_CONFIG)
+    } else {
+        format!("install -m 640 -g dynflare -D {} {SERVICE_CONFIG}", shell::quote_path(copy))
+    });
     for secret in secrets {
         let path = shell::quote_path(&secret);
         commands.push(if secret.parent() == Some(Path::new(SERVICE_CONFIG_DIR)) {
-            format!("chgrp dynflare {path} && chmod 640 {path}")
+            share_in_place(&path)
         } else {
             format!("install -m 640 -g dynflare {path} {SERVICE_CONFIG_DIR}/")
         });
