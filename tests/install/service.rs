@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
 mod own_user;
+mod repeated;
 
 const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
 
@@ -228,6 +229,8 @@ fn installs_a_name_and_a_token_and_removes_everything_again() {
         ]
     );
     assert!(system.read("run/log").contains("systemctl --quiet disable dynflare.service"));
+    let status = system.run(&[], &["/opt/dynflare", "status"]);
+    assert!(!text(&status.stderr).contains("the service is not running"), "{status:?}");
     assert_eq!(system.service(&[], &["uninstall"]).0.len(), 1, "there is nothing left to remove");
     system.service(&[], &["uninstall", "--purge"]);
     assert_eq!(system.files(), before);
@@ -262,8 +265,8 @@ fn keeps_the_configuration_and_the_unit_that_the_user_has_created() {
         system.read(drop_in)
     );
     let (_, notes) = system.service(&[], &["uninstall", "--purge"]);
-    let expected =
-        "kept /etc/dynflare/dynflare.toml and /etc/dynflare/my-token, which `service install` did not create";
+    let expected = "kept /etc/dynflare/dynflare.toml, /etc/systemd/system/dynflare.service and /etc/dynflare/my-token, \
+         which `service install` did not create";
     assert_eq!(notes, [expected]);
     assert_eq!(system.files(), before);
 }

@@ -237,6 +237,35 @@ async fn a_configuration_of_the_user_works_with_its_own_state_directory_and_afte
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_generated_steps_keep_a_token_private_and_uninstall_stops_their_units() {
+    let Some(world) = World::new() else { return };
+    let Some(machine) = MachineBuilder::new() else { return };
+    machine.write(
+        "root/home.toml",
+        &World::config(&["home"], "").replace("credential:cloudflare-token", World::TOKEN),
+    );
+    let Some(machine) = world.start(machine) else { return };
+
+    let generate = format!("{INSTALLED} generate systemd --config /root/home.toml --output /root/units");
+    succeed(&machine, &format!("cp {PROGRAM} {INSTALLED}; {generate} | grep '^  ' | sh -e"));
+    machine.wait_until("the record is written", |_| world.contents("home") == ["203.0.113.5"]);
+    let access = machine.run_checked(&["stat", "-c", "%U:%G %a", "/etc/dynflare/dynflare.toml"]);
+    assert_eq!(access, "root:dynflare 640");
+
+    succeed(
+        &machine,
+        "systemctl stop dynflare; systemctl enable --now dynflare.socket; systemctl start dynflare",
+    );
+    let shown = succeed(&machine, "dynflare service uninstall --purge");
+    for unit in ["dynflare.service", "dynflare.socket"] {
+        let states = ["ActiveState", "UnitFileState"].map(|name| machine.property(unit, name));
+        assert_eq!(states, ["inactive", "disabled"], "{unit}: {shown}");
+        assert!(shown.contains(&format!("/etc/systemd/system/{unit}")), "{shown}");
+    }
+    assert!(shown.contains(&format!("{INSTALLED}, which `service install` did not create")), "{shown}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn two_first_installations_at_once_can_be_purged() {
     let Some(world) = World::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };

@@ -9,6 +9,13 @@ use std::path::{Path, PathBuf};
 /// The list of the files that `dynflare service install` has created.
 pub const SERVICE_FILE_LIST: &str = "/etc/dynflare/service-files";
 
+/// An installed service has one of these. The list alone also stays after `service uninstall`.
+const SERVICE_DEFINITIONS: [&str; 3] = [
+    "/etc/init.d/dynflare",
+    "/etc/systemd/system/dynflare.service",
+    "/etc/systemd/system/dynflare.service.d/service-install.conf",
+];
+
 /// The directories in which to look for a daemon.
 #[derive(Debug)]
 pub struct StateDirs {
@@ -55,6 +62,7 @@ impl StateDirs {
         !self.is_service_hidden
             && self.all.iter().any(|directory| directory == Path::new(config::SERVICE_STATE_DIR))
             && Path::new(SERVICE_FILE_LIST).exists()
+            && SERVICE_DEFINITIONS.iter().any(|path| Path::new(path).exists())
     }
 
     /// Whether the system service is running, and its state hidden from this user. What this user did before the service

@@ -1,7 +1,7 @@
 //! The configuration of the service: an existing one is kept. Otherwise, it is created from the user's configuration, or
 //! from names and credentials on the command line. Secrets get files of their own, which only root and the service can read.
 
-use super::extension::{add_secrets, extend};
+use super::extension::{add_secrets, extend, note_ignored_settings};
 use super::files::{InstalledFile, SECRET};
 use super::init_system::InitSystem;
 use super::systemd::{has_additions, is_lost_at_restart};
@@ -149,7 +149,7 @@ fn read_new_parts(
     notes.extend(ignored_settings(&source, invocation, environment));
 
     let exists = Path::new(SERVICE_CONFIG).exists();
-    let (config, records) = match &source {
+    let (mut config, records) = match &source {
         ConfigSource::File(path) if exists && invocation.arguments.file().is_none() => {
             let path = path.display();
             notes.push(format!(
@@ -162,7 +162,11 @@ fn read_new_parts(
             from_command_line(&invocation.arguments, environment, exists)?
         }
     };
-    let is_empty = records.is_empty() && config.secrets.is_empty();
+    if source == ConfigSource::CommandLine {
+        set_arguments(&mut config.file, &invocation.arguments.without_file_and_records());
+    }
+
+    let is_empty = source == ConfigSource::Installed && records.is_empty() && config.secrets.is_empty();
     Ok((!exists || !is_empty).then_some(NewParts { source, config, records }))
 }
 
@@ -198,6 +202,7 @@ impl NewParts {
             for record in self.records.iter().filter(|record| !known.contains(record)) {
                 draft.file.add_record(record);
             }
+            notes.extend(note_ignored_settings(&draft, &self.config));
             return Ok(draft);
         }
 

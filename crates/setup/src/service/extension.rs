@@ -1,5 +1,5 @@
 //! Adds names, accounts and credentials to the configuration of the service. Everything else in it is kept, and so is
-//! every secret that works.
+//! every secret that works. A note names the given settings that are therefore ignored.
 
 use crate::edit::accounts::name_default_account;
 use crate::edit::add::{self, AddError, AddOptions};
@@ -11,11 +11,13 @@ use crate::output_file::unused_name;
 use crate::terminal::TerminalSession;
 use dynflare_command::options::StepMode;
 use dynflare_config::record::full_name;
-use dynflare_config::{ConfigEditor, SeparatedConfig};
+use dynflare_config::{ConfigEditor, SERVICE_CONFIG, SeparatedConfig};
 use dynflare_core::record_notation::split_options;
 use dynflare_net::secret::Secret;
+use dynflare_net::suggest::quoted_list;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
+use toml::{Table, Value};
 
 /// Adds the records, and the accounts and notification targets of `new`.
 pub(super) async fn extend(
@@ -27,6 +29,7 @@ pub(super) async fn extend(
     let (existing, mut edit) = (draft.file.records(), PreparedEdit::new(draft));
     let known_names: BTreeSet<String> = existing.iter().map(|text| full_name(text)).collect();
     let is_new = |record: &String| !known_names.contains(&full_name(record));
+    let mut not_copied = new.clone();
     for name in new.file.keys(&["providers"]) {
         let table = ["providers", name];
         if edit.draft.file.get(&table).is_some() {
@@ -40,6 +43,7 @@ pub(super) async fn extend(
         name_default_account(&mut edit)?;
         let account = unused_name(name, |name| edit.draft.file.get(&["providers", name]).is_none());
         copy_table(&mut edit.draft, new, table, &account);
+        not_copied.file.remove(&table);
         if let Some(info) = provider_of(&new.file, name).filter(|_| account != name) {
             edit.draft.file.set(&["providers", &account, "type"], info.id);
             copy_connection_settings(&mut edit.draft.file, name, &account);
@@ -55,12 +59,11 @@ pub(super) async fn extend(
     for name in new.file.keys(&["notify"]) {
         if edit.draft.file.get(&["notify", name]).is_none() {
             copy_table(&mut edit.draft, new, ["notify", name], name);
-        } else if !new_secrets(&edit.draft, new, ["notify", name]).is_empty() {
-            edit.notes.push(format!(
-                "kept the notification target `{name}`; `dynflare notify add` adds another one"
-            ));
+            not_copied.file.remove(&["notify", name]);
         }
     }
+    edit.notes.extend(note_ignored_settings(&edit.draft, &not_copied));
+
     let options = AddOptions { records, accepts_untested: true, ..AddOptions::default() };
     let added = terminal.wait("reading the records", add::prepare(edit.draft, &options)).await;
     let mut added = added.map_err(|error| match error {
@@ -109,12 +112,54 @@ fn new_secrets<'n>(
     new: &'n SeparatedConfig,
     [section, name]: [&str; 2],
 ) -> Vec<(&'n str, &'n Secret)> {
-    let files = draft.file.strings().into_iter().filter_map(|text| draft.secret_file_name(&text));
-    let saved: Vec<String> =
-        files.filter_map(|name| fs::read_to_string(draft.path.with_file_name(name)).ok()).collect();
+    let saved = saved_secrets(draft);
     let secret = |key| Some((key, &new.secret(new.file.get(&[section, name, key])?.as_str()?)?.1));
     let secrets = new.file.keys(&[section, name]).into_iter().filter_map(secret);
     secrets.filter(|(_, secret)| saved.iter().all(|text| text.trim() != secret.expose())).collect()
+}
+
+/// The contents of the files to which a draft refers.
+fn saved_secrets(draft: &ConfigDraft) -> Vec<String> {
+    let files = draft.file.strings().into_iter().filter_map(|text| draft.secret_file_name(&text));
+    files.filter_map(|name| fs::read_to_string(draft.path.with_file_name(name)).ok()).collect()
+}
+
+/// The note for the settings of `new`, other than its records, that the draft lacks or sets to another value.
+pub(super) fn note_ignored_settings(draft: &ConfigDraft, new: &SeparatedConfig) -> Option<String> {
+    let mut known_secrets = [saved_secrets(draft), draft.file.strings()].concat();
+    known_secrets.extend(draft.secrets.iter().map(|(_, secret)| secret.expose().to_owned()));
+    // The service has its own names for the files of secrets.
+    let is_same = |given: &Value, kept: &Value| match given.as_str().and_then(|text| new.secret(text)) {
+        Some((_, secret)) => known_secrets.iter().any(|text| text.trim() == secret.expose()),
+        None => given == kept,
+    };
+
+    let mut given: Table = new.file.to_string().parse().ok()?;
+    given.remove("records");
+    let keys = differing_keys(&given, &draft.file.to_string().parse().ok()?, &is_same);
+    (!keys.is_empty()).then(|| {
+        format!(
+            "ignored {}, because the service keeps its settings; to change them, edit {SERVICE_CONFIG}",
+            quoted_list(keys.iter().map(String::as_str))
+        )
+    })
+}
+
+/// The keys of `given`, with those of their tables, that are missing or different in `kept`.
+fn differing_keys(given: &Table, kept: &Table, is_same: &impl Fn(&Value, &Value) -> bool) -> Vec<String> {
+    let mut keys = Vec::new();
+    for (key, value) in given {
+        match (value, kept.get(key)) {
+            (Value::Table(given), Some(Value::Table(kept))) => {
+                keys.extend(
+                    differing_keys(given, kept, is_same).iter().map(|inner| format!("{key}.{inner}")),
+                );
+            }
+            (_, Some(kept)) if is_same(value, kept) => {}
+            _ => keys.push(key.clone()),
+        }
+    }
+    keys
 }
 
 fn copy_table(draft: &mut ConfigDraft, new: &SeparatedConfig, table: [&str; 2], new_name: &str) {

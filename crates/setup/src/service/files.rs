@@ -3,8 +3,9 @@
 use super::init_system::{InitSystem, wait_until};
 use crate::output_file::{WrittenFiles, paths_in};
 use dynflare_command::file_mode::FileMode;
+use dynflare_command::service_access::can_share;
 use dynflare_command::state_dirs::SERVICE_FILE_LIST;
-use dynflare_config::{MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_STATE_DIR};
+use dynflare_config::{MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_STATE_DIR, ServiceUser};
 use dynflare_engine::state_file;
 use dynflare_net::atomic_file;
 use itertools::Itertools as _;
@@ -30,6 +31,16 @@ pub(super) fn lock() -> Option<fs::File> {
     let directory = fs::File::open(Path::new(SERVICE_CONFIG_DIR).parent()?).ok()?;
     wait_until(LOCK_TIMEOUT, || directory.try_lock().is_ok());
     Some(directory)
+}
+
+/// The private files next to the configuration that another group than the service's can read. A backup from another
+/// machine has the group IDs of that one.
+pub(super) fn secrets_of_other_groups() -> impl Iterator<Item = PathBuf> {
+    let user = ServiceUser::find(ServiceUser::NAME);
+    let is_for_group = |metadata: fs::Metadata| metadata.is_file() && metadata.mode() & 0o044 == 0o040;
+    paths_in(SERVICE_CONFIG_DIR)
+        .filter(move |path| path.symlink_metadata().is_ok_and(is_for_group) && !can_share(path, user))
+        .sorted()
 }
 
 /// A file to install.

@@ -1,5 +1,6 @@
 //! The init systems that `dynflare service` supports: where their files are, and their commands.
 
+use super::systemd::PACKAGED_UNITS;
 use crate::generate::DeploymentKind;
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -84,6 +85,8 @@ const SYSTEMD: InitSystem = InitSystem {
     enable: &[must(&["systemctl", "--quiet", "enable", "dynflare.service"])],
     restart: &[must(&["systemctl", "restart", "dynflare.service"])],
     stop: &[
+        // A request would start the service again.
+        may(&["systemctl", "--quiet", "disable", "--now", "dynflare.socket"]),
         // Earlier versions have this unit.
         may(&["systemctl", "--quiet", "disable", "--now", "dynflare-secrets.path"]),
         may(&["systemctl", "--quiet", "disable", "dynflare.service"]),
@@ -173,6 +176,12 @@ impl InitSystem {
 
     pub(super) fn is_systemd(&self) -> bool {
         self.kind == DeploymentKind::Systemd
+    }
+
+    /// The path of the definition, which can also be that of a package or of the user.
+    pub(super) fn existing_definition(&self) -> Option<&'static str> {
+        let packaged = PACKAGED_UNITS.into_iter().filter(|_| self.is_systemd());
+        std::iter::once(self.definition.0).chain(packaged).find(|path| Path::new(path).exists())
     }
 
     /// The directory with the daemon's control socket.

@@ -14,11 +14,14 @@ use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
 use dynflare_command::service_access::{hand_over, share};
 use dynflare_config::{Diagnostic, SERVICE_CONFIG, SERVICE_STATE_DIR, ServiceUser};
+use dynflare_report::shell;
 use itertools::Itertools as _;
 use serde_json::json;
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::fs;
-use std::path::Path;
+use std::os::unix::fs::lchown;
+use std::path::{Path, PathBuf};
 
 /// Programs at these paths are run there, and not copied.
 pub(super) const INSTALLED_PROGRAMS: [&str; 2] = ["/usr/bin/dynflare", "/usr/local/bin/dynflare"];
@@ -47,6 +50,8 @@ struct InstallPlan {
     is_foreign: bool,
     /// What earlier installations have created.
     created: CreatedFiles,
+    /// The secrets among them that get the group of the service back.
+    wrong_group: BTreeSet<PathBuf>,
 }
 
 /// Installs or upgrades the service, and returns the steps and the notes. The error is the exit code after a reported
@@ -132,9 +137,7 @@ impl InstallPlan {
         }
 
         let (path, mode) = init_system.definition;
-        let packaged = systemd::PACKAGED_UNITS.into_iter().filter(|_| init_system.is_systemd());
-        let foreign = std::iter::once(path).chain(packaged).find(|path| Path::new(path).exists());
-        let foreign = foreign.filter(|_| !created.contains(Path::new(path)));
+        let foreign = init_system.existing_definition().filter(|_| !created.contains(Path::new(path)));
         if let Some(existing) = foreign {
             notes.push(format!("kept the existing {existing}"));
             let unit = fs::read_to_string(existing).unwrap_or_default();
@@ -142,13 +145,17 @@ impl InstallPlan {
         } else {
             files.push(InstalledFile::new(path, definition(init_system, program), mode));
         }
+
+        // The upgrade of a package runs unattended, and must not take a file from a group that the user has chosen.
+        let can_repair = |path: &PathBuf| policy == StartPolicy::Enable && created.contains(path);
+        let wrong_group: BTreeSet<_> = files::secrets_of_other_groups().filter(can_repair).collect();
         if init_system.is_systemd() {
             files.extend(systemd::link_drop_in().map_err(error)?);
-            files.extend(secrets.as_ref().and_then(systemd::files_drop_in));
+            files.extend(secrets.as_ref().and_then(|all| systemd::files_drop_in(&(all - &wrong_group))));
         }
 
         files.retain(|file| !file.is_up_to_date());
-        Ok(Self { init_system, policy, config, is_foreign: foreign.is_some(), created })
+        Ok(Self { init_system, policy, config, is_foreign: foreign.is_some(), created, wrong_group })
     }
 
     fn needs_user(&self) -> bool {
@@ -175,7 +182,8 @@ impl InstallPlan {
         });
         let commands = self.start_commands().map(|command| format!("run {}", command.text()));
         let obsolete = upgrade::obsolete_units().map(|path| format!("delete {path}"));
-        user.into_iter().chain(files).chain(commands).chain(obsolete).collect()
+        let groups = self.wrong_group.iter().map(|path| format!("correct the group of {}", path.display()));
+        user.into_iter().chain(files).chain(groups).chain(commands).chain(obsolete).collect()
     }
 
     /// Writes the files and starts the service, and returns the completed steps. If the service ran before and does not
@@ -230,6 +238,14 @@ impl InstallPlan {
             share_secrets();
         }
 
+        let group = ServiceUser::find(ServiceUser::NAME).map_or(0, |user| user.group);
+        for path in &self.wrong_group {
+            let head = format!("cannot correct the group of {}", path.display());
+            lchown(path, None, Some(group))
+                .map_err(|error| EditError::failed(&head, &error.to_string(), None))?;
+            done.push(format!("corrected the group of {}", path.display()));
+        }
+
         // The init system creates these.
         let later =
             self.init_system.state_dirs.iter().take(1).chain(&self.init_system.log_file).map(Path::new);
@@ -277,6 +293,14 @@ impl InstallPlan {
         let user = ServiceUser::find(ServiceUser::NAME).filter(|user| self.config.has_page && runs_as(user));
         if let Some((user, secrets)) = user.zip(self.config.secrets.take()) {
             self.config.notes.extend(hand_over(user, secrets).err());
+        }
+
+        for path in files::secrets_of_other_groups() {
+            let path = shell::quote_path(&path);
+            let note = format!(
+                "another group can read {path}; unless it needs to, run `sudo chgrp dynflare {path}`"
+            );
+            self.config.notes.push(note);
         }
     }
 }

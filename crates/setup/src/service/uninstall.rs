@@ -17,6 +17,9 @@ use itertools::Itertools as _;
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
+/// Where the steps of `dynflare generate systemd` install the optional unit for the status page.
+const SOCKET_UNIT: &str = "/etc/systemd/system/dynflare.socket";
+
 /// Removes the service. With `purge`, also its configuration and its state.
 pub(super) fn run(
     init_system: &InitSystem,
@@ -32,10 +35,15 @@ pub(super) fn run(
             return output.fail(&text, Exit::Failed);
         }
     };
-    let is_installed = !created.unneeded(false).is_empty();
+    let kept = |created: &CreatedFiles| kept(init_system, created, purge, environment);
+
+    // A package or the user can have installed the service, too.
+    let is_installed = !created.unneeded(false).is_empty()
+        || init_system.existing_definition().is_some()
+        || succeeds(init_system.is_running);
     if !is_installed && created.unneeded(purge).is_empty() {
         let note = "nothing to remove: `dynflare service install` has not installed the service";
-        return report(&[note.to_owned()], &kept(init_system, &created), output);
+        return report(&[note.to_owned()], &kept(&created), output);
     }
     if invocation.steps == StepMode::Show {
         let commands = init_system.stop.iter().filter(|_| is_installed);
@@ -65,10 +73,7 @@ pub(super) fn run(
     }
     // Errors have no consequences: the init system reads its files again after the next start at the latest.
     init_system.reload.iter().for_each(|command| drop(command.run()));
-    let mut notes = kept(init_system, &created);
-    if purge {
-        notes.extend(other_files(&created, environment));
-    }
+    let mut notes = kept(&created);
     let still_running = other_instances::find(&invocation.command_names, &[]).into_iter();
     notes.extend(
         still_running.map(|other| format!("{} still updates records; {}", other.name, other.removal)),
@@ -77,21 +82,25 @@ pub(super) fn run(
 }
 
 /// What the user may also want to delete.
-fn other_files(created: &CreatedFiles, environment: &Environment) -> Option<String> {
+fn other_files(created: &CreatedFiles, environment: &Environment) -> Vec<String> {
     let home = configuration::sudo_home(environment).or_else(|| environment.get("HOME").map(str::to_owned));
     let of_user = home.into_iter().flat_map(|home| {
         [".config/dynflare", ".local/state/dynflare"].map(|directory| Path::new(&home).join(directory))
     });
     let files = of_user.chain(INSTALLED_PROGRAMS.map(PathBuf::from));
     let files = files.filter(|path| path.exists() && !created.contains(path));
-    let files: Vec<String> = files.map(|path| path.display().to_string()).collect();
-    (!files.is_empty()).then(|| format!("also kept {}", join_and(&files)))
+    files.map(|path| path.display().to_string()).collect()
 }
 
 /// What is left, and why.
-fn kept(init_system: &InitSystem, created: &CreatedFiles) -> Vec<String> {
+fn kept(
+    init_system: &InitSystem,
+    created: &CreatedFiles,
+    purge: bool,
+    environment: &Environment,
+) -> Vec<String> {
     let state = init_system.state_dirs.first().copied();
-    let left = [SERVICE_CONFIG].into_iter().chain(state);
+    let left = [SERVICE_CONFIG].into_iter().chain(state).chain([init_system.definition.0, SOCKET_UNIT]);
     let left = left.filter(|path| Path::new(path).symlink_metadata().is_ok());
     let (own, foreign): (Vec<&str>, Vec<&str>) = left.partition(|path| created.contains(Path::new(path)));
     // Secrets that the user has added, and all those of a configuration that is the user's.
@@ -101,7 +110,11 @@ fn kept(init_system: &InitSystem, created: &CreatedFiles) -> Vec<String> {
         !is_known && (keeps_config || !created.contains(path))
     };
     let added = paths_in(SERVICE_CONFIG_DIR).filter(is_added).map(|path| path.display().to_string()).sorted();
-    let foreign: Vec<String> = foreign.into_iter().map(str::to_owned).chain(added).collect();
+    let mut foreign: Vec<String> = foreign.into_iter().map(str::to_owned).chain(added).collect();
+    if purge {
+        foreign.extend(other_files(created, environment));
+    }
+
     let mut notes = Vec::new();
     if !own.is_empty() {
         let paths = own.join(" and ");
