@@ -64,7 +64,7 @@ impl ImageStore {
         let push =
             ["manifest", "push", "--all", "--format", "v2s2", "--digestfile", &digest.to_string_lossy()];
         self.run(&[&push[..], &[list, &format!("docker://{destination}")]].concat())?;
-        read_text(&digest).map(|digest| digest.trim().to_owned())
+        pushed_digest(destination, &read_text(&digest)?)
     }
 
     /// Runs buildah with these images.
@@ -74,6 +74,14 @@ impl ImageStore {
         buildah.arg("--root").arg(self.0.0.join("root")).arg("--runroot").arg(self.0.0.join("run"));
         command_output(buildah.args(arguments)).map(drop)
     }
+}
+
+/// The digest that buildah has saved. After a failed push, version 1.28 reports success and saves an empty one.
+fn pushed_digest(destination: &str, saved: &str) -> Result<String, String> {
+    if !saved.starts_with("sha256:") {
+        return Err(format!("cannot push {destination}\n  hint: check the connection and `buildah login`"));
+    }
+    Ok(saved.trim().to_owned())
 }
 
 /// Creates the directory `image` with all files of the image.
@@ -100,4 +108,15 @@ pub(super) fn lay_files(program: &Path, platform: &LinuxPlatform, image: &Path) 
     // A new volume inherits the permissions of this directory. Every user must be able to write to it, because the
     // program can run as any user.
     make_directory(image, "var/lib/dynflare", 0o1777)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::pushed_digest;
+
+    #[test]
+    fn a_push_without_a_digest_has_failed() {
+        assert_eq!(pushed_digest("a:1", "sha256:12\n"), Ok("sha256:12".to_owned()));
+        assert!(pushed_digest("a:1", "").is_err_and(|error| error.starts_with("cannot push a:1")));
+    }
 }
