@@ -54,4 +54,8 @@ fn takes_its_own_secrets_from_another_group_and_names_those_of_the_user() {
     assert!(system.run(&[], &["sh", "-ec", restore]).status.success());
     let (_, notes) = system.service(&[], &["upgrade"]);
     assert_eq!((group("cloudflare-token"), notes.len()), (1234, 2), "a package only names them: {notes:?}");
+
+    assert!(system.run(&[], &["ln", "/etc/dynflare/cloudflare-token", "/etc/other-name"]).status.success());
+    system.service(&[], &["install"]);
+    assert_eq!(group("cloudflare-token"), 1234, "a file with another name keeps its group");
 }

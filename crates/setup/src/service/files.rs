@@ -37,7 +37,10 @@ pub(super) fn lock() -> Option<fs::File> {
 /// machine has the group IDs of that one.
 pub(super) fn secrets_of_other_groups() -> impl Iterator<Item = PathBuf> {
     let user = ServiceUser::find(ServiceUser::NAME);
-    let is_for_group = |metadata: fs::Metadata| metadata.is_file() && metadata.mode() & 0o044 == 0o040;
+    // A hard link can be another name of a file of the system, whose group must stay.
+    let is_for_group = |metadata: fs::Metadata| {
+        metadata.is_file() && metadata.nlink() == 1 && metadata.mode() & 0o044 == 0o040
+    };
     paths_in(SERVICE_CONFIG_DIR)
         .filter(move |path| path.symlink_metadata().is_ok_and(is_for_group) && !can_share(path, user))
         .sorted()
