@@ -6,6 +6,7 @@ use dynflare_core::address::Family;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 /// The host name.
+#[cfg_attr(not(unix), expect(clippy::disallowed_methods, reason = "Windows has the name in this variable"))]
 pub fn machine_name() -> String {
     #[cfg(unix)]
     return rustix::system::uname().nodename().to_string_lossy().into_owned();

@@ -113,7 +113,7 @@ impl<'a> UpdateAttempt<'a> {
                 Ok(decision) => self.report_decision(pending, decision),
                 Err(_) if pending.unclear_write.is_some() => self.report_unconfirmed(&pending),
                 Err(fault) => {
-                    self.report(pending.index(), self.reconciler.failed_event(pending.index(), fault))
+                    self.report(pending.index(), self.reconciler.failed_event(pending.index(), fault));
                 }
             }
         }
