@@ -1,7 +1,8 @@
 //! Providers that need only one GET or POST request per update, described by TOML files.
 //!
 //! A provider is a TOML file in this folder. `docs/reference/own-provider.md` describes the
-//! format, and CONTRIBUTING.md the additional keys. `adapter` turns updates into requests according to such a definition.
+//! format, and `docs/development/providers.md` the additional keys.
+//! `adapter` turns updates into requests according to such a definition.
 //! The caller decides which updates are needed.
 
 mod adapter;
