@@ -70,7 +70,7 @@ async fn status_and_shutdown_report_an_update_without_an_answer() {
 }
 
 #[tokio::test]
-async fn the_next_daemon_repeats_a_write_whose_answer_is_missing() {
+async fn a_write_whose_answer_is_missing_stays_in_the_status_until_the_next_daemon_repeats_it() {
     let (mut daemon, server) = daemon("ended", "\"noip:example.org:A:home\"").await;
 
     server.set_behaviour(Dyndns2Behaviour::Mute);
@@ -84,11 +84,16 @@ async fn the_next_daemon_repeats_a_write_whose_answer_is_missing() {
         timeout(AT_THE_LATEST, daemon.child.wait()).await.expect("the daemon does not wait for the answer");
     assert_eq!(ended.expect("the process ends").code(), Some(0));
 
+    let status = daemon.asked(&["status"]).await.stdout;
+    assert!(status.starts_with("1 name failing"), "{status}");
+    assert!(status.contains("could not confirm the last update"), "{status}");
+
     // The address has changed back to the last one that the provider confirmed.
     server.set_behaviour(Dyndns2Behaviour::Protocol);
     (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.7"));
     daemon.again(&["-v"]);
     daemon.says("203.0.113.7").await;
     assert_eq!(server.address("home.example.org"), "203.0.113.7");
+    daemon.shows("up to date: 1 name").await;
     daemon.stop().await;
 }

@@ -3,6 +3,7 @@
 
 use super::{BackgroundOutcome, Daemon};
 use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::incident::{Incident, SentNotification};
 use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_engine::round::{ManagedRecord, RoundMode};
 use dynflare_report::cause::undeleted_values;
@@ -92,14 +93,29 @@ impl Daemon {
             } else {
                 let record = RecordIdentity::from(&managed.account_rrset_key());
                 let text = "could not confirm the last update: the provider did not answer";
+                self.note_incident(&managed, text);
                 self.log_notice(format!("{record}: {text}"));
             }
         }
         has_open_writes
     }
 
+    /// Notes a failure in the saved state, so that `dynflare status` does not call the record up to date after the stop.
+    fn note_incident(&self, managed: &ManagedRecord, cause: &str) {
+        let now = self.clock.now().wall;
+        let key = managed.account_rrset_key();
+
+        let incidents = &mut self.state.lock().troubles;
+        if incidents.of(&key).is_none() {
+            let incident = Incident { since: now, times: 1, known: SentNotification::Nothing };
+            incidents.note(&key, incident, cause, now);
+        }
+    }
+
     /// Reports a record that may still exist. No one will retry this, so it is also sent as a notification.
     fn report_possible_leftover(&mut self, managed: ManagedRecord, cause: &str) {
+        self.note_incident(&managed, cause);
+
         let at = self.clock.now().wall;
         let outcome = RecordOutcome::Unconfirmed(Fault::new(FaultClass::Unconfirmed, cause));
         let event = RecordEvent::new(managed.account, managed.template.key().clone(), outcome);
