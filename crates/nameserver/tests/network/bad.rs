@@ -32,11 +32,11 @@ impl Noise {
 fn is_answered(server: SocketAddr) -> bool {
     let socket = UdpSocket::bind("127.0.0.1:0").expect("loopback has free ports");
     socket.connect(server).expect("connecting on loopback works");
-    socket.set_read_timeout(Some(Duration::from_secs(30))).expect("a time-out");
+    socket.set_read_timeout(Some(Duration::from_secs(1))).expect("a time-out");
     let question = question("home.dyn.example.org", 1);
     let mut answer = [0; 512];
     // Datagrams may be lost after a flood.
-    (0..10).any(|_| {
+    (0..300).any(|_| {
         socket.send(&question).expect("sending on loopback works");
         socket.recv(&mut answer).is_ok_and(|length| length > question.len() && answer[..2] == question[..2])
     })
