@@ -38,8 +38,19 @@ const WITHOUT_SERVICES: &str = include_str!("test/without-services.sh");
 /// Most tests wait for servers, so more of them run at once than there are processors.
 const TEST_THREADS: usize = 6;
 
-/// The tests that a quick run leaves out although they need no installed program, because they take minutes.
-const LONG_TESTS: &[&str] = &["cli::limits::", "cli::random_tasks::", "install::", "simulation::"];
+/// The tests that a quick run leaves out although they need no installed program, because they are slow.
+const LONG_TESTS: &[&str] = &[
+    // Very large inputs
+    "cli::limits::",
+    "tests::large::",
+    "the_time_grows_only_linearly",
+    // Simulations
+    "cli::random_tasks::",
+    "keeps_all_invariants_for",
+    "simulation::",
+    // Further builds
+    "install::",
+];
 
 /// Installs what the tests need; the error names what could not be installed.
 pub(crate) fn install() -> Result<(), String> {
