@@ -301,7 +301,8 @@ fn acknowledged_updates_survive_sigkill_under_load() {
             let shown = read(names, host, "A");
             assert!(
                 matches!(shown.as_slice(), [(60, there)] if at_least(there, address)),
-                "{host} {address} {shown:?}"
+                "{host} {address} {shown:?}; `read` also returns nothing if `dig` fails, so it was asked again:\n{}",
+                dig(names, &["+tcp", host, "A"])
             );
         }
         let (stop, done) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(0)));
