@@ -23,7 +23,6 @@ pub(crate) const OF_DAEMON: &[&str] = &["dynflare kick", "dynflare run", "dynfla
 /// Placeholders that the reader replaces, with example values.
 pub(crate) const FILLED: &[(&str, &str)] = &[
     ("CLOUDFLARE_API_TOKEN=…", "CLOUDFLARE_API_TOKEN=$TOKEN"),
-    ("~/cloudflare-token", "~/.config/dynflare/cloudflare-token"),
     ("/usr/local/bin/dynflare", "dynflare"),
     // The sources of these tests have no IPv6.
     ("dynflare home.example.org", "dynflare cloudflare:example.org:A:home"),
