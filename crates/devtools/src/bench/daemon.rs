@@ -124,7 +124,7 @@ impl BenchDaemon {
             if !sent.is_ok_and(|status| status.success()) {
                 return Err("cannot send SIGUSR1 to the daemon".to_owned());
             }
-            self.says("unchanged")?;
+            self.says("up to date")?;
         }
         Ok(())
     }
