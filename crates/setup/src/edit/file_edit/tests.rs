@@ -2,9 +2,14 @@
 
 use super::*;
 use dynflare_config::{ConfigArguments, Environment};
+use std::path::Path;
 
 fn draft(text: &str) -> ConfigDraft {
-    let path = "/nonexistent/dynflare.toml".into();
+    draft_in(Path::new("/nonexistent"), text)
+}
+
+fn draft_in(directory: &Path, text: &str) -> ConfigDraft {
+    let path = directory.join("dynflare.toml");
     let mut draft = ConfigDraft::new(path, &Environment::default(), &ConfigArguments::default());
     draft.file = ConfigEditor::parse(text).expect("valid TOML");
     draft
@@ -78,7 +83,8 @@ fn no_saved_secret_stays_in_an_account_with_another_server() {
 fn a_file_that_two_accounts_share_is_not_replaced() {
     let table = |name: &str| format!("[providers.{name}]\ntype = \"duckdns\"\ntoken = \"file:token\"\n");
     for (text, file) in [(table("a"), "token"), (table("a") + &table("b"), "a-token")] {
-        let mut draft = draft(&text);
+        // Nothing is written, but a file is only replaced if this user may write it.
+        let mut draft = draft_in(&std::env::temp_dir(), &text);
         account("a", "duckdns", &[("token", "new")]).apply(&mut draft).expect("a valid change");
         assert_eq!(draft.secrets.iter().map(|(name, _)| name).collect::<Vec<_>>(), [file]);
     }
